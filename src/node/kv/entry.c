@@ -129,8 +129,9 @@ struct kv_update kv_entry_to_update(const selkie_node *node, const struct kv_ent
     return update;
 }
 
-/* P43.9: an endorsed copy can claim any author, or none. Only an endorser with `store:*` may vouch for another name.
- * Otherwise we report the endorser as the author. */
+/* Returns the author that we report to the program, or NULL if it is unknown. An endorser can write any author into its
+ * copy. We believe that claim only if the endorser has `store:*`, or if its own certified name covers the author.
+ * Otherwise we report the endorser as the author (P43.9). */
 const char *kv_entry_author(const struct kv_entry *entry) {
     const struct kv_signer *signer = kv_entry_signer(entry);
     if (signer == NULL) {
@@ -143,8 +144,8 @@ const char *kv_entry_author(const struct kv_entry *entry) {
     return claimed[0] != '\0' ? claimed : NULL;
 }
 
-/* `writer` is always 1, because the store does not track writers. The author is given only for a visible value and for
- * a signed delete, and not for a value that has expired or is hidden. */
+/* Converts an entry into the struct that the program sees. `writer` is deprecated, and always 1. The author is given
+ * only for a visible value and for a signed delete, and not for a value that has expired or is hidden. */
 struct selkie_kv_entry kv_entry_describe(const selkie_node *node, const struct kv_entry *entry, uint64_t now) {
     struct selkie_kv_entry described = {.struct_size = sizeof described,
                                         .key = entry->bytes,

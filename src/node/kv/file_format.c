@@ -14,7 +14,7 @@
 
 enum { KV_MAGIC_SIZE = sizeof KV_MAGIC - 1, KV_FILE_VERSION = 2, KV_LEGACY_FILE_VERSION = 1, KV_CHECKSUM_SIZE = 8 };
 
-/* It leaves out the magic, so that a file with a damaged magic is still recognised as ours. */
+/* The checksum leaves out the magic, so that a file with a damaged magic is still recognised as a store file. */
 static uint64_t file_header_checksum(const unsigned char *header) {
     return codec_hash(0, header + KV_MAGIC_SIZE, KV_FILE_HEADER_SIZE - KV_MAGIC_SIZE - KV_CHECKSUM_SIZE);
 }
@@ -158,7 +158,7 @@ static bool survey_block(struct kv_file_reader *reader, const struct kv_block *b
  * else (DAMAGED). */
 static enum selkie_kv_file survey_end(const struct kv_file_reader *reader) {
     const struct selkie_reader rest = reader->unvalidated;
-    if (reader->is_in_rewrite) { /* P39.21: a rewrite is synced before it becomes the file, so no crash explains this */
+    if (reader->is_in_rewrite) { /* P39.21: a rewrite is flushed before it is used, so no crash explains this */
         return SELKIE_KV_FILE_DAMAGED;
     }
     if (rest.left == 0) {
@@ -177,6 +177,8 @@ void kv_file_reader_open(struct kv_file_reader *reader, const void *bytes, size_
     reader->is_in_rewrite = true; /* every file starts with one */
 }
 
+/* Validates the next block. Returns false if there is no further valid block. reader->state then says how the file
+ * ends. */
 bool kv_file_reader_validate_next(struct kv_file_reader *reader) {
     struct kv_block block;
     if (reader->state != SELKIE_KV_FILE_INTACT) {
@@ -222,9 +224,9 @@ bool kv_file_reader_next(struct kv_file_reader *reader, struct kv_record *record
 
 /* ---- Fingerprints ---- */
 
-/* Binds a file to its cluster (P39.23). The file has a salted fingerprint of the cluster's name with each of our keys
- * and authorities, and of the name alone if we accept plaintext. So a file matches if its member could have talked to
- * us. */
+/* Fingerprints tie a file to its cluster (P39.23). Each is a salted hash of the cluster's name. There is one for each
+ * of our keys, one for each of our authorities, and one without a key if we accept plaintext. So a file has a
+ * fingerprint in common with us if the member that wrote it could have talked to us. */
 
 static uint32_t authority_count(const selkie_node *node) {
     return node->trust != NULL ? node->trust->authority_count : 0;
@@ -280,7 +282,7 @@ static bool has_fingerprint(struct selkie_reader fingerprints, uint64_t wanted) 
     return false;
 }
 
-uint32_t kv_fingerprints_shared(const selkie_node *node, uint64_t salt, struct selkie_reader fingerprints) {
+uint32_t kv_fingerprints_in_common(const selkie_node *node, uint64_t salt, struct selkie_reader fingerprints) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < kv_fingerprints_count(node); i++) {
         count += has_fingerprint(fingerprints, cluster_fingerprint(node, salt, i));

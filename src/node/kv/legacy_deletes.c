@@ -50,7 +50,9 @@ static void free_legacy_versions(selkie_node *node, struct kv_legacy_versions *v
     *versions = (struct kv_legacy_versions){0};
 }
 
-/* The version of the delete is lost. Writers are even, so the next tag is above the value and below any later write. */
+/* Turns the update of a value into the tombstone that deletes it. The file does not have the version of that delete, so
+ * we use the value's tag plus 1, which sets the lowest bit because the numbers of writers are even. That version is
+ * above the value's, and below that of any later write. */
 static void delete_legacy_version(const selkie_node *node, struct kv_update *update) {
     update->tag |= 1;
     update->is_lasting = true;
@@ -157,7 +159,8 @@ static bool load_legacy_vector(selkie_node *node, const struct kv_file_reader *r
     return has_memory;
 }
 
-/* A damaged file can cover a value that was replaced, and lack the replacement. Then the old value has to stay. */
+/* Applies the deletes that a file of version 0.3 has no tombstones for. The vector of a damaged file is not used. Such
+ * a file may have lost the write that replaced a value, and the vector would then make that value look deleted. */
 int kv_legacy_deletes_load(selkie_node *node, const struct kv_file_reader *reader) {
     kv_legacy_deletes_free(node);
     bool has_memory = apply_legacy_lists(node, *reader);
@@ -167,8 +170,9 @@ int kv_legacy_deletes_load(selkie_node *node, const struct kv_file_reader *reade
     return has_memory ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
-/* P39.28: a write that the vector covers, but whose key we lack, was deleted. Values with a TTL are exempt: the file
- * may lack such a value only because its member's clock was wrong. */
+/* Turns an update into a tombstone if our file of version 0.3 shows that it was deleted (P39.28). The caller has found
+ * that we lack its key. If its time is not after the vector's time for its writer, we once had this write, so it must
+ * have been deleted. Values with a TTL are exempt: a wrong clock may have made them expire too early. */
 bool kv_legacy_deletes_apply(const selkie_node *node, struct kv_update *update) {
     const struct kv_legacy_versions *vector = &node->kv->legacy_vector;
     if (update->is_ephemeral || update->ttl_us != 0) {

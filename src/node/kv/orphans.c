@@ -65,8 +65,9 @@ void kv_review(selkie_node *node) {
     kv_wake(node);
 }
 
-/* Writes our ephemeral entry again if our certificate has changed. Revoking our certificate alone does not remove the
- * entry, so that the next credential can sign it. Returns false if out of memory. */
+/* Writes our ephemeral entry again if it was not signed with our current certificate. If we may no longer write its key
+ * and it is an orphan, removes it. An entry of our current certificate stays even if that is revoked, so that the next
+ * credential can sign it. Returns false if out of memory. */
 static bool review_own_entry(selkie_node *node, struct kv_entry *entry) {
     const struct kv_signer *signer = kv_entry_signer(entry);
     const uint64_t signer_id = signer != NULL ? signer->id : 0;
@@ -121,10 +122,9 @@ void kv_review_run(selkie_node *node) {
 
 /* ---- Replacing orphans ---- */
 
-/* Returns true if the signer is revoked, its record has a time in our future, and the competing record, which has
- * `time`, is not from before the revocation. P43.11: a revoked signer may have written a time far in the future.
- * Members that lack the orphan write the key with their normal clocks, and without this exception all their writes
- * would lose. */
+/* Returns true if an orphan loses to a valid record even though that record has an earlier `time` (P43.11). A revoked
+ * signer may have written a time far in the future, which would otherwise block the key. So the orphan loses if its
+ * signer is revoked, `orphan_time` is in our future, and the valid record is not from before the revocation. */
 bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, uint64_t orphan_time, uint64_t time) {
     if (signer == NULL || signer->validity != CERTIFICATE_REVOKED || !kv_signer_is_orphaned(node, signer)) {
         return false;
@@ -140,15 +140,18 @@ bool kv_orphan_yields(const selkie_node *node, const struct kv_signer *signer, u
 
 /* ---- Endorsing (P43.9) ---- */
 
-/* Reconstructs the signed fields for an unsigned entry, which records neither its original TTL nor whether it was
- * deleted or has expired. The signed TTL is the time that is left, which limits how long a relay can make the value
- * last. The time since the write depends on clocks, so it is signed separately, as the age. Our downtime is only an
- * estimate, so for a loaded value it counts as TTL instead of age. */
+/* Returns the fields to sign when we endorse an unsigned entry. Such an entry does not record how it was written, so
+ * any tombstone counts as a delete. A value gets its remaining time as the signed TTL, and the time since its write as
+ * the *age*. The two are separate because the TTL also limits how long a forwarding member can make the value last
+ * (P43.9).
+ *
+ * For a value from our file, we move our downtime from the age to the TTL. The downtime is only an estimate, and if it
+ * is too long, the value would otherwise end too early on other members. */
 static struct kv_signature describe_unsigned_write(const selkie_node *node, const struct kv_update *update,
-                                                   enum kv_source source) {
+                                                   enum kv_provenance provenance) {
     struct kv_signature signature = {.author = "", .is_delete = update->is_tombstone};
     if (!update->is_tombstone && update->ttl_us != 0) {
-        const uint64_t downtime_us = source == KV_SOURCE_FILE ? node->kv->file.downtime_us : 0;
+        const uint64_t downtime_us = provenance == KV_FROM_FILE ? node->kv->file.downtime_us : 0;
         const uint64_t age_us = max_u64(kv_wall_clock(node), update->time) - update->time;
         signature.ttl_us = update->ttl_us + downtime_us;
         signature.age_us = age_us - min_u64(age_us, downtime_us);
@@ -185,18 +188,18 @@ int kv_endorse(selkie_node *node, const char *key) {
         return error;
     }
     if (signer == NULL) {
-        copy.signature = describe_unsigned_write(node, &copy, entry->source);
+        copy.signature = describe_unsigned_write(node, &copy, entry->provenance);
     }
     const char *author = kv_entry_author(entry); /* we must not vouch for a claim that we do not believe */
     copy.signature.author = author != NULL ? author : "";
     copy.is_relayed = false; /* we vouch for it, so that members which have joined since can get it */
     copy.signature.endorsements = (uint8_t)min_u64(copy.signature.endorsements + UINT64_C(1), UINT8_MAX);
-    const uint8_t source = entry->source; /* the copy of an early write can still lose (P39.26) */
+    const uint8_t provenance = entry->provenance; /* the copy of an early write can still lose (P39.26) */
     entry = kv_put_signed(node, entry, copy);
     if (entry == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    entry->source = source;
+    entry->provenance = provenance;
     node->kv->own.count++;
     kv_scope_add_write(&node->kv->own.keys, entry->bytes, entry->key_size, entry->time);
     node->kv->own.revision = node->kv->revision;

@@ -14,7 +14,8 @@ enum { KV_FILE_RECEIVER = 0, KV_RECEIVERS = 41 };
 #define KV_FILE_BIT UINT64_C(1)
 #define KV_ALL_LINKS (~KV_FILE_BIT)
 
-/* The source of the certificates of a merge in steps. A rewrite of our file forgets those of KV_FILE_BIT. */
+/* Not a receiver: marks the certificates that a merge in steps has read. That merge cannot use KV_FILE_BIT, because a
+ * rewrite of our file between its steps forgets the certificates with that bit. */
 #define KV_MERGE_BIT (UINT64_C(1) << KV_RECEIVERS)
 
 struct kv_queue {

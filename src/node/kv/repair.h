@@ -12,7 +12,7 @@ struct kv_repair {
     uint64_t send_at;
     uint64_t repaired_at;       /* when we last opened a link because of a digest */
     uint64_t paused_until;      /* we neither send nor follow digests before that */
-    uint64_t ask_stalled_at;    /* when we may begin the next round of links to the stalled members */
+    uint64_t next_round_at;     /* when we may begin the next round of links to the stalled members */
     uint64_t pause_us;          /* before that time */
     uint64_t refusals;          /* kv_replays_refused, when we last opened such a link */
     struct selkie_cursor round; /* the members that the round has passed */

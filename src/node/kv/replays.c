@@ -53,9 +53,10 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
         return;
     }
 
-    /* A restricted signer can force the eviction of its recent deletes, or of an endorser's copies of them. That must
-     * not block writes to other keys. So a recent signed tombstone raises only the horizon of its prefix. */
-    const uint64_t time = signer != NULL ? kv_tombstones_limit_horizon(node, tombstone->time) : tombstone->time;
+    /* A signer with few rights can write so many deletes that we evict recent tombstones. If those raised the horizon
+     * of all keys, we would refuse recent writes to other keys. So for a signed tombstone, that horizon stays at least
+     * 30 days in the past, and a later time goes only into the horizon of the key's prefix (P43.15). */
+    const uint64_t time = signer != NULL ? kv_tombstones_cap_horizon(node, tombstone->time) : tombstone->time;
     kv_tombstones_raise_horizon(node, time);
     kv_prefix_horizons_prune(node, kv_tombstones_proven_horizon(node));
     if (time < tombstone->time) {
@@ -66,14 +67,15 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
     }
 }
 
-void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value) {
+void kv_replays_allow_return(selkie_node *node, const struct kv_entry *value) {
     struct kv_member_horizon *horizon = find_member_horizon(node, kv_entry_member(value));
     if (horizon != NULL && value->time <= horizon->time) {
         horizon->time = value->time - min_u64(value->time, 1);
     }
 }
 
-/* Clocks may differ by the lifetime of a brief tombstone. */
+/* Returns true if a time is further in our future than clocks may differ. We allow them to differ by the lifetime of a
+ * brief tombstone, an hour. */
 static bool is_far_ahead(const selkie_node *node, uint64_t time) {
     return time > kv_wall_clock(node) + node->kv->tombstones.brief_us;
 }
@@ -84,8 +86,8 @@ static bool is_at_or_before_horizon(const selkie_node *node, uint64_t time, uint
         return false;
     }
     /* A horizon is far ahead if our clock has stepped back. We cannot tell which time was right, so we keep the
-     * horizon, but accept what is recent by our clock. */
-    const bool is_recent = time > kv_tombstones_limit_horizon(node, time) && !is_far_ahead(node, time);
+     * horizon, but accept a record whose time is between 30 days before our clock and an hour after it. */
+    const bool is_recent = time > kv_tombstones_cap_horizon(node, time) && !is_far_ahead(node, time);
     if (is_recent && is_far_ahead(node, horizon)) {
         return false;
     }
@@ -152,13 +154,14 @@ static bool is_early_expiry(const selkie_node *node, const struct kv_entry *ours
     if (time_until(node, signed_end(update)) <= KV_CLOCK_SKEW_US) {
         return false;
     }
-    /* If the write itself is far in our future, our clock proves nothing. We then only protect a value that we hold. */
+    /* If the write itself is far in our future, our clock may be the wrong one, and the value may really have expired.
+     * We then refuse the update only if it would end a value that we hold. */
     const bool would_end_value = kv_is_synced(node) && ours != NULL && !ours->is_tombstone;
     return would_end_value || !is_far_ahead(node, signed_start(update));
 }
 
-/* A relayed update is suspect if it ends a value before its signed end, revives a value that has expired, or is not
- * newer than a horizon. */
+/* Returns true if a relayed update may be forged or replayed (P43.6): it ends a value before its signed end, revives a
+ * value that has expired, or is not newer than a horizon for its key. */
 bool kv_may_be_replay(const selkie_node *node, const struct kv_entry *ours, const struct kv_update *update) {
     const bool has_ttl = update->signature.ttl_us != 0;
     if (is_early_expiry(node, ours, update)) {
@@ -199,9 +202,9 @@ void kv_correct_value(const selkie_node *node, const struct kv_entry *ours, stru
     const uint64_t expected_us = min_u64(time_until(node, signed_end(update)), longest_us);
     const uint64_t latest_us = has_same_version ? expected_us : time_until(node, latest_end(node, update));
 
-    /* Lower bound: the value lasts until our clock says that it has expired. If it expired earlier, a relay could
-     * revive it again and again. A write in our future gets its whole TTL instead, and its expiry is then not an
-     * estimate. */
+    /* Lower bound: the value lasts until its signed end by our clock, less a tolerance for the clocks. If it expired
+     * earlier, a relay could revive it again and again. A value that was written in our future gets its whole signed
+     * TTL. That cannot be too short, so its expiry is not an estimate. */
     const uint64_t skew_us = has_same_version || update->is_estimated ? 0 : KV_CLOCK_SKEW_US;
     update->ttl_us = max_u64(update->ttl_us, expected_us - min_u64(expected_us, skew_us));
     if (expected_us == longest_us) {

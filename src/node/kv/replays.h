@@ -24,9 +24,9 @@ void kv_member_horizons_free(selkie_node *node);
 /* Raises the horizon that covers the key of a tombstone, which is about to be removed. */
 void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone);
 
-/* Call this before dropping a hidden value. Lowers its member's horizon, so that a relay can bring the value back if
- * the member returns. */
-void kv_replays_note_abandoned(selkie_node *node, const struct kv_entry *value);
+/* Call this before dropping a hidden value. Lowers its member's horizon to just below the value's time, so that we do
+ * not refuse the value as a replay if the member returns. */
+void kv_replays_allow_return(selkie_node *node, const struct kv_entry *value);
 
 /* Returns true if only this tombstone keeps its expired value from being replayed. */
 bool kv_replays_need_tombstone(const selkie_node *node, const struct kv_entry *tombstone);

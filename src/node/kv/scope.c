@@ -40,7 +40,9 @@ void kv_scope_add_refusal(struct kv_prefix_horizons *refused, const struct kv_up
     kv_prefix_horizons_add(refused, &added, KV_PREFIX_HORIZONS_MAX);
 }
 
-/* The scope is untrusted. If its last prefix is cut short, that prefix only covers more keys. */
+/* Returns true if a refused record may concern a write in the scope: a prefix of the scope and that of the refusal
+ * begin alike for the length of the shorter one, and the refusal is not older than the scope's first write. The scope
+ * is untrusted, so its last prefix may be cut short, which only makes it cover more keys. */
 static bool overlaps_scope(const struct kv_scope *scope, const struct kv_horizon_record *refusal) {
     for (size_t at = 0; at < scope->size; at += 1 + (size_t)scope->prefixes[at]) {
         const size_t size = (size_t)min_u64(scope->prefixes[at], scope->size - at - 1);

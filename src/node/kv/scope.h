@@ -1,7 +1,8 @@
 /* A mark says that a member's writes have arrived. That may be false after we have refused a record, but only for
  * earlier writes to the key of that record. So a mark has a *scope*, which covers the keys that its member has written,
  * and a session ignores a mark only if it has refused a record in that scope (P43.16). Both ends summarise keys as
- * prefixes, which may cover too many keys, but never too few. */
+ * prefixes, which may cover too many keys, but never too few. The sets of prefixes reuse the types of
+ * prefix_horizons.h. */
 #ifndef SELKIE_NODE_KV_SCOPE_H
 #define SELKIE_NODE_KV_SCOPE_H
 

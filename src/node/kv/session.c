@@ -40,8 +40,9 @@ static bool receive_opening(selkie_node *node, struct kv_link *link, const struc
     link->session.reopen_at = NEVER;
     link->session.peer = *opening;
     link->is_child = opening->is_child;
-    if (!kv_is_unrestricted(node,
-                            &link->peer)) { /* P43.4: its horizon is only a claim, and must not make us drop values */
+    /* P43.4: a horizon can make us drop old values of our file, so we believe it only if the neighbour may write all
+     * keys. Otherwise we keep it as a *claimed* horizon, which only makes us refuse old records as replays. */
+    if (!kv_is_unrestricted(node, &link->peer)) {
         link->session.peer.claimed_horizon = max_u64(opening->claimed_horizon, opening->horizon);
         link->session.peer.horizon = 0;
     }
@@ -62,8 +63,9 @@ static void receive_certificate(selkie_node *node, struct kv_link *link, const s
     }
 }
 
-/* P43.15: a horizon makes us refuse records, so we accept it only from a neighbour that could delete their keys
- * anyway. */
+/* Adopts the neighbour's horizon for a key prefix, but only while we are catching up, and once we have all entries of
+ * that neighbour. A horizon makes us refuse older records under the prefix, so we accept it only from a neighbour that
+ * could delete those keys anyway (P43.15). */
 static void receive_horizon(selkie_node *node, const struct kv_link *link, const struct kv_horizon_record *horizon) {
     if (!kv_is_synced(node) && kv_link_is_complete(link) && kv_may_give_horizon(node, &link->peer, horizon)) {
         kv_prefix_horizons_raise(node, horizon);
@@ -71,8 +73,9 @@ static void receive_horizon(selkie_node *node, const struct kv_link *link, const
     }
 }
 
-/* P39.11, P43.7: an update that does not fit normally stalls us. Updates of a restricted signer and reserved keys are
- * only skipped, because a stall would block all other writes. */
+/* Handles an update that does not fit. Normally that stalls us (P39.11). But if its signer lacks `store:*` (P43.7), or
+ * if its key is reserved, we skip it without stalling, because a stall would also hold up all other writes. An update
+ * whose certificate we had no room for always stalls us (P43.2). */
 static void refuse_for_lack_of_space(selkie_node *node, struct kv_link *link, const struct kv_update *update) {
     const struct kv_signer *signer = update->signature.signer;
     const bool lacks_certificate = update->signature.bytes != NULL && signer == NULL;
@@ -107,9 +110,10 @@ static void receive_update(selkie_node *node, struct kv_link *link, struct kv_up
     }
 }
 
-/* P39.24, P43.16: accepting a mark confirms that we have the writes before it. After a refusal we may lack some. That
- * affects the marks of all members that have written the refused key, because the refused update may have replaced
- * their writes. */
+/* Accepts a mark, which confirms to its member that we have that member's earlier writes (P39.24). So we ignore the
+ * mark if the link has not brought all entries yet. We also ignore it if we have refused an update to a key in its
+ * *scope*, the keys that its member has written: the refused update may be one of those writes, or may have replaced
+ * one (P43.16). */
 static void receive_mark(selkie_node *node, struct kv_link *link, const struct kv_mark_record *mark) {
     if (kv_scope_has_refusal(&mark->scope, &link->session.refused)) {
         link->session.has_ignored_mark = true;
@@ -199,14 +203,15 @@ static bool may_link(const selkie_node *node, const struct selkie_inet *neighbou
 
 #define KV_STUCK_US SELKIE_S(2)
 
-/* A Close for a session that has been unfinished for a while counts as a timeout: the neighbour has merely reached its
- * deadline before us. */
+/* Frees a link that the neighbour has closed. If the session is some seconds old and still has work outstanding, the
+ * neighbour has probably timed out just before we would have, so this counts as our own timeout. Any other Close only
+ * makes us avoid that neighbour as our parent or bypass. */
 static void receive_close(selkie_node *node, struct kv_link *link) {
     const bool is_unfinished = !kv_link_has_received(link, KV_CHECKED) || link->session.pending_count > 0;
     if (is_unfinished && node->now >= link->session.started_at + KV_STUCK_US) {
         kv_topology_note_failure(node, link);
     } else {
-        kv_topology_note_refusal(node, link);
+        kv_topology_avoid_uplink(node, link);
     }
     kv_link_free(node, link);
 }
@@ -214,7 +219,7 @@ static void receive_close(selkie_node *node, struct kv_link *link) {
 struct kv_frame_head {
     const struct selkie_inet *sender;
     uint32_t session;
-    uint64_t number;
+    uint64_t position;
     uint8_t first_type; /* of its records */
 };
 
@@ -223,15 +228,16 @@ struct kv_frame_head {
 static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, const struct kv_frame_head *head) {
     const bool is_opening = link != NULL && link->session.state == KV_LINK_OPENING;
     if (is_opening && kv_compare_ages(head->sender, node_self(node)) < 0) { /* the sender is older */
-        /* Both ends open at once, and the session of the younger member wins. But the neighbour may have accepted ours
-         * and dropped it since, together with its Accept. */
+        /* Both ends have sent Open. The session of the younger member wins, which is ours, so the neighbour should
+         * accept it. But it may have done so already, and then dropped that session before its Accept reached us. So we
+         * reopen the link unless an Accept arrives soon. */
         link->session.reopen_at = min_u64(link->session.reopen_at, node->now + KV_RETRY_US);
         kv_wake(node);
         return NULL;
     }
     link = kv_link_accept(node, head->sender, head->session);
     if (link == NULL) {
-        kv_link_refuse(node, head->sender, head->session);
+        kv_link_send_close(node, head->sender, head->session);
     }
     return link;
 }
@@ -240,11 +246,11 @@ static struct kv_link *receive_open(selkie_node *node, struct kv_link *link, con
  * a Close, is of another session, or is not the one that we expect next, which breaks the link. */
 static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_head *head) {
     struct kv_link *link = kv_link_find(node, head->sender);
-    if (head->number == 0 && head->first_type == KV_OPEN) {
+    if (head->position == 0 && head->first_type == KV_OPEN) {
         return receive_open(node, link, head);
     }
     if (link == NULL && head->first_type != KV_CLOSE) {
-        kv_link_refuse(node, head->sender, head->session);
+        kv_link_send_close(node, head->sender, head->session);
     }
     if (link == NULL || link->session.id != head->session) {
         return NULL;
@@ -255,24 +261,23 @@ static struct kv_link *link_of_frame(selkie_node *node, const struct kv_frame_he
         return NULL;
     }
     const bool is_accept = head->first_type == KV_ACCEPT;
-    /* The number that the next frame must have. */
-    const uint64_t position = kv_link_position(link, link->session.received_count, link->session.received_hash);
-    if (head->number != position || is_accept != is_opening) { /* P39.14: a frame was lost */
+    const uint64_t expected = kv_link_position(link, link->session.received_count, link->session.received_hash);
+    if (head->position != expected || is_accept != is_opening) { /* P39.14: a frame was lost */
         kv_link_break(node, link, KV_RETRY_US);
     }
     return link->session.state != KV_LINK_BROKEN ? link : NULL;
 }
 
-/* Applies the records of a frame to the link of its sender. A frame is its number in the session, and then records.
+/* Applies the records of a frame to the link of its sender. A frame is its position in the session, and then records.
  * Ignores it if we have announced our leave, or may not link with the sender. */
 void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint32_t session, const void *bytes,
                       size_t size) {
     struct selkie_reader in = {bytes, size, false};
-    const uint64_t number = kv_get_number(&in);
+    const uint64_t position = kv_get_number(&in);
     if (in.failed || in.left == 0 || node_has_announced_leave(node) || !may_link(node, sender)) {
         return;
     }
-    struct kv_link *link = link_of_frame(node, &(struct kv_frame_head){sender, session, number, in.next[0]});
+    struct kv_link *link = link_of_frame(node, &(struct kv_frame_head){sender, session, position, in.next[0]});
     if (link == NULL) {
         return;
     }
@@ -281,8 +286,9 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
     link->session.heard_at = node->now;
     link->session.answer_due_at = NEVER;
 
-    /* P39.19: only full frames count as progress of a catch-up. A member whose reconciliation never finishes also sends
-     * its new writes, but those rarely fill a frame. */
+    /* Progress restarts the timeouts after which we give up catching up (P39.19). Only a full frame before Checked
+     * counts. Otherwise a neighbour that never finishes reconciling could keep us waiting with its new writes, which
+     * rarely fill a frame. */
     const bool is_catch_up = size >= KV_FRAME_FULL && !kv_link_has_received(link, KV_CHECKED);
     const uint64_t revision = node->kv->revision;
     if (!receive_link_records(node, link, in)) {
@@ -308,7 +314,7 @@ void kv_links_receive(selkie_node *node, const struct selkie_inet *sender, uint3
 enum { KV_PENDING_BYTES_MAX = 256 << 10, KV_FRAMES_PER_RUN = 4 };
 
 /* Writes a record that has no fields. */
-static void write_signal(struct kv_link *link, struct selkie_writer *out, enum kv_record_type type) {
+static void write_bare_record(struct kv_link *link, struct selkie_writer *out, enum kv_record_type type) {
     kv_record_write(out, &(struct kv_record){.type = type}, 0);
     link->session.sent_types |= kv_type_bit(type);
 }
@@ -318,6 +324,8 @@ static bool may_send_synced(const selkie_node *node) {
     return kv_is_synced(node) && !node->kv->stall.is_stalled;
 }
 
+/* Writes the first record of our end: Open if we have started the session, and otherwise Accept. It describes our store
+ * and our state to the neighbour. Our *proven* horizon leaves out recent evictions (tombstones.h). */
 static void write_opening(const selkie_node *node, const struct kv_link *link, struct selkie_writer *out) {
     const struct kv *kv = node->kv;
     struct kv_record record = {.type = link->session.state == KV_LINK_OPENING ? KV_OPEN : KV_ACCEPT,
@@ -331,7 +339,7 @@ static void write_opening(const selkie_node *node, const struct kv_link *link, s
 }
 
 static uint64_t last_progress_time(const struct kv_session *session) {
-    return max_u64(session->heard_at, session->handled_at);
+    return max_u64(session->heard_at, session->acked_at);
 }
 
 /* P39.13: returns when to send a keepalive, or NEVER. Without keepalives, an idle link looks the same as a link whose
@@ -350,8 +358,9 @@ static uint64_t keepalive_time(const selkie_node *node, const struct kv_link *li
 }
 
 /* Writes what the link has to send, in the order of the protocol: the opening, the reconciliation, queued updates,
- * Checked, Synced and marks. Returns false if the frame ends before the link has sent all that it can. */
-static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
+ * Checked, Synced and marks. Returns true if nothing is left that the link can send now, and false if another frame has
+ * to follow. */
+static bool write_all_due_records(selkie_node *node, struct kv_link *link, struct selkie_writer *out) {
     struct kv_session *session = &link->session;
     if (session->sent_count == 0) {
         write_opening(node, link, out);
@@ -362,21 +371,21 @@ static bool fill_frame(selkie_node *node, struct kv_link *link, struct selkie_wr
     if (!kv_reconcile_write(node, link, out) || !kv_queue_write(node, link->receiver, out)) {
         return false;
     }
-    session->drained_bytes = node->kv->entries.added_bytes; /* the queue has nothing more for this link */
-    if (!kv_link_has_received(link, KV_LISTS_END)) {        /* P39.15: the neighbour may still ask for more entries */
+    session->added_when_drained = node->kv->entries.added_bytes; /* the queue has nothing more for this link */
+    if (!kv_link_has_received(link, KV_LISTS_END)) { /* P39.15: the neighbour may still ask for more entries */
         return true;
     }
 
     /* Nothing is due, and all Lists are answered, so the neighbour has all that we have. Checked says that, and is also
      * the keepalive. */
     if (!kv_link_has_sent(link, KV_CHECKED) || node->now >= keepalive_time(node, link)) {
-        write_signal(link, out, KV_CHECKED);
+        write_bare_record(link, out, KV_CHECKED);
     }
     if (may_send_synced(node) && !kv_link_has_sent(link, KV_SYNCED)) {
         if (!session->peer.is_synced && !kv_prefix_horizons_write(node, out)) {
             return false;
         }
-        write_signal(link, out, KV_SYNCED);
+        write_bare_record(link, out, KV_SYNCED);
     }
     return kv_marks_write(node, kv_link_bit(link), out);
 }
@@ -395,7 +404,7 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
         return;
     }
     if (session->pending_count == 0) {
-        session->handled_at = node->now; /* the wait for an ack starts */
+        session->acked_at = node->now; /* the wait for an ack starts */
     }
     session->sent_at = node->now;
     session->sent_count++;
@@ -403,13 +412,15 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
     session->pending_count++;
 }
 
-/* Sends frames until the link has nothing left to send, but at most KV_FRAMES_PER_RUN. If the channel is full, the link
- * stays urgent, and the next ack resumes it. */
+/* Sends frames until the link has nothing left to send. Stops early after KV_FRAMES_PER_RUN, and then continues in the
+ * next run of the timers. Also stops if too many bytes are unacknowledged, and then the next ack resumes it. */
 static void send_frames(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     struct kv_session *session = &link->session;
     unsigned char *buffer = node->kv->links.buffer;
+    /* The session stays urgent until all is sent, so that it continues without a pause if we stop early. */
     session->is_urgent = true;
     for (unsigned count = 0; session->is_urgent && session->state != KV_LINK_BROKEN; count++) {
+        /* The first frame need not wait, because sending it discards what earlier sessions have left in the channel. */
         if (session->sent_count > 0 && link_channel_pending(node, member).bytes >= KV_PENDING_BYTES_MAX) {
             return;
         }
@@ -420,7 +431,7 @@ static void send_frames(selkie_node *node, struct kv_link *link, const struct se
         struct selkie_writer out = {buffer, sizeof node->kv->links.buffer, false};
         kv_put_number(&out, kv_link_position(link, session->sent_count, session->sent_hash));
         const unsigned char *records = out.next;
-        session->is_urgent = !fill_frame(node, link, &out);
+        session->is_urgent = !write_all_due_records(node, link, &out);
         SELKIE_ASSERT(!out.failed);
         if (out.next != records) {
             send_frame(node, link, member, (size_t)(out.next - buffer));
@@ -440,7 +451,7 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
     }
     if (kv_queue_may_have(node, link->receiver)) {
         /* Batch updates, unless there are enough for a full frame. */
-        const bool may_fill_frame = node->kv->entries.added_bytes - session->drained_bytes >= KV_FRAME_FULL;
+        const bool may_fill_frame = node->kv->entries.added_bytes - session->added_when_drained >= KV_FRAME_FULL;
         return may_fill_frame ? 0 : session->sent_at + KV_BATCH_US;
     }
     if (!kv_link_has_sent(link, KV_CHECKED)) {
@@ -453,15 +464,16 @@ static uint64_t sending_time(const selkie_node *node, const struct kv_link *link
 
 /* ---- Progress ---- */
 
-/* Notes the frames that the neighbour has acknowledged. The *checkpoint* is a count of frames that cover our whole
- * store: once they are acknowledged, the neighbour has all writes that we had made by then. */
-static void note_handled_frames(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
+/* Notes the frames that the neighbour has acknowledged. The *checkpoint* is the number of frames that we had sent at a
+ * moment when nothing was due on the link. Once that many are acknowledged, the neighbour has our whole store as of
+ * that moment, including our own writes, which a graceful leave waits for. */
+static void note_acked_link_frames(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     struct kv_session *session = &link->session;
     struct kv_own_writes *own = &node->kv->own;
     const uint64_t pending = link_channel_pending(node, member).count;
     if (pending < session->pending_count) {
         session->pending_count = pending;
-        session->handled_at = node->now;
+        session->acked_at = node->now;
     }
     /* The neighbour has all our frames but has not finished reconciling, so it owes us the next step. */
     if (pending == 0 && !session->is_urgent && !kv_link_has_received(link, KV_CHECKED)) {
@@ -469,12 +481,13 @@ static void note_handled_frames(selkie_node *node, struct kv_link *link, const s
     }
     if (session->checkpoint != 0 && session->sent_count - session->pending_count >= session->checkpoint) {
         session->checkpoint = 0;
-        session->is_served = true;
+        session->has_acked_store = true;
         own->delivered_count = max_u64(own->delivered_count, session->checkpoint_writes);
     }
 }
 
-/* If the frames that we have sent cover all our writes, remembers their count. Their acks then confirm those writes. */
+/* Sets a checkpoint if there is none, and we have sent the neighbour all that we have. It records how many frames we
+ * have sent and how many writes we have made. Once those frames are acknowledged, those writes count as delivered. */
 static void set_checkpoint(const selkie_node *node, struct kv_link *link) {
     struct kv_session *session = &link->session;
     if (session->checkpoint == 0 && kv_link_has_sent(link, KV_CHECKED) && !kv_queue_may_have(node, link->receiver)) {
@@ -491,14 +504,17 @@ static uint64_t silence_deadline(const struct kv_link *link) {
         return last_progress_time(session) + KV_OPENING_TIMEOUT_US;
     }
 
-    /* Each direction has its own channel, so neither shows that the other works. */
+    /* Frames that arrive do not prove that our own frames get through, because each direction has its own channel. So
+     * while a frame is pending, only an ack postpones the deadline. */
     const uint64_t idle_us = kv_link_has_sent(link, KV_CHECKED) ? KV_REST_KEEPALIVE_US : KV_KEEPALIVE_US;
     const uint64_t idle_until = last_progress_time(session) + idle_us;
-    const uint64_t ack_due_at = (session->pending_count > 0 ? session->handled_at : idle_until) + KV_SILENCE_US;
+    const uint64_t ack_due_at = (session->pending_count > 0 ? session->acked_at : idle_until) + KV_SILENCE_US;
     return min_u64(ack_due_at, session->answer_due_at);
 }
 
-/* One unanswered opening is no reason for a warning: the neighbour may have crashed without being suspected yet. */
+/* Closes a link that has timed out, and warns the operator if the neighbour counts as alive. An unanswered opening is
+ * reported only if that neighbour has recently failed as our parent, because it may simply have crashed without being
+ * suspected yet. */
 static void time_out_link(selkie_node *node, struct kv_link *link, const struct selkie_member *member) {
     const bool is_opening = link->session.state == KV_LINK_OPENING;
     if (member->state == SELKIE_ALIVE && (!is_opening || kv_topology_has_failed(node, &link->peer))) {
@@ -511,16 +527,17 @@ static void time_out_link(selkie_node *node, struct kv_link *link, const struct 
     kv_link_close(node, link);
 }
 
-/* Returns true if a link that may carry marks has had no ack for KV_STUCK_US. A channel can be stuck forever, as after
- * a restore from a VM snapshot. While members wait, we must detect that within the default timeout of a wait
- * (P39.13). */
+/* Returns true if a link that may carry marks has had no ack for KV_STUCK_US. Its channel may be stuck forever, as
+ * after a restore from a VM snapshot. A mark means that some member has an open wait, and the normal timeout of a link
+ * would take as long as the whole wait. So we reopen the link sooner (P39.13). */
 static bool blocks_marks(selkie_node *node, const struct kv_link *link) {
     const struct kv_session *session = &link->session;
-    const bool may_hold_marks = node->kv->marks.count > 0 && session->is_served && session->pending_count > 0;
-    return may_hold_marks && kv_due_or_wake_at(node, session->handled_at + KV_STUCK_US);
+    const bool may_hold_marks = node->kv->marks.count > 0 && session->has_acked_store && session->pending_count > 0;
+    return may_hold_marks && kv_due_or_wake_at(node, session->acked_at + KV_STUCK_US);
 }
 
-/* P43.16: only a new session shows whether we still lack what we have refused. It also brings the marks again. */
+/* Returns true if it is time to reopen a link on which we have ignored a mark because of a refused update (P43.16). A
+ * new session offers that update again if we still lack it, and also brings the marks again. */
 static bool must_retry_refusal(selkie_node *node, const struct kv_link *link) {
     return link->session.has_ignored_mark && kv_due_or_wake_at(node, link->session.refused_at + KV_REFUSAL_RETRY_US);
 }
@@ -531,16 +548,17 @@ static bool is_link_finished(const selkie_node *node, const struct kv_link *link
     return kv_link_is_temporary(node, link) && is_reconciled && is_idle;
 }
 
-/* P39.13: sessions that keep breaking never reach a timeout, as with a neighbour that is short of memory. So a series
- * of short sessions counts as a failure of the link. */
+/* Counts a series of short sessions as a failure of the link (P39.13). Sessions that keep breaking, as with a neighbour
+ * that is short of memory, never last long enough to time out. */
 static void note_if_flapping(selkie_node *node, struct kv_link *link) {
     if (link->flapping_since != NEVER && link->session.started_at >= link->flapping_since + KV_FLAPPING_US) {
         link->flapping_since = node->now;
-        kv_topology_note_refusal(node, link);
+        kv_topology_avoid_uplink(node, link);
     }
 }
 
-/* Returns false if the link is gone. */
+/* Once a new session is due, starts it, or closes the link if it is only temporary. Returns false if the link is
+ * gone. */
 static bool reopen_if_due(selkie_node *node, struct kv_link *link) {
     if (!kv_due_or_wake_at(node, link->session.reopen_at)) {
         return true;
@@ -573,7 +591,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
     if (!reopen_if_due(node, link) || link->session.state == KV_LINK_BROKEN) {
         return;
     }
-    note_handled_frames(node, link, &member);
+    note_acked_link_frames(node, link, &member);
 
     /* Until we have the neighbour's data, each datagram would cause a handshake and be sent twice. */
     const bool has_data = kv_peer_of(node, &link->peer).kind != KV_PEER_UNKNOWN;
@@ -581,10 +599,10 @@ static void run_link(selkie_node *node, struct kv_link *link) {
         send_frames(node, link, &member);
     }
     if (link->session.state == KV_LINK_BROKEN) {
-        return; /* the frame with our writes was not sent */
+        return; /* a frame could not be sent, so we must not set a checkpoint */
     }
     set_checkpoint(node, link);
-    note_handled_frames(node, link, &member); /* no ack will follow if nothing is pending */
+    note_acked_link_frames(node, link, &member); /* the new checkpoint may be reached already, with no ack to come */
     if (has_data && !link->session.is_urgent) {
         kv_wake_at(node, sending_time(node, link));
     }
@@ -599,7 +617,7 @@ static void run_link(selkie_node *node, struct kv_link *link) {
 
 /* Backwards, because closing a link moves the last link into its place. */
 void kv_links_run(selkie_node *node) {
-    node->kv->links.has_summed = false;
+    node->kv->links.has_sent_salted_sums = false;
     for (unsigned i = node->kv->links.count; i-- > 0;) {
         run_link(node, node->kv->links.all[i]);
     }

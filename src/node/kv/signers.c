@@ -71,14 +71,14 @@ static bool may_keep_untrusted(const selkie_node *node, const struct kv_signer *
 
 /* Keeps a received certificate for the updates that follow it. An untrusted certificate from a link is dropped again,
  * unless we accept unsigned records and have room for it. */
-bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source) {
+bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t sender_bit) {
     struct kv_signer *signer = kv_signers_add(node, certificate);
     if (signer == NULL) {
         return false;
     }
-    const bool is_from_file = source == KV_FILE_BIT || source == KV_MERGE_BIT;
+    const bool is_from_file = sender_bit == KV_FILE_BIT || sender_bit == KV_MERGE_BIT;
     if (is_from_file || signer->validity != CERTIFICATE_UNTRUSTED || may_keep_untrusted(node, signer)) {
-        signer->received_from |= source;
+        signer->received_from |= sender_bit;
     }
     kv_signer_free_if_unused(node, signer);
     return true;

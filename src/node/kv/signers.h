@@ -1,5 +1,6 @@
-/* The certificates that have signed our records. Each is stored once, and sent once to each receiver (P43.2). A signer
- * also knows whether it still counts, so a revocation changes no shared entry.
+/* The certificates that have signed our records. Each is stored once, and sent once to each receiver (P43.2). Whether a
+ * certificate is still valid is stored in its *signer*, to which the entries point. So a revocation changes no shared
+ * entry.
  *
  * A signer stays allocated while an entry refers to it, or while a link or file that has brought it (received_from) may
  * still bring updates that it has signed. An *untrusted* certificate is not from one of our authorities. */
@@ -52,7 +53,7 @@ struct kv_signer *kv_signers_add(selkie_node *node, const struct certificate *ce
 void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer);
 
 /* A link or a file, given as a bit, has brought a certificate. Returns false if out of memory. */
-bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t source);
+bool kv_signers_receive(selkie_node *node, const struct certificate *certificate, uint64_t sender_bit);
 
 /* Forgets what was sent to, and what was received from, these receivers. */
 void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_from);

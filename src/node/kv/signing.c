@@ -34,8 +34,9 @@ bool kv_is_unrestricted(const selkie_node *node, const struct selkie_inet *neigh
     return trust_accepts_unsigned(node) || rights_allow(rights_of(node, neighbour), RIGHT_STORE, "");
 }
 
-/* Tests the neighbour's rights with the key PREFIX + "\1". No pattern contains a control character, so only a right for
- * all keys with the prefix allows that key. */
+/* Returns true if a neighbour may write every key with the horizon's prefix. We test that with one made-up key: the
+ * prefix followed by "\1". No right can name a key with a control character, so only a right for the whole prefix
+ * allows that key. */
 bool kv_may_give_horizon(const selkie_node *node, const struct selkie_inet *neighbour,
                          const struct kv_horizon_record *horizon) {
     char key[KV_HORIZON_PREFIX_MAX + 1];
@@ -51,7 +52,7 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
                                  const struct kv_signer *signer) {
     struct selkie_member active;
     struct signed_data data;
-    if (trust_accepts_unsigned(node)) { /* a member with revoked data is still not listed (P41.5) */
+    if (trust_accepts_unsigned(node)) { /* even then, a member whose data is revoked is not confirmed (P41.5) */
         const bool is_unlisted =
             node->trust != NULL && kv_find_active(node, member, &active) && signed_data_is_missing(node, &active);
         return is_unlisted ? KV_OWNER_UNKNOWN : KV_OWNER_CONFIRMED;
@@ -61,8 +62,8 @@ enum kv_ownership kv_check_owner(const selkie_node *node, const struct selkie_in
     } else if (!kv_find_active(node, member, &active) || !signed_data_find(node, member, &data)) {
         return KV_OWNER_UNKNOWN;
     }
-    const bool has_name = signer != NULL && strcmp(signer->certificate.name, data.certificate.name) == 0;
-    return has_name ? KV_OWNER_CONFIRMED : KV_OWNER_FORGED;
+    const bool has_owner_name = signer != NULL && strcmp(signer->certificate.name, data.certificate.name) == 0;
+    return has_owner_name ? KV_OWNER_CONFIRMED : KV_OWNER_FORGED;
 }
 
 /* ---- Signatures (P43.1) ---- */
@@ -160,7 +161,8 @@ static bool verify_update(selkie_node *node, const struct kv_link *link, const s
     if (kv_rights_allow(certificate->rights, signature->author, update)) {
         return true;
     }
-    /* trust_check_right reports a missing `store:` right. If the signer has that right, the key is an instance record,
+    /* The signer may not write this key, and it only remains to log why. If it lacks the `store:` right,
+     * trust_check_right logs that and returns false. If it has that right, the key must be that of a service instance,
      * which needs `service:` instead. */
     if (trust_check_right(node, certificate, RIGHT_STORE, kv_terminate_key(key, update))) {
         return refuse_update(node, link, update, "describes an instance without the right to its service");
@@ -183,10 +185,9 @@ static void note_possible_replay(selkie_node *node, struct kv_link *link, const 
     }
 }
 
-/* Refuses a relayed update that may be a replay, and corrects the remaining TTL, which is not signed. P43.5, P43.6,
- * P43.17: a record that has once passed a member without the right to its key stays marked as relayed, even if a member
- * with that right forwards it. That member cannot vouch for the record: it may have received its whole store from the
- * relay. */
+/* Refuses a relayed update that may be a replay (P43.6), and otherwise corrects its remaining TTL, which is not signed
+ * (P43.5). An update is *relayed* once it has passed a member that may not write its key. It keeps that flag even if a
+ * member with the right forwards it later, because that member may have got it from the relay (P43.17). */
 static bool admit_from_neighbour(selkie_node *node, struct kv_link *link, const struct kv_entry *ours,
                                  struct kv_update *update) {
     const bool is_from_owner = update->is_ephemeral && node_same_identity(&link->peer, &update->member);
@@ -222,8 +223,9 @@ bool kv_admit(selkie_node *node, struct kv_link *link, const struct kv_entry *ou
     /* P43.10: a copy of a value that we hold brings only a signature, and our TTL stays. */
     const bool keeps_our_timer = ours != NULL && !ours->is_tombstone && kv_entry_has_version(ours, update);
     if (!update->is_tombstone && !keeps_our_timer) {
-        /* P43.5: the remaining TTL cannot exceed the signed TTL. An endorser may have signed too short a TTL, so the
-         * expiry counts as an estimate, which another member can undo. */
+        /* P43.5: the remaining TTL must not exceed the signed TTL. If we have to shorten it noticeably, an endorser may
+         * have signed too short a TTL. So the expiry then counts as an estimate, and a member that still has the value
+         * can restore it. */
         if (update->ttl_us > signature->ttl_us + KV_CLOCK_SKEW_US) {
             update->is_estimated = true;
         }

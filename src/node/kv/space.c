@@ -21,7 +21,7 @@ static struct kv_space *space_of_entry(const selkie_node *node, const struct kv_
 struct kv_account {
     struct kv_tree by_name; /* comes first, for order_accounts */
     uint64_t size, hidden_size;
-    uint64_t next_search_at; /* for its hidden values */
+    uint64_t next_scan_at; /* for its hidden values */
     char name[CERTIFIED_NAME_MAX + 1];
 };
 
@@ -98,21 +98,21 @@ void kv_space_count(selkie_node *node, const struct kv_entry *entry, uint64_t si
 }
 
 static bool is_in_account(const struct kv_entry *entry, const char *name) {
-    const char *owner = entry != NULL ? account_name_of(entry) : NULL;
-    return owner != NULL && strcmp(owner, name) == 0;
+    const char *account_name = entry != NULL ? account_name_of(entry) : NULL;
+    return account_name != NULL && strcmp(account_name, name) == 0;
 }
 
 bool kv_space_shares_account(const struct kv_entry *entry, const struct kv_update *update) {
     return entry->space == kv_space_of(update) && is_in_account(entry, update->signature.signer->certificate.name);
 }
 
-bool kv_space_start_search(selkie_node *node, const struct kv_update *update) {
+bool kv_space_try_start_scan(selkie_node *node, const struct kv_update *update) {
     struct kv_account *account =
         find_account(space_of_update(node, update), update->signature.signer->certificate.name);
-    if (account == NULL || node->now < account->next_search_at) {
+    if (account == NULL || node->now < account->next_scan_at) {
         return false;
     }
-    account->next_search_at = node->now + SELKIE_S(1); /* a signer could cause a search with each record */
+    account->next_scan_at = node->now + SELKIE_S(1); /* or a signer could cause a scan with each record */
     return true;
 }
 
@@ -142,8 +142,9 @@ static bool fits_restricted_share(uint64_t size, const struct kv_entry *old, con
     return fits_size(size, frees_share ? old : NULL, update, restricted_share(limit));
 }
 
-/* Updates of other members may use twice the limit, so that two full halves of a cluster can merge after a
- * partition. */
+/* Returns true if an update of the restricted signer `name` fits into both the share of all restricted signers and the
+ * quota of that name. Both are doubled for updates that members receive, so that two full halves of a cluster can merge
+ * after a partition. */
 static bool fits_twice_the_shares(const selkie_node *node, const char *name, const struct kv_entry *old,
                                   const struct kv_update *update) {
     const struct kv_space *space = space_of_update(node, update);
@@ -188,8 +189,10 @@ static bool fits_own_limit(const selkie_node *node, const struct kv_entry *old, 
     return false;
 }
 
-/* The limits for our writes if we lack `store:*` (P43.7). A restart leaves the hidden values of the former process
- * behind for a minute. They count only in the last check, which is the one that other members apply. */
+/* Returns true if our write fits although we lack `store:*`, and otherwise puts the reason into `text` (P43.7). The
+ * first two checks are our quota and the share of all restricted signers. They leave out hidden values, because a
+ * restart leaves those of the former process behind for a minute. The last check includes them: other members apply it
+ * to our write, and would refuse the write if it failed. */
 static bool fits_own_shares(const selkie_node *node, const struct kv_entry *old, const struct kv_update *update,
                             char *text, size_t text_size) {
     const char *name = trust_own(node)->name;

@@ -43,8 +43,9 @@ bool kv_space_accepts(const selkie_node *node, const struct kv_entry *old, const
 /* These two take a signed update. Returns true if the entry counts for the same restricted name and space. */
 bool kv_space_shares_account(const struct kv_entry *entry, const struct kv_update *update);
 
-/* Returns true, at most once per second, if there are such entries, so that the caller may search for them. */
-bool kv_space_start_search(selkie_node *node, const struct kv_update *update);
+/* Returns true if the caller may scan the store for the values in the account of the update's signer. That is allowed
+ * once a second for each account, and never if there is no such account. */
+bool kv_space_try_start_scan(selkie_node *node, const struct kv_update *update);
 
 /* ---- For entries.c ---- */
 

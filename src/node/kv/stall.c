@@ -31,12 +31,12 @@ void kv_stall_refuse(selkie_node *node, struct kv_link *link, const struct kv_up
     link->session.is_stalled = true; /* the link stays open, because deletes can make space */
 }
 
-/* Reopens the links on which we have refused updates, so that the neighbours send them again. Unless a delete may have
- * made space, the pause grows with the refused bytes. */
+/* Reopens the links on which we have refused updates, so that the neighbours send them again. The pause before that
+ * grows with the refused bytes, unless a value was removed or has shrunk meanwhile. */
 static void retry_when_due(selkie_node *node) {
     struct kv_stall *stall = &node->kv->stall;
     const struct kv_links *links = &node->kv->links;
-    const uint64_t pause_us = stall->has_seen_delete ? 0 : stall->refused_bytes * KV_STALL_US_PER_BYTE;
+    const uint64_t pause_us = stall->may_have_room ? 0 : stall->refused_bytes * KV_STALL_US_PER_BYTE;
     if (!kv_due_or_wake_at(node, stall->refused_at + max_u64(pause_us, KV_STALL_RETRY_US))) {
         return;
     }
@@ -46,7 +46,7 @@ static void retry_when_due(selkie_node *node) {
         }
     }
     stall->refused_bytes = 0;
-    stall->has_seen_delete = false;
+    stall->may_have_room = false;
 }
 
 /* Ends the stall once no update has been refused for longer than a retry takes. Reports it if we may still lack the

@@ -13,7 +13,7 @@ struct kv_stall {
     /* Since the last retry. */
     uint64_t refused_at; /* the first update */
     uint64_t refused_bytes;
-    bool has_seen_delete; /* which may have made space, or removed a refused update */
+    bool may_have_room; /* a value was deleted, has expired, or has shrunk */
 };
 
 /* This link has brought an update that does not fit. */

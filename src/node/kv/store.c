@@ -20,9 +20,9 @@ bool kv_is_announced(const selkie_node *node) {
     return node->kv != NULL && trust_allows(node, RIGHT_STORE_READ, NULL);
 }
 
-/* P43.2: returns true if we treat a member as having no store: we lack the right to the store ourselves, or the
- * member's data is overdue (P41.5). Data that has arrived announces a store only if its member has the right
- * (P41.2). */
+/* With credentials, returns true if we treat a member as having no store: either we lack the right to the store
+ * ourselves (P43.2), or we have waited too long for its member data (P41.5). The member's own right needs no check
+ * here, because member data that announces a store without that right is not accepted (P41.2). */
 static bool is_excluded(const selkie_node *node, const void *identity, bool has_data) {
     struct selkie_member member;
     if (!trust_allows(node, RIGHT_STORE_READ, NULL)) {
@@ -71,8 +71,8 @@ bool kv_peer_is_source(const selkie_node *node, const struct selkie_member *memb
     if (peer.kind != KV_PEER_WITH_STORE || peer.is_stalled || peer.is_file_aside || peer.is_catching_up) {
         return false;
     }
-    /* Version 0.4 announces neither state. It waits for older members, so we count it as a source only if it is older
-     * than we are. Otherwise each would wait for the other. */
+    /* A member of version 0.4 does not announce whether it is synced. It catches up from older members, so we count it
+     * as a source only if it is older than we are. If we waited for a younger one, it would also be waiting for us. */
     return peer.is_synced || kv_compare_ages(member->identity, node_self(node)) < 0;
 }
 
@@ -85,6 +85,8 @@ static uint8_t peer_flags(const struct kv_peer *peer) {
     return (uint8_t)flags;
 }
 
+/* Describes the state of our store as flags, and puts them into our member data if they differ from those that we last
+ * announced. Returns 0 or NO_MEMORY. */
 int kv_peers_announce(selkie_node *node) {
     struct kv *kv = node->kv;
     const struct kv_peer own = {.kind = KV_PEER_WITH_STORE,
@@ -138,7 +140,8 @@ int kv_compare_ages(const void *one, const void *other) {
 
 /* ---- Time, random numbers and the log ---- */
 
-/* The upper bound ensures that a later write can always get a higher valid time, however wrong this clock is. */
+/* The result is capped at half the range of valid times. So however wrong this clock is, a later write can still get a
+ * higher time than ours. */
 uint64_t kv_wall_clock(const selkie_node *node) {
     const struct selkie_host *host = &node->host;
     const uint64_t time = host->wall_clock != NULL ? host->wall_clock(host->ctx) : node->now + node->kv->clock_offset;

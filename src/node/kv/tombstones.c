@@ -3,7 +3,7 @@
 #include "node/kv/store.h"
 
 enum { KV_ENDS_PER_RUN = 1024, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
-enum { KV_STEPS_PER_END = 32 }; /* an eviction goes through all signers and horizons, and so counts as several ends */
+enum { KV_SCANNED_PER_END = 32 }; /* scanning this many signers and horizons costs as much as ending an entry */
 
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
@@ -13,7 +13,7 @@ void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time) {
     }
 }
 
-uint64_t kv_tombstones_limit_horizon(const selkie_node *node, uint64_t horizon) {
+uint64_t kv_tombstones_cap_horizon(const selkie_node *node, uint64_t horizon) {
     const uint64_t lasting_us = node->kv->tombstones.lasting_us;
     const uint64_t wall_clock = kv_wall_clock(node);
     return wall_clock > lasting_us ? min_u64(horizon, wall_clock - lasting_us) : 0;
@@ -21,11 +21,11 @@ uint64_t kv_tombstones_limit_horizon(const selkie_node *node, uint64_t horizon) 
 
 void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time) {
     struct kv_tombstones *tombstones = &node->kv->tombstones;
-    tombstones->claimed_horizon = max_u64(tombstones->claimed_horizon, kv_tombstones_limit_horizon(node, time));
+    tombstones->claimed_horizon = max_u64(tombstones->claimed_horizon, kv_tombstones_cap_horizon(node, time));
 }
 
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
-    return kv_tombstones_limit_horizon(node, node->kv->tombstones.horizon);
+    return kv_tombstones_cap_horizon(node, node->kv->tombstones.horizon);
 }
 
 /* ---- Values ---- */
@@ -35,12 +35,12 @@ uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
 static bool expire_value(selkie_node *node, struct kv_entry *entry) {
     const struct kv_update tombstone = kv_entry_to_update(node, entry);
     const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
-    const uint8_t source = entry->source; /* an early write can still lose after it has expired (P39.26) */
+    const uint8_t provenance = entry->provenance; /* an early write can still lose after it has expired (P39.26) */
     entry = kv_entries_put(node, entry, &tombstone, links);
     if (entry == NULL) {
         return false;
     }
-    entry->source = source;
+    entry->provenance = provenance;
     return true;
 }
 
@@ -48,12 +48,12 @@ static bool expire_value(selkie_node *node, struct kv_entry *entry) {
  * most KV_ENDS_PER_RUN, and leaves the rest to the next run of the timers. */
 static void end_values(selkie_node *node) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
-        struct kv_entry *entry = kv_entries_first_value_to_end(node);
+        struct kv_entry *entry = kv_entries_first_ending_value(node);
         if (entry == NULL || !kv_due_or_wake_at(node, kv_entry_end(entry))) {
             return;
         }
         if (kv_entry_hidden_until(entry) <= node->now) {
-            kv_replays_note_abandoned(node, entry);
+            kv_replays_allow_return(node, entry);
             kv_entries_remove(node, entry);
         } else if (!expire_value(node, entry)) {
             kv_wake_at(node, node->now + KV_RETRY_US);
@@ -70,11 +70,13 @@ static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
     kv_entries_remove(node, entry);
 }
 
-/* Drops a tombstone whose lifetime is over, or extends it. A tombstone with a time in our future stays, so that our
- * writes to its key get a higher time. Otherwise they would lose to the same tombstone on a member that was offline. */
+/* Drops a tombstone whose lifetime is over, or keeps it for another hour. It stays if it still protects against a
+ * replay, or if its time is in our future. In that case, it makes our next write to its key get an even later time.
+ * Without it, that write would lose to the same tombstone on a member that still has it. A tombstone that has been
+ * hidden for too long is always dropped. */
 static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
-    const bool is_abandoned = kv_entry_hidden_until(entry) <= node->now;
-    if (!is_abandoned && (entry->time >= kv_wall_clock(node) || kv_replays_need_tombstone(node, entry))) { /* P39.7 */
+    const bool has_lost_owner = kv_entry_hidden_until(entry) <= node->now;
+    if (!has_lost_owner && (entry->time >= kv_wall_clock(node) || kv_replays_need_tombstone(node, entry))) { /* P39.7 */
         kv_entries_set_end(node, entry, node->now + node->kv->tombstones.brief_us, kv_entry_hidden_until(entry));
     } else {
         collect_tombstone(node, entry);
@@ -101,14 +103,14 @@ static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
  * KV_ENDS_PER_RUN units of work, leaves the rest to the next run of the timers. */
 static void end_tombstones(selkie_node *node, enum kv_space_id space) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
-        struct kv_entry *entry = kv_entries_first_tombstone_to_end(node, space);
+        struct kv_entry *entry = kv_entries_first_ending_tombstone(node, space);
         if (entry == NULL) {
             return;
         }
         if (kv_due_or_wake_at(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
         } else if (has_too_many_tombstones(node->kv, space)) {
-            count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_STEPS_PER_END);
+            count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_SCANNED_PER_END);
             evict_tombstone(node, kv_entries_tombstone_to_evict(node, space));
         } else {
             return;

@@ -22,14 +22,14 @@ struct kv_tombstones {
 /* Raises the horizon, but not into our future. */
 void kv_tombstones_raise_horizon(selkie_node *node, uint64_t time);
 
-/* Returns this time, but none within the lifetime of a lasting tombstone. */
-uint64_t kv_tombstones_limit_horizon(const selkie_node *node, uint64_t horizon);
+/* Returns `horizon`, but at most our wall clock minus the lifetime of a lasting tombstone. */
+uint64_t kv_tombstones_cap_horizon(const selkie_node *node, uint64_t horizon);
 
-/* P43.4: raises claimed_horizon, within that limit. */
+/* P43.4: raises claimed_horizon to this time, capped in that way. */
 void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time);
 
-/* Returns the horizon, but no time within the lifetime of a lasting tombstone. Evictions raise the horizon early, and
- * do not prove that a file is old (P39.16). */
+/* Returns our horizon, capped in that way. Neighbours drop values of an old file because of this horizon (P39.16). An
+ * eviction can raise our horizon to a recent time, which must not make their file count as old. */
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node);
 
 /* Timer. */

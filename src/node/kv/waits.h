@@ -2,9 +2,9 @@
  *
  * A wait raises our *mark*, a number that is flooded behind our writes, so a member that has the number also has the
  * writes. The *origin* is the random ID of our mark. We ask each member for a *confirmation*: the number that it has,
- * and the number that its file has (`stored`). The *tally* sums up the confirmations. The *echo* is the mark coming
- * back on all our links, which shows that we have all that the others had. An *early write*, made before we were
- * synced, needs the echo, because it may be *superseded* by a version that we had not received. */
+ * and the number whose writes it has flushed to its file (`stored`). The *tally* sums up the confirmations. The *echo*
+ * is the mark coming back on all our links, which shows that we have all that the others had. An *early write*, made
+ * before we were synced, needs the echo, because it may be *superseded* by a version that we had not received. */
 #ifndef SELKIE_NODE_KV_WAITS_H
 #define SELKIE_NODE_KV_WAITS_H
 
@@ -37,7 +37,7 @@ struct kv_confirmations {
     struct kv_confirmation *by_slot;       /* of the member */
     uint32_t capacity;
     struct kv_tally tally;
-    uint64_t count_at;           /* when the tally is renewed */
+    uint64_t tally_at;           /* when the tally is renewed */
     struct selkie_cursor cursor; /* the next member to ask in this round */
     uint64_t ask_at, backoff_us;
 };
