@@ -10,7 +10,7 @@
 #define OBJECTION_WAIT_US SELKIE_MS(500) /* without a quorum: how long a pre-candidate waits for objections */
 #define ROUND_US SELKIE_MS(1500)         /* the longest round of an election: half the lease is left to renew it */
 #define RENEW_AFTER_US SELKIE_MS(1250)   /* after the start of the lease */
-#define BACKOFF_US SELKIE_MS(500)        /* the maximum of the random pause after a campaign that failed */
+#define RETRY_PAUSE_US SELKIE_MS(500)    /* the maximum of the random pause after a campaign that failed */
 
 enum { TIMEOUTS_MAX = 5 };
 
@@ -24,8 +24,7 @@ static bool has_quorum_setting(const struct election *election) {
     return election->quorum != 0;
 }
 
-/* This node's own vote is always one of the quorum. */
-static bool is_quorum(const struct election *election, uint32_t other_votes) {
+static bool is_quorum_with_own_vote(const struct election *election, uint32_t other_votes) {
     return other_votes + 1 >= election->quorum;
 }
 
@@ -37,26 +36,26 @@ static bool is_vote_free(const selkie_node *node, const struct election *electio
     return !has_quorum_setting(election) || node->now >= vote_free_at(election);
 }
 
-/* Returns true if the new settings turn voting or the quorum on or off. A campaign cannot continue across such a
- * change. */
-static bool changes_mode(const struct election *election) {
+/* Returns true if the program has asked to turn voting or the quorum on or off, and that is not in force yet. A
+ * campaign cannot continue across such a change. */
+static bool has_pending_mode_change(const struct election *election) {
     const struct election_settings *settings = &election->settings;
     return settings->is_voter != election->is_voter || (settings->quorum == 0) != (election->quorum == 0);
 }
 
 static bool wants_to_lead(const selkie_node *node, const struct election *election) {
-    return eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE && !changes_mode(election) &&
+    return eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE && !has_pending_mode_change(election) &&
            election->handover.successor == 0;
 }
 
-static bool is_vacant_for_us(const selkie_node *node, const struct election *election) {
-    return wants_to_lead(node, election) && voters_is_member(node) && known_leader_term(election) == 0;
+static bool may_fill_vacancy(const selkie_node *node, const struct election *election) {
+    return wants_to_lead(node, election) && voters_can_take_part(node) && known_leader_term(election) == 0;
 }
 
 /* ---- Transitions ---- */
 
-/* We stop leading. Decides when our votes may be released, lets other candidates go first if the lease ran out, and
- * starts the back-off if the term has failed. */
+/* We stop leading. This may delay the release of our votes. If our lease has run out, other candidates go first for a
+ * while. If our work or health check has failed in this term, the back-off begins, in which we are no candidate. */
 static void note_end_of_term(selkie_node *node, struct election *election) {
     /* P36.35: a host with a stop timeout may rely on the lease that it read last, until it confirms that it has
      * stopped. So the voters stay bound until then, or until that lease ends. */
@@ -82,13 +81,13 @@ void election_step_down(selkie_node *node, struct election *election) {
     campaign->role = ROLE_FOLLOWER;
     campaign->is_stopping = false;
     round_close(&election->round);
-    turn_cancel(election);
+    turn_clear_vacancy(election);
     wake_at(node, election, node->now);
 }
 
 /* P36.34: a leader without a stop timeout steps down at once. Otherwise it keeps leading until its host confirms that
- * it has stopped, or the timeout has passed. If the reason is a failing health check, the term counts as failed, so
- * that this node backs off. */
+ * it has stopped, or the timeout has passed. If we resign because a health check fails, that is recorded as a failure,
+ * after which this node is no candidate for a while. */
 static void resign(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     uint64_t timeout_us = election->settings.stop_timeout_us;
@@ -143,7 +142,7 @@ static void become_leader(selkie_node *node, struct election *election, uint64_t
 static void abandon_campaign(selkie_node *node, struct election *election) {
     uint32_t random;
     node_random(node, &random, sizeof random);
-    election->campaign.retry_at = node->now + 1 + random % BACKOFF_US;
+    election->campaign.retry_at = node->now + 1 + random % RETRY_PAUSE_US;
     election_step_down(node, election);
 }
 
@@ -157,7 +156,8 @@ static void start_vote_round(selkie_node *node, struct election *election) {
     }
 }
 
-/* After each timeout the next campaign lasts twice as long, because the voters may be waiting for slow disks. */
+/* Starts a campaign with a new random number. Each campaign that has timed out doubles the time that the next one may
+ * take, because the voters may be waiting for slow disks. */
 static void become_candidate(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     SELKIE_ASSERT(campaign->role == ROLE_PRE_CANDIDATE && has_quorum_setting(election));
@@ -184,26 +184,27 @@ static void finish_pre_vote(selkie_node *node, struct election *election) {
     }
 }
 
-/* A leader steps down when its lease ends (P36.22), when it is no longer a member or another leader has at least its
- * term (P36.23), and when its host takes too long to stop (P36.34). */
+/* A leader steps down when its lease ends (P36.22). It also does when it can no longer take part in elections, when a
+ * higher term is known or another leader has the same term (P36.23), and when its host takes too long to stop
+ * (P36.34). */
 static bool may_keep_leading(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     bool has_lease = node->now < campaign->lease_ends;
     bool is_superseded = campaign->term < election->terms.highest || campaign->term <= election->known.term;
     bool is_stop_overdue = campaign->is_stopping && node->now >= campaign->gives_up_at;
-    return voters_is_member(node) && has_lease && !is_superseded && !is_stop_overdue;
+    return voters_can_take_part(node) && has_lease && !is_superseded && !is_stop_overdue;
 }
 
 /* Returns false if this node must become a follower. Standing for election needs a vacancy. A pre-candidate must also
  * be free to vote for itself, and gives way to the successor of a handover. A candidate gives up once another member
- * has led in its term or a higher one. */
+ * has led in the candidate's term, or in a higher one. */
 static bool is_role_justified(const selkie_node *node, const struct election *election) {
     const struct campaign *campaign = &election->campaign;
     switch (campaign->role) {
     case ROLE_PRE_CANDIDATE: /* P36.16, P36.37 */
-        return is_vacant_for_us(node, election) && is_vote_free(node, election) && !turn_is_yielding(node, election);
+        return may_fill_vacancy(node, election) && is_vote_free(node, election) && !turn_is_yielding(node, election);
     case ROLE_CANDIDATE: /* P36.20 */
-        return is_vacant_for_us(node, election) && campaign->term > election->terms.highest;
+        return may_fill_vacancy(node, election) && campaign->term > election->terms.highest;
     case ROLE_LEADER:
         return may_keep_leading(node, election);
     case ROLE_FOLLOWER:
@@ -213,15 +214,15 @@ static bool is_role_justified(const selkie_node *node, const struct election *el
 }
 
 /* Puts the program's settings in force. Turning voting or the quorum on or off waits until this node is a follower. A
- * new voter casts no vote at first, because a vote that it has forgotten may still bind it. */
+ * new voter casts no vote at first: it may have voted just before a restart, and that vote may still bind it. */
 static void apply_settings(selkie_node *node, struct election *election) {
     const struct election_settings *settings = &election->settings;
-    if (changes_mode(election) && election->campaign.role != ROLE_FOLLOWER) {
+    if (has_pending_mode_change(election) && election->campaign.role != ROLE_FOLLOWER) {
         return; /* until the host has stopped */
     }
     if (settings->is_voter && !election->is_voter) { /* P36.4 */
         vote_quarantine(node, election);
-        turn_restart(node, election);
+        turn_begin_seed_wait(node, election);
     }
     if (settings->is_voter && election->is_voter && settings->quorum != election->quorum) {
         voters_quorum_changed(node, election);
@@ -245,7 +246,8 @@ static void check_role(selkie_node *node, struct election *election) {
     apply_settings(node, election);
 }
 
-/* A follower also wakes when its back-off after a failed term ends, because it may then be a candidate again. */
+/* A follower sets its timer for the end of its back-off, when it becomes a candidate again. During a vacancy,
+ * run_follower keeps the timer within VACANCY_CHECK_US. So a later timer means that the vacancy has just begun. */
 void election_review(selkie_node *node, struct election *election) {
     check_role(node, election);
     if (election->campaign.role != ROLE_FOLLOWER) {
@@ -254,8 +256,8 @@ void election_review(selkie_node *node, struct election *election) {
     if (node->now < election->eligibility.backoff_until) {
         wake_at(node, election, election->eligibility.backoff_until);
     }
-    if (!is_vacant_for_us(node, election)) {
-        turn_cancel(election);
+    if (!may_fill_vacancy(node, election)) {
+        turn_clear_vacancy(election);
         election->campaign.timeouts = 0;
     } else if (election->timers[ELECTION_TIMER_ROLE] > node->now + VACANCY_CHECK_US) {
         wake_at(node, election, node->now); /* the vacancy is new: run_follower is not polling yet */
@@ -263,7 +265,7 @@ void election_review(selkie_node *node, struct election *election) {
 }
 
 /* Frees our own vote, and then those of the other voters. The campaign number 0 means that we led without a quorum, and
- * so without votes. The timer then lets this node stand again. */
+ * so without votes. A follower does not stand while its votes are unreleased, so the timer is set to let it try now. */
 void election_release_votes(selkie_node *node, struct election *election) {
     struct campaign *campaign = &election->campaign;
     if (!campaign->must_release) {
@@ -283,11 +285,12 @@ void election_release_votes(selkie_node *node, struct election *election) {
 
 /* ---- What each role does. These functions may be called at any time ---- */
 
-/* Polls during a vacancy, and starts a pre-vote once nothing is in the way: our last campaign is released, our vote is
- * free, the pause after a failed campaign is over, and the candidates that rank higher have had their turn. */
+/* Polls during a vacancy, and starts a pre-vote once nothing is in the way. The votes of our last campaign must be
+ * released, our own vote must be free, the pause after a failed campaign must be over, and the candidates that rank
+ * higher must have had their turn. */
 static void run_follower(selkie_node *node, struct election *election) {
     const struct campaign *campaign = &election->campaign;
-    if (!is_vacant_for_us(node, election)) {
+    if (!may_fill_vacancy(node, election)) {
         return;
     }
     wake_at(node, election, node->now + VACANCY_CHECK_US);
@@ -295,12 +298,13 @@ static void run_follower(selkie_node *node, struct election *election) {
         return; /* P36.24: the host learns that a term has ended before the next one begins */
     }
     if (!is_vote_free(node, election)) {
-        turn_cancel(election);
+        turn_clear_vacancy(election);
         wake_at(node, election, vote_free_at(election));
     } else if (node->now < campaign->retry_at) {
         wake_at(node, election, campaign->retry_at);
     } else if (has_quorum_setting(election) && !stored_terms_has(node, election, campaign->term)) {
-        /* Our previous term is not stored yet. A new campaign could not win, and would only bind the voters. */
+        /* A candidate leads only once its term is stored in the snapshot, and even our previous term is not stored yet.
+         * So a new campaign could not win, and would only bind the voters. */
         stored_terms_request(node, election, campaign->term);
     } else if (turn_has_come(node, election)) { /* P36.16 */
         become_pre_candidate(node, election);
@@ -328,7 +332,7 @@ static void run_pre_candidate(selkie_node *node, struct election *election) {
     if (is_round_over(node, election)) {
         round_start(node, election, REQUEST_PRE_VOTE, 0, 0);
     }
-    if (is_quorum(election, election->round.granted)) {
+    if (is_quorum_with_own_vote(election, election->round.granted)) {
         finish_pre_vote(node, election);
     } else {
         wake_at(node, election, round_send(node, election));
@@ -345,13 +349,13 @@ static void run_candidate(selkie_node *node, struct election *election) {
         voters_warn(node, election, PROBLEM_ELECTION, "voters may be unreachable, or slow to write their snapshots");
         campaign->timeouts = min_u32(campaign->timeouts + 1, TIMEOUTS_MAX);
         abandon_campaign(node, election);
-    } else if (is_round_over(node, election)) { /* P36.19: older votes would leave too little of the lease */
+    } else if (is_round_over(node, election)) { /* P36.19: a lease from this round would be half over */
         start_vote_round(node, election);
         wake_at(node, election, node->now);
-    } else if (is_quorum(election, round->granted) && stored_terms_has(node, election, campaign->term)) {
+    } else if (is_quorum_with_own_vote(election, round->granted) && stored_terms_has(node, election, campaign->term)) {
         /* P36.19, P36.21: each vote was cast after the round started, so all of them outlast this lease. */
         become_leader(node, election, round->started_at + LEASE_US);
-    } else if (round->refused > 0 && !is_quorum(election, possible_votes)) { /* P36.20 */
+    } else if (round->refused > 0 && !is_quorum_with_own_vote(election, possible_votes)) { /* P36.20 */
         abandon_campaign(node, election);
     } else {
         wake_at(node, election, round_send(node, election));
@@ -378,7 +382,7 @@ static void run_leader(selkie_node *node, struct election *election) {
         round_start(node, election, REQUEST_RENEW, campaign->number, campaign->term);
         (void)round_send(node, election); /* also with a quorum of 1, so that the other voters know the leader */
     }
-    if (round->is_open && is_quorum(election, round->granted)) {
+    if (round->is_open && is_quorum_with_own_vote(election, round->granted)) {
         campaign->lease_ends = round->started_at + LEASE_US;
         round_close(round);
     }
@@ -407,15 +411,16 @@ static void run_role(selkie_node *node, struct election *election) {
     }
 }
 
-/* A new role starts its work at once. A new follower waits until its votes are released, when the call ends. */
+/* If the role changes, the new role runs at once. A new follower is the exception: it must first release its votes,
+ * which happens at the end of the public call. */
 void election_run(selkie_node *node, struct election *election) {
     const struct campaign *campaign = &election->campaign;
-    enum role before;
+    enum role previous_role;
     check_role(node, election);
     do {
-        before = campaign->role;
+        previous_role = campaign->role;
         run_role(node, election);
-    } while (campaign->role != before && campaign->role != ROLE_FOLLOWER);
+    } while (campaign->role != previous_role && campaign->role != ROLE_FOLLOWER);
 }
 
 /* ---- Replies ---- */
@@ -426,7 +431,7 @@ void election_receive_reply(selkie_node *node, struct election *election, struct
     if (!has_quorum_setting(election)) { /* P36.25: the pre-vote only looks for a leader that we do not know yet */
         reply.is_granted = !reply.knows_leader;
     }
-    if (!round_count(node, &election->round, &reply)) {
+    if (!round_count_reply(node, &election->round, &reply)) {
         return;
     }
     terms_note_leader(node, election, reply.highest_term);

@@ -6,8 +6,8 @@
  * from tying up votes and using up terms.
  *
  * A leader that no longer wants to lead *resigns*. If its host needs time to stop, it remains the LEADER and renews its
- * lease until the host confirms. However the term of such a host ends, the votes are kept until it confirms or the
- * lease is over.
+ * lease until the host confirms. Whatever ends the term of such a host, its voters stay bound until the host confirms
+ * or the lease is over.
  *
  * There is a *vacancy* while we know no leader. A *round* sends one request to all voters, and counts their replies.
  * `election->known` is the other member with the highest term in its data. `election->is_voter` and `election->quorum`
@@ -33,7 +33,7 @@ struct campaign {
     uint64_t retry_at;    /* FOLLOWER: starts no campaign before this time */
     unsigned timeouts;    /* of the latest campaigns, in a row */
     bool must_release;    /* FOLLOWER: the campaign has ended, and its votes are still to be released */
-    uint64_t release_at;  /* and not before this time */
+    uint64_t release_at;  /* with `must_release`: the votes are not released before this time */
 };
 
 /* Becomes a follower, from any role. Sends nothing, so it may be called while the engine runs. */
@@ -46,8 +46,8 @@ void election_confirm_stop(selkie_node *node, struct election *election, uint64_
  * is a vacancy. Sends nothing. */
 void election_review(selkie_node *node, struct election *election);
 
-/* Releases the votes of a campaign that has ended, if that is due. The host must know by then that this node does not
- * lead. */
+/* Releases the votes of a campaign that has ended, if that is due. Call it only after the host has been told that this
+ * node no longer leads. */
 void election_release_votes(selkie_node *node, struct election *election);
 
 void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply);

@@ -12,33 +12,34 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
     return view_leadership(node, election, node->now).term != 0;
 }
 
-/* Replies with our verdict and our terms. Our floor normally includes the *clock floor*, the wall-clock time of our
- * start, which replaces a floor that was lost with the snapshot. */
+/* Grants or refuses a request, and adds our highest term and our floor. The floor normally includes the *clock floor*:
+ * the wall-clock time of our start, which keeps terms rising even if our snapshot was lost. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
                        bool is_granted) {
     const struct terms *terms = &election->terms;
-    /* P36.12: a node that has just started omits its clock floor. So a term is at least VOTE_US older than the next
-     * start of its voters, and their wall clocks may differ by that much. */
-    bool shares_clock = election->is_voter && !vote_is_quarantined(node, election);
+    /* P36.12: for VOTE_US after it becomes a voter, a node leaves out its clock floor. So a term that derives from our
+     * clock floor is already VOTE_US old when it is first used. A voter that later restarts without its snapshot then
+     * gets a clock floor above that term, even if its wall clock is up to VOTE_US behind ours. */
+    bool includes_clock_floor = election->is_voter && !vote_is_quarantined(node, election);
     const struct leader_reply reply = {.token = token,
                                        .is_granted = is_granted,
                                        .knows_leader = knows_leader(node, election),
                                        .highest_term = terms->highest,
-                                       .term_floor = shares_clock ? terms_floor(node, election) : terms->floor,
+                                       .term_floor = includes_clock_floor ? terms_floor(node, election) : terms->floor,
                                        .voter = *node_self(node)};
     leader_wire_send_reply(node, to, election->name, &reply);
 }
 
-/* At the end of a call: sends the deferred reply if its vote is stored. P36.7: a vote that is not on disk could be cast
- * again after a restart. The reply is dropped if the vote no longer stands. The campaign 0 means that none is
- * deferred. */
+/* Sends the deferred reply to a Vote, once the vote is stored in the snapshot. P36.7: a vote that is not on disk could
+ * be cast again after a restart. The reply is dropped if we have since voted for another campaign, been released, or
+ * stopped taking part. The campaign 0 means that no reply is deferred. */
 static void send_deferred_reply(selkie_node *node, struct election *election) {
     struct deferred_reply *deferred = &election->deferred;
     const struct vote *vote = &election->vote;
     if (deferred->campaign == 0) {
         return;
     }
-    if (deferred->campaign != vote->campaign || vote->is_released || !voters_is_member(node)) {
+    if (deferred->campaign != vote->campaign || vote->is_released || !voters_can_take_part(node)) {
         deferred->campaign = 0;
     } else if (stored_terms_has(node, election, vote->term)) {
         deferred->campaign = 0;
@@ -51,6 +52,8 @@ static bool would_vote(const selkie_node *node, const struct election *election)
     return election->is_voter && node->now >= vote_free_at(election) && !knows_leader(node, election);
 }
 
+/* A Release announces the sender's highest term. It may also end a campaign, which frees our vote, and may name a
+ * successor. In those two cases the timer runs at once, because it may now be our turn to stand. */
 static void receive_release(selkie_node *node, struct election *election, const struct leader_request *release) {
     terms_note_leader(node, election, release->term);
     if (release->campaign != 0) {
@@ -98,11 +101,12 @@ static void answer_request(selkie_node *node, struct election *election, const s
 
 enum { RESTORED_ELECTIONS_MAX = SELKIE_NODE_CLUSTER_ELECTIONS_MAX + SELKIE_NODE_ELECTIONS_MAX };
 
-/* Restores the terms of one election from the snapshot. If the election cannot be added, its floor goes into
- * `forgotten_floor`, with which each new election starts, so that its terms still rise. */
+/* Restores the terms of one election from the snapshot. If the election cannot be added to the list, its floor raises
+ * `forgotten_floor`. Every election that is added later starts with that floor, so the terms of this one still rise if
+ * it comes back. */
 static void restore_terms(selkie_node *node, const struct terms_record *record) {
     uint64_t added_by = 0;
-    (void)selkie_get_u64(&node->snapshot.shares, &added_by); /* P42.20: whose quota of elections it counts towards */
+    (void)selkie_get_u64(&node->snapshot.shares, &added_by); /* P42.20: the certified name that added the election */
     struct election *election = table_find(node, record->name);
     if (election == NULL && entry_is_name(record->name) && node->leader.named_count < RESTORED_ELECTIONS_MAX) {
         election = table_add_election(node, record->name);
@@ -140,28 +144,30 @@ static bool peer_may_request(selkie_node *node, const char *name, const struct l
     /* A Release without a campaign only announces a term. Operators may send it, and a Transfer, without being
      * voters. */
     const bool announces_term = request->type == REQUEST_RELEASE && request->campaign == 0;
-    const bool is_for_operators = request->type == REQUEST_TRANSFER || announces_term;
-    if (is_for_operators && node->peer != NULL && rights_allow(node->peer->certificate.rights, RIGHT_OPERATE, NULL)) {
+    const bool operators_may_send = request->type == REQUEST_TRANSFER || announces_term;
+    if (operators_may_send && node->peer != NULL && rights_allow(node->peer->certificate.rights, RIGHT_OPERATE, NULL)) {
         return true;
     }
     return peer_may_vote(node, name);
 }
 
-/* P42.19: logs who has made our terms jump, so that an operator can trace it. An ordinary campaign is not logged.
- * `before` has our terms before the payload, and `request` is NULL for a reply. A *bare* Release names neither a
- * campaign nor a successor, and only announces a term. */
-static void log_new_term(selkie_node *node, struct election *election, const struct terms *before,
-                         const struct leader_request *request) {
+/* P42.19: logs who has made our terms jump, so that an operator can trace it. `before` has our terms before the
+ * payload, and `request` is NULL for a reply. A *bare* Release names neither a campaign nor a successor, and only
+ * announces a term. Three cases are logged: a bare Release has raised the highest term; another payload has raised it
+ * unexpectedly; or the floor has risen by more than 1, to above the wall clock. */
+static void log_term_jump(selkie_node *node, struct election *election, const struct terms *before,
+                          const struct leader_request *request) {
     const struct terms *terms = &election->terms;
     const bool is_release = request != NULL && request->type == REQUEST_RELEASE;
     const bool is_bare_release = is_release && request->campaign == 0 && request->successor == 0;
-    /* An ordinary campaign has raised our floor with its vote before it leads, and raises the floor by only 1. */
-    const uint64_t expected_highest = is_release ? before->highest : before->floor;
+    /* An ordinary campaign raises our floor by 1 when we vote for it, and later leads in that term. So the highest term
+     * normally rises only up to the old floor. An ordinary Release does not raise it at all. */
+    const uint64_t highest_without_jump = is_release ? before->highest : before->floor;
     if (is_bare_release && terms->highest > before->highest) {
         voters_log_raised_term(node, election, false, terms->highest);
-    } else if (terms->highest > expected_highest) {
+    } else if (terms->highest > highest_without_jump) {
         voters_log_announced_term(node, election, terms->highest);
-    } else if (terms->floor > max_u64(before->floor + 1, terms_now(node))) {
+    } else if (terms->floor > max_u64(before->floor + 1, terms_wall_clock(node))) {
         voters_log_announced_term(node, election, terms->floor);
     }
 }
@@ -170,14 +176,14 @@ void leader_receive_request(selkie_node *node, const struct selkie_inet *from, c
                             size_t size) {
     struct leader_request request;
     char name[ELECTION_NAME_SIZE];
-    if (!voters_is_member(node) || !leader_wire_read_request(node, name, &request, payload, size)) {
+    if (!voters_can_take_part(node) || !leader_wire_read_request(node, name, &request, payload, size)) {
         return;
     }
     struct election *election = table_find(node, name);
     if (election != NULL && peer_may_request(node, name, &request)) {
         const struct terms before = election->terms;
         answer_request(node, election, from, &request);
-        log_new_term(node, election, &before, &request);
+        log_term_jump(node, election, &before, &request);
     }
 }
 
@@ -194,7 +200,7 @@ void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, con
     if (election != NULL && !is_from_other_peer(node, &reply.voter) && peer_may_vote(node, name)) {
         const struct terms before = election->terms;
         election_receive_reply(node, election, reply);
-        log_new_term(node, election, &before, NULL);
+        log_term_jump(node, election, &before, NULL);
     }
 }
 
@@ -206,10 +212,10 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
     bool is_data = notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
     turn_notify(node, notification);
     if (is_data) {
-        known_add_elections_of(node, &notification->member);
+        table_add_elections_of(node, &notification->member);
     }
     FOR_EACH_ELECTION(node, election) {
-        known_notify(node, election, notification);
+        known_leader_notify(node, election, notification);
         round_notify(&election->round, notification);
         if (is_data || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN) {
             voters_changed(node, election);
@@ -218,7 +224,8 @@ void leader_notify(selkie_node *node, const struct selkie_notification *notifica
     }
 }
 
-/* P36.25: a leader without a quorum has no lease that would tell it that the others have moved on. */
+/* P36.25: after a pause that was long enough for the others to declare us failed, they may have another leader. With a
+ * quorum, our lease has then expired. Without one there is no lease, so we step down here. */
 void leader_paused(selkie_node *node, uint64_t duration_us) {
     const uint64_t failed_after_us = node_failed_after(node);
     FOR_EACH_ELECTION(node, election) {
@@ -234,17 +241,17 @@ void leader_moved(selkie_node *node) {
     FOR_EACH_ELECTION(node, election) {
         election_step_down(node, election);
         vote_quarantine(node, election);
-        turn_restart(node, election);
+        turn_begin_seed_wait(node, election);
     }
 }
 
 void leader_run(selkie_node *node) {
     static void (*const handlers[ELECTION_TIMER_COUNT])(selkie_node *, struct election *) = {
         [ELECTION_TIMER_ROLE] = election_run,
-        [ELECTION_TIMER_STALE] = known_depose_stale,
+        [ELECTION_TIMER_STALE] = known_leader_depose_stale,
         [ELECTION_TIMER_QUORUM] = voters_check_quorum,
         [ELECTION_TIMER_HANDOVER] = handover_repeat};
-    known_add_missing_elections(node);
+    table_add_missing_elections(node);
     FOR_EACH_ELECTION(node, election) {
         for (unsigned timer = 0; timer < ELECTION_TIMER_COUNT; timer++) {
             if (election->timers[timer] <= node->now) {
@@ -267,8 +274,9 @@ static void follow_own_instances(selkie_node *node) {
     }
 }
 
-/* The callback may change or free anything, so this returns after each one, and is called again. Only when the host
- * knows all leaders do we publish our terms, release votes and send replies. */
+/* The host's callback may change or free anything, so this function returns after each callback, and is called again.
+ * We publish our terms, release votes and send deferred replies only once the host knows the current leader of every
+ * election. */
 bool leader_deliver(selkie_node *node) {
     follow_own_instances(node);
     FOR_EACH_ELECTION(node, election) {
@@ -281,7 +289,7 @@ bool leader_deliver(selkie_node *node) {
     FOR_EACH_ELECTION(node, election) {
         election_release_votes(node, election);
         send_deferred_reply(node, election);
-        known_check_stale(node, election);
+        known_leader_check_stale(node, election);
     }
     return false;
 }

@@ -15,10 +15,10 @@
 void leader_init(selkie_node *node);
 void leader_free(selkie_node *node);
 
-/* Follows the engine. */
+/* Handles a notification of the engine, in all elections. */
 void leader_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* This process was paused for so long. */
+/* This process did not run for `duration_us`. After a long pause, a leader without a quorum steps down. */
 void leader_paused(selkie_node *node, uint64_t duration_us);
 
 /* This node has got another address. */
@@ -32,8 +32,8 @@ void leader_receive_request(selkie_node *node, const struct selkie_inet *from, c
                             size_t size);
 void leader_receive_reply(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload, size_t size);
 
-/* At the end of a call: tells the host if a leader has changed, and then the other members. Returns false if the host
- * was not called. */
+/* At the end of a public call: tells the host of one change of a leader, and returns true. If there is no such change,
+ * tells the other members what has changed, and returns false. */
 bool leader_deliver(selkie_node *node);
 
 #endif

@@ -112,8 +112,8 @@ static void send_request(selkie_node *node, const struct election *election, con
     leader_wire_send_request(node, &voter->address, election->name, &request);
 }
 
-/* Sends in batches, so that the replies fit into the socket's buffer. After the last voter it waits for RETRANSMIT_US,
- * and starts again with the first. */
+/* Sends in batches, so that the replies fit into the socket's buffer. `round->next` is the place in the member list at
+ * which the next batch continues. After the last voter, it waits for RETRANSMIT_US and starts again with the first. */
 uint64_t round_send(selkie_node *node, struct election *election) {
     struct round *round = &election->round;
     struct voter voter;
@@ -147,7 +147,7 @@ void round_release_all(selkie_node *node, const struct election *election, const
 /* ---- Replies ---- */
 
 /* A voter that has refused may still grant a repeated request, but a grant is final. */
-bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply) {
+bool round_count_reply(selkie_node *node, struct round *round, const struct leader_reply *reply) {
     struct selkie_member member;
     if (!round->is_open || reply->token != token_for(round, &reply->voter)) {
         return false; /* P36.18: it answers another round, or a request to another address */

@@ -35,13 +35,13 @@ void round_close(struct round *round);
 /* Asks voters that have not granted the request, if that is due. Returns when to call it again. */
 uint64_t round_send(selkie_node *node, struct election *election);
 
-/* Counts a reply. Returns false if it does not belong to the open round. */
-bool round_count(selkie_node *node, struct round *round, const struct leader_reply *reply);
+/* Returns false if the reply does not belong to the open round, or cannot be recorded. */
+bool round_count_reply(selkie_node *node, struct round *round, const struct leader_reply *reply);
 
-/* Follows the engine. */
+/* Handles a notification of the engine: forgets the verdict of a member that is removed. */
 void round_notify(struct round *round, const struct selkie_notification *notification);
 
-/* Sends all voters a Release. A voter that misses this waits until its vote expires. */
+/* Sends all other voters a Release. A voter that does not get it stays bound until its vote expires. */
 void round_release_all(selkie_node *node, const struct election *election, const struct leader_request *release);
 
 void round_free(selkie_node *node, struct round *round);

@@ -9,16 +9,16 @@
 
 #define PUBLISH_RETRY_US SELKIE_MS(250)
 
-/* Returns what our member data should say about an election. It has a new term only after our host has been told of
- * it. */
+/* Returns what our member data should say about an election. The entry shows our term only after our host has been told
+ * that we lead in it. */
 static struct published_entry current_entry(const selkie_node *node, const struct election *election) {
     uint64_t term = view_own_term(election, node->now);
     return (struct published_entry){.is_voter = election->is_voter || election->settings.is_voter,
                                     .is_candidate = eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE,
-                                    .term = term == election->told.term ? term : 0};
+                                    .term = term == election->reported.term ? term : 0};
 }
 
-/* Writes an entry for each election in which we vote into our member data; for the unnamed election only with
+/* Writes an entry into our member data for each election in which we vote. The unnamed election is included only with
  * `with_unnamed`. Asks for gossip if the bytes have changed. Returns 0, TOO_LARGE or NO_MEMORY. */
 static int write_entries(selkie_node *node, bool with_unnamed) {
     unsigned char bytes[SELKIE_DATA_MAX];
@@ -37,19 +37,20 @@ static int write_entries(selkie_node *node, bool with_unnamed) {
     if (writer.failed) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    const struct selkie_reader before = tags_read_section(node->tags.data, node->tags.size, SECTION_ELECTIONS);
+    const struct selkie_reader published = tags_read_section(node->tags.data, node->tags.size, SECTION_ELECTIONS);
     size_t size = sizeof bytes - writer.left;
-    if (size == before.left && (size == 0 || memcmp(bytes, before.next, size) == 0)) {
+    if (size == published.left && (size == 0 || memcmp(bytes, published.next, size) == 0)) {
         return 0;
     }
     node->leader.publisher.must_gossip = true;
     return tags_set_section(node, SECTION_ELECTIONS, bytes, size);
 }
 
-/* Writes all entries, and decides whether the unnamed election gets one. Programs that call selkie_node_set_can_lead
- * may have left no space for it. For them it is written only to say that this node is not a candidate, and only if it
- * fits. Without it, the other candidates merely wait in vain for us to stand. */
-static int write_section(selkie_node *node) {
+/* Writes all entries, and decides whether the unnamed election gets one. A program that uses selkie_node_set_can_lead
+ * (`is_implicit`) may have left no space for that entry in its member data. A voter without the entry counts as a
+ * candidate. So for such a program the entry is written only while this node is no candidate, and only if it fits. If
+ * it does not fit, the other candidates merely wait in vain for us to stand. */
+static int write_elections_section(selkie_node *node) {
     const struct election *unnamed = &node->leader.unnamed;
     if (!unnamed->settings.is_implicit) {
         return write_entries(node, true);
@@ -75,7 +76,7 @@ static int write_unnamed_term(selkie_node *node) {
 static int publish_entries(selkie_node *node) {
     int error = write_unnamed_term(node);
     if (error == 0) {
-        error = write_section(node);
+        error = write_elections_section(node);
     }
     node->leader.publisher.is_incomplete = error != 0;
     if (error == 0) {
@@ -101,8 +102,9 @@ static bool may_publish(const selkie_node *node) {
     if (node_is_leaving(node)) {
         return !node_has_announced_leave(node);
     }
-    /* A revoked node keeps its entries current, because its next credential may have fewer rights. */
-    return voters_is_member(node) || trust_is_revoked(node);
+    /* A revoked node still updates its entries. Its next credential may have fewer rights, so the program must be able
+     * to leave elections before then. */
+    return voters_can_take_part(node) || trust_is_revoked(node);
 }
 
 /* A write that fails is tried again after PUBLISH_RETRY_US. Gossip starts at once, so that the others learn of a new
@@ -131,8 +133,9 @@ static void replace_settings(selkie_node *node, struct election *election, const
     eligibility_read_instances(node, election);
 }
 
-/* Applies new settings, and keeps a voter's suspension of its candidacy. The entry is written at once, so that the call
- * can fail, with the old settings restored, if the entry does not fit. Later changes keep its size. */
+/* Makes this node a voter with these settings. A voter that the program has suspended as a candidate stays suspended.
+ * The entry is written at once: if it does not fit into the member data, the old settings are restored and the call
+ * fails. Later changes of the candidacy or the term do not change the entry's size. */
 static int become_voter(selkie_node *node, struct election *election, struct election_settings settings) {
     const struct election_settings before = election->settings;
     settings.is_voter = true;
@@ -193,13 +196,13 @@ int leader_join_election(selkie_node *node, const struct selkie_node_election_op
         return trust_refuse(node, RIGHT_VOTE, name);
     }
     struct election *election = table_find(node, name);
-    bool is_new = name[0] != '\0' && (election == NULL || !election->settings.is_voter);
-    if (is_new && count_joined_elections(node) >= SELKIE_NODE_ELECTIONS_MAX) {
+    bool counts_towards_limit = name[0] != '\0' && (election == NULL || !election->settings.is_voter);
+    if (counts_towards_limit && count_joined_elections(node) >= SELKIE_NODE_ELECTIONS_MAX) {
         return SELKIE_NODE_E_TOO_MANY;
     }
     if (election == NULL) {
-        (void)table_free_slot(node); /* the elections of others do not crowd out our own */
-        election = known_add_election(node, name);
+        (void)table_make_room(node); /* if the list stays full, our own election is added all the same */
+        election = table_add_election_with_leader(node, name);
     }
     if (election == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
@@ -254,8 +257,8 @@ int leader_set_candidate(selkie_node *node, const char *name, bool is_candidate)
     return 0;
 }
 
-/* The program reports that its work in this term has failed. The back-off that follows ends our candidacy, so the
- * review makes a leader resign. A term other than our latest is ignored. */
+/* The program reports that its work in this term has failed. After a failure this node is no candidate for a while, so
+ * election_review makes it resign if it still leads. Any term but the latest in which we have led is ignored. */
 int leader_step_down(selkie_node *node, const char *name, uint64_t term) {
     struct election *election = find_joined_election(node, name);
     if (election == NULL) {
@@ -278,8 +281,8 @@ int leader_confirm_stop(selkie_node *node, const char *name, uint64_t term) {
 
 /* ---- Calls on any member ---- */
 
-/* Finds an election for a handover or a raised term, and checks our right to that. A named election without voters
- * counts as unknown. Returns 0, or the error for the program. */
+/* Finds the election in which the program wants to request a handover or raise the term, and checks that our credential
+ * allows that. A named election without voters counts as unknown. Returns 0, or the error for the program. */
 static int find_election_to_operate(selkie_node *node, const char *name, struct election **found) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -292,9 +295,9 @@ static int find_election_to_operate(selkie_node *node, const char *name, struct 
         return SELKIE_NODE_E_NOT_ALLOWED;
     }
     struct election *election = table_find(node, name);
-    bool is_visible = election != NULL && (election->name[0] == '\0' || voters_count(node, election).voters != 0);
+    bool is_known = election != NULL && (election->name[0] == '\0' || voters_count(node, election).voters != 0);
     *found = election;
-    return is_visible ? 0 : SELKIE_NODE_E_UNKNOWN_ELECTION;
+    return is_known ? 0 : SELKIE_NODE_E_UNKNOWN_ELECTION;
 }
 
 int leader_transfer(selkie_node *node, const char *name, const struct selkie_inet *to) {
@@ -308,8 +311,8 @@ int leader_transfer(selkie_node *node, const char *name, const struct selkie_ine
     return error;
 }
 
-/* See selkie_node_raise_election_term. Unless the leader already has a higher term, we act as if a member had led in
- * `term` + 1. That deposes the leader, and later terms are higher still. */
+/* See selkie_node_raise_election_term. Unless the leader's term is already above `term`, we act as if a member had led
+ * in `term` + 1. That makes the leader stale, so that it is told to step down, and later terms are higher still. */
 int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
     if (term > SELKIE_NODE_RAISED_TERM_MAX) {
         return SELKIE_NODE_E_INVALID;
@@ -323,7 +326,7 @@ int leader_raise_term(selkie_node *node, const char *name, uint64_t term) {
         terms_note_leader(node, election, term + 1);               /* so that a leader in this very term is stale too */
         snapshot_change(node, true);
         voters_log_raised_term(node, election, true, term + 1);
-        if (trust_own(node) != NULL) { /* P42.19: tell the voters ourselves, so that they log who raised it */
+        if (trust_own(node) != NULL) { /* P42.19: with a certificate, tell the voters, who then log our name */
             const struct leader_request release = {.type = REQUEST_RELEASE, .term = election->terms.highest};
             round_release_all(node, election, &release);
         }

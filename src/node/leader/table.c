@@ -11,11 +11,12 @@
 /* P42.20: how many elections one certificate name can add to the list. */
 enum { MEMBER_SHARE = 4 * SELKIE_NODE_ELECTIONS_MAX, GROUP_SHARE = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / 2 };
 
-/* The scores are those of the owners of a key, all with the weight 1. Each election has its own, which spreads the
- * leaders over the members. */
+/* Derives the key of the candidates' scores from the election's name. So each election ranks the candidates
+ * differently, which spreads the leaders over the members. The scores equal those for the owners of a key with this
+ * name, if all weights are 1. */
 static void init_turn(struct election *election) {
     const char *key = election->name[0] != '\0' ? election->name : "leader";
-    election->turn = (struct turn){.eligible_since = NEVER, .vacant_since = NEVER};
+    election->turn = (struct turn){.seed_wait_began = NEVER, .vacant_since = NEVER};
     crypto_generichash(election->turn.key, sizeof election->turn.key, (const unsigned char *)key, strlen(key), NULL, 0);
 }
 
@@ -76,7 +77,7 @@ struct election *table_find(const selkie_node *node, const char *given) {
 
 static bool is_election_in_use(const selkie_node *node, const struct election *election) {
     return election->is_voter || election->settings.is_voter || election->published.is_voter ||
-           election->campaign.must_release || election->told.term != 0 || voters_count(node, election).voters != 0;
+           election->campaign.must_release || election->reported.term != 0 || voters_count(node, election).voters != 0;
 }
 
 static void forget_election(selkie_node *node, struct election *election) {
@@ -84,10 +85,10 @@ static void forget_election(selkie_node *node, struct election *election) {
     remove_election(node, election);
 }
 
-/* Returns true if this certified name may add an election. If it has used its share, this drops one of its unused
- * elections, and returns false if there is none. Unsigned data has no name, and no share applies. A name that begins
- * with `*` is that of a group of members. */
-static bool free_slot_in_share(selkie_node *node, const char *certified_name) {
+/* Returns true if this certified name may add an election. If the name has used up its share, this drops one of its
+ * elections that is not in use, and returns false if all are in use. `certified_name` is NULL for unsigned data, which
+ * has no limit. A name that begins with `*` belongs to a group of members, and has a larger share. */
+static bool make_room_in_share(selkie_node *node, const char *certified_name) {
     const uint64_t added_by = certified_name_hash(certified_name);
     uint32_t count = 0;
     FOR_EACH_ELECTION(node, election) {
@@ -111,7 +112,7 @@ static bool free_slot_in_share(selkie_node *node, const char *certified_name) {
     return false;
 }
 
-bool table_free_slot(selkie_node *node) {
+bool table_make_room(selkie_node *node) {
     struct leader *leader = &node->leader;
     LIST_EACH_SAFE (election, &leader->elections, struct election, link) {
         bool is_full = leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
@@ -122,8 +123,8 @@ bool table_free_slot(selkie_node *node) {
     return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
 }
 
-/* Keeps the list sorted by name. The election may have been dropped earlier, so it starts with the highest floor of all
- * dropped elections. */
+/* Keeps the list sorted by name. We may have known this election before and dropped it, and its terms must still rise.
+ * So it starts with the highest floor of all dropped elections. */
 struct election *table_add_election(selkie_node *node, const char *name) {
     struct election *election = node_allocate(node, sizeof *election);
     if (election == NULL) {
@@ -150,7 +151,8 @@ struct election *table_add_election(selkie_node *node, const char *name) {
 
 /* ---- Leaders ---- */
 
-/* P36.2: of two members with the same term, every node chooses the same one. */
+/* Makes this member the known leader if its data has the highest term so far. P36.2: of two members with the same term,
+ * the one with the higher identity wins, so that every node chooses the same one. */
 static void consider_as_leader(selkie_node *node, struct election *election, const struct selkie_member *member) {
     struct known_leader *known = &election->known;
     const struct voter_entry entry = voters_entry_of(node, election, member);
@@ -171,8 +173,7 @@ static void search_leader(selkie_node *node, struct election *election) {
     }
 }
 
-/* Keeps the known leader current when a member has new data, is down, or has a new identity. */
-void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification) {
+void known_leader_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification) {
     const struct known_leader *known = &election->known;
     const struct selkie_member *member = &notification->member;
     bool is_data = notification->kind == SELKIE_NOTIFY_MEMBER_DATA;
@@ -189,7 +190,7 @@ void known_notify(selkie_node *node, struct election *election, const struct sel
 
 /* ---- Elections ---- */
 
-struct election *known_add_election(selkie_node *node, const char *name) {
+struct election *table_add_election_with_leader(selkie_node *node, const char *name) {
     struct election *election = table_add_election(node, name);
     if (election != NULL) {
         search_leader(node, election);
@@ -221,11 +222,11 @@ static void warn_of_share(selkie_node *node, const char *certified_name) {
 /* Adds an election that another member's data names, and charges it to the share of that member's certified name. Logs
  * the reason and returns false if that is not possible. */
 static bool add_announced_election(selkie_node *node, const char *name, const char *certified_name) {
-    if (!table_free_slot(node)) {
+    if (!table_make_room(node)) {
         warn_of_limit(node);
         return false;
     }
-    struct election *election = known_add_election(node, name);
+    struct election *election = table_add_election_with_leader(node, name);
     if (election == NULL) {
         problem_report(node, PROBLEM_MEMORY, NULL, "this member learns late of an election");
         return false;
@@ -234,9 +235,9 @@ static bool add_announced_election(selkie_node *node, const char *name, const ch
     return true;
 }
 
-/* While the list is full, only the periodic rescan adds elections, because searching a full list for an unused one is
- * slow. */
-void known_add_elections_of(selkie_node *node, const struct selkie_member *member) {
+/* Once an election could not be added, `lacks_capacity` stops further attempts until the next rescan, because searching
+ * a full list for an unused election is slow. */
+void table_add_elections_of(selkie_node *node, const struct selkie_member *member) {
     if (member->state == SELKIE_DOWN) {
         return;
     }
@@ -252,7 +253,7 @@ void known_add_elections_of(selkie_node *node, const struct selkie_member *membe
         if (table_find(node, entry.name) != NULL) {
             continue;
         }
-        if (!free_slot_in_share(node, certified_name)) {
+        if (!make_room_in_share(node, certified_name)) {
             warn_of_share(node, certified_name);
             note_missing_election(node);
             return;
@@ -264,9 +265,9 @@ void known_add_elections_of(selkie_node *node, const struct selkie_member *membe
     }
 }
 
-/* Rescans all members. An election that is still missing sets `rescan_at` again. If none is, the warning about the
- * limit may be logged again in future. */
-void known_add_missing_elections(selkie_node *node) {
+/* Rescans all members. If an election is still missing, that sets `rescan_at` again. Otherwise all elections fit, and
+ * the warning about the limit is logged anew when the list next overflows. */
+void table_add_missing_elections(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     if (node->now < node->leader.rescan_at) {
@@ -276,7 +277,7 @@ void known_add_missing_elections(selkie_node *node) {
     node->leader.rescan_at = NEVER;
     node->leader.lacks_capacity = false;
     while (selkie_next(node->engine, &cursor, &member)) {
-        known_add_elections_of(node, &member);
+        table_add_elections_of(node, &member);
     }
     if (node->leader.rescan_at == NEVER) {
         node->leader.has_warned_of_limit = false;
@@ -294,7 +295,7 @@ uint64_t known_leader_term(const struct election *election) {
     return is_stale(election) ? 0 : election->known.term;
 }
 
-static void schedule_notice(selkie_node *node, struct election *election, uint64_t delay_us) {
+static void schedule_stale_release(selkie_node *node, struct election *election, uint64_t delay_us) {
     uint32_t random;
     node_random(node, &random, sizeof random);
     uint64_t spread_us = random % ((selkie_active_count(node->engine) + 1) * SPREAD_US);
@@ -302,19 +303,19 @@ static void schedule_notice(selkie_node *node, struct election *election, uint64
 }
 
 static bool may_depose(const selkie_node *node, const struct election *election) {
-    return voters_is_member(node) && voters_may_operate(node, election->name);
+    return voters_can_take_part(node) && voters_may_operate(node, election->name);
 }
 
-void known_check_stale(selkie_node *node, struct election *election) {
+void known_leader_check_stale(selkie_node *node, struct election *election) {
     if (is_stale(election) && may_depose(node, election) && election->timers[ELECTION_TIMER_STALE] == NEVER) {
-        schedule_notice(node, election, 0);
+        schedule_stale_release(node, election, 0);
     }
 }
 
-void known_depose_stale(selkie_node *node, struct election *election) {
+void known_leader_depose_stale(selkie_node *node, struct election *election) {
     if (is_stale(election) && may_depose(node, election)) {
         const struct leader_request request = {.type = REQUEST_RELEASE, .term = election->terms.highest};
         leader_wire_send_request(node, &election->known.member, election->name, &request);
-        schedule_notice(node, election, REPEAT_US);
+        schedule_stale_release(node, election, REPEAT_US);
     }
 }

@@ -1,11 +1,12 @@
 /* The elections that this node knows, whether it votes in them or not: a list by name, which starts with the unnamed
  * election. Elections share nothing but the member data, the snapshot and one deadline.
  *
- * An election without voters stays in the list, with its terms, until another election needs its slot.
+ * An election without voters stays in the list, with its terms, until another election needs its place.
  *
- * The list has a limited number of *slots*. The data of the members under one certified name may fill only a *share* of
- * them. An election that could not be added is *missing*, and a periodic *rescan* of all members tries again.
- * `election->known` is the other member with the highest term in its data; its term is 0 if no other member leads. */
+ * The list has a limited number of places. Each election is charged to the certified name of the member in whose data
+ * we first saw it (`added_by`), and one name may fill only a *share* of the places. An election that could not be added
+ * is *missing*, and a periodic *rescan* of all members tries again. `election->known` is the other member with the
+ * highest term in its data; its term is 0 if no other member leads. */
 #ifndef SELKIE_NODE_LEADER_TABLE_H
 #define SELKIE_NODE_LEADER_TABLE_H
 
@@ -56,7 +57,7 @@ struct election {
     struct list_link link;
     char name[ELECTION_NAME_SIZE];
     struct election_settings settings;
-    bool is_voter;   /* these two follow the settings, but wait for the end of a term that they would cut short */
+    bool is_voter;   /* this and `quorum` are the settings in force: see apply_settings */
     uint32_t quorum; /* 0: none is set */
     bool is_quorum_too_small;
     bool has_warned_of_quorum; /* since the quorum was last changed, or found to be a majority */
@@ -70,9 +71,9 @@ struct election {
     struct known_leader known;
     struct handover handover;
     struct published_entry published;
-    struct leadership told; /* what host.election has last reported */
-    uint64_t logs_free_at;  /* the rate limit of voters_log_request */
-    uint64_t added_by;      /* certified_name_hash of the member whose data added it to the list, or 0 */
+    struct leadership reported; /* what host.election has last reported */
+    uint64_t logs_free_at;      /* the rate limit of voters_log_request */
+    uint64_t added_by;          /* certified_name_hash of the member whose data added it to the list, or 0 */
     uint64_t timers[ELECTION_TIMER_COUNT];
 };
 
@@ -88,7 +89,7 @@ struct leader {
     bool has_warned_of_limit; /* since no election was last missing */
     uint64_t data_revision;   /* of our member data, when the instances were last read */
     struct publisher publisher;
-    struct leadership told; /* what host.leader has last reported */
+    struct leadership reported; /* what host.leader has last reported */
 };
 
 #define FOR_EACH_ELECTION(node, item) LIST_EACH (item, &(node)->leader.elections, struct election, link)
@@ -102,10 +103,10 @@ bool table_copy_name(char name[ELECTION_NAME_SIZE], const char *given);
 /* Returns NULL if there is no such election. The name may be any that a program gives. */
 struct election *table_find(const selkie_node *node, const char *given);
 
-/* Drops an election that is not in use if the list is full. Returns false if it is still full. */
-bool table_free_slot(selkie_node *node);
+/* If the list is full, drops an election that is not in use. Returns false if the list is still full. */
+bool table_make_room(selkie_node *node);
 
-/* Adds an election that is not in the list, even if that is full. Returns NULL if there is no memory. */
+/* Adds an election that is not in the list, even if the list is full. Returns NULL if out of memory. */
 struct election *table_add_election(selkie_node *node, const char *name);
 
 /* ---- The leaders of the elections ---- */
@@ -116,24 +117,24 @@ struct election *table_add_election(selkie_node *node, const char *name);
  * term. Every member that notices this tells the stale leader, which then steps down. */
 
 /* Like table_add_election, and looks for the leader. */
-struct election *known_add_election(selkie_node *node, const char *name);
+struct election *table_add_election_with_leader(selkie_node *node, const char *name);
 
 /* Adds the elections in which this member votes. Those that cannot be added are logged, and tried again later. */
-void known_add_elections_of(selkie_node *node, const struct selkie_member *member);
+void table_add_elections_of(selkie_node *node, const struct selkie_member *member);
 
-/* Tries again if that is due, and sets the deadline otherwise. */
-void known_add_missing_elections(selkie_node *node);
+/* Tries again to add the missing elections if that is due, and otherwise sets the deadline for it. */
+void table_add_missing_elections(selkie_node *node);
 
-/* Follows the engine. */
-void known_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification);
+/* Handles a notification of the engine: updates `election->known`. */
+void known_leader_notify(selkie_node *node, struct election *election, const struct selkie_notification *notification);
 
 /* Returns the term of the other member that leads, or 0 if there is none or it is stale. */
 uint64_t known_leader_term(const struct election *election);
 
 /* Sets the timer if the leader is stale. */
-void known_check_stale(selkie_node *node, struct election *election);
+void known_leader_check_stale(selkie_node *node, struct election *election);
 
 /* The timer: tells a stale leader the highest term. */
-void known_depose_stale(selkie_node *node, struct election *election);
+void known_leader_depose_stale(selkie_node *node, struct election *election);
 
 #endif

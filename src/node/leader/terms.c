@@ -9,7 +9,7 @@ static uint64_t term_of_wall_clock(uint64_t date_ms) {
     return date_ms <= SELKIE_NODE_RAISED_TERM_MAX / 1000 ? date_ms * 1000 : 0;
 }
 
-uint64_t terms_now(const selkie_node *node) {
+uint64_t terms_wall_clock(const selkie_node *node) {
     return term_of_wall_clock(node_date(node, node->now));
 }
 
@@ -17,9 +17,10 @@ void terms_init(selkie_node *node) {
     node->leader.clock_floor = term_of_wall_clock(snapshot_start_date(node));
 }
 
-/* P42.20: the right to one election must not use up the terms of others. */
+/* P42.20: without the cap, a member that may vote in one election could raise its floor to the maximum, and so use up
+ * the terms of all elections that are added later. */
 void terms_forget(selkie_node *node, uint64_t floor) {
-    const uint64_t limit = node->trust != NULL ? terms_now(node) : SELKIE_NODE_TERM_MAX;
+    const uint64_t limit = node->trust != NULL ? terms_wall_clock(node) : SELKIE_NODE_TERM_MAX;
     node->leader.forgotten_floor = max_u64(node->leader.forgotten_floor, min_u64(floor, limit));
 }
 
@@ -43,13 +44,16 @@ uint64_t terms_floor(const selkie_node *node, const struct election *election) {
     return max_u64(election->terms.floor, node->leader.clock_floor);
 }
 
-/* P36.13: without a quorum nothing keeps two members from choosing the same term, so the current time sets them apart.
- * With a quorum the current time is avoided: the node derives it from a clock that may run fast, and a term from the
- * future would be above the clock floor of a voter that restarts without its snapshot. */
+/* P36.13: without a quorum, nothing keeps two members from choosing the same term. So the term is at least the current
+ * wall-clock time, which is unlikely to be the same for both.
+ *
+ * With a quorum, the current time is not used, because the node derives it from a clock that may run fast. A voter that
+ * restarts without its snapshot takes its start time as its floor, and that floor would be below a term from the
+ * future. */
 uint64_t terms_next(const selkie_node *node, const struct election *election) {
     uint64_t next = terms_floor(node, election) + 1;
     if (next > SELKIE_NODE_TERM_MAX) {
         return 0;
     }
-    return election->quorum != 0 ? next : max_u64(next, terms_now(node));
+    return election->quorum != 0 ? next : max_u64(next, terms_wall_clock(node));
 }

@@ -17,13 +17,15 @@ struct terms {
 };
 
 /* Returns the wall-clock time as a term. */
-uint64_t terms_now(const selkie_node *node);
+uint64_t terms_wall_clock(const selkie_node *node);
 
-/* Sets the floor of the wall clock. */
+/* Sets the *clock floor*: the wall-clock time of this node's start, as a term. It keeps terms rising even if the
+ * snapshot was lost. */
 void terms_init(selkie_node *node);
 
-/* An election with this floor is dropped. Every election that is added later starts with that floor, in case it is the
- * same. With a credential, the floor counts only up to the wall clock. */
+/* An election with this floor is dropped from the list. Every election that is added later starts with at least that
+ * floor, because it may be the dropped election again. With a credential, the floor is capped at the wall-clock
+ * time. */
 void terms_forget(selkie_node *node, uint64_t floor);
 
 /* A member leads or has led in this term. */
@@ -31,7 +33,7 @@ void terms_note_leader(selkie_node *node, struct election *election, uint64_t te
 
 void terms_raise_floor(selkie_node *node, struct election *election, uint64_t term);
 
-/* Returns the floor, including the one that the wall clock sets. */
+/* Returns the election's floor, or the clock floor if that is higher. */
 uint64_t terms_floor(const selkie_node *node, const struct election *election);
 
 /* Returns the term for a new campaign of this node, or 0 if the terms are used up. */

@@ -28,11 +28,11 @@ void turn_notify(selkie_node *node, const struct selkie_notification *notificati
     }
 }
 
-void turn_restart(selkie_node *node, struct election *election) {
-    election->turn.eligible_since = node->now;
+void turn_begin_seed_wait(selkie_node *node, struct election *election) {
+    election->turn.seed_wait_began = node->now;
 }
 
-void turn_cancel(struct election *election) {
+void turn_clear_vacancy(struct election *election) {
     election->turn.vacant_since = NEVER;
 }
 
@@ -49,7 +49,7 @@ static bool has_other_seeds(const selkie_node *node) {
     return false;
 }
 
-static uint64_t known_for(const selkie_node *node, const struct selkie_member *member) {
+static uint64_t time_since_first_seen(const selkie_node *node, const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     return history != NULL ? node->now - history->known_since : NEVER;
 }
@@ -62,16 +62,16 @@ static bool has_all_member_data(const selkie_node *node) {
     while (selkie_next(node->engine, &cursor, &member)) {
         size_t size;
         if (member.state != SELKIE_DOWN && selkie_member_data(node->engine, member.identity, &size) == NULL &&
-            known_for(node, &member) < DATA_WAIT_US) {
+            time_since_first_seen(node, &member) < DATA_WAIT_US) {
             return false;
         }
     }
     return true;
 }
 
-static bool is_informed(const selkie_node *node, const struct turn *turn) {
+static bool knows_cluster(const selkie_node *node, const struct turn *turn) {
     if (node->leader.joined_at == NEVER) {
-        return node->now - turn->eligible_since >= (has_other_seeds(node) ? SEED_WAIT_US : JOIN_GRACE_US);
+        return node->now - turn->seed_wait_began >= (has_other_seeds(node) ? SEED_WAIT_US : JOIN_GRACE_US);
     }
     return node->now - node->leader.joined_at >= JOIN_GRACE_US && has_all_member_data(node);
 }
@@ -100,16 +100,17 @@ static bool outranks(struct rank one, struct rank other) {
     return one.priority != other.priority ? one.priority > other.priority : one.score > other.score;
 }
 
-/* Counts the candidates that rank above this node, and so may stand first. Members that have just joined are not ready
- * to campaign, so we wait for them only if they have a higher priority. */
+/* Counts the candidates that rank above this node, and so may stand before it. A member that has only just joined is
+ * not ready to stand yet, so it counts only if its priority is higher than ours. */
 static uint32_t count_candidates_ahead(const selkie_node *node, const struct election *election) {
     const struct rank own = own_rank(node, election);
     struct selkie_cursor cursor = {0};
     struct voter voter;
     uint32_t count = 0;
     while (voters_next(node, election, &cursor, &voter)) {
-        bool is_awaited = voter.entry.priority > own.priority || known_for(node, &voter.member) >= JOIN_GRACE_US;
-        if (voter.can_campaign && is_awaited && outranks(rank_of(election, &voter), own)) {
+        bool may_go_first =
+            voter.entry.priority > own.priority || time_since_first_seen(node, &voter.member) >= JOIN_GRACE_US;
+        if (voter.can_campaign && may_go_first && outranks(rank_of(election, &voter), own)) {
             count++;
         }
     }
@@ -137,9 +138,9 @@ static bool is_impaired(const selkie_node *node, const struct selkie_inet *addre
     return availability_of(node, address) == AVAILABILITY_IMPAIRED;
 }
 
-/* A voter is *doubtful* while it is impaired, and for a while after its lease has expired. Returns how much longer it
- * waits, so that healthy candidates go first. */
-static uint64_t wait_of_doubtful(const selkie_node *node, const struct election *election) {
+/* Returns how much longer this node waits before it stands, so that healthy candidates go first. It waits longer while
+ * it is *doubtful*: while it is impaired, and for DOUBTFUL_US after its lease has run out. */
+static uint64_t extra_wait_if_doubtful(const selkie_node *node, const struct election *election) {
     const bool is_doubtful = node->now < election->turn.doubtful_until || is_impaired(node, node_self(node));
     return is_doubtful && has_other_candidate(node, election) ? DOUBTFUL_WAIT_US : 0;
 }
@@ -158,7 +159,7 @@ static bool is_candidate_with_score(const selkie_node *node, const struct electi
     return false;
 }
 
-/* The Release is repeated, which must not prolong the wait. */
+/* Each term counts only once, so that the repetitions of a Release do not prolong the wait. */
 void turn_note_successor(selkie_node *node, struct election *election, const struct leader_request *release) {
     struct turn *turn = &election->turn;
     if (release->successor != 0 && release->term > turn->successor.after_term) {
@@ -185,13 +186,13 @@ bool turn_has_come(selkie_node *node, struct election *election) {
     if (has_successor(node, election) && turn->successor.score == own_rank(node, election).score) {
         return true;
     }
-    if (!is_informed(node, turn) || turn_is_yielding(node, election)) {
+    if (!knows_cluster(node, turn) || turn_is_yielding(node, election)) {
         return false;
     }
     if (turn->vacant_since == NEVER) {
         turn->vacant_since = node->now;
     }
-    const uint64_t wait_us = count_candidates_ahead(node, election) * TURN_US + wait_of_doubtful(node, election);
+    const uint64_t wait_us = count_candidates_ahead(node, election) * TURN_US + extra_wait_if_doubtful(node, election);
     return node->now - turn->vacant_since >= wait_us;
 }
 
@@ -266,28 +267,29 @@ int handover_request(selkie_node *node, struct election *election, const struct 
 
 /* ---- The leader ---- */
 
-/* Records the successor, which makes this leader resign at its next review. `is_own`: this node itself asked for the
- * handover. P36.36: the term keeps a late Transfer from ending a later term. The leader does not give up its term for a
- * successor that it does not know as a candidate. */
+/* Records the successor, which makes this leader resign in the next election_review. `is_own` means that this node
+ * itself asked for the handover. P36.36: a Transfer must name our current term, so that a delayed one cannot end a
+ * later term. It is also ignored unless we know its successor as a candidate. */
 void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
                                bool is_own) {
     if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
         is_candidate_with_score(node, election, transfer->successor)) {
-        if (election->handover.successor != transfer->successor) { /* a Transfer is repeated */
+        if (election->handover.successor != transfer->successor) { /* log only the first of its repetitions */
             voters_log_request(node, election, is_own, "asked for a handover");
         }
         election->handover.successor = transfer->successor;
     }
 }
 
-/* A Release that names a successor is repeated for as long as the others defer to that successor. Without a successor
- * and without votes to free, nothing is sent. */
+/* Sends the Release. If it names a successor, it is repeated for as long as the other candidates let that successor go
+ * first. With neither a successor nor votes to free (the campaign 0), nothing is sent. */
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct handover *handover = &election->handover;
-    /* If a higher term exists, the voters would take our successor for the successor of that term. */
-    const bool is_superseded = election->campaign.led_term != election->terms.highest;
+    /* The Release carries the highest term. If that is not our term, the voters would take our successor for the choice
+     * of a later leader, so we name none. */
+    const bool has_higher_term = election->campaign.led_term != election->terms.highest;
     const struct leader_request release = {.type = REQUEST_RELEASE,
-                                           .successor = is_superseded ? 0 : handover->successor,
+                                           .successor = has_higher_term ? 0 : handover->successor,
                                            .campaign = campaign,
                                            .term = election->terms.highest};
     handover->successor = 0;
@@ -304,7 +306,7 @@ void handover_release(selkie_node *node, struct election *election, uint64_t cam
 /* ---- Retransmission ---- */
 
 static bool is_still_wanted(const selkie_node *node, const struct repeated_request *repeated, uint64_t term) {
-    return node->now < repeated->until && repeated->request.term == term && voters_is_member(node);
+    return node->now < repeated->until && repeated->request.term == term && voters_can_take_part(node);
 }
 
 /* Repeats our Transfer to the leader and our Release to the voters, each until its time is over or the term has

@@ -15,10 +15,10 @@ struct election;
 #define YIELD_US SELKIE_S(3) /* how long the other candidates defer to a successor */
 
 struct turn {
-    unsigned char key[16];   /* of the scores */
-    uint64_t eligible_since; /* NEVER: this node is no voter */
-    uint64_t vacant_since;   /* NEVER: there is no vacancy, or this node is not ready for it */
-    uint64_t doubtful_until; /* after our lease has run out */
+    unsigned char key[16];    /* of the scores */
+    uint64_t seed_wait_began; /* NEVER: not yet */
+    uint64_t vacant_since;    /* NEVER: there is no vacancy, or this node is not ready for it */
+    uint64_t doubtful_until;  /* after our lease has run out */
     struct {
         uint64_t score;
         uint64_t after_term;
@@ -26,14 +26,15 @@ struct turn {
     } successor;
 };
 
-/* Follows the engine. */
+/* Handles a notification of the engine: records when this node first meets another member. */
 void turn_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* This node has become a voter, or has got an address. */
-void turn_restart(selkie_node *node, struct election *election);
+/* This node has become a voter, or has got another address. If it has met no member yet, it waits for its seeds
+ * anew. */
+void turn_begin_seed_wait(selkie_node *node, struct election *election);
 
-/* There is no vacancy for this node. The next one starts the order from its beginning. */
-void turn_cancel(struct election *election);
+/* There is no vacancy that this node could fill. At the next one, it waits for the higher candidates from the start. */
+void turn_clear_vacancy(struct election *election);
 
 /* Our lease has run out, so other candidates go first for a while. */
 void turn_note_expired_lease(selkie_node *node, struct election *election);

@@ -13,7 +13,7 @@ uint64_t view_own_term(const struct election *election, uint64_t now) {
 
 struct leadership view_leadership(const selkie_node *node, const struct election *election, uint64_t now) {
     uint64_t own_term = view_own_term(election, now), other_term = known_leader_term(election);
-    if ((own_term == 0 && other_term == 0) || !voters_is_member(node)) {
+    if ((own_term == 0 && other_term == 0) || !voters_can_take_part(node)) {
         return (struct leadership){0};
     }
     if (own_term != 0) {
@@ -37,8 +37,8 @@ static const char *find_leading_member(const selkie_node *node, const struct ele
     return is_known ? voters_entry_of(node, election, member).service : "";
 }
 
-/* Builds the public description of an election. A voter reports its own quorum, and any other node the lowest quorum
- * that a voter has published. A leader without a quorum has a lease that never ends. */
+/* Builds the public description of an election. If this node votes, the quorum is its own setting. Otherwise it is the
+ * lowest quorum that a voter has published. A leader without a quorum has a lease that never ends. */
 static struct selkie_node_election describe_election(const selkie_node *node, const struct election *election,
                                                      uint64_t now) {
     const struct leadership leader = view_leadership(node, election, now);
@@ -109,8 +109,8 @@ bool selkie_node_election_(const selkie_node *node, const char *name, struct sel
     return found != NULL && copy_out_election(node, found, election, struct_size);
 }
 
-/* Iterates over the elections, and skips those without voters or a leader. The cursor's `next_slot` is the number of
- * elections that have been passed. */
+/* Iterates over the elections, and skips those that have neither voters nor a leader. The cursor's `next_slot` is the
+ * number of elections that earlier calls have passed. */
 bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *cursor,
                                 struct selkie_node_election *election, size_t struct_size) {
     uint32_t passed = 0;
@@ -124,6 +124,8 @@ bool selkie_node_next_election_(const selkie_node *node, struct selkie_cursor *c
     return false;
 }
 
+/* Finds the leader's instance of the service that it has named for this election. Returns false if nobody leads, if the
+ * leader has named no service, or unless it has exactly one instance of that service. */
 bool selkie_node_leader_instance_(const selkie_node *node, const char *name, struct selkie_node_instance *instance,
                                   size_t struct_size) {
     const struct election *election = table_find(node, name);
@@ -159,25 +161,25 @@ static bool is_same_term(const struct leadership *one, const struct leadership *
            selkie_inet_same_address(&one->address, &other->address);
 }
 
-/* Reports at most one change, and records it in `told`. The unnamed election is first reported to the deprecated
- * callback host.leader, and in the next call to host.election. Returns true for a change even if the host has no such
- * callback. */
+/* Reports at most one change, and remembers it in `reported`. The unnamed election has two callbacks: a change goes to
+ * the deprecated host.leader first, and to host.election in the next call of this function. Returns true for a change
+ * even if the host has no such callback. */
 bool view_deliver(selkie_node *node, struct election *election) {
-    /* Earlier callbacks of this call may have taken long, so a leader reads the clock again. */
+    /* Earlier callbacks may have taken so long that our lease has expired, so a leader reads the clock again. */
     uint64_t now = election->campaign.role == ROLE_LEADER ? read_clock(node) : node->now;
     const struct leadership leader = view_leadership(node, election, now);
-    if (election == &node->leader.unnamed && !is_same_leader(&leader, &node->leader.told)) {
-        node->leader.told = leader;
+    if (election == &node->leader.unnamed && !is_same_leader(&leader, &node->leader.reported)) {
+        node->leader.reported = leader;
         if (node->host.deprecated_leader != NULL) {
             const struct selkie_node_leader described = describe_unnamed_leader(&leader);
             node->host.deprecated_leader(node->host.ctx, leader.term != 0 ? &described : NULL);
         }
         return true;
     }
-    if (is_same_term(&leader, &election->told)) {
+    if (is_same_term(&leader, &election->reported)) {
         return false;
     }
-    election->told = leader;
+    election->reported = leader;
     if (node->host.election != NULL) {
         const struct selkie_node_election described = describe_election(node, election, now);
         node->host.election(node->host.ctx, &described);

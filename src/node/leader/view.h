@@ -18,7 +18,7 @@ uint64_t view_own_term(const struct election *election, uint64_t now);
 /* Returns who leads at this time. */
 struct leadership view_leadership(const selkie_node *node, const struct election *election, uint64_t now);
 
-/* Tells the host if the leader has changed. Returns false if there was nothing to tell. */
+/* Tells the host if the leader has changed. Returns false if nothing has changed. */
 bool view_deliver(selkie_node *node, struct election *election);
 
 #endif

@@ -46,8 +46,9 @@ static void bind_vote(selkie_node *node, struct election *election, uint64_t cam
     vote->is_released = false;
 }
 
-/* A repeated request is granted again, although its first copy has raised the floor to its term. The new floor must
- * reach the snapshot, so we ask the host to store one. */
+/* A new campaign needs a term above our floor, and our vote raises the floor to that term. A retransmission of the same
+ * request is granted again, although its term now equals the floor. The new floor must survive a restart, so we ask the
+ * host to store a snapshot. */
 bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     const struct vote *vote = &election->vote;
     bool is_repeated = campaign == vote->campaign && term == vote->term;
@@ -63,8 +64,8 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
     return true;
 }
 
-/* A Renew proves that the campaign leads, so its term is noted even if we refuse. The floor does not matter here: a
- * lease is only renewed while it runs, so nobody else has led since this campaign won. */
+/* A Renew proves that the campaign leads, so we record its term even if we refuse. Unlike a Vote, a Renew needs no term
+ * above our floor. A lease is renewed only while it runs, so nobody else has led since this campaign won. */
 bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
     terms_note_leader(node, election, term);
     if (!may_support(node, election, campaign)) {
@@ -77,7 +78,8 @@ bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign,
     return true;
 }
 
-/* P36.9: a free voter remembers the campaign too, because the release may have overtaken a request. */
+/* P36.9: frees our vote if this campaign has it. If we are not bound at all, we also record the campaign as released.
+ * The Release may have overtaken a request of that campaign, which must not bind us when it arrives. */
 void vote_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct vote *vote = &election->vote;
     if (campaign == vote->campaign || node->now >= vote->expires_at) {

@@ -1,6 +1,5 @@
-/* The voter. A vote binds this node to one campaign, and for longer than the lease that the campaign can derive from
- * the vote. Any two majorities share a voter, so two leases never overlap. A node votes for its own campaigns by the
- * same rules.
+/* The voter. A vote binds this node to one campaign. It does so for longer than any lease that rests on that vote. Any
+ * two majorities share a voter, so two leases never overlap. A node votes for its own campaigns by the same rules.
  *
  *     candidate   round starts |------------- lease, 3 s -------------|
  *                               \          /
@@ -28,8 +27,8 @@ struct vote {
     uint64_t quarantine_until; /* see vote_quarantine */
 };
 
-/* Casts no vote until every earlier vote has expired. Called when the node becomes a voter or gets another address: it
- * may have forgotten the vote of a former process, or be counted at two addresses. */
+/* Makes this node cast no vote until every earlier vote has expired. A new voter may have voted just before a restart,
+ * and have forgotten that vote. A voter with a new address could be counted at both addresses. */
 void vote_quarantine(selkie_node *node, struct election *election);
 
 bool vote_is_quarantined(const selkie_node *node, const struct election *election);

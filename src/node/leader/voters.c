@@ -75,7 +75,7 @@ void eligibility_read_instances(const selkie_node *node, struct election *electi
     const char *service = election->settings.service;
     election->eligibility.by_service =
         service[0] != '\0' ? candidacy_by_service(node, service) : SELKIE_CANDIDACY_CANDIDATE;
-    if (availability_is_suspended(node)) { /* which is in the member data, too */
+    if (availability_is_suspended(node)) { /* this node has stalled, or is leaving */
         election->eligibility.by_service = SELKIE_CANDIDACY_SUSPENDED;
     }
 }
@@ -88,8 +88,9 @@ static uint64_t backoff_duration(const struct eligibility *eligibility) {
     return min_u64(duration, LONGEST_BACKOFF_US);
 }
 
-/* The back-off begins only when the term has ended. Until then `backoff_until` is NEVER, which already ends our
- * candidacy. */
+/* Counts the failure, which doubles the back-off. The back-off begins only when the term has ended. Until then
+ * `backoff_until` is NEVER, so that this node is already no candidate. Failures are forgotten after FORGET_FAILURES_US
+ * without one. */
 void eligibility_note_failure(selkie_node *node, struct election *election) {
     struct eligibility *eligibility = &election->eligibility;
     if (eligibility->failed_term == election->campaign.led_term) {
@@ -127,7 +128,7 @@ uint64_t eligibility_backoff_left(const struct election *election, uint64_t now)
 /* A container that restarts at another address counts twice until its former process has failed. */
 #define CONFIRM_AFTER_US SELKIE_S(15)
 
-bool voters_is_member(const selkie_node *node) {
+bool voters_can_take_part(const selkie_node *node) {
     return !node_is_leaving(node) && selkie_connection(node->engine) != SELKIE_UNDEAD &&
            !selkie_inet_is_placeholder(node_self(node)) && !trust_is_revoked(node); /* P42.18 */
 }
@@ -154,21 +155,22 @@ bool voters_next(const selkie_node *node, const struct election *election, struc
 
 /* ---- Counting ---- */
 
-/* A failed member counts, because it may be running on the other side of a partition. Gossip can make a revoked
- * one active again, with its revoked data (P41.9). */
+/* Returns true if another member may still be running. That includes a failed member, which may be on the other side of
+ * a partition. A revoked member is excluded even if gossip has made it active again (P41.9). */
 static bool may_be_running(const selkie_node *node, const struct selkie_member *member) {
-    bool has_left = member_has_left(node, member) || signed_data_is_revoked(node, member->slot);
-    return !has_left && !duplicate_names_is_replaced(node, member->slot) &&
+    bool is_gone = member_has_left(node, member) || signed_data_is_revoked(node, member->slot);
+    return !is_gone && !duplicate_names_is_replaced(node, member->slot) &&
            !selkie_inet_same_address(member->identity, node_self(node));
 }
 
-/* Counts this node and the others. Failed members count as voters, by the data that we remember of them, because they
- * may be running behind a partition. Only members that are alive count as candidates. The summary of a member's data
- * lets us skip members that vote nowhere without parsing their data. */
+/* Counts the voters and candidates, including this node. A failed member counts as a voter if the data that we remember
+ * of it says so, because it may be running behind a partition. Only members that are alive count as candidates. The
+ * cached summary of a member's data shows whether it votes in any election, which saves parsing the data of the
+ * others. */
 struct voter_count voters_count(const selkie_node *node, const struct election *election) {
     bool is_candidate = eligibility_of(election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
     struct voter_count count = {.voters = election->is_voter && !node_is_leaving(node),
-                                .candidates = is_candidate && voters_is_member(node)};
+                                .candidates = is_candidate && voters_can_take_part(node)};
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
@@ -206,7 +208,8 @@ void voters_changed(selkie_node *node, struct election *election) {
     }
 }
 
-/* The program has just chosen this quorum, so the warning needs no confirmation. */
+/* A warning normally needs two checks in a row that find the quorum too small. The program has just chosen this quorum,
+ * so we act as if one check had already failed. */
 void voters_quorum_changed(selkie_node *node, struct election *election) {
     election->is_quorum_too_small = true;
     election->has_warned_of_quorum = false;
@@ -228,15 +231,15 @@ void voters_note_quorum_of_other(selkie_node *node, struct election *election) {
     }
 }
 
-/* A quorum that is no majority allows two leaders. The check repeats for as long as that is so. One check is not enough
- * to warn, because a voter that restarts at another address counts twice for a while. */
+/* A quorum that is no majority of the voters allows two leaders. The check repeats for as long as the quorum is too
+ * small. One check is not enough to warn, because a voter that restarts at another address counts twice for a while. */
 void voters_check_quorum(selkie_node *node, struct election *election) {
     const uint32_t voters = voters_count(node, election).voters;
     const uint32_t majority = voters / 2 + 1;
     bool was_too_small = election->is_quorum_too_small;
     election->is_quorum_too_small = election->is_voter && election->quorum != 0 && election->quorum < majority;
     if (!election->is_quorum_too_small) {
-        if (election->quorum != 0) { /* without a quorum, the flag belongs to voters_note_quorum_of_other */
+        if (election->quorum != 0) { /* without a quorum, the flag is for the warning that we have none */
             election->has_warned_of_quorum = false;
         }
         return;
@@ -271,7 +274,8 @@ void voters_log_request(selkie_node *node, struct election *election, bool is_ow
     } else if (node->peer != NULL) {
         sender = certified_sender_of(node, &node->peer->certificate, &node->peer->address);
     }
-    /* A token bucket: each line moves logs_free_at ahead by one interval, up to a burst. */
+    /* The rate limit: each line moves `logs_free_at` ahead by one interval, and nothing is logged while that time is
+     * more than LOG_BURST intervals ahead. */
     election->logs_free_at = max_u64(election->logs_free_at, node->now);
     if (certified_sender_name(&sender) == NULL || node->host.log == NULL ||
         election->logs_free_at - node->now > LOG_BURST * LOG_INTERVAL_US) {

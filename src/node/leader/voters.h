@@ -29,13 +29,13 @@ enum selkie_candidacy eligibility_of(const struct election *election, uint64_t n
 unsigned eligibility_find_instance(const struct selkie_node_member *member, const char *service,
                                    struct selkie_node_instance *found);
 
-/* Our instances or the election's service may have changed. */
+/* Updates `by_service`. Call it when our instances or the election's service may have changed. */
 void eligibility_read_instances(const selkie_node *node, struct election *election);
 
-/* The leader's work has failed in our latest term. Counts once per term. */
+/* Our work as the leader has failed, in the latest term in which we have led. Each term counts only once. */
 void eligibility_note_failure(selkie_node *node, struct election *election);
 
-/* Our term has ended. */
+/* Our term has ended. Starts the back-off if a failure was noted in that term. */
 void eligibility_start_backoff(selkie_node *node, struct election *election);
 
 uint64_t eligibility_backoff_left(const struct election *election, uint64_t now);
@@ -56,9 +56,9 @@ struct voter_count {
     uint32_t lowest_quorum; /* that another voter has published; 0: none has */
 };
 
-/* Returns true if this node is a member that can take part in elections: it has an address, and is neither
- * leaving nor revoked. */
-bool voters_is_member(const selkie_node *node);
+/* Returns true if this node can take part in elections at all, as a voter or not. It must have an address, must not be
+ * considered down by the others, and must be neither leaving nor revoked. */
+bool voters_can_take_part(const selkie_node *node);
 
 /* Returns what the data of another member says about an election. A member that is down is no voter. */
 struct voter_entry voters_entry_of(const selkie_node *node, const struct election *election,

@@ -45,18 +45,19 @@ bool entry_next(struct selkie_reader *section, struct voter_entry *entry) {
     return entry_is_name(entry->name) && is_service_valid && entry->term <= SELKIE_NODE_TERM_MAX;
 }
 
-static struct voter_entry search_section(const void *data, size_t size, struct voter_entry otherwise) {
+/* Returns the entry that has the name of `fallback`, or `fallback` itself if the member data has no such entry. */
+static struct voter_entry search_section(const void *data, size_t size, struct voter_entry fallback) {
     struct selkie_reader section = tags_read_section(data, size, SECTION_ELECTIONS);
     struct voter_entry entry;
     while (entry_next(&section, &entry)) {
-        if (strcmp(entry.name, otherwise.name) == 0) {
+        if (strcmp(entry.name, fallback.name) == 0) {
             return entry;
         }
     }
-    return otherwise;
+    return fallback;
 }
 
-/* If the member does not vote in the election, the result has `is_voter` false. */
+/* If the member does not vote in the election, `is_voter` is false in the result. */
 struct voter_entry entry_find(const void *data, size_t size, const char *name) {
     struct voter_entry entry = {.name = name, .service = ""};
     if (data == NULL) {
@@ -65,8 +66,8 @@ struct voter_entry entry_find(const void *data, size_t size, const char *name) {
     if (name[0] != '\0') {
         return search_section(data, size, entry);
     }
-    /* The unnamed election has its flag and term outside the section. Its entry is optional, and adds the other
-     * fields. */
+    /* For the unnamed election, the flag that makes a voter and the term are in fixed fields of the member data. An
+     * entry in the section is optional, and adds the other fields. A voter without an entry is a candidate. */
     const struct candidacy unnamed = tags_read_candidacy(data, size);
     if (unnamed.can_lead) {
         entry.is_voter = entry.is_candidate = true;
@@ -142,7 +143,7 @@ static bool read_term(struct selkie_reader *reader, uint64_t *term) {
     return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
 }
 
-/* The buffer is zeroed, because a request is padded to the size of its reply. */
+/* The buffer is zeroed, because a request that has a reply is padded to the size of that reply. */
 void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const char *election,
                               const struct leader_request *request) {
     unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX] = {0};
@@ -156,8 +157,9 @@ void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, c
     envelope_send(node, to, bytes, request_size(request->type, election, to));
 }
 
-/* A request must be padded to the size of our reply, so that a forged source address cannot amplify traffic. A Vote or
- * Renew must have a campaign and a term. */
+/* A request that has a reply must be padded to the size of that reply, so that a forged source address cannot amplify
+ * traffic. A Vote or Renew must have a campaign and a term. One field on the wire is the token in a request that has a
+ * reply, and the successor in the others. */
 bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NAME_SIZE],
                               struct leader_request *request, const void *payload, size_t size) {
     struct selkie_reader reader = {payload, size, false};

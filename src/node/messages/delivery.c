@@ -111,8 +111,8 @@ struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue
     return delivery;
 }
 
-/* The receiver has confirmed the message. Counts it, or tells the store that one of its links has made progress. Lets
- * the route of a message for a key go on, and frees the delivery. */
+/* The receiver has confirmed the frame, so its delivery is freed. For a frame of a link, the store is told of the
+ * progress. A message for a key leaves its route, so that held messages for that key can follow. */
 void outcome_handled(selkie_node *node, struct delivery *delivery) {
     delivery->message->is_handled = true;
     if (delivery->message->kind == FRAME_LINK) {
@@ -126,7 +126,7 @@ void outcome_handled(selkie_node *node, struct delivery *delivery) {
     delivery_free(node, delivery);
 }
 
-void outcome_report(selkie_node *node, struct delivery *delivery, int why) {
+void outcome_report_lost(selkie_node *node, struct delivery *delivery, int why) {
     if (delivery->message->route != NULL) {
         routes_finish(node, delivery->message);
     }
@@ -143,12 +143,14 @@ static bool is_unintended(const struct delivery *delivery, int why) {
     if (why == SELKIE_NODE_E_NO_MESSAGES) { /* P34.10 */
         return true;
     }
-    /* P41.5: the host did not know the receiver. BUSY is still reported, because it also stands for later messages. */
+    /* P41.5: the host did not know the receiver. BUSY is reported all the same: that one report also covers the later
+     * messages to all that this receiver has missed. */
     return delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY;
 }
 
-/* Passes the loss to whoever must react: the module for requests, the store, or for a message the host. A lost
- * cancellation is only freed. So is an answer, because its query keeps it for retransmission. */
+/* Queues the delivery for whoever must react to the loss: requests/ for a request or response, the store for a frame of
+ * a link, and the host for a message. Nobody reacts to a lost cancellation. A lost answer is only freed too, because
+ * its query keeps the answer for retransmission. */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
     if (message->kind == FRAME_MESSAGE) {
@@ -157,13 +159,13 @@ void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool ma
     if (message->kind == FRAME_REQUEST || message->kind == FRAME_RESPONSE) {
         delivery->why = why;
         delivery->may_have_arrived = may_have_arrived;
-        delivery_queue_push(&node->messages.dropped, delivery);
+        delivery_queue_push(&node->messages.given_up, delivery);
     } else if (message->kind == FRAME_LINK) {
         delivery_queue_push(&node->messages.dropped_links, delivery);
     } else if (message->kind != FRAME_MESSAGE || is_unintended(delivery, why)) {
         delivery_free(node, delivery);
     } else {
-        outcome_report(node, delivery, why);
+        outcome_report_lost(node, delivery, why);
     }
 }
 

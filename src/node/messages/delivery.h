@@ -1,11 +1,12 @@
 /* Outgoing messages and their memory. A message has one delivery per receiver, and its deliveries share it.
  *
- * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or a
- * queue of messages that wait for the join, are lost or were dropped. It ends when the receiver has handled it, or
- * when the host is notified that it is lost.
+ * A delivery is always in exactly one place: an outbox, the queue of messages to this node itself, a route, or one of
+ * the queues in `struct messages` for what waits for the join, is lost, or was given up by its outbox. It ends when the
+ * receiver has handled it, or when the host is notified that it is lost.
  *
  * A *frame* is a message with its header, as it appears in a channel. Requests, responses, answers to queries and the
- * data of the store's links are frames too. A *route* keeps the messages for one key in order (routes.h). */
+ * data of the store's links are frames too. `among` is a filter by tag or service. An *earlier owner* is a member that
+ * may already have received a message for a key. A *route* keeps the messages for one key in order (routes.h). */
 #ifndef SELKIE_NODE_MESSAGES_DELIVERY_H
 #define SELKIE_NODE_MESSAGES_DELIVERY_H
 
@@ -21,11 +22,11 @@ struct message {
     uint32_t references;
     uint32_t frame_size;
     uint32_t key_size;
-    uint32_t among_size; /* 0: any member can own the key */
-    uint8_t owners_max;  /* capacity of message_owners */
-    uint8_t owner_count; /* owners that may have received it, excluding the current owner */
-    uint8_t kind;        /* enum frame_kind */
-    bool was_local;      /* this process is an earlier owner, whatever identity it had */
+    uint32_t among_size;        /* 0: any member can own the key */
+    uint8_t owners_max;         /* capacity of message_owners */
+    uint8_t owner_count;        /* owners that may have received it, excluding the current owner */
+    uint8_t kind;               /* enum frame_kind */
+    bool self_is_earlier_owner; /* under whatever identity this process had then */
     bool is_for_all;
     bool is_handled;       /* by a receiver */
     unsigned char frame[]; /* in wire format; then a zero, the key, `among` with a zero, and the earlier owners */
@@ -35,7 +36,7 @@ struct delivery {
     struct list_link link;
     struct message *message;
     struct selkie_inet to;
-    bool may_have_arrived; /* in messages.dropped: some of its bytes were sent */
+    bool may_have_arrived; /* in messages.given_up: some of its bytes were sent */
     bool is_to_hidden;     /* of a message to all: the host did not know the receiver when it sent the message */
     int why;               /* why it did not reach `to`: enum selkie_node_error */
 };
@@ -97,7 +98,7 @@ struct delivery *delivery_queue_pop(struct delivery_queue *queue);
 
 void delivery_queue_free(selkie_node *node, struct delivery_queue *queue);
 
-/* Append a delivery to the queue of an outbox, and remove the first. */
+/* Like delivery_queue_push and delivery_queue_pop, for the queue of an outbox. They also update the node's totals. */
 void outcome_enqueue(selkie_node *node, struct delivery_queue *queue, struct delivery *delivery);
 struct delivery *outcome_dequeue(selkie_node *node, struct delivery_queue *queue);
 
@@ -111,7 +112,8 @@ void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool ma
 /* Like outcome_lost, but a message for an owner goes back to its route. */
 void outcome_returned(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived);
 
-/* Queues a message for host.lost. */
-void outcome_report(selkie_node *node, struct delivery *delivery, int why);
+/* Queues a message for host.lost. A message for a key leaves its route, so that the next messages for the key can
+ * go. */
+void outcome_report_lost(selkie_node *node, struct delivery *delivery, int why);
 
 #endif

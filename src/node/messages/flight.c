@@ -58,7 +58,8 @@ struct segment *flight_retransmit(struct flight *flight, uint64_t number, uint64
 
 /* ---- Acks and losses ---- */
 
-/* Segments that are sent in one call have the same time, and leave in the order of their numbers. */
+/* Returns true if this segment was last sent after the segment `newest_acked`. Segments that are sent in one call have
+ * the same time, and leave in the order of their numbers. */
 static bool is_after_newest_acked(const struct flight *flight, uint64_t number) {
     uint64_t sent_at = flight_at(flight, number)->sent_at;
     return sent_at != flight->newest_sent_at ? sent_at > flight->newest_sent_at : number > flight->newest_acked;
@@ -66,8 +67,9 @@ static bool is_after_newest_acked(const struct flight *flight, uint64_t number) 
 
 /* Marks a segment as acked, and adds it to *newly, the summary of the current ack.
  *
- * A retransmission that was sent later than `ackable_until` cannot have been acked yet, so the ack is for its earlier
- * copy. Such an ack must not advance `newest_acked`, or the segments that were sent between the two copies would count
+ * `ackable_until` is about one RTT ago. No ack can have come back yet for a retransmission that was sent after that
+ * time, so the ack is for an earlier copy of the segment. Such an ack must not advance `newest_acked`. Loss detection
+ * expects an ack for everything that was sent before `newest_acked`, so the segments between the two copies would count
  * as lost. */
 static void mark_acked(struct flight *flight, uint64_t number, uint64_t ackable_until, struct newly_acked *newly) {
     struct segment *segment = flight_at(flight, number);
@@ -112,7 +114,8 @@ struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack
     return newly;
 }
 
-/* A segment is lost if a later segment was acked and the loss delay has passed (RFC 9002, section 6.1.2). */
+/* A segment is lost if a segment that was sent after it has been acked, and it has itself been in flight for the loss
+ * delay (RFC 9002, section 6.1.2). That delay is a little more than one RTT, to allow for reordering. */
 struct newly_lost flight_detect_losses(struct flight *flight, const struct congestion *cc, uint64_t now) {
     struct newly_lost newly = {0};
     uint64_t loss_delay_us = congestion_loss_delay(cc);

@@ -28,8 +28,8 @@ struct flight {
     uint32_t capacity;
     uint32_t in_flight, lost; /* numbers of segments in these states */
     uint64_t acked, sent;     /* segment numbers: the cumulative ack, and the last segment sent */
-    uint64_t newest_acked;    /* the acked segment that was sent last, */
-    uint64_t newest_sent_at;  /* and when it was sent */
+    uint64_t newest_acked;    /* the acked segment that was sent last */
+    uint64_t newest_sent_at;  /* when that segment was sent */
     uint64_t loss_time;       /* when the next segment counts as lost; NEVER: none is overdue */
 };
 

@@ -17,7 +17,7 @@
 enum {
     ACK_EVERY = 2,              /* segments: then the ack waits only for the datagrams that are already in the socket */
     ACK_LATEST = SHARE_MAX / 2, /* and then not even for those, so that the sender works while we do */
-    CLOSED_MAX = 4              /* former channels: the epoch is lost when the sender renews its identity */
+    CLOSED_MAX = 4              /* closed channels to remember, since a sender's new identity clears `epoch` */
 };
 
 /* An out-of-order segment, or a segment that is waiting for memory. */
@@ -42,7 +42,7 @@ struct inbox {
     uint64_t own_generation;        /* of this node, when the channel began */
     uint64_t up_to;                 /* all segments up to this number are processed */
     uint32_t hash;                  /* of the channel up to `up_to` */
-    uint32_t processed;             /* bytes of the next segment that were processed before memory ran out */
+    uint32_t resume_offset;         /* bytes of the next segment that were processed before memory ran out */
     struct list buffered;           /* segments, in ascending order of number */
     unsigned char head[FRAME_HEAD]; /* of the next message */
     uint32_t head_size;             /* bytes of `head` received so far */
@@ -50,18 +50,18 @@ struct inbox {
     struct list received; /* complete messages that the host has not handled */
     uint64_t handled;     /* messages */
     uint64_t rejected;    /* as in struct ack, until the sender's receipt arrives */
-    uint64_t counted_at;  /* when `handled` last grew */
+    uint64_t handled_at;  /* when `handled` last grew */
 
-    uint32_t unacked;     /* segments since the last ack */
-    uint64_t received_at; /* when the last new segment arrived */
-    uint64_t awaited_at;  /* since when the sender has been silent while a message is incomplete */
-    uint64_t round;       /* the last interval in which it sent segments */
+    uint32_t unacked;      /* segments since the last ack */
+    uint64_t received_at;  /* when the last new segment arrived */
+    uint64_t silent_since; /* since when the sender has been silent while a message is incomplete */
+    uint64_t round;        /* the last interval in which it sent segments */
 };
 
 enum progress { PROCESSED, BLOCKED, INVALID };
 
 /* Returns true if this process may have received messages under another identity, that is, generation. */
-static bool was_renamed(const selkie_node *node) {
+static bool had_former_identity(const selkie_node *node) {
     return node->messages.first_generation != selkie_inet_generation(node_self(node));
 }
 
@@ -76,12 +76,12 @@ static enum progress begin_message(selkie_node *node, struct inbox *inbox) {
     if (!is_size_valid || wire_channel_of(head.kind) != inbox->kind) {
         return INVALID;
     }
-    if (head.may_be_renamed && was_renamed(node)) { /* P34.15: we may have got it under a former identity */
+    if (head.may_be_renamed && had_former_identity(node)) { /* P34.15: we may have got it under a former identity */
         return INVALID;
     }
     if (node->messages.intakes[inbox->kind].bytes < node->messages.incoming_max) { /* P34.12 */
         inbox->unfinished = intake_make_message(node, &inbox->sender, &head, &inbox->certified);
-        inbox->awaited_at = node->now;
+        inbox->silent_since = node->now;
     }
     return inbox->unfinished != NULL ? PROCESSED : BLOCKED;
 }
@@ -101,13 +101,13 @@ static bool finish_message(selkie_node *node, struct inbox *inbox) {
     return true;
 }
 
-/* Assembles messages from the bytes of a segment, from offset *used on. Advances *used, also on failure. */
+/* Assembles messages from the bytes of a segment, from *offset on. Advances *offset, also on failure. */
 static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const unsigned char *bytes, size_t size,
-                                   uint32_t *used) {
-    while (*used < size) {
+                                   uint32_t *offset) {
+    while (*offset < size) {
         if (inbox->head_size < FRAME_HEAD) {
-            inbox->head[inbox->head_size++] = bytes[*used];
-            ++*used;
+            inbox->head[inbox->head_size++] = bytes[*offset];
+            ++*offset;
             continue;
         }
         enum progress begun = inbox->unfinished != NULL ? PROCESSED : begin_message(node, inbox);
@@ -116,11 +116,11 @@ static enum progress process_bytes(selkie_node *node, struct inbox *inbox, const
         }
         struct received *received = inbox->unfinished;
         size_t rest = received->size - received->filled;
-        size_t copy_size = min_size(size - *used, rest);
-        if (!intake_append(node, received, bytes + *used, copy_size)) {
+        size_t copy_size = min_size(size - *offset, rest);
+        if (!intake_append(node, received, bytes + *offset, copy_size)) {
             return BLOCKED;
         }
-        *used += (uint32_t)copy_size;
+        *offset += (uint32_t)copy_size;
         if (copy_size == rest && !finish_message(node, inbox)) {
             return INVALID;
         }
@@ -138,11 +138,11 @@ static void transmit_ack(selkie_node *node, const struct inbox *inbox, const str
 }
 
 static bool is_segment_overdue(const selkie_node *node, const struct inbox *inbox) {
-    return inbox->unfinished != NULL && node->now - inbox->awaited_at >= SEGMENT_OVERDUE_US;
+    return inbox->unfinished != NULL && node->now - inbox->silent_since >= SEGMENT_OVERDUE_US;
 }
 
-/* Sends nothing until the first segment is processed, because the channel may be for an earlier process at our address.
- * `is_probe` asks a silent sender whether it still has the channel. */
+/* Acks the channel, but only once its first segment is processed: until then, the channel may be meant for an earlier
+ * process at our address. `is_probe` asks a silent sender whether it still has the channel. */
 static void send_ack(selkie_node *node, struct inbox *inbox) {
     struct ack ack = {.channel = inbox->channel,
                       .is_probe = is_segment_overdue(node, inbox),
@@ -246,7 +246,7 @@ static void send_reset(selkie_node *node, const struct inbox *inbox, uint64_t ch
     transmit_ack(node, inbox, &reset);
 }
 
-/* Replaces the sender's channel. Notes our generation at the first channel of messages, for was_renamed. */
+/* Replaces the sender's channel. The first channel of messages also records our generation, for P34.15. */
 static void open_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     struct messages *messages = &node->messages;
     close_channel(node, inbox);
@@ -255,15 +255,15 @@ static void open_channel(selkie_node *node, struct inbox *inbox, const struct se
     inbox->own_generation = selkie_inet_generation(node_self(node));
     inbox->hash = wire_hash_init(node_self(node));
     inbox->up_to = inbox->handled = inbox->rejected = 0;
-    inbox->processed = inbox->head_size = inbox->unacked = 0;
+    inbox->resume_offset = inbox->head_size = inbox->unacked = 0;
     if (inbox->kind == CHANNEL_MESSAGES && !messages->has_received) {
         messages->has_received = true;
         messages->first_generation = inbox->own_generation;
     }
 }
 
-/* Returns false if the segment belongs to another channel and cannot open it. A channel is bound to one identity of
- * this node, because the sender reroutes its messages when it learns of a new identity. */
+/* Returns true if the segment is of the open channel, or opens a new one. Otherwise sends a reset. A channel ends when
+ * our identity changes, because the sender reroutes its messages when it learns of the new identity. */
 static bool accept_channel(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
     if (inbox->own_generation != selkie_inet_generation(node_self(node))) { /* P34.3: our identity has changed */
         close_channel(node, inbox);
@@ -286,7 +286,7 @@ static bool accept_channel(selkie_node *node, struct inbox *inbox, const struct 
  * always gets a window, so such a sender has probably given up. */
 static bool has_sender_gone(const selkie_node *node, const struct inbox *inbox) {
     struct selkie_member member;
-    const bool has_given_up = inbox->unfinished != NULL && node->now - inbox->awaited_at >= node->messages.timeout_us;
+    const bool has_given_up = inbox->unfinished != NULL && node->now - inbox->silent_since >= node->messages.timeout_us;
     return has_given_up || (selkie_find(node->engine, &inbox->sender, &member) && member.state == SELKIE_DOWN);
 }
 
@@ -307,10 +307,10 @@ static bool awaits_receipt(const struct inbox *inbox) {
     return inbox->rejected >> 63 != 0; /* counting another message would push this rejection out of the ack */
 }
 
-/* Returns the memory of the handled messages that wait for an overdue receipt, which may never come. */
+/* Returns the memory of handled messages that we must keep until a receipt arrives, or 0 unless that is overdue. */
 static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inbox) {
     size_t bytes = 0;
-    if (inbox == NULL || !awaits_receipt(inbox) || node->now - inbox->counted_at < RECEIPT_OVERDUE_US) {
+    if (inbox == NULL || !awaits_receipt(inbox) || node->now - inbox->handled_at < RECEIPT_OVERDUE_US) {
         return 0;
     }
     LIST_EACH (received, &inbox->received, struct received, inbox_link) {
@@ -321,26 +321,26 @@ static size_t unreceipted_bytes(const selkie_node *node, const struct inbox *inb
     return bytes;
 }
 
-/* A sender that is down may never finish its message. But it may only be paused, and closing its channel loses
- * messages. So channels are closed only while together they hold more than an eighth of the limit. */
+/* A sender that is down may never finish its message. But it may only be paused, and closing its channel would lose
+ * messages. So such abandoned channels stay open as long as they hold at most an eighth of the limit together. */
 void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     struct messages *messages = &node->messages;
     struct intake *intake = &messages->intakes[kind];
     size_t abandoned_kept = 0;
-    bool is_needed =
+    bool is_memory_short =
         intake->bytes >= messages->incoming_max / 2 || intake->buffered_bytes >= messages->incoming_max / 8;
-    if (is_needed) { /* even if no segment arrives, this node's own messages may need the memory */
+    if (is_memory_short) { /* even if no segment arrives, this node's own messages may need the memory */
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + RECLAIM_EVERY);
     }
-    if (!is_needed || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
+    if (!is_memory_short || node->now - intake->reclaimed_at < RECLAIM_EVERY) {
         return;
     }
-    const bool may_have_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* this process */
+    const bool was_self_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* since the last run */
     intake->reclaimed_at = node->now;
     for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
         struct inbox *inbox = messages->peers[slot].inboxes[kind];
-        if (inbox != NULL && may_have_paused) { /* the sender's silence may be due to our own pause */
-            inbox->awaited_at = node->now;
+        if (inbox != NULL && was_self_paused) { /* the sender's silence may be due to our own pause */
+            inbox->silent_since = node->now;
         }
         size_t bytes = abandoned_bytes(node, inbox) + unreceipted_bytes(node, inbox);
         if (abandoned_kept + bytes > messages->incoming_max / 8) { /* P34.9: too much is abandoned */
@@ -379,8 +379,8 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     if (previous != NULL && previous->number == head->number) {
         return false;
     }
-    /* Part of the limit is reserved for senders in the middle of a message, because finishing those frees the intake.
-     * Otherwise blocked senders could fill the buffer, and each reordered segment would cost a timeout. */
+    /* The last quarter of `limit` is only for senders in the middle of a message, whose completion lets the host free
+     * memory. Otherwise blocked senders could use it all, and each reordered segment would cost a timeout. */
     size_t limit = node->messages.incoming_max / 4;
     if (intake->buffered_bytes + buffered_cost(size) > (inbox->unfinished != NULL ? limit : limit - limit / 4)) {
         return false;
@@ -396,19 +396,19 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     return true;
 }
 
-/* Processes the next segment in order. A wrong hash means that the sender's machine was restored to an earlier state.
- * In a first segment, it means that the sender has not yet learned that we replaced a process at this address. */
+/* Processes the next segment in order. A wrong hash is INVALID: the sender's machine was restored to an earlier state.
+ * A first segment with a wrong hash is meant for an earlier process at our address, and is only left unprocessed. */
 static enum progress process_segment(selkie_node *node, struct inbox *inbox, uint32_t before,
                                      const unsigned char *bytes, size_t size) {
     if (before != inbox->hash) { /* P34.5 */
         return inbox->up_to == 0 ? BLOCKED : INVALID;
     }
-    enum progress progress = process_bytes(node, inbox, bytes, size, &inbox->processed);
+    enum progress progress = process_bytes(node, inbox, bytes, size, &inbox->resume_offset);
     if (progress == PROCESSED) {
         inbox->hash = wire_hash(before, bytes, size);
-        inbox->processed = 0;
+        inbox->resume_offset = 0;
         inbox->up_to++;
-    } else if (progress == BLOCKED) { /* after a failed allocation, no confirmation may come to resume it */
+    } else if (progress == BLOCKED) { /* the timer retries, in case an allocation has failed */
         node->messages.intakes[inbox->kind].is_blocked = true;
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + INTAKE_RETRY_US);
     }
@@ -442,7 +442,7 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
                             const unsigned char *bytes, size_t size) {
     bool is_next = head->number == inbox->up_to + 1; /* P34.1: in order, and once */
     bool has_gap = !list_is_empty(&inbox->buffered);
-    inbox->awaited_at = node->now;
+    inbox->silent_since = node->now;
     enum progress progress = is_next ? process_segment(node, inbox, head->before, bytes, size) : PROCESSED;
     bool is_ahead = head->number > inbox->up_to && head->number <= inbox->up_to + SEGMENTS_MAX;
     bool is_buffered = progress != INVALID && is_ahead && buffer_segment(node, inbox, head, bytes, size);
@@ -463,15 +463,15 @@ static void receive_segment(selkie_node *node, struct inbox *inbox, const struct
     inbox_reclaim(node, inbox->kind);
 }
 
-/* Finds or creates an inbox. NULL: no memory, or the sender is this node, no member, or an earlier process of one. */
-static struct inbox *find_inbox(selkie_node *node, const struct selkie_inet *sender, enum channel_kind kind) {
+/* Returns NULL if out of memory, or if the sender is this node, is unknown, or has been replaced by a later process. */
+static struct inbox *find_or_add_inbox(selkie_node *node, const struct selkie_inet *sender, enum channel_kind kind) {
     struct selkie_member member;
     if (selkie_inet_same_address(sender, node_self(node)) || !selkie_find(node->engine, sender, &member) ||
         memcmp(sender->generation, ((const struct selkie_inet *)member.identity)->generation,
                sizeof sender->generation) < 0) {
         return NULL;
     }
-    struct peer *peer = peers_at(node, member.slot);
+    struct peer *peer = peers_find_or_add(node, member.slot);
     if (peer == NULL || peer->inboxes[kind] != NULL) {
         return peer != NULL ? peer->inboxes[kind] : NULL;
     }
@@ -505,13 +505,15 @@ static void note_certificate(selkie_node *node, struct inbox *inbox, const struc
     }
 }
 
-/* Records who sent a segment. Returns false if it is a late one, of a process whose successor has sent recently. */
+/* Records the sender. Returns false for a late segment of an earlier process, if the later process has sent
+ * recently. */
 static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct segment_header *head) {
-    uint64_t generation = selkie_inet_generation(&head->sender), latest = selkie_inet_generation(&inbox->sender);
-    if (generation < latest && node->now - inbox->received_at < STALE_US) {
+    uint64_t generation = selkie_inet_generation(&head->sender),
+             latest_generation = selkie_inet_generation(&inbox->sender);
+    if (generation < latest_generation && node->now - inbox->received_at < STALE_US) {
         return false;
     }
-    if (generation != latest) {
+    if (generation != latest_generation) {
         inbox->epoch = 0;
     }
     note_certificate(node, inbox, head);
@@ -519,8 +521,8 @@ static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct s
     return true;
 }
 
-/* P42.11: closes the channels of revoked senders that have partial input or undelivered messages, and drops those
- * messages. An idle channel stays open, because its sender may have a new certificate by now. */
+/* P42.11: closes the channel of a revoked sender if it has incomplete input or messages that the host has not seen, and
+ * drops those messages. An idle channel stays open, because its sender may have a new certificate by now. */
 void inbox_review(selkie_node *node) {
     struct messages *messages = &node->messages;
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
@@ -572,26 +574,26 @@ void inbox_resume(selkie_node *node, enum channel_kind kind) {
     }
 }
 
-/* Counts and removes the oldest messages, as far as the host has handled them, and records which it rejected. The count
- * stops before an ack would lose a rejection that the sender has not seen. */
-static void remove_handled(selkie_node *node, struct inbox *inbox) {
+/* Removes the handled messages at the front of the inbox, and records for the next ack which of them were rejected. An
+ * ack holds only 64 outcomes, so this stops before it would push out a rejection that has no receipt yet. */
+static void count_and_remove_handled(selkie_node *node, struct inbox *inbox) {
     LIST_EACH_SAFE (received, &inbox->received, struct received, inbox_link) {
         if (!received->is_handled || awaits_receipt(inbox)) { /* P34.28 */
             break;
         }
         list_remove(&inbox->received, &received->inbox_link);
         inbox->handled++;
-        inbox->counted_at = node->now;
+        inbox->handled_at = node->now;
         inbox->rejected = inbox->rejected << 1 | received->is_rejected;
         intake_remove(node, received);
     }
 }
 
-/* The sender has seen the outcomes of its first `seen` messages. */
+/* The sender has seen the outcomes of its first `seen` messages, so acks need not repeat those rejections. */
 static void receive_receipt(selkie_node *node, struct inbox *inbox, uint64_t seen) {
     if (seen <= inbox->handled && inbox->handled - seen < 64) {
         inbox->rejected &= (UINT64_C(1) << (inbox->handled - seen)) - 1; /* P34.28 */
-        remove_handled(node, inbox);
+        count_and_remove_handled(node, inbox);
     }
 }
 
@@ -600,7 +602,7 @@ void inbox_finish(selkie_node *node, struct received *received) {
     struct inbox *inbox = received->inbox;
     received->is_handled = true;
     if (received->delivery != NULL && received->is_rejected) { /* only a message from this node has a delivery */
-        outcome_report(node, received->delivery, SELKIE_NODE_E_REJECTED);
+        outcome_report_lost(node, received->delivery, SELKIE_NODE_E_REJECTED);
         received->delivery = NULL;
     } else if (received->delivery != NULL && received->own->route != NULL) {
         routes_finish(node, received->own);
@@ -608,10 +610,10 @@ void inbox_finish(selkie_node *node, struct received *received) {
     if (inbox == NULL) { /* it is our own, or its channel is closed: nobody gets an ack */
         intake_remove(node, received);
     } else if (node_is_leaving(node)) { /* P34.12: ack at once, because the program may exit soon */
-        remove_handled(node, inbox);
+        count_and_remove_handled(node, inbox);
         send_ack(node, inbox);
     } else {
-        remove_handled(node, inbox);
+        count_and_remove_handled(node, inbox);
         schedule_ack(node, inbox, ACK_DELAY);
     }
     inbox_resume(node, kind);
@@ -647,7 +649,7 @@ void inbox_receive(selkie_node *node, const struct selkie_inet *from, const unsi
     if (is_unwanted_message || (head.kind == CHANNEL_LINKS && node->kv == NULL)) {
         return;
     }
-    struct inbox *inbox = find_inbox(node, &head.sender, head.kind);
+    struct inbox *inbox = find_or_add_inbox(node, &head.sender, head.kind);
     if (inbox == NULL || !accept_sender(node, inbox, &head)) {
         return;
     }

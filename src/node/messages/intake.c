@@ -9,24 +9,24 @@ enum { CAPACITY_FIRST = 1024 }; /* bytes of a message */
 
 /* ---- Messages that wait for the host ---- */
 
-static size_t description_offset(const selkie_node *node) {
+static size_t public_struct_offset(const selkie_node *node) {
     const size_t alignment = _Alignof(struct selkie_node_message);
     return sizeof(struct received) + (node->messages.scratch_size + alignment - 1) / alignment * alignment;
 }
 
-struct selkie_node_message *intake_description(const selkie_node *node, struct received *received) {
-    SELKIE_ASSERT(received->kind == FRAME_MESSAGE && node->messages.keeps_descriptions);
-    return (void *)((char *)received + description_offset(node));
+struct selkie_node_message *intake_public_struct(const selkie_node *node, struct received *received) {
+    SELKIE_ASSERT(received->kind == FRAME_MESSAGE && node->messages.host_confirms_messages);
+    return (void *)((char *)received + public_struct_offset(node));
 }
 
 static size_t size_of_received(const selkie_node *node, enum frame_kind kind) {
-    if (kind == FRAME_MESSAGE && node->messages.keeps_descriptions) {
-        return description_offset(node) + sizeof(struct selkie_node_message);
+    if (kind == FRAME_MESSAGE && node->messages.host_confirms_messages) {
+        return public_struct_offset(node) + sizeof(struct selkie_node_message);
     }
     return sizeof(struct received) + (kind == FRAME_MESSAGE || kind == FRAME_REQUEST ? node->messages.scratch_size : 0);
 }
 
-/* Only messages from pairwise sessions have space for the sender, so messages under a shared key need less memory. */
+/* Returns where a message stores its certified sender. Messages under a shared key have none, and end before it. */
 static size_t sender_offset(const selkie_node *node, enum frame_kind kind) {
     const size_t alignment = _Alignof(struct certified_sender);
     return (size_of_received(node, kind) + alignment - 1) / alignment * alignment;
@@ -54,7 +54,8 @@ size_t intake_cost(const selkie_node *node, const struct received *received) {
     return heap_cost(size_with_sender(node, received->kind, received->is_certified)) + contents + bookkeeping;
 }
 
-/* The buffer grows to at most twice the bytes received, whatever size the sender has announced. */
+/* The buffer grows with the bytes that arrive, so that a sender cannot make us allocate much by announcing a large
+ * message. Its capacity is twice what is needed, at least CAPACITY_FIRST, and at most that of the whole message. */
 bool intake_append(selkie_node *node, struct received *received, const unsigned char *bytes, size_t size) {
     size_t needed = received->filled + size + 1;
     if (received->bytes == NULL || needed > received->capacity) {
@@ -78,7 +79,7 @@ bool intake_append(selkie_node *node, struct received *received, const unsigned 
     return true;
 }
 
-/* Also returns the message's cost to the intake's limit. */
+/* Also subtracts the message's cost from the bytes that the intake uses. */
 void intake_free_message(selkie_node *node, struct received *received) {
     struct intake *intake = &node->messages.intakes[wire_channel_of(received->kind)];
     SELKIE_ASSERT(intake->bytes >= intake_cost(node, received));
@@ -111,7 +112,7 @@ void intake_drop_undelivered(selkie_node *node, struct received *received) {
     intake_remove(node, received);
 }
 
-void intake_release(selkie_node *node, struct received *received) {
+void intake_stop_retaining(selkie_node *node, struct received *received) {
     SELKIE_ASSERT(received->is_retained);
     received->is_retained = false;
     if (!list_contains(&node->messages.intakes[wire_channel_of(received->kind)].received, &received->link)) {
@@ -157,7 +158,7 @@ struct received *intake_make_message(selkie_node *node, const struct selkie_inet
 
 /* ---- Messages from this node to itself ---- */
 
-bool intake_takes_own(const selkie_node *node) {
+bool intake_has_room_for_own(const selkie_node *node) {
     const struct messages *messages = &node->messages;
     return messages->intakes[CHANNEL_MESSAGES].bytes + messages->own.bytes < messages->incoming_max;
 }
@@ -188,14 +189,14 @@ static bool must_hand_over(const selkie_node *node, const struct message *messag
 }
 
 /* The first loop takes the messages that the host has seen. The host keeps them and may still handle them, so this node
- * counts as an earlier owner (`was_local`). The second loop takes those that still wait to enter the intake.
- * MEMBER_DOWN is the error that is reported if no other owner can get a message. */
+ * counts as an earlier owner. The second loop takes the messages that still wait to enter the intake. `why` is the
+ * error that is reported if no other owner can get a message. */
 void intake_return_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     LIST_EACH (at, &messages->intakes[CHANNEL_MESSAGES].received, struct received, link) {
         if (at->delivery != NULL && must_hand_over(node, at->own)) {
             at->delivery->why = SELKIE_NODE_E_MEMBER_DOWN;
-            at->own->was_local = true;
+            at->own->self_is_earlier_owner = true;
             routes_return(node, at->delivery, true);
             at->delivery = NULL;
         }
@@ -211,8 +212,8 @@ void intake_return_own(selkie_node *node) {
     }
 }
 
-/* A message to self enters the intake only just before it is delivered, so the host has seen all such messages in
- * it. */
+/* A message from this node to itself enters the intake only here, just before it is delivered. So the host has seen
+ * every such message that is in the intake, on which intake_return_own relies. */
 struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind) {
     struct intake *intake = &node->messages.intakes[wire_channel_of(kind)];
     if (wire_channel_of(kind) == CHANNEL_MESSAGES && intake->undelivered == NULL) {
@@ -242,9 +243,9 @@ enum {
     SEGMENTS_TO_FINISH = 192 /* the largest message in the smallest datagrams */
 };
 
-/* Counts the active senders in intervals (*rounds*) of ROUND_US, because they divide the socket's buffer among them.
- * The count of the previous round is kept, since that of the current round is incomplete. *round is the last round in
- * which this sender was counted. */
+/* Counts the active senders in each *round*, an interval of ROUND_US, because the socket's buffer is divided among
+ * them. The count of the previous round is kept, since that of the current round is incomplete. *round is the last
+ * round in which this sender was counted. */
 void receive_window_count_sender(selkie_node *node, uint64_t *round) {
     struct messages *messages = &node->messages;
     uint64_t current = node->now / ROUND_US;

@@ -3,8 +3,8 @@
  *
  * A message is *undelivered* until the host has seen it, and *retained* while the host still uses its memory. An *own*
  * message is one that this node sent to itself: it shares the bytes of the outgoing message, and waits in
- * `messages.own` until the intake has capacity. A sender's *share* is the number of segments that it may send in a
- * burst. */
+ * `messages.own` until the intake has capacity. The *scratch area* is memory in each received message for the host's
+ * own use. A sender's *share* is the number of segments that it may send in a burst. */
 #ifndef SELKIE_NODE_MESSAGES_INTAKE_H
 #define SELKIE_NODE_MESSAGES_INTAKE_H
 
@@ -55,9 +55,9 @@ bool intake_append(selkie_node *node, struct received *received, const unsigned 
 /* Frees a message that is not in the queue. */
 void intake_free_message(selkie_node *node, struct received *received);
 
-/* Returns the space, after the scratch area, for the struct that a host with confirms_messages may keep until it
- * confirms the message. */
-struct selkie_node_message *intake_description(const selkie_node *node, struct received *received);
+/* Returns the space for the struct that host.message gets. Only a host with confirms_messages has this space, because
+ * it may use the struct until it confirms the message. */
+struct selkie_node_message *intake_public_struct(const selkie_node *node, struct received *received);
 
 size_t intake_cost(const selkie_node *node, const struct received *received);
 
@@ -70,23 +70,25 @@ void intake_remove(selkie_node *node, struct received *received);
 /* Removes a message that the host has not seen, and that is in no inbox. */
 void intake_drop_undelivered(selkie_node *node, struct received *received);
 
-/* Stops retaining a message or a request. */
-void intake_release(selkie_node *node, struct received *received);
+/* Frees the message or request if it has already left the queue. */
+void intake_stop_retaining(selkie_node *node, struct received *received);
 
 /* Returns true if another message to this node itself is within the limit. */
-bool intake_takes_own(const selkie_node *node);
+bool intake_has_room_for_own(const selkie_node *node);
 
-/* Gives this node's unhandled messages for the keys that it has given up back to their routes. */
+/* Takes the unhandled messages that this node has sent to itself as the owner of their keys. Returns those whose keys
+ * it no longer owns to their routes, which pass them to the next owners. */
 void intake_return_own(selkie_node *node);
 
 /* Returns the next frame of a queue that the host has not seen, and marks it as delivered. NULL: there is none, or it
  * is of another kind. */
 struct received *intake_next_undelivered(selkie_node *node, enum frame_kind kind);
 
-/* A segment has arrived. *round belongs to its channel, and makes sure that each sender counts once. */
+/* A segment has arrived: counts its sender as active. *round is state that the channel keeps for this function. */
 void receive_window_count_sender(selkie_node *node, uint64_t *round);
 
-/* Returns the window of a channel. `is_in_message`: it has begun a message, which it must be able to finish. */
+/* Returns how many more segments the sender of a channel may send. `is_in_message`: the sender has begun a message, and
+ * must be able to finish it even if the intake is full. */
 uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bool is_in_message);
 
 /* Returns the share of each active sender. */

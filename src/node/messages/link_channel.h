@@ -14,13 +14,15 @@ bool link_channel_send(selkie_node *node, const struct selkie_member *member, ui
 /* Returns the frames that the member has not handled yet. */
 struct delivery_queue link_channel_pending(const selkie_node *node, const struct selkie_member *member);
 
-/* Drops those frames. The next frame starts a new channel. */
+/* Gives up on the frames that the member has not handled yet. The next frame starts a new channel. */
 void link_channel_reset(selkie_node *node, const struct selkie_member *member);
 
-/* Takes the receiver and number of a frame that was dropped. Returns false if there is none. */
+/* Takes the next frame that a channel has given up on, and stores its receiver and number. Returns false if there is
+ * none. */
 bool link_channel_next_dropped(selkie_node *node, struct selkie_inet *to, uint32_t *number);
 
-/* Returns the next frame that has arrived, or NULL, and sets *body. Pass the frame to inbox_finish afterwards. */
+/* Returns the next frame that has arrived, and sets *body to its contents. Returns NULL if there is none. Pass the
+ * frame to inbox_finish afterwards. */
 struct received *link_channel_next_received(selkie_node *node, struct selkie_reader *body);
 
 #endif

@@ -16,12 +16,13 @@
 
 enum { BYTES_DEFAULT = 16 << 20, BYTES_MIN = 128 << 10, DELIVERIES_DEFAULT = 3 };
 
-static size_t limit_of(uint64_t given) {
+static size_t byte_limit_of(uint64_t given) {
     uint64_t limit = given != 0 ? given : BYTES_DEFAULT;
     return (size_t)clamp_u64(limit, BYTES_MIN, SIZE_MAX);
 }
 
-/* By default a member that is down is considered failed before its messages time out, so the next owner gets them. */
+/* Returns how long a channel may make no progress. The default is longer than it takes to declare a member failed. So
+ * the messages to a dead owner go to the next owner, instead of being lost with TIMEOUT. */
 static uint64_t timeout_of(const struct selkie_node_options *options) {
     if (options->message_timeout_us != 0) {
         return options->message_timeout_us;
@@ -31,10 +32,10 @@ static uint64_t timeout_of(const struct selkie_node_options *options) {
 
 void messages_init(selkie_node *node, const struct selkie_node_options *options) {
     struct messages *messages = &node->messages;
-    messages->outgoing_max = limit_of(options->max_outgoing_bytes);
-    messages->incoming_max = limit_of(options->max_incoming_bytes);
+    messages->outgoing_max = byte_limit_of(options->max_outgoing_bytes);
+    messages->incoming_max = byte_limit_of(options->max_incoming_bytes);
     messages->scratch_size = node->host.message_scratch_size;
-    messages->keeps_descriptions = node->host.confirms_messages;
+    messages->host_confirms_messages = node->host.confirms_messages;
     messages->timeout_us = timeout_of(options);
     messages->deliveries_max = (uint8_t)(options->max_deliveries != 0 ? options->max_deliveries : DELIVERIES_DEFAULT);
 }
@@ -74,8 +75,7 @@ static struct message *make_message(const selkie_node *node, const struct selkie
     return message;
 }
 
-/* The program's struct may be of another version, so it is copied to one of our size first. A revoked node gets the
- * error REVOKED. */
+/* The program's struct may be of another version, so it is copied to one of our size first. */
 int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
                       struct selkie_node_message *copy) {
     if (given == NULL || !versioned_take(copy, sizeof *copy, given, VERSIONED_ANY)) {
@@ -113,9 +113,10 @@ static int copy_message(const selkie_node *node, const struct selkie_node_messag
 
 /* ---- Messages to all ---- */
 
-/* Creates an outbox and a delivery for each receiver of a message to all: each active member that takes messages and
- * matches the filter, unless we have waited too long for its signed data. Notes which receivers are hidden from the
- * host's member list, so that losses to them are not reported. Returns false if out of memory. */
+/* Creates an outbox and a delivery for each receiver of a message to all. The receivers are the active members that
+ * take messages and match the filter, except those whose signed data is overdue. A member can be hidden from the host's
+ * member list while its signed data is missing. Its delivery is marked, so that the host gets no report of a loss to a
+ * member that it does not know. Returns false if out of memory. */
 static bool prepare_deliveries(selkie_node *node, struct message *message, struct delivery_queue *deliveries) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -138,7 +139,8 @@ static bool prepare_deliveries(selkie_node *node, struct message *message, struc
     return true;
 }
 
-/* All memory is allocated first, so that no member misses a message without the host being notified. */
+/* Allocates all deliveries before it sends any. So if memory runs out, the call fails and no member gets the
+ * message. */
 static int send_to_all(selkie_node *node, struct message *message) {
     struct delivery_queue deliveries = {0};
     struct selkie_member member;
@@ -149,7 +151,7 @@ static int send_to_all(selkie_node *node, struct message *message) {
     for (struct delivery *delivery; (delivery = delivery_queue_pop(&deliveries)) != NULL;) {
         bool is_member = selkie_find(node->engine, &delivery->to, &member);
         SELKIE_ASSERT(is_member);
-        outbox_offer(node, peers_find(node, member.slot)->outboxes[CHANNEL_MESSAGES], delivery);
+        outbox_push_or_miss(node, peers_find(node, member.slot)->outboxes[CHANNEL_MESSAGES], delivery);
     }
     return 0;
 }
@@ -197,11 +199,12 @@ void messages_joined(selkie_node *node) {
 
 /* ---- Sending ---- */
 
+/* Queues a message for this node's own host. It uses no channel, and counts against the limit for received messages. */
 static int send_to_self(selkie_node *node, struct message *message) {
     if (!node_accepts_messages(node)) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
-    if (!intake_takes_own(node)) {
+    if (!intake_has_room_for_own(node)) {
         return SELKIE_NODE_E_BUSY;
     }
     struct delivery *delivery = delivery_new(node, message, node_self(node));
@@ -212,14 +215,13 @@ static int send_to_self(selkie_node *node, struct message *message) {
     return 0;
 }
 
-/* P41.5: returns true for a suspect member without valid data, which the host does not list. Such a member that is
- * alive still gets messages, because it may be a newcomer whose data is in flight. */
+/* P41.5: returns true for a suspect member that is hidden from the host's member list, because it has no valid signed
+ * data. A hidden member that is alive still gets messages: it may be a newcomer whose data is on its way. */
 static bool is_hidden_suspect(const selkie_node *node, const struct selkie_member *member) {
     return member->state == SELKIE_SUSPECT && changes_is_hidden(node, member);
 }
 
-/* A suspect member that is hidden from the host's member list counts as unknown for the program's messages, because the
- * host has no such member. */
+/* For a message of the program, a hidden suspect member counts as unknown, because the host's list does not have it. */
 int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct message *message) {
     struct selkie_member member;
     if (selkie_inet_same_address(to, node_self(node))) {
@@ -338,7 +340,7 @@ void messages_hand_over(selkie_node *node) {
     }
 }
 
-/* An outbox's `missed` is a message to all that did not fit, and whose loss the host has not been told yet. */
+/* Also counts each outbox's `missed`: a broadcast that did not fit into the queue, and is not yet reported as lost. */
 uint64_t messages_count_pending(const selkie_node *node) {
     const struct messages *messages = &node->messages;
     uint64_t count = messages->early.count + messages->queued[FRAME_MESSAGE] + messages->routes.returned.count +
@@ -374,9 +376,10 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
     return false;
 }
 
-/* Reroutes the unconfirmed messages of stalled members to the next owners. Otherwise each key with such a message would
- * wait for the stalled member. A single message cannot be removed from a channel, so the whole channel ends. If this
- * node is itself unavailable, it also passes on the messages that it sent to its own keys. */
+/* Reroutes the unconfirmed messages at a stalled member if one of their keys has another owner now. Otherwise all later
+ * messages for that key would wait for the stalled member. A single message cannot be removed from a channel, so the
+ * whole channel is closed. If this node has itself stalled or is leaving, it also passes on the messages that it has
+ * sent to itself as the owner of their keys. */
 static void take_over_from_stalled(selkie_node *node) {
     LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
         if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) { /* P37.7 */
@@ -423,21 +426,21 @@ static void deliver_lost(selkie_node *node, struct delivery *delivery) {
     delivery_free(node, delivery);
 }
 
-/* Calls a host that confirms messages itself. Such a host may use the struct until it confirms the message, so it gets
- * a copy that lives as long as the message. The message is retained during the call, in case the host confirms it
- * there. Releasing it may free memory for blocked senders. */
+/* Passes a message to a host that confirms messages itself. Such a host may use the struct until it confirms, so it
+ * gets a copy that lives as long as the message. Confirming inside the callback would free both, so the message is
+ * retained until the callback returns. If it is freed then, senders that wait for memory may continue. */
 static void deliver_until_confirmed(selkie_node *node, struct received *received,
                                     const struct selkie_node_message *message) {
-    struct selkie_node_message *kept = intake_description(node, received);
+    struct selkie_node_message *kept = intake_public_struct(node, received);
     *kept = *message;
     received->is_retained = true;
     node->host.message(node->host.ctx, kept);
-    intake_release(node, received);
+    intake_stop_retaining(node, received);
     inbox_resume(node, CHANNEL_MESSAGES);
 }
 
-/* Passes a message to host.message. It is confirmed when the callback returns, unless the host confirms messages itself
- * (`keeps_descriptions`). */
+/* Passes a message to host.message. It is confirmed when the callback returns, unless the host confirms messages
+ * itself. */
 static void deliver_received(selkie_node *node, struct received *received) {
     struct selkie_node_message delivered = parse_frame((const unsigned char *)received->bytes, received->size);
     delivered.number = received->number;
@@ -453,7 +456,7 @@ static void deliver_received(selkie_node *node, struct received *received) {
         return;
     }
     node->stats.messages_received++;
-    if (node->messages.keeps_descriptions) {
+    if (node->messages.host_confirms_messages) {
         deliver_until_confirmed(node, received, &delivered);
     } else {
         node->host.message(node->host.ctx, &delivered);
@@ -479,7 +482,7 @@ void messages_free(selkie_node *node) {
     outbox_free_all(node);
     inbox_free_all(node);
     routes_free(node);
-    delivery_queue_free(node, &node->messages.dropped);
+    delivery_queue_free(node, &node->messages.given_up);
     delivery_queue_free(node, &node->messages.dropped_links);
     delivery_queue_free(node, &node->messages.early);
     delivery_queue_free(node, &node->messages.lost);

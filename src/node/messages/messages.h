@@ -22,7 +22,7 @@ int messages_send_to_owner(selkie_node *node, const void *key, size_t key_size, 
 int messages_send_to_all(selkie_node *node, const char *among, const struct selkie_node_message *given);
 
 /* Checks a message of the program, whose name and payload may take `capacity` bytes, and fills in *copy. Returns 0,
- * INVALID, MESSAGE_TOO_LARGE or LEAVING. */
+ * INVALID, MESSAGE_TOO_LARGE, REVOKED or LEAVING. */
 int messages_validate(const selkie_node *node, const struct selkie_node_message *given, size_t capacity,
                       struct selkie_node_message *copy);
 

@@ -11,8 +11,9 @@
  *
  * A *delivery* is a queued message, and its *frame* is its bytes in the channel. The *flight* is the table of the
  * segments that await an ack. A *probe* is an empty segment that asks for an ack. A channel *stalls* while its messages
- * wait without progress. `missed` is the first message to all that did not fit into the queue: its loss is reported
- * once the messages before it are handled. The *throttle* limits the rate of all channels together (pacer.h). */
+ * wait without progress. A *broadcast* is a message to all. `missed` is the first broadcast that did not fit into the
+ * queue. Its loss is reported to the host once the messages that were queued before it are handled. The *throttle*
+ * limits the rate of all channels together (pacer.h). */
 #ifndef SELKIE_NODE_MESSAGES_OUTBOX_H
 #define SELKIE_NODE_MESSAGES_OUTBOX_H
 
@@ -34,9 +35,9 @@ struct outbox {
     struct selkie_inet to;
     uint64_t channel;
     enum outbox_state state;
-    struct delivery_queue queue; /* messages that the receiver has not handled */
-    struct delivery *missed;     /* the first message to all that did not fit */
-    uint64_t missed_after;       /* `missed` is reported to the host when `handled` reaches this number */
+    struct delivery_queue queue;     /* messages that the receiver has not handled */
+    struct delivery *missed;         /* the first broadcast that did not fit */
+    uint64_t messages_before_missed; /* `missed` is reported when `handled` reaches this number */
 
     /* The first byte that has not been sent. */
     struct delivery *unsent;
@@ -67,9 +68,9 @@ int outbox_add(selkie_node *node, struct outbox *outbox, struct message *message
 /* Like outbox_add, but ignores the limits, and takes ownership of the delivery. */
 void outbox_push(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
 
-/* Takes ownership of the delivery of a message to all. If it does not fit, the member misses this and all later
- * messages to all until it has handled its backlog. Then the host is notified. */
-void outbox_offer(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
+/* Takes ownership of the delivery of a broadcast, and queues it. If it does not fit, the member misses this broadcast
+ * and all later ones until it has handled its backlog. Then the host gets one report for all of them. */
+void outbox_push_or_miss(selkie_node *node, struct outbox *outbox, struct delivery *delivery);
 
 /* Frees an outbox. Its messages for owners go back to their routes, and the others are lost. */
 void outbox_close(selkie_node *node, struct outbox *outbox, int why);
@@ -77,8 +78,9 @@ void outbox_close(selkie_node *node, struct outbox *outbox, int why);
 /* The member has left. Waits briefly for its last acks, and then closes the outbox. */
 void outbox_close_soon(selkie_node *node, struct outbox *outbox);
 
-/* Ends the idle channels when trust has changed. A member that is now excluded may have claimed our address, which
- * closed our channels at their receivers, and the next message in such a channel would be lost. */
+/* Closes the idle channels, after our trusted authorities or revocations have changed. A member that is now excluded
+ * may have posed as this node, and so made receivers close our channels. The next message in such a channel would be
+ * lost, whereas a new channel works. */
 void outbox_review(selkie_node *node);
 
 /* Starts new channels to all members after a change of our address, and loses the messages in flight. A receiver would

@@ -52,23 +52,23 @@ static INLINE uint64_t score_finish(struct sip *s) {
     return s->a ^ s->b ^ s->c ^ s->d;
 }
 
-/* Computes the score from an input of `size` bytes. The unit's number is the byte after the input, so the words before
- * that byte are hashed only once. Because the score is the highest hash of all units, changing a member's weight moves
- * no key between other members. */
+/* Returns the highest SipHash of all units of a member. Each hash covers the `size` bytes of the input, followed by one
+ * byte with the unit's number. The words before that byte are the same for all units, so they are hashed only once.
+ * Changing a member's weight changes only its own score, and so moves no key between other members. */
 static INLINE uint64_t score_of_size(const struct score_key *key, const struct score_input *input, size_t size) {
     const uint64_t *word = input->words;
-    const uint64_t *unit_word = word + size / 8; /* the words before it are the same for all units */
-    struct sip shared = key->start;
+    const uint64_t *unit_word = word + size / 8; /* the word that holds the unit's number */
+    struct sip prefix = key->start;
     if (word < unit_word && *word == 0) { /* a shortcut for IPv4: this word is already hashed */
-        shared = key->after_zero;
+        prefix = key->after_zero;
         word++;
     }
     for (; word < unit_word; word++) {
-        score_absorb(&shared, *word);
+        score_absorb(&prefix, *word);
     }
     uint64_t highest = 0;
     for (uint64_t unit = 0; unit < input->weight; unit++) {
-        struct sip s = shared;
+        struct sip s = prefix;
         score_absorb(&s, *unit_word | unit << size % 8 * 8);
         if (size % 8 == 7) { /* the unit has filled its word, so the length has the next one */
             score_absorb(&s, unit_word[1]);
@@ -94,19 +94,19 @@ static struct score_key score_key_of(const void *key, size_t size) {
     return result;
 }
 
-/* Splits an address or an ID into SipHash's words, with a zero byte for the unit of weight, and SipHash's length byte.
- * The result points into `words`. */
+/* Splits an address or an ID into 64-bit words, padded as SipHash requires. A zero byte after the input is left for the
+ * unit's number. The top byte of the last word is the length, including that byte. The result points into `words`. */
 static struct score_input score_input_of(const void *name, size_t size, unsigned weight,
                                          uint64_t words[SCORE_WORDS_MAX]) {
     const uint8_t *bytes = name;
     const struct score_input input = {words, (uint16_t)size, (uint8_t)weight};
     SELKIE_ASSERT(size <= SELKIE_DATA_MAX && weight <= UINT8_MAX);
-    size_t last = score_word_count(&input) - 1, whole = size / 8;
+    size_t last = score_word_count(&input) - 1, full_words = size / 8;
     words[last] = 0;
-    for (size_t i = 0; i < whole; i++) {
+    for (size_t i = 0; i < full_words; i++) {
         words[i] = small_word(bytes + 8 * i);
     }
-    words[whole] = small_number(bytes + 8 * whole, size % 8);
+    words[full_words] = small_number(bytes + 8 * full_words, size % 8);
     words[last] |= (uint64_t)((size + 1) & 0xff) << 56;
     return input;
 }
@@ -117,7 +117,7 @@ struct candidate_filter {
     const char *among;   /* as in selkie_node_owners */
     bool is_job;         /* only agents are candidates */
     const char *job;     /* for the right `job:`; NULL: any job */
-    bool is_any;         /* rights do not matter */
+    bool ignores_rights; /* a member needs no right to own keys */
     bool is_for_message; /* a leaving node passes over members that are known to be leaving */
 };
 
@@ -136,6 +136,8 @@ static bool has_passing_service(const struct selkie_node_member *member, const c
     return false;
 }
 
+/* The filter is NULL for all members, "service=NAME" for those with a passing instance of that service, or else a
+ * filter by tag. */
 static bool is_among(const struct selkie_node_member *member, const char *among) {
     static const char service[] = "service=";
     if (among == NULL) {
@@ -171,11 +173,11 @@ static unsigned weight_of(const struct selkie_node_member *member) {
     return (unsigned)min_u64(weight, WEIGHT_MAX);
 }
 
-/* Applies `test` to the member's data. That is the same data as that of the name and tags in the member list, which may
- * be remembered from before a failure or a restart. So members with the same list find the same owners. A member of
- * which nothing is known yet is assumed to pass the test. */
-static bool has_flag(const selkie_node *node, const struct selkie_node_member *member,
-                     bool (*test)(const void *data, size_t size)) {
+/* Applies `test` to the member's data. This is the data from which the member list shows the name and tags, and it may
+ * be remembered from before a failure or a restart. So nodes that show the same member list find the same owners. A
+ * member without any data passes the test. */
+static bool passes_data_test(const selkie_node *node, const struct selkie_node_member *member,
+                             bool (*test)(const void *data, size_t size)) {
     struct selkie_member found;
     if (member->is_self) {
         return test(node->tags.data, node->tags.size);
@@ -190,7 +192,7 @@ static bool is_available(const selkie_node *node, const struct selkie_node_membe
 }
 
 /* Returns true if this node and the member are both leaving, so that the member must not inherit our messages. */
-static bool is_passed_over(const selkie_node *node, const struct selkie_node_member *member) {
+static bool is_leaving_with_us(const selkie_node *node, const struct selkie_node_member *member) {
     struct selkie_member found;
     if (!node_is_leaving(node) || member->is_self || !selkie_find(node->engine, &member->address, &found)) {
         return false;
@@ -199,8 +201,8 @@ static bool is_passed_over(const selkie_node *node, const struct selkie_node_mem
     return peer != NULL && peer->is_leaving;
 }
 
-/* Returns the rights in the member's certificate, "" if that certificate no longer counts, or NULL if its data is
- * unsigned. */
+/* Returns the rights in the member's certificate, or NULL if its data is unsigned. Returns "", that is, no rights, if
+ * the certificate is no longer valid and the data has no period of grace. */
 static const char *rights_of(const selkie_node *node, const struct selkie_inet *address) {
     struct signed_data data;
     if (!signed_data_find(node, address, &data)) {
@@ -213,7 +215,7 @@ static const char *rights_of(const selkie_node *node, const struct selkie_inet *
 /* P41.12: a member with signed data needs the right to own keys, or for a job the right to that job. */
 static bool has_right_to_own(const selkie_node *node, const struct selkie_inet *address,
                              const struct candidate_filter *filter) {
-    if (node->trust == NULL || filter->is_any) {
+    if (node->trust == NULL || filter->ignores_rights) {
         return true;
     }
     const char *rights = rights_of(node, address);
@@ -227,13 +229,13 @@ static unsigned eligible_weight(const selkie_node *node, const struct selkie_nod
     if (!member_is_live(member) || !is_among(member, filter->among)) {
         return 0;
     }
-    if (filter->is_job && !has_flag(node, member, tags_run_jobs)) {
+    if (filter->is_job && !passes_data_test(node, member, tags_run_jobs)) {
         return 0;
     }
     if (!has_right_to_own(node, &member->address, filter)) {
         return 0;
     }
-    if (filter->is_for_message && is_passed_over(node, member)) {
+    if (filter->is_for_message && is_leaving_with_us(node, member)) {
         return 0;
     }
     return weight_of(member);
@@ -244,24 +246,24 @@ bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_
     return eligible_weight(node, member, &filter) > 0;
 }
 
-/* Fills in the address, the tier and `is_alive`. Taking messages counts more for the tier than being available. Both
- * come from the summary of the member's data if there is one, which saves parsing the data. */
+/* Fills in the address, the tier and `is_alive`. For the tier, taking messages counts more than being available. Both
+ * facts are read from the cached summary of the member's data if there is one, which is faster than parsing. */
 static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
                                const struct candidate_filter *filter, struct candidate *candidate) {
     struct selkie_member found;
     bool is_other = !member->is_self && selkie_find(node->engine, &member->address, &found);
     const struct data_summary *summary = is_other ? summary_of(node, found.slot) : NULL;
     bool takes_messages = false; /* neither of these two matters for a job */
-    bool is_ready = true;
+    bool counts_as_available = true;
     if (!filter->is_job && summary != NULL) {
         takes_messages = summary->accepts_messages;
-        is_ready = summary->availability == AVAILABLE;
+        counts_as_available = summary->availability == AVAILABLE;
     } else if (!filter->is_job) {
-        takes_messages = has_flag(node, member, tags_accept_messages);
-        is_ready = is_available(node, member);
+        takes_messages = passes_data_test(node, member, tags_accept_messages);
+        counts_as_available = is_available(node, member);
     }
     candidate->address = member->address;
-    candidate->tier = (uint8_t)(2 * takes_messages + is_ready); /* P35.5 */
+    candidate->tier = (uint8_t)(2 * takes_messages + counts_as_available); /* P35.5 */
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
 }
 
@@ -286,7 +288,8 @@ static bool candidates_next(const selkie_node *node, const struct candidate_filt
     return true;
 }
 
-static bool is_later(const struct selkie_inet *one, const struct selkie_inet *other) {
+/* With equal generations the higher address wins, so that all nodes agree. */
+static bool has_later_generation(const struct selkie_inet *one, const struct selkie_inet *other) {
     uint64_t generation = selkie_inet_generation(one), other_generation = selkie_inet_generation(other);
     return generation != other_generation ? generation > other_generation : memcmp(one, other, sizeof *one) > 0;
 }
@@ -299,7 +302,7 @@ static bool candidate_is_superseded(const selkie_node *node, const struct candid
     const char *id = selkie_node_find(node, &candidate->address, &member) ? candidate_id_of(&member) : NULL;
     while (id != NULL && selkie_node_next(node, &cursor, &other)) {
         const char *other_id = candidate_id_of(&other);
-        if (other_id != NULL && strcmp(id, other_id) == 0 && is_later(&other.address, &member.address) &&
+        if (other_id != NULL && strcmp(id, other_id) == 0 && has_later_generation(&other.address, &member.address) &&
             eligible_weight(node, &other, filter) > 0) {
             return true;
         }
@@ -309,11 +312,12 @@ static bool candidate_is_superseded(const selkie_node *node, const struct candid
 
 /* ---- Noticing changes ---- */
 
-/* Hashes all about one member that can affect which keys it owns, so that a change can be noticed. Its generation is
- * included only if it has an ID, because only then does the generation matter. */
+/* Hashes everything about one member that can affect which keys it owns, so that a change can be noticed. The hash
+ * covers the member's generation only if it has an ID, because the generation only decides between members with the
+ * same ID. */
 static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node_member *member) {
-    const bool flags[] = {has_flag(node, member, tags_accept_messages), has_flag(node, member, tags_run_jobs),
-                          is_available(node, member)};
+    const bool flags[] = {passes_data_test(node, member, tags_accept_messages),
+                          passes_data_test(node, member, tags_run_jobs), is_available(node, member)};
     size_t size = candidate_id_of(member) != NULL ? sizeof member->address : SELKIE_INET_ADDR_SIZE;
     uint32_t hash = fnv_add(fnv_add(FNV_INIT, &member->address, size), flags, sizeof flags);
     struct selkie_cursor cursor = {0};
@@ -332,7 +336,7 @@ static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node
 
 /* Hashes all that decides the owners of keys, whatever `among` is. */
 static uint64_t candidates_hash(const selkie_node *node) {
-    const struct candidate_filter filter = {.is_any = true};
+    const struct candidate_filter filter = {.ignores_rights = true};
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     uint64_t sum = 0;
@@ -399,8 +403,9 @@ static int compare_score_inputs(const void *one, const void *other) {
     return memcmp(first->words, second->words, score_word_count(first) * sizeof *first->words);
 }
 
-/* Clears may_share_id where the ID is unique, which saves lookups the search for a later member with the same ID
- * (P35.10). Sorting by size also makes the branches of score_of predictable. */
+/* Sorts the candidates by ID, and clears `may_share_id` where the ID is unique. For those candidates, a lookup need not
+ * search the member list for a later member with the same ID (P35.10). The sort also groups inputs of equal size, which
+ * makes the branches of score_of predictable. */
 static void find_unique_ids(struct candidate_list *list) {
     struct candidate *all = list->candidates;
     if (list->count > 1) {
@@ -415,8 +420,9 @@ static void find_unique_ids(struct candidate_list *list) {
     }
 }
 
-/* Fills an empty list of the cache with the candidates for a filter. The right to a particular job is checked at each
- * lookup instead. Returns false if out of memory; the caller then frees the list. */
+/* Fills an empty list of the cache with the candidates for a filter. All jobs share one list, so the right to a
+ * particular job is not checked here, but at each lookup. Returns false if out of memory; the caller then frees the
+ * list. */
 static bool fill_candidate_list(const selkie_node *node, struct candidate_list *list,
                                 const struct candidate_filter *filter) {
     if (filter->among != NULL) {
@@ -476,8 +482,10 @@ void candidate_cache_invalidate(selkie_node *node) {
 }
 
 /* Returns the candidates for a filter, valid until the next call. A miss replaces the least recently used list, and a
- * change of the member list clears the cache. Returns NULL if out of memory, or while this node is leaving: it then
- * skips members whose acks say that they are leaving too, and the cache would not notice such an ack. */
+ * change of the member list clears the cache. Returns NULL if out of memory.
+ *
+ * It also returns NULL while this node is leaving. Members that are leaving too are then no candidates. We learn that
+ * from their acks, which do not clear the cache. */
 static const struct candidate_list *candidate_cache_get(const selkie_node *node,
                                                         const struct candidate_filter *filter) {
     if (node_is_leaving(node)) {
@@ -551,9 +559,10 @@ static void rank_candidates(const selkie_node *node, struct ranking *ranking, co
             continue;
         }
         uint64_t score = score_of(&ranking->key, &candidate->input);
-        bool is_listed = ranking->count < ranking->capacity ||
-                         (ranking->count > 0 && outranks(candidate->tier, score, &ranking->owners[ranking->count - 1]));
-        if (is_listed && !(candidate->may_share_id && candidate_is_superseded(node, candidate, ranking->filter))) {
+        bool enters_ranking =
+            ranking->count < ranking->capacity ||
+            (ranking->count > 0 && outranks(candidate->tier, score, &ranking->owners[ranking->count - 1]));
+        if (enters_ranking && !(candidate->may_share_id && candidate_is_superseded(node, candidate, ranking->filter))) {
             insert_owner(ranking, candidate, score);
         }
         if (candidate->is_alive) {
@@ -620,7 +629,7 @@ size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_s
 
 size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t job_size, const char *among,
                               struct selkie_inet *owners, size_t capacity, size_t *alive) {
-    char name[RIGHTS_MAX] = ""; /* only `job:*` covers a name that no list of rights can have */
+    char name[RIGHTS_MAX] = ""; /* stays empty if no right could name this job; then only `job:*` allows it */
     if (job_size > 0 && job_size < sizeof name && memchr(job, '\0', job_size) == NULL) {
         memcpy(name, job, job_size);
     }
@@ -634,7 +643,7 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
  * call, so that hash is computed only if the engine's cheap digest of the members and their data has changed. */
 bool owner_changes_deliver(selkie_node *node) {
     struct messages *messages = &node->messages;
-    /* Leaving and being revoked also change the owners, but not the engine's digest. */
+    /* Our own leave or revocation also changes the owners. The engine's digest shows neither, so each adds a number. */
     uint64_t digest = selkie_view_digest(node->engine) + node_is_leaving(node) + (trust_is_revoked(node) ? 2 : 0);
     if (node_is_joining(node)) {
         messages->are_owners_reported = false;

@@ -2,10 +2,11 @@
  * rules.
  *
  * A *candidate* is a member that could own a key. `among` filters the candidates by tag or service. They rank by
- * *tier*, which prefers members that take messages and are available, and then by *score*: the highest of one SipHash
- * per *unit* of the member's weight. The hashed input is the member's address, or its *ID* (the tag `owner-id`), stored
- * as 64-bit *words*. Of several members with one ID, the latest generation *supersedes* the others. The names of the
- * agent's *jobs* are keys too. */
+ * *tier*, which prefers members that take messages and are available, and then by *score*: the highest of several
+ * SipHashes. A member with the weight N has N *units*, and gets one hash for each. The hashed input is the member's
+ * address, or its *ID* (the tag `owner-id`), stored as 64-bit *words*. Of several members with one ID, the latest
+ * generation *supersedes* the others. The names of the agent's *jobs* are keys too. The *cache* keeps a *list* of
+ * candidates for each recently used filter. */
 #ifndef SELKIE_NODE_MESSAGES_OWNERS_H
 #define SELKIE_NODE_MESSAGES_OWNERS_H
 
@@ -52,14 +53,15 @@ struct candidate_cache {
 void candidate_cache_init(selkie_node *node);
 void candidate_cache_free(selkie_node *node);
 
-/* Call it when the engine reports anything. The digest of the view covers neither suspicions nor remembered data. */
+/* Call it for every notification of the engine. The cache also compares the engine's digest of the member list, but
+ * that digest does not change with suspicions, or with the data that we remember of failed members. */
 void candidate_cache_invalidate(selkie_node *node);
 
 /* Finds the owner of a key, which may be this node. Returns false if there is none, or it accepts no messages. */
 bool owners_find(const selkie_node *node, const void *key, size_t key_size, const char *among,
                  struct selkie_inet *owner);
 
-/* Returns true if the key of a message has an owner at another address than this. */
+/* Returns true if the message's key has an owner, and that owner is not at the address `from`. */
 bool owners_has_moved(const selkie_node *node, const struct message *message, const struct selkie_inet *from);
 
 /* Calls host.owners_changed. Returns false if that is not due. */

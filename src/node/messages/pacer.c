@@ -35,7 +35,7 @@ static void begin_period(struct throttle *throttle, uint64_t now) {
 
 static unsigned count_losing_channels(const struct throttle_period *period) {
     unsigned count = 0;
-    for (uint64_t bits = period->losers; bits != 0; bits &= bits - 1) {
+    for (uint64_t bits = period->losing_channels; bits != 0; bits &= bits - 1) {
         count++;
     }
     return count;
@@ -50,9 +50,10 @@ static void begin_trial(struct throttle *throttle, uint64_t now) {
     throttle->ignore_until = now;
 }
 
-/* Judges the loss of a period, in per mille, and begins the next period. High loss on many channels starts a trial at a
- * lower rate. If the loss then falls to `loss_max`, the rate rises in steps until loss returns or the throttle ends. If
- * it does not fall, our rate was not the cause, and the throttle stays off for a while. */
+/* Moves the throttle to its next state by the loss of the period, in per mille, and begins the next period. High loss
+ * on many channels starts a trial at a lower rate. If the loss then falls to `loss_max`, the rate rises in steps until
+ * the loss returns, or until INCREASES_MAX steps turn the throttle off. If the loss does not fall, our rate was not its
+ * cause, and the throttle stays off for RETRY_AFTER. */
 static void end_period(struct throttle *throttle, uint64_t now) {
     const struct throttle_period *period = &throttle->period;
     uint32_t loss = (uint32_t)(UINT64_C(1000) * period->lost / (period->acked + period->lost));
@@ -91,9 +92,10 @@ static void expire_period(struct throttle *throttle, uint64_t now) {
     }
 }
 
-/* Returns true if the ack or loss of a segment counts for the current period. Losses are detected later than acks, so
- * the period restarts for as long as segments from before `ignore_until` are still being reported. */
-static bool is_in_period(struct throttle *throttle, uint64_t sent_at, uint64_t now) {
+/* Returns true if the ack or loss of a segment counts for the current period. A segment that was sent before
+ * `ignore_until` says nothing about the current rate. It does not count, and it restarts the period. Losses are
+ * detected later than acks, so a period that began earlier would show too little loss. */
+static bool admit_to_period(struct throttle *throttle, uint64_t sent_at, uint64_t now) {
     expire_period(throttle, now);
     if (sent_at < throttle->ignore_until) {
         begin_period(throttle, now);
@@ -114,10 +116,11 @@ void throttle_on_send(struct throttle *throttle, size_t size, uint64_t now) {
     }
 }
 
-/* Counts them in the current period, which ends once it is long enough and has enough acks to give a rate. */
+/* Counts the segments in the current period. The period ends once it is long enough, and has enough acks to give a
+ * rate. */
 void throttle_on_ack(struct throttle *throttle, uint32_t segments, size_t bytes, uint64_t sent_at, uint64_t now) {
     struct throttle_period *period = &throttle->period;
-    if (!is_in_period(throttle, sent_at, now)) {
+    if (!admit_to_period(throttle, sent_at, now)) {
         return;
     }
     period->acked += segments;
@@ -132,9 +135,9 @@ void throttle_on_loss(struct throttle *throttle, uint32_t slot, uint32_t segment
     if (throttle->state == THROTTLE_OFF && period->lost == 0) { /* the sender may have been idle until just now */
         begin_period(throttle, now);
     }
-    if (is_in_period(throttle, sent_at, now)) {
+    if (admit_to_period(throttle, sent_at, now)) {
         period->lost += segments;
-        period->losers |= UINT64_C(1) << slot % 64;
+        period->losing_channels |= UINT64_C(1) << slot % 64;
     }
 }
 
@@ -143,40 +146,40 @@ void throttle_on_loss(struct throttle *throttle, uint32_t slot, uint32_t segment
 enum { PACING_BURST = 64 }; /* segments per interval */
 
 void pacer_begin_round(selkie_node *node) {
-    node->messages.pacer.has_queue = false;
+    node->messages.pacer.has_waiting_outboxes = false;
 }
 
-/* Checks the throttle, and then the segments that are left in the current interval. Once the throttle has refused an
- * outbox, all are refused until the timer serves them in turn (`has_queue`). */
+/* Checks the throttle, and then the segments that are left in the current interval. Once the throttle has refused one
+ * outbox, it refuses all until the timer fires and serves them in turn. So no outbox overtakes one that waits. */
 bool pacer_allows(selkie_node *node) {
     struct pacer *pacer = &node->messages.pacer;
     uint64_t ready_at = throttle_ready_at(&pacer->throttle);
-    if (pacer->has_queue || ready_at > node->now) {
-        pacer->has_queue = true;
+    if (pacer->has_waiting_outboxes || ready_at > node->now) {
+        pacer->has_waiting_outboxes = true;
         node_lower_deadline(node, DEADLINE_MESSAGES, max_u64(ready_at, node->now));
         return false;
     }
-    if (node->now - pacer->burst_began >= PACING_US) {
-        pacer->burst_began = node->now;
-        pacer->burst_left = PACING_BURST; /* P34.24 */
+    if (node->now - pacer->interval_began >= PACING_US) {
+        pacer->interval_began = node->now;
+        pacer->segments_left = PACING_BURST; /* P34.24 */
     }
-    if (pacer->burst_left == 0) {
-        node_lower_deadline(node, DEADLINE_MESSAGES, pacer->burst_began + PACING_US);
+    if (pacer->segments_left == 0) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, pacer->interval_began + PACING_US);
     }
-    return pacer->burst_left > 0;
+    return pacer->segments_left > 0;
 }
 
 bool pacer_consume(selkie_node *node) {
     if (!pacer_allows(node)) {
         return false;
     }
-    node->messages.pacer.burst_left--;
+    node->messages.pacer.segments_left--;
     return true;
 }
 
 void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at) {
     struct pacer *pacer = &node->messages.pacer;
-    if (sent_at >= pacer->burst_began) {
-        pacer->burst_left = min_u32(pacer->burst_left + segments, PACING_BURST);
+    if (sent_at >= pacer->interval_began) {
+        pacer->segments_left = min_u32(pacer->segments_left + segments, PACING_BURST);
     }
 }

@@ -21,8 +21,8 @@ struct throttle {
     struct throttle_period {
         uint64_t began;
         uint64_t acked_bytes;
-        uint32_t acked, lost; /* segments */
-        uint64_t losers;      /* a bit for each channel that lost a segment, by its slot modulo 64 */
+        uint32_t acked, lost;     /* segments */
+        uint64_t losing_channels; /* a bit for each channel that lost a segment, by its slot modulo 64 */
     } period;
 };
 
@@ -38,9 +38,9 @@ void throttle_on_loss(struct throttle *throttle, uint32_t slot, uint32_t segment
 #define PACING_US SELKIE_MS(1)
 
 struct pacer {
-    uint64_t burst_began; /* the current interval, and its remaining segments */
-    uint32_t burst_left;
-    bool has_queue; /* the throttle has refused an outbox. Until the timer fires, no other one may overtake it */
+    uint64_t interval_began; /* when the current interval of PACING_US began */
+    uint32_t segments_left;
+    bool has_waiting_outboxes; /* the throttle has refused an outbox, and the timer has not fired since */
     struct throttle throttle;
 };
 
@@ -53,8 +53,8 @@ bool pacer_allows(selkie_node *node);
 /* Like pacer_allows, and counts the segment. */
 bool pacer_consume(selkie_node *node);
 
-/* Segments were acked, the newest of which was sent at `sent_at`. They have left all buffers, so if that was in this
- * interval, they no longer count against its burst. */
+/* Segments were acked, the newest of which was sent at `sent_at`. Acked segments have left all buffers. So if they were
+ * sent in the current interval, as many more segments may be sent in it. */
 void pacer_on_ack(selkie_node *node, uint32_t segments, uint64_t sent_at);
 
 #endif

@@ -8,7 +8,7 @@ struct peer *peers_find(const selkie_node *node, uint32_t slot) {
     return slot < node->messages.peer_capacity ? &node->messages.peers[slot] : NULL;
 }
 
-struct peer *peers_at(selkie_node *node, uint32_t slot) {
+struct peer *peers_find_or_add(selkie_node *node, uint32_t slot) {
     struct messages *messages = &node->messages;
     struct peer *peers =
         node_grow_array(node, messages->peers, &messages->peer_capacity, sizeof *peers, slot, CAPACITY_FIRST);

@@ -23,7 +23,7 @@ struct messages {
     uint64_t timeout_us;                 /* of a stalled channel */
     uint32_t epoch;                      /* of the latest channel; 0: none yet */
     struct delivery_queue lost;          /* until the host is notified */
-    struct delivery_queue dropped;       /* requests and responses that left an outbox unconfirmed */
+    struct delivery_queue given_up;      /* requests and responses that left an outbox unconfirmed */
     struct delivery_queue dropped_links; /* the same for frames of links: link_channel.h */
     bool has_link_progress;              /* a frame of a link was handled */
     size_t queued[FRAME_LINK + 1];       /* frames in all outboxes, by kind */
@@ -53,9 +53,9 @@ struct messages {
     uint64_t last_id;                 /* of a message */
     size_t incoming_max;              /* bytes per intake */
     size_t scratch_size;              /* copied from the host, which is cleared before the node is freed */
-    bool keeps_descriptions;          /* host.confirms_messages, copied for the same reason */
-    bool has_received;                /* a channel of messages was opened to this node, */
-    uint64_t first_generation;        /* and this was the node's generation then */
+    bool host_confirms_messages;      /* copied for the same reason */
+    bool has_received;                /* a channel of messages has been opened to this node */
+    uint64_t first_generation;        /* of this node, when the first such channel was opened */
     uint64_t round;                   /* the number of the current 100 ms interval */
     uint32_t senders, senders_before; /* active senders in this interval, and in the previous interval */
 };
@@ -64,9 +64,10 @@ struct messages {
 struct peer *peers_find(const selkie_node *node, uint32_t slot);
 
 /* Like peers_find, but grows the table. Returns NULL if out of memory. */
-struct peer *peers_at(selkie_node *node, uint32_t slot);
+struct peer *peers_find_or_add(selkie_node *node, uint32_t slot);
 
-/* Returns true if the member accepts messages, or if its member data has not arrived yet. */
+/* Returns true if the member accepts messages, or if its member data has not arrived yet. The address may be our own.
+ * Returns false for an unknown address. */
 bool peers_take_messages(const selkie_node *node, const struct selkie_inet *address);
 
 #endif

@@ -5,7 +5,7 @@
 #include "node/core/state.h"
 
 /* Routes are identified by a hash of the key and its filter `among`. The hash has a secret, because the keys may come
- * from the program's clients. */
+ * from the program's clients, which could otherwise choose keys that collide. */
 struct route *routes_find_or_add(selkie_node *node, const struct message *message) {
     struct routes *routes = &node->messages.routes;
     if (!routes->has_secret) {

@@ -2,7 +2,8 @@
  * later decides where it goes next.
  *
  * A *route* is the state of one key while this node has unhandled messages for it. Its messages are in flight to one
- * owner, *returned* by an owner that did not handle them, or *held* so that they do not overtake those. */
+ * owner, *returned* by an owner that did not handle them, or *held* so that they do not overtake the others. A route is
+ * *ready* if its held messages should be tried again. */
 #ifndef SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 #define SELKIE_NODE_MESSAGES_ROUTE_TABLE_H
 

@@ -19,9 +19,9 @@ static bool keeps_order(const struct route *route, const struct selkie_inet *own
     return route->in_flight == 0 || (!route->has_returned && node_same_identity(&route->owner, owner)); /* P34.17 */
 }
 
-/* `was_local` means that this node has received the message, possibly under another identity than it has now. */
+/* This node is recognized by its address, because it may have received the message under a former identity. */
 bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner) {
-    if (message->was_local && selkie_inet_same_address(owner, node_self(node))) {
+    if (message->self_is_earlier_owner && selkie_inet_same_address(owner, node_self(node))) {
         return true;
     }
     for (unsigned i = 0; i < message->owner_count; i++) {
@@ -33,9 +33,9 @@ bool routes_is_earlier_owner(const selkie_node *node, struct message *message, c
 }
 
 /* Returns true if this member may be an earlier owner of the message under a new identity. A process that moves or
- * renews its identity looks like a new member, and only that process can tell. A member that we knew before the message
- * existed cannot be such a process. */
-static bool may_be_renamed_owner(const selkie_node *node, const struct message *message,
+ * renews its identity looks like a new member to us, so the frame gets a flag that lets the receiver check. A member
+ * that we already knew when the message was created cannot be such a process. */
+static bool may_be_earlier_owner(const selkie_node *node, const struct message *message,
                                  const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     bool was_known = history != NULL && history->known_since != 0 && history->known_since < message->created_at;
@@ -45,7 +45,7 @@ static bool may_be_renamed_owner(const selkie_node *node, const struct message *
 void routes_mark_frame(const selkie_node *node, struct message *message, const struct selkie_member *member) {
     struct frame_header head = wire_get_frame(message->frame);
     head.redeliveries = message->owner_count;
-    head.may_be_renamed = member != NULL && may_be_renamed_owner(node, message, member);
+    head.may_be_renamed = member != NULL && may_be_earlier_owner(node, message, member);
     wire_put_frame(message->frame, &head);
 }
 
@@ -81,16 +81,17 @@ static int dispatch(selkie_node *node, struct delivery *delivery) {
 static bool has_capacity_at(const selkie_node *node, const struct selkie_inet *owner, size_t cost) {
     struct selkie_member member;
     if (selkie_inet_same_address(owner, node_self(node))) {
-        return intake_takes_own(node);
+        return intake_has_room_for_own(node);
     }
     const struct peer *peer = selkie_find(node->engine, owner, &member) ? peers_find(node, member.slot) : NULL;
     const struct outbox *outbox = peer != NULL ? peer->outboxes[CHANNEL_MESSAGES] : NULL;
     return outbox == NULL || outbox_has_capacity(node, outbox, cost);
 }
 
-/* Returns true if a new message is within three limits: for all messages to owners, for the held messages if it must
- * wait, and for its owner. Rerouted messages may exceed the limit of their next owner, and the first limit keeps that
- * from adding up while owners come and go (P34.22). */
+/* Returns true if a new message is within three memory limits (P34.22). All messages for keys together may use
+ * `outgoing_max` per member. The held messages may use `outgoing_max`, which matters only if this one must wait. And
+ * the owner's queue must have room. Rerouted messages ignore the owner's limit, so without the first limit, memory
+ * could grow each time that an owner fails. */
 static bool has_capacity(const selkie_node *node, const struct selkie_inet *owner, size_t cost, bool must_wait) {
     const struct messages *messages = &node->messages;
     const struct routes *routes = &messages->routes;
@@ -156,8 +157,8 @@ int routes_send_accepted(selkie_node *node, struct message *message) {
 
 /* ---- Returned messages ---- */
 
-/* Sends a message to the current owner of its key. Returns 0, or the reason why it is lost. A process that may have
- * received the message never gets it again: the message is then lost with the error of its last attempt. */
+/* Sends a message to the current owner of its key. Returns 0, or the reason why the message is lost. If that owner may
+ * already have received the message, it does not get it again, and the reason is the error of the last attempt. */
 static int reroute(selkie_node *node, struct delivery *delivery) {
     struct message *message = delivery->message;
     struct selkie_inet owner;

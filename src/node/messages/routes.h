@@ -23,12 +23,13 @@ int routes_send(selkie_node *node, struct message *message);
 /* Like routes_send, for a message that was accepted earlier: it ignores the limits, and is never BUSY. */
 int routes_send_accepted(selkie_node *node, struct message *message);
 
-/* Sends returned and held messages on. Not inside a callback of the engine, whose members may be changing. */
+/* Passes returned and held messages to their current owners. Must not be called inside a callback of the engine,
+ * because the members may be changing then. */
 void routes_run(selkie_node *node);
 
 /* Requests use the following, too. */
 
-/* Returns true if this process may have received the message before. */
+/* Returns true if the process with the identity `owner` may already have received the message. */
 bool routes_is_earlier_owner(const selkie_node *node, struct message *message, const struct selkie_inet *owner);
 
 /* Writes what the next receiver has to know about earlier owners into the frame. `member` is NULL for this node. */

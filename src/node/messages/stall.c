@@ -38,8 +38,9 @@ bool stall_wants_data(const struct stall *stall) {
     return stall->duration_us >= PROBE_AFTER;
 }
 
-/* Returns advice for the operator. From PROBE_AFTER on, small probes accompany the retransmissions. So a recent ack
- * without progress means that only the small datagrams arrive. */
+/* Returns advice for the operator. After a stall of PROBE_AFTER, the outbox sends a small, empty segment with each
+ * retransmission. So if an ack has arrived since then and the stall goes on, only small datagrams get through. The
+ * first text is about the probes of the failure detector. */
 static const char *likely_cause(const selkie_node *node, const struct stall *stall, const struct selkie_inet *receiver,
                                 bool has_data) {
     struct selkie_member member;

@@ -17,7 +17,8 @@ struct stall {
 /* Resets the duration: messages were queued in an empty outbox, or the receiver has made progress. */
 void stall_restart(struct stall *stall, uint64_t now);
 
-/* Adds the time since the last call. `skips_pauses`: exclude time in which this process did not run. */
+/* Adds the time since the last call to the duration. With `skips_pauses` it adds at most 2 s, because a longer gap
+ * means that this process did not run. */
 void stall_measure(struct stall *stall, uint64_t now, bool skips_pauses);
 
 /* Returns when stall_measure is due. */
@@ -26,7 +27,7 @@ uint64_t stall_due(const selkie_node *node, const struct stall *stall);
 /* Returns true if small datagrams should accompany retransmissions, to find out whether the size matters. */
 bool stall_wants_probe(const struct stall *stall);
 
-/* Returns true if our member data should accompany them: a receiver that lacks it drops our segments. */
+/* Returns true if our member data should accompany retransmissions: a receiver that lacks it drops our segments. */
 bool stall_wants_data(const struct stall *stall);
 
 /* Logs a stall once, when it has lasted long enough. `has_data`: the receiver's member data has arrived. */

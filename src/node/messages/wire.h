@@ -33,8 +33,8 @@ struct segment_header {
     enum channel_kind kind;
 };
 
-/* An ack, or a reset if `is_reset` is set. In a reset, `up_to` is the sender's latest epoch and `hash` is
- * wire_hash_init of the member that resets. */
+/* An ack, or a reset if `is_reset` is set. In a reset, `up_to` is the latest epoch that the receiver has seen from the
+ * sender, and `hash` is wire_hash_init of the receiver's identity. */
 struct ack {
     uint64_t channel;
     bool is_reset;                        /* the receiver no longer has this channel */
@@ -60,8 +60,9 @@ static inline uint32_t wire_epoch(uint64_t channel) {
     return (uint32_t)(channel >> 32);
 }
 
-/* Returns true if an epoch is the latest epoch or shortly before it. Epochs wrap around. A distant epoch belongs to
- * another process, which can have the same generation if both its clock and its snapshot went backwards. */
+/* Returns true if `epoch` equals `latest` or is shortly before it, allowing for wrap-around. A more distant epoch is
+ * taken to be new, and from another process. That process can have the same generation as its predecessor, if both its
+ * clock and its snapshot went backwards. */
 static inline bool wire_epoch_is_used(uint32_t epoch, uint32_t latest) {
     return latest - epoch < UINT32_C(1) << 20;
 }

@@ -16,8 +16,8 @@ enum { STATUS_COUNT = sizeof errors_by_status / sizeof *errors_by_status, REQUES
 /* ---- Writing ---- */
 
 /* After its name, a request has its ID, the timeout, the size of the key, the key with a zero, and the payload. The
- * size is stored plus 1, because 0 means a request to an address. A request for an owner also keeps its key outside the
- * frame, with space to remember its earlier owners. */
+ * key's size is stored plus 1, because 0 means a request to an address. A request for a key has a second copy of the
+ * key behind the frame, for routing, and space to remember its earlier owners. */
 struct message *frames_new_request(const selkie_node *node, uint64_t id, const struct request_target *target,
                                    const struct selkie_node_message *request) {
     bool is_for_owner = target->address == NULL;
@@ -106,26 +106,26 @@ uint64_t frames_read_id(const void *bytes, size_t size) {
  * the timeout may be 0. */
 bool frames_read_request(const void *bytes, size_t size, struct selkie_node_message *request) {
     uint64_t id, timeout_us = 0;
-    uint32_t key_field = 0;
+    uint32_t key_size_plus_1 = 0;
     struct selkie_reader reader = read_after_id(bytes, size, &id);
     selkie_get_u64(&reader, &timeout_us);
-    if (!selkie_get_u32(&reader, &key_field) || id == 0 || timeout_us == 0) {
+    if (!selkie_get_u32(&reader, &key_size_plus_1) || id == 0 || timeout_us == 0) {
         return false;
     }
-    size_t key_size = key_field > 0 ? key_field - 1 : 0;
+    size_t key_size = key_size_plus_1 > 0 ? key_size_plus_1 - 1 : 0;
     if (key_size >= reader.left || reader.next[key_size] != 0) {
         return false;
     }
     request->name = bytes;
     request->timeout_us = min_u64(timeout_us, SELKIE_NODE_REQUEST_TIMEOUT_MAX);
-    request->key = key_field > 0 ? reader.next : NULL;
+    request->key = key_size_plus_1 > 0 ? reader.next : NULL;
     request->key_size = key_size;
     request->payload = reader.next + key_size + 1;
     request->payload_size = reader.left - key_size - 1;
     return true;
 }
 
-/* A status of a later version is some kind of failure. */
+/* A status that only a later version knows is reported as REJECTED. */
 struct selkie_node_response frames_read_response(const void *bytes, size_t size, uint32_t number) {
     struct selkie_node_response response = {.struct_size = sizeof response};
     const struct selkie_reader reader = read_after_id(bytes, size, &response.request);

@@ -16,7 +16,7 @@ struct requests {
 
     /* Of others: responder.h. */
     struct request_table incoming;
-    size_t awaited;           /* incoming requests whose requesters still wait */
+    size_t awaited_count;     /* incoming requests whose requesters still wait */
     unsigned char secret[16]; /* key of the hash that makes their IDs */
     bool has_secret;
     struct delivery_queue unsent; /* responses for requesters that are not live members at present */
@@ -26,7 +26,7 @@ struct requests {
     uint64_t review_at; /* 0: no review is scheduled */
 };
 
-/* Schedules a review, because something could not be sent. */
+/* Schedules a *review*, a pass over all outgoing requests and unsent responses, because something could not be sent. */
 static inline void requests_retry_later(struct requests *requests, uint64_t now) {
     if (requests->review_at == 0) {
         requests->review_at = now + REQUESTS_RETRY_US;

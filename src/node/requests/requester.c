@@ -19,12 +19,12 @@ struct outgoing_request {
     struct list_link link;
     struct message *message;
     enum request_state state;
-    int error;              /* FAILED: why. WAITING: why the last receiver did not respond, or 0 */
-    struct selkie_inet to;  /* the latest receiver. Before that the given address, or zeros */
-    uint64_t as_generation; /* SENT: of this node */
-    bool is_local;          /* SENT: to this node */
-    uint64_t to_name;       /* certified_name_hash of the latest receiver */
-    uint64_t owner_names[]; /* and of each of message_owners */
+    int error;                    /* FAILED: why. WAITING: why the last receiver did not respond, or 0 */
+    struct selkie_inet to;        /* the latest receiver. Before that the given address, or zeros */
+    uint64_t own_generation;      /* SENT: of this node */
+    bool is_local;                /* SENT: to this node */
+    uint64_t to_name_hash;        /* certified_name_hash of the latest receiver */
+    uint64_t owner_name_hashes[]; /* and of each of message_owners */
 };
 
 static size_t request_size(const struct message *message) {
@@ -41,7 +41,8 @@ static bool is_for_owner(const struct outgoing_request *request) {
 
 /* ---- The open requests ---- */
 
-/* Returns the memory of an open request. The 8 pointers are its part of the table, which may be only a quarter full. */
+/* Returns the memory of an open request. The 8 pointers are its entries in the hash table and the heap, each of which
+ * may be only a quarter full. */
 static size_t request_cost(const struct message *message) {
     return heap_cost(message_size(message)) + heap_cost(request_size(message)) + 8 * sizeof(void *);
 }
@@ -94,8 +95,8 @@ static void fail_request(selkie_node *node, struct outgoing_request *request, in
 /* ---- Sending ---- */
 
 /* Chooses the owner to which a request for a key goes next. Returns 0 and the owner, MUST_WAIT or an error. The request
- * waits while our member list may be incomplete. It never goes to a process that may have received it before, and then
- * fails with the error of its last attempt. */
+ * waits while our member list may be incomplete. If the current owner may already have received the request, it does
+ * not get it again, and the result is the error of the last attempt. */
 static int choose_owner(const selkie_node *node, const struct outgoing_request *request, struct selkie_inet *owner) {
     struct message *message = request->message;
     if (message->owner_count == message->owners_max) { /* P34.16 */
@@ -108,7 +109,7 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_NO_OWNER; /* P38.4 */
     }
     if (request->error == SELKIE_NODE_E_LEAVING && node_same_identity(owner, &request->to)) {
-        return MUST_WAIT; /* this owner has refused it: wait until gossip says that it has given up its keys */
+        return MUST_WAIT; /* this owner is leaving and has refused: wait until gossip gives the key another owner */
     }
     if (routes_is_earlier_owner(node, message, owner)) { /* P38.5 */
         return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
@@ -116,7 +117,8 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     return 0;
 }
 
-/* Returns 0 and the member, MUST_WAIT or an error. Only the member's data says whether it takes requests (P38.4). */
+/* Returns 0 and the member, MUST_WAIT or an error. The request waits for the member's data, which says whether the
+ * member takes requests (P38.4). One flag in that data covers both messages and requests. */
 static int find_receiver(const selkie_node *node, const struct selkie_inet *to, struct selkie_member *member) {
     size_t size;
     if (!node_find_active(node, to, member)) {
@@ -129,26 +131,27 @@ static int find_receiver(const selkie_node *node, const struct selkie_inet *to, 
     return tags_accept_messages(data, size) ? 0 : SELKIE_NODE_E_NO_REQUESTS;
 }
 
-/* Copies the frame if an earlier attempt still uses it. Returns false if out of memory. */
+/* Each attempt writes its own timeout into the frame. So this copies the frame if the delivery of an earlier attempt
+ * still uses it. Returns false if out of memory. */
 static bool make_frame_writable(selkie_node *node, struct outgoing_request *request) {
-    struct message *shared = request->message;
-    if (shared->references == 1) {
+    struct message *original = request->message;
+    if (original->references == 1) {
         return true;
     }
-    struct message *copy = node_allocate(node, message_size(shared));
+    struct message *copy = node_allocate(node, message_size(original));
     if (copy == NULL) {
         return false;
     }
-    memcpy(copy, shared, message_size(shared));
+    memcpy(copy, original, message_size(original));
     copy->references = 1;
     request->message = copy;
-    message_release(node, shared);
+    message_release(node, original);
     return true;
 }
 
-/* Sends a waiting request, with the time that is left until its deadline. Records the receiver and its certified name,
- * to check the response, and our own generation, to which the response will be addressed. Returns 0, MUST_WAIT or an
- * error. */
+/* Sends a waiting request, whose timeout is the time that is left until its deadline. Records the receiver and its
+ * certified name, so that we can check who responds. Also records our own generation, because the response will be sent
+ * only to the identity that we have now. Returns 0, MUST_WAIT or an error. */
 static int dispatch_request(selkie_node *node, struct outgoing_request *request) {
     struct selkie_inet to = request->to;
     struct selkie_member member;
@@ -174,8 +177,8 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
     if (error == 0) {
         request->state = REQUEST_SENT;
         request->to = is_local ? *node_self(node) : node_identity_of(&member);
-        request->to_name = is_local ? 0 : certified_name_hash(signed_data_certified_name(node, &member));
-        request->as_generation = selkie_inet_generation(node_self(node));
+        request->to_name_hash = is_local ? 0 : certified_name_hash(signed_data_certified_name(node, &member));
+        request->own_generation = selkie_inet_generation(node_self(node));
         request->is_local = is_local;
     }
     return error;
@@ -250,18 +253,18 @@ static bool can_reach_receiver(const selkie_node *node, const struct outgoing_re
     return find_receiver(node, &request->to, &member) == 0 && node_same_identity(member.identity, &request->to);
 }
 
-/* Ends the request with CANCELLED, and tells its receiver. If that notice cannot be sent, the receiver finds out at the
- * deadline. */
+/* Ends the request with CANCELLED, and tells its receiver. If the cancellation cannot be sent, the receiver finds out
+ * at the deadline. */
 void requester_cancel(selkie_node *node, uint64_t id) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
     if (request == NULL || request->state == REQUEST_FAILED) {
         return;
     }
     const bool is_reachable = request->state == REQUEST_SENT && can_reach_receiver(node, request);
-    struct message *notice = is_reachable ? frames_new_cancel(node, id) : NULL;
-    if (notice != NULL) {
-        (void)messages_send_frame(node, request->is_local ? node_self(node) : &request->to, notice);
-        message_release(node, notice);
+    struct message *cancellation = is_reachable ? frames_new_cancel(node, id) : NULL;
+    if (cancellation != NULL) {
+        (void)messages_send_frame(node, request->is_local ? node_self(node) : &request->to, cancellation);
+        message_release(node, cancellation);
     }
     fail_request(node, request, SELKIE_NODE_E_CANCELLED);
 }
@@ -277,9 +280,9 @@ static void send_waiting(selkie_node *node, struct outgoing_request *request) {
     }
 }
 
-/* The receiver will not respond. A request to an address fails, and one for a key tries the key's current owner. If the
- * request may have arrived, the receiver is remembered: it never gets the request again, but its late response still
- * counts. */
+/* We no longer expect a response from the latest receiver. A request to an address fails with `why`. A request for a
+ * key goes to the key's current owner. If the request may have arrived, the receiver is remembered as an earlier owner:
+ * it never gets the request again, but a late response from it is still accepted. */
 static void give_up_on_receiver(selkie_node *node, struct outgoing_request *request, int why, bool may_have_arrived) {
     struct message *message = request->message;
     SELKIE_ASSERT(request->state == REQUEST_SENT);
@@ -289,10 +292,10 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
     }
     if (may_have_arrived) {
         SELKIE_ASSERT(message->owner_count < message->owners_max);
-        request->owner_names[message->owner_count] = request->to_name;
+        request->owner_name_hashes[message->owner_count] = request->to_name_hash;
         message_owners(message)[message->owner_count++] = request->to;
         if (request->is_local) {
-            message->was_local = true;
+            message->self_is_earlier_owner = true;
         }
     }
     request->state = REQUEST_WAITING;
@@ -300,17 +303,17 @@ static void give_up_on_receiver(selkie_node *node, struct outgoing_request *requ
     send_waiting(node, request);
 }
 
-/* The request may have ended since, or have been sent again as a copy of the frame. The dropped delivery is then
- * ignored. */
+/* Gives up on the request's receiver, if the delivery belongs to the current attempt. It does not if the request has
+ * ended, or has been sent again, which uses a copy of the message. */
 void requester_take_back(selkie_node *node, struct delivery *delivery) {
     const struct message *message = delivery->message;
     uint64_t id = frames_read_id(message->frame + FRAME_HEAD, message->frame_size - FRAME_HEAD);
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, id));
     bool is_current = request != NULL && request->state == REQUEST_SENT && request->message == message;
-    const struct delivery dropped = *delivery;
+    const struct delivery given_up = *delivery;
     delivery_free(node, delivery);
     if (is_current) {
-        give_up_on_receiver(node, request, dropped.why, dropped.may_have_arrived);
+        give_up_on_receiver(node, request, given_up.why, given_up.may_have_arrived);
     }
 }
 
@@ -320,7 +323,8 @@ static bool is_receiver_gone(const selkie_node *node, const struct outgoing_requ
            (!node_find_active(node, &request->to, &member) || !node_same_identity(member.identity, &request->to));
 }
 
-/* A stalled owner may yet respond, so the request stays with it unless it can go to another owner. */
+/* Returns true if the receiver has published that its program has stalled, and another owner can take the request. A
+ * stalled receiver may yet respond, so the request otherwise stays with it. */
 static bool can_bypass_receiver(const selkie_node *node, const struct outgoing_request *request) {
     struct message *message = request->message;
     const struct selkie_inet *receiver = request->is_local ? node_self(node) : &request->to;
@@ -332,7 +336,7 @@ static bool can_bypass_receiver(const selkie_node *node, const struct outgoing_r
 static void review_sent(selkie_node *node, struct outgoing_request *request) {
     if (is_receiver_gone(node, request) || can_bypass_receiver(node, request)) {
         give_up_on_receiver(node, request, SELKIE_NODE_E_MEMBER_DOWN, true);
-    } else if (!request->is_local && request->as_generation != selkie_inet_generation(node_self(node))) {
+    } else if (!request->is_local && request->own_generation != selkie_inet_generation(node_self(node))) {
         fail_request(node, request, SELKIE_NODE_E_RESET); /* P38.6: the response would go to our former identity */
     }
 }
@@ -365,39 +369,43 @@ static void end_with_error(selkie_node *node, struct outgoing_request *request, 
     end_request(node, request, (struct selkie_node_response){.error = error, .responder = request->to, .payload = ""});
 }
 
-/* Returns true if the response comes from `receiver`. `name` is the hash of the certified name that the receiver had
- * when we asked it, or 0 if it had none. */
-static bool was_asked(const selkie_node *node, const struct received *received, const struct selkie_inet *receiver,
-                      uint64_t name) {
+/* Returns true if the response comes from `receiver`. `name_hash` is the hash of the certified name that the receiver
+ * had when we sent it the request, or 0 if it had none. */
+static bool is_response_from(const selkie_node *node, const struct received *received,
+                             const struct selkie_inet *receiver, uint64_t name_hash) {
     if (!node_same_identity(&received->sender, receiver)) {
         return false;
     }
-    if (name == 0) {
-        /* Either we asked ourselves, or we asked another member under a shared key, which may be removed by now. */
+    if (name_hash == 0) {
+        /* There is no name to compare. If the receiver was this node, its response would not come from the network. Any
+         * other receiver had no certificate when we asked it, so its identity has to be enough. */
         return !selkie_inet_same_address(receiver, node_self(node));
     }
-    return certified_sender_was_asked(node, intake_sender(node, received), name);
+    return certified_sender_was_asked(node, intake_sender(node, received), name_hash);
 }
 
-/* Returns true if a response is from the latest receiver of the request, or from an earlier owner. P42.21: the ID alone
- * proves nothing, because any member can guess it. A response under a shared key is not checked, because its sender
- * could claim any identity. */
-static bool is_from_receiver(const selkie_node *node, const struct outgoing_request *request,
-                             const struct received *received) {
+/* Returns true if a response is from the latest receiver of the request, or from an earlier owner. A request that is
+ * WAITING again still has `to` and `to_name_hash` of its latest receiver, and accepts a response from that receiver.
+ *
+ * P42.21: the ID alone proves nothing, because any member can guess it. A response under a shared key is not checked,
+ * because its sender could claim any identity. */
+static bool is_from_any_receiver(const selkie_node *node, const struct outgoing_request *request,
+                                 const struct received *received) {
     if (certified_sender_name(intake_sender(node, received)) == NULL) {
         return true;
     }
     for (unsigned i = 0; i < request->message->owner_count; i++) {
-        if (was_asked(node, received, &message_owners(request->message)[i], request->owner_names[i])) {
+        if (is_response_from(node, received, &message_owners(request->message)[i], request->owner_name_hashes[i])) {
             return true;
         }
     }
-    const bool has_receiver = request->state == REQUEST_SENT || request->to_name != 0;
-    return has_receiver && was_asked(node, received, &request->to, request->to_name);
+    const bool was_sent = request->state == REQUEST_SENT || request->to_name_hash != 0;
+    return was_sent && is_response_from(node, received, &request->to, request->to_name_hash);
 }
 
-/* Ends a request with the response of any member that was asked. A refusal (SELKIE_NODE_E_LEAVING) counts only from the
- * latest receiver, and lets a request for a key try the next owner. `received` is NULL for our own response. */
+/* Ends a request with a response from any of its receivers. The error LEAVING is an exception: it says that the
+ * receiver has refused the request without handling it, so a request for a key can go to the next owner. Such a refusal
+ * is ignored unless it comes from the latest receiver. `received` is NULL if this node itself has responded. */
 static void receive_response(selkie_node *node, const struct selkie_inet *sender, const struct received *received,
                              struct selkie_node_response response) {
     struct outgoing_request *request = request_of(request_table_find(&node->requests.outgoing, response.request));
@@ -405,7 +413,7 @@ static void receive_response(selkie_node *node, const struct selkie_inet *sender
     if (request == NULL || request->state == REQUEST_FAILED) {
         return;
     }
-    if (!is_local && !is_from_receiver(node, request, received)) {
+    if (!is_local && !is_from_any_receiver(node, request, received)) {
         return;
     }
     if (response.error != SELKIE_NODE_E_LEAVING) {

@@ -22,12 +22,15 @@ void requests_notify(selkie_node *node, const struct selkie_notification *notifi
     }
 }
 
-/* First takes back the requests and responses that a channel has dropped. Only a dropped frame shows that a request
- * never left this node, so that its receiver does not count as an earlier owner. Then checks all open requests and
- * waiting responses, if the members have changed or a retry is due. */
+/* First takes back the requests and responses that their channels have given up on. Then, if the members have changed
+ * or a retry is due, reviews all open requests and waiting responses.
+ *
+ * The order matters. Only the channel knows whether it has sent any byte of a request. If the review came first and
+ * found the receiver gone, it would have to assume that the request had arrived, and would count that receiver as an
+ * earlier owner. */
 void requests_reroute(selkie_node *node) {
     struct requests *requests = &node->requests;
-    for (struct delivery *delivery; (delivery = delivery_queue_pop(&node->messages.dropped)) != NULL;) {
+    for (struct delivery *delivery; (delivery = delivery_queue_pop(&node->messages.given_up)) != NULL;) {
         if (delivery->message->kind == FRAME_REQUEST) {
             requester_take_back(node, delivery);
         } else {
@@ -57,10 +60,10 @@ bool requests_deliver(selkie_node *node) {
     return false;
 }
 
-/* P38.10: `awaited` are the incoming requests whose requesters still wait for a response. */
+/* P38.10: a graceful leave waits for these. */
 uint64_t requests_count_pending(const selkie_node *node) {
     const struct requests *requests = &node->requests;
-    return requests->outgoing.by_id.count + requests->awaited + requests->unsent.count +
+    return requests->outgoing.by_id.count + requests->awaited_count + requests->unsent.count +
            node->messages.queued[FRAME_RESPONSE];
 }
 

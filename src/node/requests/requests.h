@@ -13,16 +13,18 @@
 /* Handles a notification of the engine. */
 void requests_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Has requests_reroute check all requests, because their receivers may have changed. */
+/* Makes the next requests_reroute check all requests, because their receivers may have changed. */
 void requests_review_soon(selkie_node *node);
 
-/* Sends what can be sent now, and moves requests on whose receivers are gone. Not inside a callback of the engine. */
+/* Sends the requests and responses that wait, and reroutes or fails the requests whose receivers are gone. Must not be
+ * called inside a callback of the engine. */
 void requests_reroute(selkie_node *node);
 
 /* Delivers one request, response or cancellation. Returns false if there is none. */
 bool requests_deliver(selkie_node *node);
 
-/* Counts the open requests of this node, those that wait for its program, and its unconfirmed responses. */
+/* Counts our own open requests, the incoming requests that await a response of our program, and our responses that are
+ * not yet confirmed. */
 uint64_t requests_count_pending(const selkie_node *node);
 
 void requests_free(selkie_node *node);

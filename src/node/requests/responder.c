@@ -13,16 +13,18 @@
 
 enum presence { REQUESTER_LIVE, REQUESTER_ABSENT, REQUESTER_GONE };
 
-/* Looks up the process that sent a request. ABSENT: it is unknown, newer than the process that we know, or down, so it
- * may still become a live member. GONE: it has left, or a later process has its address. */
+/* Looks up the process that sent a request. ABSENT means that it may still become a live member: its address is
+ * unknown, our member list still has an earlier process there, or it is down without having left. GONE means that it
+ * has left, or that a later process has its address. */
 static enum presence find_requester(const selkie_node *node, const struct selkie_inet *identity,
                                     struct selkie_member *member) {
     if (!selkie_find(node->engine, identity, member)) {
         return REQUESTER_ABSENT;
     }
-    uint64_t known = selkie_inet_generation(member->identity), asked = selkie_inet_generation(identity);
-    if (known != asked) { /* P38.7 */
-        return known < asked ? REQUESTER_ABSENT : REQUESTER_GONE;
+    uint64_t listed_generation = selkie_inet_generation(member->identity),
+             requester_generation = selkie_inet_generation(identity);
+    if (listed_generation != requester_generation) { /* P38.7 */
+        return listed_generation < requester_generation ? REQUESTER_ABSENT : REQUESTER_GONE;
     }
     if (member->state != SELKIE_DOWN) {
         return REQUESTER_LIVE;
@@ -107,9 +109,10 @@ static int queue_response(selkie_node *node, const struct requester *requester, 
     return 0;
 }
 
-/* Returns 0. BUSY, NO_MEMORY: the requester gets that error instead, if possible. */
-static int responses_send(selkie_node *node, const struct requester *requester, int error, const void *payload,
-                          size_t size) {
+/* Queues a response. If that fails with BUSY or NO_MEMORY, tries to send the requester that error instead, and returns
+ * it. */
+static int send_response_or_error(selkie_node *node, const struct requester *requester, int error, const void *payload,
+                                  size_t size) {
     int result = queue_response(node, requester, error, payload, size);
     if (result != 0) {
         node->messages.lost_count++;
@@ -118,13 +121,14 @@ static int responses_send(selkie_node *node, const struct requester *requester, 
     return result;
 }
 
-/* Not at once, or a channel that is reset each time would keep both members busy. */
+/* The response waits for the next retry. If it were sent at once, a channel that is reset each time would keep both
+ * members busy. */
 void responses_take_back(selkie_node *node, struct delivery *delivery) {
     keep_for_later(node, delivery);
 }
 
 void responses_review(selkie_node *node) {
-    for (size_t left = node->requests.unsent.count; left > 0; left--) {
+    for (size_t remaining = node->requests.unsent.count; remaining > 0; remaining--) {
         forward_response(node, delivery_queue_pop(&node->requests.unsent));
     }
 }
@@ -143,9 +147,9 @@ static struct incoming_request *incoming_of(struct request_entry *entry) {
     return CONTAINER_OF(entry, struct incoming_request, entry);
 }
 
-/* Returns the ID under which the program knows the request that a frame is about. Requesters choose their IDs
- * independently, so it is a hash of the requester and its ID. */
-static uint64_t local_id_of(selkie_node *node, const struct received *received) {
+/* Returns the ID under which our program knows the request that a frame is about. Two requesters can choose the same
+ * ID, so ours is a hash of the requester's identity and the ID that it chose. */
+static uint64_t program_id_of(selkie_node *node, const struct received *received) {
     struct requests *requests = &node->requests;
     unsigned char input[sizeof received->sender + 8];
     struct selkie_writer writer = {input, sizeof input, false};
@@ -168,7 +172,7 @@ static struct requester requester_of(const struct received *received, uint64_t w
 
 /* ---- The open requests ---- */
 
-/* Returns false if out of memory. */
+/* Opens an incoming request, and keeps its frame in memory until the host responds. Returns false if out of memory. */
 static bool add_incoming(selkie_node *node, struct received *received, uint64_t id, uint64_t due) {
     struct incoming_request *request = node_allocate(node, sizeof *request);
     if (request == NULL) {
@@ -180,16 +184,16 @@ static bool add_incoming(selkie_node *node, struct received *received, uint64_t 
         return false;
     }
     received->is_retained = true;
-    node->requests.awaited++;
+    node->requests.awaited_count++;
     return true;
 }
 
 static void remove_incoming(selkie_node *node, struct incoming_request *request) {
     if (request->entry.due != NEVER) {
-        node->requests.awaited--;
+        node->requests.awaited_count--;
     }
     request_table_remove(node, &node->requests.incoming, &request->entry);
-    intake_release(node, request->received);
+    intake_stop_retaining(node, request->received);
     node_release(node, request, sizeof *request);
 }
 
@@ -197,12 +201,12 @@ static void remove_incoming(selkie_node *node, struct incoming_request *request)
  * blocked senders may continue. */
 int responder_respond(selkie_node *node, uint64_t id, int error, const void *payload, size_t size) {
     struct incoming_request *request = incoming_of(request_table_find(&node->requests.incoming, id));
-    bool is_allowed = error == 0 || error == SELKIE_NODE_E_REJECTED || error == SELKIE_NODE_E_NO_REQUESTS ||
-                      error == SELKIE_NODE_E_LEAVING;
+    bool is_error_allowed = error == 0 || error == SELKIE_NODE_E_REJECTED || error == SELKIE_NODE_E_NO_REQUESTS ||
+                            error == SELKIE_NODE_E_LEAVING;
     if (request == NULL) {
         return SELKIE_NODE_E_UNKNOWN_REQUEST;
     }
-    if (!is_allowed || (payload == NULL && size > 0)) {
+    if (!is_error_allowed || (payload == NULL && size > 0)) {
         return SELKIE_NODE_E_INVALID;
     }
     if (size > SELKIE_NODE_MESSAGE_MAX) {
@@ -210,15 +214,15 @@ int responder_respond(selkie_node *node, uint64_t id, int error, const void *pay
     }
     const struct requester requester = requester_of(request->received, request->entry.due);
     bool is_awaited = requester.waits_until != NEVER && requester.waits_until > node->now;
-    int result = is_awaited ? responses_send(node, &requester, error, payload, size) : 0; /* P38.8 */
-    remove_incoming(node, request); /* only now, because the payload may be that of the request */
+    int result = is_awaited ? send_response_or_error(node, &requester, error, payload, size) : 0; /* P38.8 */
+    remove_incoming(node, request); /* last, because the response's payload may point into the request */
     inbox_resume(node, CHANNEL_MESSAGES);
     return result;
 }
 
 /* ---- Delivery to the host ---- */
 
-/* Returns 0, or the error with which the node itself responds. */
+/* Opens the request and returns 0, or returns the error with which the node responds instead of the host. */
 static int admit_request(selkie_node *node, struct received *received, uint64_t id, uint64_t due) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING; /* P38.10 */
@@ -236,7 +240,7 @@ static void deliver_request(selkie_node *node, struct received *received) {
     struct selkie_node_message request = {.struct_size = sizeof request,
                                           .number = received->number,
                                           .sender = received->sender,
-                                          .id = local_id_of(node, received),
+                                          .id = program_id_of(node, received),
                                           .scratch = node->messages.scratch_size > 0 ? received->scratch : NULL,
                                           .redeliveries = received->redeliveries,
                                           .certified_name = certified_sender_name(intake_sender(node, received))};
@@ -249,7 +253,7 @@ static void deliver_request(selkie_node *node, struct received *received) {
     int error = admit_request(node, received, request.id, requester.waits_until);
     inbox_finish(node, received);
     if (error != 0) {
-        (void)responses_send(node, &requester, error, NULL, 0);
+        (void)send_response_or_error(node, &requester, error, NULL, 0);
         return;
     }
     node->stats.requests_received++;
@@ -257,7 +261,7 @@ static void deliver_request(selkie_node *node, struct received *received) {
 }
 
 static void receive_cancel(selkie_node *node, struct received *received) {
-    struct request_entry *entry = request_table_find(&node->requests.incoming, local_id_of(node, received));
+    struct request_entry *entry = request_table_find(&node->requests.incoming, program_id_of(node, received));
     if (entry != NULL && entry->due != NEVER) {
         request_table_set_due(&node->requests.incoming, entry, 0);
     }
@@ -272,7 +276,7 @@ static bool deliver_expiry(selkie_node *node) {
         return false;
     }
     request_table_set_due(&node->requests.incoming, entry, NEVER);
-    node->requests.awaited--;
+    node->requests.awaited_count--;
     if (node->host.cancelled != NULL) {
         node->host.cancelled(node->host.ctx, entry->by_id.hash); /* the hash is the ID */
     }

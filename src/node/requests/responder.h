@@ -18,8 +18,8 @@ struct requester {
     uint64_t waits_until;
 };
 
-/* Takes ownership of the delivery of a response that an outbox has dropped. It is sent again: requesters ignore
- * duplicates. */
+/* Takes ownership of the delivery of a response that an outbox has given up on. The response is sent again even if it
+ * may have arrived, because requesters ignore duplicates. */
 void responses_take_back(selkie_node *node, struct delivery *delivery);
 
 /* Sends or drops the responses that wait. */

@@ -1,5 +1,5 @@
-/* A set of open requests: a hash table by ID, and a binary heap by the time at which each is due. The entries are part
- * of their owners' structs. IDs must be random or consecutive, because they are not hashed. */
+/* A set of open requests: a hash table by ID, and a binary heap by the time at which each is due. Each entry is
+ * embedded in the struct of its request. IDs must be random or consecutive, because they are not hashed. */
 #ifndef SELKIE_NODE_REQUESTS_TABLE_H
 #define SELKIE_NODE_REQUESTS_TABLE_H
 
