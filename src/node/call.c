@@ -33,9 +33,9 @@ static bool deliver_event(selkie_node *node) {
     return true;
 }
 
-/* Delivers one queued item to the host, from the first module that has one. Returns false if there is none. Before
- * that, it catches up on what an earlier callback or packet may have changed: the credentials, and the receivers of
- * waiting messages and requests. */
+/* Delivers one queued item to the host, from the first module that has one. Returns false if there is none. An earlier
+ * callback or packet may have changed the credentials or the member list. So this first lets the modules adapt to new
+ * credentials, and finds new receivers for waiting messages and requests. */
 static bool deliver_next(selkie_node *node) {
     if (node->needs_review) {
         credentials_review(node);
@@ -73,7 +73,8 @@ int call_end(selkie_node *node, int result) {
     return result;
 }
 
-/* Replaces host.send if the host frees its node in a callback: it must not be called again while that call unwinds. */
+/* Replaces host.send when the host frees its node inside a callback. The call that is in progress may still send, but
+ * the host must not be called any more. */
 static int discard_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     (void)ctx, (void)to, (void)bytes, (void)size;
     return 0;

@@ -115,8 +115,8 @@ static const char *validate_messages(const struct options *options) {
     return NULL;
 }
 
-/* Checks the options, and completes the engine's configuration, which the last checks need. Returns a message that says
- * what is expected, or NULL. */
+/* Checks the options. Before the last checks, it also completes the engine's configuration, because those checks read
+ * it. Returns NULL, or a message that says what is expected. */
 static const char *validate(struct options *options) {
     const struct selkie_inet *address = &options->given.address;
     if (options->host.now == NULL || options->host.send == NULL) {
@@ -239,8 +239,8 @@ const char *selkie_node_options_validate(const struct selkie_node_options *given
 
 /* ---- The engine's callbacks: notifications, which fan out to the modules, sending, and timers ---- */
 
-/* Passes a notification of the engine to each module. The member list is updated first, so that the other modules see
- * the new state, and releases the member's old data only after them. */
+/* Passes a notification of the engine to each module. members_notify comes early, so that the modules after it see the
+ * member's new state. members_finish_notify comes late, because it releases state that they still read. */
 static void on_notify(void *ctx, const struct selkie_notification *notification) {
     selkie_node *node = ctx;
     if (node->engine == NULL) { /* it is still being created */
@@ -253,7 +253,8 @@ static void on_notify(void *ctx, const struct selkie_notification *notification)
     if (notification->kind == SELKIE_NOTIFY_DEFUNCT) {
         node->since_us = node->now; /* our own status has changed */
     }
-    /* Sessions and the owners of keys cache results that depend on the member list. */
+    /* Pairwise sessions and the choice of owners for message keys both cache results that depend on the member list.
+     * Invalidate both caches. */
     node->pairwise.epoch++;
     candidate_cache_invalidate(node);
     events_notify(node, notification);
@@ -329,19 +330,19 @@ void node_destroy(selkie_node *node) {
  * amount is added, so that two starts from the same snapshot are unlikely to get the same identity. */
 static struct selkie_inet choose_identity(selkie_node *node, const struct options *options) {
     struct selkie_inet identity = options->given.address;
-    const uint64_t now = selkie_inet_generation(&identity);
-    const uint64_t before = selkie_inet_generation(&node->snapshot.self);
-    node->snapshot.started_ms = now;
+    const uint64_t start_ms = selkie_inet_generation(&identity);
+    const uint64_t previous_generation = selkie_inet_generation(&node->snapshot.self);
+    node->snapshot.started_ms = start_ms;
     uint8_t random_offset = 0;
-    if (before > now + CLOCK_TOLERANCE_MS) {
+    if (previous_generation > start_ms + CLOCK_TOLERANCE_MS) {
         char details[80];
         node_random(node, &random_offset, sizeof random_offset);
         snprintf(details, sizeof details, "it went backwards by %" PRIu64 " s, which does no harm",
-                 (before - now) / 1000);
+                 (previous_generation - start_ms) / 1000);
         problem_report(node, PROBLEM_CLOCK, NULL, details);
     }
-    if (now <= before && before < CODEC_GENERATION_MAX) {
-        selkie_inet_set_generation(&identity, min_u64(before + 1 + random_offset, CODEC_GENERATION_MAX));
+    if (start_ms <= previous_generation && previous_generation < CODEC_GENERATION_MAX) {
+        selkie_inet_set_generation(&identity, min_u64(previous_generation + 1 + random_offset, CODEC_GENERATION_MAX));
     }
     return identity;
 }

@@ -13,8 +13,8 @@
 
 /* ---- The credential ---- */
 
-/* The engine gets its hooks for member data with or without a credential, because they also track our data's
- * version. */
+/* The engine needs its hooks for member data even without a credential, because one of them records the version of our
+ * data. */
 int credentials_init(selkie_node *node, const char *text, const char *revocations) {
     struct credential credential;
     uint32_t line;

@@ -4,13 +4,15 @@
 
 #include "selkie/node.h"
 
-/* Takes the options. Both may be NULL, and the credential is valid. Returns 0 or NO_MEMORY. */
+/* Sets the credential and the revocations from the options. Either may be NULL. The credential has been validated
+ * already. Returns 0 or NO_MEMORY. */
 int credentials_init(selkie_node *node, const char *text, const char *revocations);
 
 /* See selkie_node_set_credential. */
 int credentials_set(selkie_node *node, const char *text);
 
-/* Handles node->needs_review: lets each module drop what is revoked or no longer trusted, and sign its own again. */
+/* Handles node->needs_review: lets each module drop what is revoked or no longer trusted, and sign its own data
+ * again. */
 void credentials_review(selkie_node *node);
 
 #endif

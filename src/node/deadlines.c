@@ -40,26 +40,29 @@ int selkie_node_wait_ms(const selkie_node *node) {
 void deadlines_detect_pause(selkie_node *node) {
     /* The host should have called us at the next deadline. If it calls much later, the process was paused.
      * node->last is the time of the previous call, or NEVER if there was none. */
-    uint64_t since = max_u64(deadlines_next(node), node->last);
-    if (node->last != NEVER && since != NEVER && node->now > since && node->now - since >= PAUSE_MIN_US) {
+    uint64_t expected_at = max_u64(deadlines_next(node), node->last);
+    if (node->last != NEVER && expected_at != NEVER && node->now > expected_at &&
+        node->now - expected_at >= PAUSE_MIN_US) {
         char length[40];
-        snprintf(length, sizeof length, "%" PRIu64 " ms", (node->now - since) / 1000);
+        snprintf(length, sizeof length, "%" PRIu64 " ms", (node->now - expected_at) / 1000);
         problem_report(node, PROBLEM_PAUSE, NULL, length);
-        node_check(node, selkie_paused(node->engine, node->now - since));
-        impairment_paused(node, node->now - since);
-        leader_paused(node, node->now - since);
-        kv_paused(node, node->now - since);
+        node_check(node, selkie_paused(node->engine, node->now - expected_at));
+        impairment_paused(node, node->now - expected_at);
+        leader_paused(node, node->now - expected_at);
+        kv_paused(node, node->now - expected_at);
     }
 }
 
 typedef void deadline_handler(selkie_node *node);
 
-/* For work that the end of every call does anyway: see call.c. */
+/* The handler of deadlines that only need to wake the node. Their work is done by call_end, which follows every
+ * wake-up. */
 static void wake_only(selkie_node *node) {
     (void)node;
 }
 
-/* This is due after most batches of datagrams, so it has its own deadline and visits no outbox. */
+/* Acks are due after most batches of datagrams. They have their own deadline, because the handler of DEADLINE_MESSAGES
+ * would also visit the outboxes. */
 static void send_delayed_acks(selkie_node *node) {
     inbox_ack_all(node, false);
 }
@@ -80,12 +83,12 @@ static deadline_handler *handler_of(enum deadline deadline) {
     switch (deadline) {
     case DEADLINE_JOIN:
         return seeds_run;
-    case DEADLINE_LEAVE:
-        return leave_repeat;
-    case DEADLINE_LEFT:
-        return leave_give_up;
-    case DEADLINE_FORCED:
-        return leave_notify_next;
+    case DEADLINE_LEAVE_ANNOUNCE:
+        return leave_announce_or_repeat;
+    case DEADLINE_LEAVE_TIMEOUT:
+        return leave_time_out;
+    case DEADLINE_FORCED_NOTICES:
+        return leave_send_forced_notices;
     case DEADLINE_CHANGES:
         return changes_run;
     case DEADLINE_SIGNED_DATA:
@@ -126,7 +129,7 @@ static deadline_handler *handler_of(enum deadline deadline) {
         return kv_mark_due;
     case DEADLINE_PAIRWISE:
         return pairwise_run;
-    case DEADLINE_STORE:
+    case DEADLINE_SNAPSHOT:
         return snapshot_mark_due;
     case DEADLINE_COUNT:
         break;

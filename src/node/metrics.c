@@ -72,8 +72,8 @@ static bool is_gauge(const char *name) {
     return false;
 }
 
-/* Prometheus rejects duplicate names. Where the node and the engine have a counter with the same name, both count the
- * same thing. */
+/* Returns true if the node has a counter with this name. An engine's counter with the same name counts the same thing,
+ * and is not printed, because Prometheus rejects duplicate names. */
 static bool is_node_counter(const char *name) {
     for (size_t i = 0; i < sizeof node_counters / sizeof *node_counters; i++) {
         if (strcmp(node_counters[i].name, name) == 0) {
@@ -83,7 +83,8 @@ static bool is_node_counter(const char *name) {
     return false;
 }
 
-/* promtool rejects names with abbreviated units, and reads any "us" as microseconds. */
+/* Returns the name under which a counter is exported. Two counters need another name, because promtool reads "us" as
+ * microseconds, and rejects abbreviated units. */
 static const char *metric_name(const char *counter) {
     if (strcmp(counter, "packets_not_for_us") == 0) {
         return "packets_for_others";

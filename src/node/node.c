@@ -35,6 +35,8 @@ int selkie_node_join(selkie_node *node, const char *seeds) {
     return call_end(node, life_cycle_join(call_begin(node), seeds));
 }
 
+/* Moves this node to the address. If the address has really changed, the modules that depend on it start over: message
+ * channels, requests, elections and seeds. */
 static int change_address(selkie_node *node, const struct selkie_inet *address) {
     bool is_new = !selkie_inet_same_address(address, node_self(node));
     int error = move_to(node, *address);
@@ -153,7 +155,7 @@ void selkie_node_reject(selkie_node *node, uint64_t message) {
 int selkie_node_request(selkie_node *node, const struct selkie_inet *to, const struct selkie_node_message *request,
                         uint64_t timeout_us, uint64_t *id) {
     const struct request_target target = {.address = to};
-    if (to == NULL) { /* which would select the owner of the empty key */
+    if (to == NULL) { /* requester_send would take NULL to mean the owner of the empty key */
         return SELKIE_NODE_E_INVALID;
     }
     return call_end(node, requester_send(call_begin(node), &target, request, timeout_us, id));

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-enum { KNOWS_ANSWERS = 8, RUNS_NO_JOBS = 64, KNOWS_REQUESTS = 128 };
+enum { ACCEPTS_ANSWERS = 8, RUNS_NO_JOBS = 64, KNOWS_REQUESTS = 128 };
 
 static void clear_flags(selkie_node *node, int flags) {
     struct tags *own = &node->tags;
@@ -17,5 +17,5 @@ static void clear_flags(selkie_node *node, int flags) {
 }
 
 void earlier_takes_no_long_answers(selkie_node *node) {
-    clear_flags(node, KNOWS_ANSWERS | RUNS_NO_JOBS | KNOWS_REQUESTS);
+    clear_flags(node, ACCEPTS_ANSWERS | RUNS_NO_JOBS | KNOWS_REQUESTS);
 }

@@ -34,6 +34,8 @@ enum {
 
 /* ---- Identities ---- */
 
+/* The engine's hook to make the next identity at the same address: adds 1 to the generation. Returns false if the
+ * generation is at its maximum. */
 static bool renew(void *ctx, void *identity) {
     struct selkie_inet *inet = identity;
     (void)ctx;
@@ -147,8 +149,9 @@ static bool encode_header(const struct selkie_codec *codec, struct selkie_writer
     return !selkie_message_has_peer(header->message) || codec_put_identity(writer, header->peer);
 }
 
-/* Reads the first two bytes of a header: the kind of message, and its HEADER_ bits. An unknown kind or a reserved bit
- * comes from a later version. A bit that does not apply to the kind is an error. */
+/* Reads the first two bytes of a header: the kind of message, and its HEADER_ bits. Returns SELKIE_E_VERSION for an
+ * unknown kind or a reserved bit, which a later version may have sent. Returns SELKIE_E_DECODE if the bytes are
+ * missing, or if a bit is set that this kind of message cannot have. */
 static int decode_start(struct selkie_reader *reader, struct selkie_header *header, uint8_t *bits) {
     if (!selkie_get_u8(reader, &header->message) || !selkie_get_u8(reader, bits)) {
         return SELKIE_E_DECODE;

@@ -17,11 +17,13 @@ void codec_fill(struct selkie_codec *codec);
 /* Reads the sender of a packet of the engine. Returns false for any other payload. */
 bool codec_read_source(const void *payload, size_t size, struct selkie_inet *source);
 
-/* A bare identity: 12 bytes for IPv4, 24 for IPv6. The reader must know the address family. */
+/* Write and read an identity without its address family: 12 bytes for IPv4, 24 for IPv6. The reader must learn the
+ * family from elsewhere. */
 bool codec_put_identity(struct selkie_writer *writer, const void *identity);
 bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6);
 
-/* An identity after a byte with its address family. Rejects addresses that no member can have. */
+/* Write and read a byte with the address family, followed by the identity. Reading rejects addresses that no member can
+ * have. */
 bool codec_put_marked_identity(struct selkie_writer *writer, const struct selkie_inet *identity);
 bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet *identity);
 

@@ -23,12 +23,14 @@ static const struct {
 #undef SELKIE_X
 };
 
-/* Returns true if a line with this reason may be logged now. Repeats back off exponentially, and the backoff resets
- * after a long silence. Reasons whose hashes collide share a backoff, which bounds the number of lines. */
+/* Returns true if a line may be logged now, and then starts its next quiet interval. `reason` is the text by which
+ * repeats of the line are recognized. The interval doubles with each repeat, and starts over after a long time without
+ * one. Reasons whose hashes collide share an interval, which bounds the number of lines. */
 static bool should_log(selkie_node *node, enum problem problem, const char *reason) {
     uint32_t hash = FNV_INIT;
     for (const char *c = reason; *c != '\0'; c++) {
-        /* Pauses differ in their duration. Hash all digits alike, so that only the order of magnitude counts. */
+        /* A line about a pause contains its duration, which differs each time. So hash all digits alike: durations with
+         * equally many digits then count as repeats. */
         bool is_masked = problem == PROBLEM_PAUSE && *c >= '0' && *c <= '9';
         hash = fnv_add(hash, is_masked ? "0" : c, 1);
     }
@@ -49,7 +51,8 @@ static bool write_line(selkie_node *node, enum problem problem, const struct sel
     char line[LINE_SIZE];
     char at[SELKIE_INET_TEXT_SIZE + sizeof " from "] = "";
     char text[SELKIE_INET_TEXT_SIZE];
-    if (address != NULL) { /* some lines are also logged without an address, so they do not end with a preposition */
+    if (address != NULL) {
+        /* These problems are also logged without an address, so their texts do not end with "from". */
         const bool needs_from =
             problem == PROBLEM_NOT_ALLOWED || problem == PROBLEM_UNAUTHENTIC || problem == PROBLEM_REVOCATION;
         snprintf(at, sizeof at, "%s %s", needs_from ? " from" : "", selkie_inet_format(address, text));
@@ -59,7 +62,8 @@ static bool write_line(selkie_node *node, enum problem problem, const struct sel
     } else {
         snprintf(line, sizeof line - SUFFIX_SIZE, "%s%s", kinds[problem].text, at);
     }
-    /* If the network is down, the error matters, and not which members are unreachable. */
+    /* If the network is down, sending to every member fails with the same error. So these lines count as repeats if the
+     * error is the same, whatever the address. */
     const char *reason = problem == PROBLEM_SEND && details != NULL ? details : line;
     if (!should_log(node, problem, reason)) {
         return false;
@@ -76,8 +80,8 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
 }
 
-/* Returns true if the address belongs to a member that is down, and not revoked. The flag is read from the member's
- * slot, which remembers the revocation even after its authority is gone. */
+/* Returns true if the address belongs to a member that is down, and not revoked. This reads the flag in the member's
+ * slot, which stays set even if we no longer trust the authority that revoked the member. */
 static bool is_down_and_not_revoked(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member = {.struct_size = sizeof member};
     if (!selkie_find(node->engine, address, &member) || member.state != SELKIE_DOWN) {

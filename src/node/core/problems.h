@@ -56,7 +56,6 @@ enum problem {
 
 enum { PROBLEM_REASONS = 16, REFUSALS_PER_KIND = 4 };
 
-/* A sender whose packets this node cannot authenticate. */
 struct refusal {
     struct selkie_inet address;
     uint64_t expires_at;
@@ -65,13 +64,13 @@ struct refusal {
 struct problems {
     struct {
         uint64_t quiet_until;
-        uint64_t counted; /* the counter when the last line was logged */
+        uint64_t counted; /* the problem's counter when its latest line was logged */
         struct backoff {
             uint64_t quiet_until;
             uint64_t interval_us;   /* 0: not logged yet */
         } backoff[PROBLEM_REASONS]; /* by the hash of the reason */
     } lines[PROBLEM_COUNT];
-    /* The latest such senders. The first half is for failed members, so that strangers cannot displace them. */
+    /* The latest refusals. The first half is for members that are down, so that strangers cannot displace them. */
     struct refusal refusals[2 * REFUSALS_PER_KIND];
 };
 

@@ -31,7 +31,7 @@ static int ask_with_key(selkie_node *node, unsigned index, uint8_t flags) {
     struct lan *lan = &node->seeds.lan;
     unsigned char request[PAYLOAD_MAX] = {flags}, datagram[DATAGRAM_MAX];
     struct nonce nonce = sent_next_nonce(node);
-    lan->requests[index] = nonce.counter;
+    lan->request_counters[index] = nonce.counter;
     lan->session = nonce.session;
     keys_seal_for_all(&node->keys, datagram, &nonce, request, node->max_payload_size);
     return broadcast(node, datagram, node->max_payload_size + SEALED_OVERHEAD);
@@ -40,7 +40,7 @@ static int ask_with_key(selkie_node *node, unsigned index, uint8_t flags) {
 /* Broadcasts a request under the gate key, padded to the full size (P40.10). Remembers its random id at `index`,
  * because a reply echoes that id. */
 static int ask_with_gate_key(selkie_node *node, unsigned index, uint8_t flags) {
-    uint64_t *id = &node->seeds.lan.ids[index];
+    uint64_t *id = &node->seeds.lan.request_ids[index];
     unsigned char request[GATED_MAX] = {0}, datagram[DATAGRAM_MAX];
     struct selkie_writer writer = {request, sizeof request, false};
     node_random(node, id, sizeof *id);
@@ -51,12 +51,13 @@ static int ask_with_gate_key(selkie_node *node, unsigned index, uint8_t flags) {
     return broadcast(node, datagram, sizeof request + SEALED_OVERHEAD);
 }
 
-/* Sends the request under each kind of secret that we have, and starts collecting its replies anew. */
+/* Sends the request under the shared key if we have one, and under the gate key if we have a certificate. Forgets the
+ * replies to earlier requests. */
 const char *lan_ask(selkie_node *node) {
     struct lan *lan = &node->seeds.lan;
     const uint8_t flags = selkie_active_count(node->engine) > 0 ? HAS_OTHERS : 0;
-    const unsigned index = lan->asked++ % LAN_REQUESTS; /* replaces the oldest request */
-    lan->answers = 0;
+    const unsigned index = lan->request_count++ % LAN_REQUESTS; /* replaces the oldest request */
+    lan->reply_count = 0;
     lan->retry_sender_count = 0;
     int error = 0;
     if (node->keys.count > 0) {
@@ -73,31 +74,31 @@ const char *lan_ask(selkie_node *node) {
 
 bool lan_is_own_id(const selkie_node *node, uint64_t id) {
     for (unsigned i = 0; i < LAN_REQUESTS && id != 0; i++) {
-        if (node->seeds.lan.ids[i] == id) {
+        if (node->seeds.lan.request_ids[i] == id) {
             return true;
         }
     }
     return false;
 }
 
-/* Sends a Who to each of the first LAN_ANSWERS machines that reply to one of our requests (P40.10). */
-void lan_receive_answer(selkie_node *node, const struct selkie_inet *from, const struct opened *answer) {
+/* Sends a Who to each of the first LAN_REPLIES machines that reply to one of our requests (P40.10). */
+void lan_receive_retry(selkie_node *node, const struct selkie_inet *from, const struct opened *retry) {
     struct lan *lan = &node->seeds.lan;
     for (uint32_t i = 0; i < lan->retry_sender_count; i++) {
-        if (memcmp(lan->retry_senders[i].ip, from->ip, sizeof from->ip) ==
-            0) { /* one machine must not fill all slots */
+        /* Ports are ignored, so that one machine cannot fill the whole array. */
+        if (memcmp(lan->retry_senders[i].ip, from->ip, sizeof from->ip) == 0) {
             return;
         }
     }
-    if (lan_is_own_id(node, answer->discovery_id) && lan->retry_sender_count < LAN_ANSWERS) {
+    if (lan_is_own_id(node, retry->discovery_id) && lan->retry_sender_count < LAN_REPLIES) {
         lan->retry_senders[lan->retry_sender_count++] = *from;
-        who_ask(node, from, answer->discovery_id, NULL);
+        who_ask(node, from, retry->discovery_id, NULL);
     }
 }
 
 /* If the datagram is a challenge to one of our recent requests, and not a replay, remembers the sender's session.
- * lan_is_verified then waits for that session to complete the handshake. */
-void lan_note_answer(selkie_node *node, const struct opened *opened) {
+ * lan_take_verified_reply then waits for that session to complete the handshake. */
+void lan_note_reply(selkie_node *node, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
     /* A reply is a challenge, which names the counter of the datagram that caused it. */
     uint64_t challenged_counter = handshake_missed(node, opened);
@@ -109,20 +110,20 @@ void lan_note_answer(selkie_node *node, const struct opened *opened) {
         return;
     }
     for (unsigned i = 0; i < LAN_REQUESTS; i++) {
-        if (lan->requests[i] == challenged_counter && lan->answers < LAN_ANSWERS) {
-            lan->answered[lan->answers++] = opened->nonce.session;
+        if (lan->request_counters[i] == challenged_counter && lan->reply_count < LAN_REPLIES) {
+            lan->reply_sessions[lan->reply_count++] = opened->nonce.session;
             return;
         }
     }
 }
 
-bool lan_is_verified(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
+bool lan_take_verified_reply(selkie_node *node, const struct selkie_inet *from, const struct opened *opened) {
     struct lan *lan = &node->seeds.lan;
-    for (uint32_t i = 0; i < lan->answers; i++) {
+    for (uint32_t i = 0; i < lan->reply_count; i++) {
         const struct session *verified_session = sessions_at(&node->sessions, from);
-        if (lan->answered[i] == opened->nonce.session && verified_session != NULL &&
+        if (lan->reply_sessions[i] == opened->nonce.session && verified_session != NULL &&
             verified_session->id == opened->nonce.session) {
-            lan->answered[i] = 0; /* so that this member is reported only once */
+            lan->reply_sessions[i] = 0;
             return true;
         }
     }
@@ -138,8 +139,9 @@ static bool is_own_request(const selkie_node *node, const struct opened *request
     return request->nonce.session == node->sent.session;
 }
 
-/* A member of our own cluster searches for other clusters, and needs no reply from us. But a requester that is alone
- * does, even if we know it: it may have restarted (P31.32). */
+/* Returns true for our own request, and for that of an active member of our cluster, which only searches for other
+ * clusters. But a requester that knows no other members needs a reply even if we know it as active, because it may have
+ * restarted (P31.32). */
 static bool should_ignore(const selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     if (is_own_request(node, request)) {
         return true;
@@ -149,8 +151,9 @@ static bool should_ignore(const selkie_node *node, const struct selkie_inet *fro
     return !is_alone && node_find_active(node, from, &member);
 }
 
-/* Estimates how many nodes receive a request. When many start at once, none knows the others, but each receives their
- * requests. */
+/* Counts a request, and estimates how many nodes receive it. That is normally the number of active members. But when
+ * many nodes start at once, none knows the others yet, and each broadcasts requests. So the number of requests in the
+ * current second is used if it is higher. */
 static uint32_t estimate_receivers(selkie_node *node) {
     struct lan *lan = &node->seeds.lan;
     uint32_t active = selkie_active_count(node->engine) + 1;
@@ -171,8 +174,9 @@ static int compare_distance(const struct selkie_inet *to, const struct selkie_in
     return difference != 0 ? difference : memcmp(a->port, b->port, sizeof a->port);
 }
 
-/* Addresses on one network share a prefix. So the nearest members receive the request even if most of the cluster is
- * elsewhere. */
+/* Returns true if fewer than NEAREST active members have an address that is nearer to the requester than ours.
+ * Addresses on one network share a prefix. So the nearest members are those that receive the broadcast, even if most of
+ * the cluster is on other networks. */
 static bool is_among_nearest(const selkie_node *node, const struct selkie_inet *from) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -185,7 +189,7 @@ static bool is_among_nearest(const selkie_node *node, const struct selkie_inet *
     return nearer < NEAREST;
 }
 
-static void answer_request(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
+static void reply_to_lan_request(selkie_node *node, const struct selkie_inet *from, const struct opened *request) {
     if (request->authority != NULL) {
         pairwise_responder_send_retry(node, request->authority->id, from, request->discovery_id);
     } else {
@@ -204,12 +208,12 @@ void lan_receive(selkie_node *node, const struct selkie_inet *from, const struct
     const uint32_t receivers = estimate_receivers(node);
     node_random(node, &random, sizeof random);
     if (random % receivers < OTHERS) { /* about OTHERS of the receivers */
-        answer_request(node, from, request);
+        reply_to_lan_request(node, from, request);
         return;
     }
     /* The nearest members can only be determined if we know all receivers. */
     const bool knows_all_receivers = receivers == selkie_active_count(node->engine) + 1;
     if (knows_all_receivers && node->seeds.lan.received <= NEAREST_RATE_MAX && is_among_nearest(node, from)) {
-        answer_request(node, from, request);
+        reply_to_lan_request(node, from, request);
     }
 }

@@ -16,16 +16,17 @@
 
 enum { FULL_WITNESS_REPEATS = 5, NOTICES_PER_MS = 128 };
 
-/* Returns how many members must confirm the leave: several at first, and later one, because the others may have left
- * too. */
+/* Returns how many members must confirm the leave: several at first, and after a few repeats only one, because the
+ * other members may have left too. */
 static uint32_t witnesses_wanted(const selkie_node *node) {
     uint32_t maximum = node->leave.repeats <= FULL_WITNESS_REPEATS ? (uint32_t)LEAVE_WITNESSES : 1;
     return min_u32(selkie_active_count(node->engine), maximum);
 }
 
-/* Every running member replies to our gossip. If others were leaving too and the replies have stopped, all are gone. */
+/* Returns true if other members were leaving too, and no gossip has arrived for a while. Every running member replies
+ * to our announcement, so that silence means that nobody is left to confirm it. */
 static bool are_all_others_gone(const selkie_node *node) {
-    return node->leave.are_others_leaving && node->now - node->leave.answered_at >= SILENCE_US;
+    return node->leave.are_others_leaving && node->now - node->leave.gossip_received_at >= SILENCE_US;
 }
 
 static bool is_confirmed(const selkie_node *node) {
@@ -36,7 +37,7 @@ static void finish_leaving(selkie_node *node, bool confirmed) {
     SELKIE_ASSERT(node_is_leaving(node));
     node->life_cycle = NODE_LEFT;
     node->leave.confirmed = confirmed;
-    node->deadlines[DEADLINE_LEAVE] = node->deadlines[DEADLINE_LEFT] = NEVER;
+    node->deadlines[DEADLINE_LEAVE_ANNOUNCE] = node->deadlines[DEADLINE_LEAVE_TIMEOUT] = NEVER;
 }
 
 /* Finishes the leave if enough members have confirmed it. Otherwise gossips it again, and schedules the next repeat. */
@@ -46,7 +47,7 @@ static void repeat_announcement(selkie_node *node) {
     } else {
         node->leave.repeats++;
         node_check(node, selkie_gossip(node->engine));
-        node_set_deadline(node, DEADLINE_LEAVE, REPEAT_US);
+        node_set_deadline(node, DEADLINE_LEAVE_ANNOUNCE, REPEAT_US);
     }
 }
 
@@ -56,7 +57,7 @@ static bool announce_leave(selkie_node *node) {
     int error = selkie_leave(node->engine);
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
-        node_lower_deadline(node, DEADLINE_LEAVE, node->now + REPEAT_US);
+        node_lower_deadline(node, DEADLINE_LEAVE_ANNOUNCE, node->now + REPEAT_US);
         return false;
     }
     node->leave.delays_announcement = false;
@@ -64,7 +65,7 @@ static bool announce_leave(selkie_node *node) {
     return true;
 }
 
-void leave_repeat(selkie_node *node) {
+void leave_announce_or_repeat(selkie_node *node) {
     if (!node->leave.delays_announcement) {
         repeat_announcement(node);
     } else {
@@ -72,7 +73,7 @@ void leave_repeat(selkie_node *node) {
     }
 }
 
-void leave_give_up(selkie_node *node) {
+void leave_time_out(selkie_node *node) {
     finish_leaving(node, !node->leave.delays_announcement && is_confirmed(node));
 }
 
@@ -97,7 +98,7 @@ void leave_receive(selkie_node *node, const struct notice *notice) {
     if (node->leave.delays_announcement) {
         return;
     }
-    node->leave.answered_at = node->now;
+    node->leave.gossip_received_at = node->now;
     if (memcmp(&notice->about, node_self(node), sizeof notice->about) == 0) {
         /* The sender knows that we have left. */
         add_witness(node, &notice->source);
@@ -144,22 +145,24 @@ int leave_start(selkie_node *node, uint64_t timeout_us) {
     }
     node->life_cycle = NODE_LEAVING;
     inbox_ack_all(node, true); /* sends all delayed acks now */
-    node_set_deadline(node, DEADLINE_LEFT, timeout_us);
+    node_set_deadline(node, DEADLINE_LEAVE_TIMEOUT, timeout_us);
+    /* announce_leave clears this flag, either below or when the work in flight is done. */
     node->leave.delays_announcement = true;
     /* selkie_node_undelivered counts only the messages that are lost from now on. */
     node->leave.lost_before = node->messages.lost_count;
     messages_hand_over(node);
     kv_hand_over(node);
     if (has_work_in_flight(node)) {
-        /* P37.5: the announcement waits for that work. Meanwhile our data says that we take no new keys. If publishing
-         * that fails, the others learn it from the announcement. */
+        /* The announcement waits for that work (P37.5). Meanwhile our member data says "leaving", so that we get no new
+         * work. If the data already says that we have stalled or are leaving, that has the same effect. If publishing
+         * fails, the other members learn of the leave from the announcement. */
         if (!availability_is_suspended(node)) {
             (void)availability_publish(node, AVAILABILITY_LEAVING);
         }
         /* The work gets half of the timeout, and the announcement gets the rest. */
-        node_set_deadline(node, DEADLINE_LEAVE, min_u64(timeout_us / 2, HANDOVER_MAX));
+        node_set_deadline(node, DEADLINE_LEAVE_ANNOUNCE, min_u64(timeout_us / 2, HANDOVER_MAX));
     } else {
-        leave_repeat(node); /* which makes the first announcement */
+        leave_announce_or_repeat(node);
     }
     snapshot_change(node, true); /* stores the latest clock of events at once */
     return 0;
@@ -183,10 +186,10 @@ static void remove_forced(selkie_node *node) {
     node_release(node, forced, sizeof *forced);
 }
 
-/* Tells the next active members of the forced leaves. Gossip occasionally misses a member, and anti-entropy does not
- * repair the state of a member that is down, so each member gets a notice. The notices are paced, because thousands at
- * once would block the host's loop. */
-void leave_notify_next(selkie_node *node) {
+/* Sends the next batch of notices about forced leaves. Every active member gets a notice of each forced leave, because
+ * gossip occasionally misses a member, and anti-entropy does not repair the state of a member that is down. The notices
+ * go out in batches, because thousands at once would block the host's loop. */
+void leave_send_forced_notices(selkie_node *node) {
     struct selkie_member member;
     for (unsigned sent = 0; !list_is_empty(&node->leave.forced) && sent < NOTICES_PER_MS;) {
         struct forced_leave *forced = LIST_FRONT(&node->leave.forced, struct forced_leave, link);
@@ -199,7 +202,7 @@ void leave_notify_next(selkie_node *node) {
         }
     }
     if (!list_is_empty(&node->leave.forced)) {
-        node_set_deadline(node, DEADLINE_FORCED, SELKIE_MS(1));
+        node_set_deadline(node, DEADLINE_FORCED_NOTICES, SELKIE_MS(1));
     }
 }
 
@@ -233,6 +236,6 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
     }
     *forced = (struct forced_leave){.who = identity};
     list_prepend(&node->leave.forced, &forced->link);
-    leave_notify_next(node);
+    leave_send_forced_notices(node);
     return 0;
 }

@@ -1,5 +1,6 @@
-/* Graceful leave. The node first gives up its keys and its leadership, and finishes what is in flight. Then it repeats
- * the engine's leave update, until other members, the *witnesses*, confirm it.
+/* Graceful leave. The node first lets other members take over the message keys that it owns, gives up its leadership,
+ * and finishes the work that is in flight. Then it *announces* the leave: it gossips the engine's leave update, and
+ * repeats that until other members, the *witnesses*, confirm it.
  *
  * A *notice* is a gossip packet about one member (transport/notice.h). A *forced* leave is one that an operator
  * declares for another member. */
@@ -12,12 +13,12 @@
 enum { LEAVE_WITNESSES = 3 };
 
 struct leave {
-    bool delays_announcement; /* for lack of memory, or to finish work that only a member can do */
+    bool delays_announcement; /* the leave has begun, but is not announced yet */
     bool is_delivered;        /* host.left has been called */
     bool confirmed;
-    bool are_others_leaving; /* other members have announced their own leave */
-    uint64_t answered_at;    /* when gossip last arrived */
-    uint64_t lost_before;    /* messages.lost_count when the leave began */
+    bool are_others_leaving;     /* other members have announced their own leave */
+    uint64_t gossip_received_at; /* when gossip last arrived */
+    uint64_t lost_before;        /* messages.lost_count when the leave began */
     uint32_t repeats;
     uint32_t witness_count;
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */
@@ -27,9 +28,11 @@ struct leave {
 /* See selkie_node_leave. */
 int leave_start(selkie_node *node, uint64_t timeout_us);
 
-/* Handle DEADLINE_LEAVE and DEADLINE_LEFT. */
-void leave_repeat(selkie_node *node);
-void leave_give_up(selkie_node *node);
+/* Handles DEADLINE_LEAVE_ANNOUNCE: announces the leave, or repeats the announcement. */
+void leave_announce_or_repeat(selkie_node *node);
+
+/* Handles DEADLINE_LEAVE_TIMEOUT: ends the leave, even if it is not confirmed. */
+void leave_time_out(selkie_node *node);
 
 /* Handles gossip that arrives while we leave. */
 void leave_receive(selkie_node *node, const struct notice *notice);
@@ -44,8 +47,8 @@ int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool sp
 /* See selkie_node_force_leave: an operator knows that the machine of this member is gone for good. */
 int leave_force(selkie_node *node, const struct selkie_inet *address);
 
-/* Handles DEADLINE_FORCED. */
-void leave_notify_next(selkie_node *node);
+/* Handles DEADLINE_FORCED_NOTICES. */
+void leave_send_forced_notices(selkie_node *node);
 
 void leave_free(selkie_node *node);
 

@@ -25,9 +25,9 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
     return error;
 }
 
-/* Searches from the cursor for an active member whose data has arrived; or, if `with_data` is false, whose data has not
- * arrived. The cursor stays before the member that was found. A member whose signed data is long overdue is skipped,
- * because nothing waits for it any longer (P41.5). */
+/* Searches from the cursor for an active member. If `with_data` is true, the member's data must have arrived, and
+ * otherwise it must not have arrived. Returns true if there is such a member, and leaves the cursor before it. Skips
+ * members whose signed data is overdue, because we no longer wait for them (P41.5). */
 static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, bool with_data) {
     struct selkie_member member;
     size_t size;
@@ -43,12 +43,14 @@ static bool find_by_data(const selkie_node *node, struct selkie_cursor *cursor, 
     return false;
 }
 
-static bool has_data_of_any_member(const selkie_node *node) {
+static bool has_data_of_some_member(const selkie_node *node) {
     return find_by_data(node, &(struct selkie_cursor){0}, true);
 }
 
-/* This runs in every call of a joining node, so the search resumes where it ended last time. */
-static bool lacks_data_of_any_member(selkie_node *node) {
+/* Returns true if the data of some active member has not arrived. This runs in every call of a joining node, so the
+ * search resumes at the member that it found last time. If no member from there on lacks data, it searches once more
+ * from the start. */
+static bool lacks_data_of_some_member(selkie_node *node) {
     if (find_by_data(node, &node->joining.lacking, false)) {
         return true;
     }
@@ -65,7 +67,7 @@ static bool is_done_joining(selkie_node *node) {
     if (selkie_active_count(node->engine) == 0) {
         return !seeds_expect_members(node);
     }
-    return !lacks_data_of_any_member(node);
+    return !lacks_data_of_some_member(node);
 }
 
 /* Returns ALONE, JOINING or JOINED. JOINING lasts until the join is done (P37.2). JOINED begins when we have the member
@@ -78,13 +80,13 @@ static enum selkie_node_state next_state(selkie_node *node) {
     if (selkie_active_count(node->engine) == 0) {
         return SELKIE_NODE_STATE_ALONE;
     }
-    const bool has_joined = state == SELKIE_NODE_STATE_JOINED || has_data_of_any_member(node);
+    const bool has_joined = state == SELKIE_NODE_STATE_JOINED || has_data_of_some_member(node);
     return has_joined ? SELKIE_NODE_STATE_JOINED : SELKIE_NODE_STATE_ALONE;
 }
 
 /* Returns true while we have not met the cluster that the seeds lead to, even after the join has timed out. Once the
- * first member appears, we wait up to one more join timeout for the data of all members, so a late seed gets as much
- * time as a prompt one. */
+ * first member appears, we wait for the data of all members, for at most one more join timeout. So a seed that answers
+ * late gets as much time to deliver that data as one that answers at once. */
 static bool still_awaits_seeds(selkie_node *node) {
     struct joining *joining = &node->joining;
     if (selkie_active_count(node->engine) == 0) {
@@ -93,7 +95,7 @@ static bool still_awaits_seeds(selkie_node *node) {
     if (joining->data_due_at == 0) {
         joining->data_due_at = node->now + joining->timeout_us;
     }
-    return node->now < joining->data_due_at && lacks_data_of_any_member(node);
+    return node->now < joining->data_due_at && lacks_data_of_some_member(node);
 }
 
 /* Does one step per call: reports a state that the host has not seen yet, or else computes the next state. When joining

@@ -22,8 +22,9 @@ static int evict_previous_member(selkie_node *node, const struct selkie_inet *ad
     return leave_declare(node, &identity, false);
 }
 
-/* Reserves memory for the updates of all steps, so that the node cannot leave and then fail to rejoin. Updates that say
- * that we are alive have no other effect. */
+/* Makes the engine allocate room for the updates that a move gossips. Otherwise the old identity could leave, and the
+ * new one then fail to join for lack of memory. The engine reserves that room before it applies a batch of updates, so
+ * this passes it a batch that changes nothing: each update says that we are alive. */
 static int reserve_updates(selkie_node *node) {
     struct selkie_member updates[UPDATES];
     for (unsigned i = 0; i < UPDATES; i++) {
@@ -33,7 +34,8 @@ static int reserve_updates(selkie_node *node) {
     return selkie_apply_many(node->engine, updates, UPDATES, true);
 }
 
-/* A call that has lost a timer still took effect, and the timers are restarted later. */
+/* Returns true if a call to the engine has done its work. That includes a call that could not schedule a timer, because
+ * node_check has the timers restarted later. */
 static bool took_effect(selkie_node *node, int engine_error) {
     node_check(node, engine_error);
     return engine_error == 0 || engine_error == SELKIE_E_TIMER_LOST;
@@ -62,7 +64,9 @@ static int switch_identity(selkie_node *node, const struct selkie_inet *identity
     return 0;
 }
 
-/* The generation rises even if the clock went backwards, since the node may have been at the new address before. */
+/* The new identity always gets a higher generation than the current one, even if the clock went backwards. We may have
+ * been at the new address before, and the other members would prefer that earlier identity to one with a lower
+ * generation. */
 int move_to(selkie_node *node, struct selkie_inet identity) {
     struct selkie_inet former = *node_self(node);
     uint64_t minimum = selkie_inet_generation(&former) + 1;

@@ -11,11 +11,12 @@ struct move {
 /* Changes the engine's identity, unless the address is the current one. Errors are those of selkie_node_move. */
 int move_to(selkie_node *node, struct selkie_inet identity);
 
-/* For a while after a move, sends each suspect the suspicion, so that it can refute it. Returns false if nothing was
- * sent.
+/* For a while after a move, tells each suspect member that we suspect it, so that it can refute that. Returns false if
+ * nothing was sent.
  *
- * A node that was cut off suspects the other members. If it returns at its old address they suspect it too, so both
- * sides exchange and refute their suspicions. At a new address nobody suspects it, so it has to start that exchange. */
+ * A node that was cut off suspects the other members. If it returns at its old address, they suspect it too, and both
+ * sides exchange and refute their suspicions. At a new address nobody suspects the node, so the node has to start that
+ * exchange itself. */
 bool move_notify_suspects(selkie_node *node);
 
 #endif

@@ -15,9 +15,9 @@ uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent) {
     return load > UNPACED_MAX ? min_u64(load * PAUSE_PER_TARGET_US, PAUSE_MAX_US) : 0;
 }
 
-/* Only a large certificate needs a limit, because each request then starts with a large handshake packet (Hello). The
- * seed gets its share of the send buffer, less the requests that may still be in it. The snapshot's targets have no
- * limit. */
+/* There is a limit only if our certificate is large, because a request then starts with a large handshake packet
+ * (Hello). The seed may send its share of LARGE_HELLOS_MAX, minus its requests that may still be in the send buffer.
+ * The members of the snapshot, which count as a seed beyond the list, have no limit. */
 uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
     const struct seeds *seeds = &node->seeds;
     const struct certificate *own = node->trust != NULL ? trust_own(node) : NULL;
@@ -26,7 +26,6 @@ uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
     }
     uint32_t budget = LARGE_HELLOS_MAX / seeds->count;
     for (const struct target *target = seeds->targets; target < seeds->targets + seeds->target_count; target++) {
-        /* Such a request may still be in the send buffer. */
         const bool is_buffered = target->is_silent && node->now - target->asked_at < PAUSE_MAX_US;
         if (target->seed == seed && is_buffered && budget > 0) {
             budget--;

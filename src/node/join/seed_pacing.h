@@ -1,6 +1,9 @@
-/* The pace of requests to the addresses of a seed (P31.54). A datagram to a dead address of the local network stays in
- * the socket's send buffer for 3 s, until ARP gives up. Each seed has an equal share, so that a seed with many silent
- * addresses does not delay the others. */
+/* Limits how fast we send requests to the addresses of a seed, its *targets* (P31.54). A target is *silent* while its
+ * latest request has no reply.
+ *
+ * A datagram to a dead address of the local network stays in the socket's send buffer for 3 s, until ARP gives up. Too
+ * many such datagrams would fill the buffer. Each seed gets an equal share of it, so that a seed with many silent
+ * targets does not delay the other seeds. */
 #ifndef SELKIE_NODE_JOIN_SEED_PACING_H
 #define SELKIE_NODE_JOIN_SEED_PACING_H
 

@@ -3,7 +3,7 @@
 #include "node/core/state.h"
 #include "node/transport/who.h"
 
-/* Its port is 0 if the target has no second port. */
+/* Returns the target's address with the second port of its seed. The port is 0 if there is no second port. */
 static struct selkie_inet second_address(const selkie_node *node, const struct target *target) {
     struct selkie_inet address = target->address;
     selkie_inet_set_port(&address, target->seed < node->seeds.count ? node->seeds.list[target->seed].second_port : 0);
@@ -21,7 +21,7 @@ void seed_ports_ask(selkie_node *node, const struct target *target) {
 void seed_ports_note_own(const selkie_node *node, struct target *target) {
     const struct selkie_inet second = second_address(node, target);
     if (selkie_inet_same_address(&second, node_self(node))) {
-        target->answered = true;
+        target->has_answered = true;
         target->member = *node_self(node);
     }
 }

@@ -1,4 +1,5 @@
-/* A seed without a port can have a second port. Its targets are asked at both, and either reply counts. */
+/* A seed that is written without a port gets the default port, and the option second_seed_port can add a second one.
+ * Each address of the seed, a *target*, is then asked at both ports, and either reply counts. */
 #ifndef SELKIE_NODE_JOIN_SEED_PORTS_H
 #define SELKIE_NODE_JOIN_SEED_PORTS_H
 
@@ -7,8 +8,9 @@
 /* Sends a Who to each port of the target. */
 void seed_ports_ask(selkie_node *node, const struct target *target);
 
-/* A new target whose second port is this node's address leads to this node, which behind NAT may be unable to reach
- * itself. Its first port is then rechecked. */
+/* Call this for a new target. If its IP with the second port is our own address, records this node as the member that
+ * has answered there. We do not wait for a real reply, because a node behind NAT may be unable to reach itself. The
+ * first port is then only asked in the occasional recheck of a seed that leads to this node. */
 void seed_ports_note_own(const selkie_node *node, struct target *target);
 
 #endif

@@ -50,7 +50,7 @@ bool targets_is_active_member(const selkie_node *node, const struct selkie_inet 
 
 /* Returns the member at the target, as far as we know. */
 static const struct selkie_inet *member_at(const struct target *target) {
-    return target->answered ? &target->member : &target->address;
+    return target->has_answered ? &target->member : &target->address;
 }
 
 bool target_is_missing(const selkie_node *node, const struct target *target) {
@@ -61,10 +61,11 @@ bool target_is_missing(const selkie_node *node, const struct target *target) {
 static void note_whether_left(const selkie_node *node, struct target *target) {
     struct selkie_member member;
     if (selkie_find(node->engine, member_at(target), &member)) {
-        target->left = member_has_left(node, &member);
+        target->has_left = member_has_left(node, &member);
     }
 }
 
+/* Returns a hint for the log about why a seed may not answer. */
 const char *targets_explain_silence(const selkie_node *node) {
     if (trust_is_revoked(node)) {
         return "the credential of this member is revoked";
@@ -76,29 +77,28 @@ const char *targets_explain_silence(const selkie_node *node) {
            "authority?" FIREWALL_QUESTION;
 }
 
-/* The target counts as silent until it replies. After a few requests without a reply that is logged, and then
- * rarely. */
+/* The target counts as silent until it replies. Its silence is logged after ASKED_UNTIL_REPORT requests in a row, and
+ * then once every ASKED_UNTIL_REMINDER requests. */
 void target_ask(selkie_node *node, struct target *target) {
     note_whether_left(node, target);
     target->is_silent = true;
     target->asked_at = node->now;
-    if (!target->left) { /* silence is expected from a member that has left */
-        if (target->asked % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
+    if (!target->has_left) { /* silence is expected from a member that has left */
+        if (target->unanswered_count % ASKED_UNTIL_REMINDER == ASKED_UNTIL_REPORT) {
             problem_report(node, PROBLEM_SILENT_SEED, &target->address, targets_explain_silence(node));
         }
-        target->asked++;
+        target->unanswered_count++;
     }
     seed_ports_ask(node, target);
 }
 
-/* Counts a missing target, and also as lost if it once replied, as expected unless its member has left, and as silent
- * if its latest request has no reply. */
+/* Adds a missing target to the summary. It may count as lost, expected and silent at the same time. */
 static void count_missing_target(struct target_summary *summary, const struct target *target) {
     summary->missing++;
-    if (target->answered) {
+    if (target->has_answered) {
         summary->lost++;
     }
-    if (!target->left) {
+    if (!target->has_left) {
         summary->expected++;
     }
     if (target->is_silent) {

@@ -35,14 +35,14 @@ struct selkie_inet targets_preferred_address(const struct seeds *seeds, uint32_t
 
 bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *address);
 
-/* This node counts as active. */
+/* Returns true if the address is that of an active member, or of this node. */
 bool targets_is_active_member(const selkie_node *node, const struct selkie_inet *address);
 
 bool target_is_missing(const selkie_node *node, const struct target *target);
 
 const char *targets_explain_silence(const selkie_node *node);
 
-/* Sends a Who. */
+/* Sends the target a Who, which asks for the identity at its address. */
 void target_ask(selkie_node *node, struct target *target);
 
 struct target_summary targets_summarize(const selkie_node *node, uint32_t seed);

@@ -26,7 +26,8 @@ static bool is_bare_v6(const char *text) {
     return text[0] != '[' && strchr(text, ':') != strrchr(text, ':');
 }
 
-/* Splits off the port, if there is one. */
+/* If the text ends with `:PORT`, cuts that off and parses it. Otherwise leaves *port as it is. Returns false if the
+ * port is invalid. */
 static bool split_port(char *text, uint16_t *port) {
     char *bracket = strrchr(text, ']');
     char *colon = strrchr(bracket != NULL ? bracket : text, ':');
@@ -40,10 +41,10 @@ static bool split_port(char *text, uint16_t *port) {
 static bool is_name(const char *host) {
     size_t size = strlen(host);
     return size > 0 && strspn(host, LETTERS DIGITS "-._") == size &&
-           strspn(host, DIGITS ".") != size; /* that is a mistyped IPv4 address */
+           strspn(host, DIGITS ".") != size; /* only digits and dots: a mistyped IPv4 address */
 }
 
-/* `srv:_selkie._udp.example.com`. But srv:7946 is a host with a port. */
+/* Returns true for `srv:NAME` or `find:NAME`. A number is not a name, so `srv:7946` is the host `srv` with a port. */
 static bool is_source(const char *text) {
     static const char *const kinds[] = {"srv:", "find:"};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {

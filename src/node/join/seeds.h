@@ -1,16 +1,16 @@
 /* Joining the cluster through seeds.
  *
- * The engine ignores an Announce for an address other than its own, and a seed may be reachable at several. So each
- * address first gets a Who, and the Announce goes to the identity in the reply. Retries go on, with
- * backoff, until every address leads to an active member.
+ * A *target* is one address of a seed. A *Who* asks for the identity at an address, and a *Me* is the reply. A target
+ * is *missing* while no active member is known there, and *silent* while its latest Who has no reply. A *lookup* is a
+ * request to the host to resolve a seed's name. Targets refer to their seed by its index in the list of seeds.
+ *
+ * A member's engine ignores an Announce for an address other than its own, but the member may be reachable at several
+ * addresses. So each target first gets a Who, and the Announce goes to the identity in the reply. Retries go on, with
+ * backoff, until no target is missing.
  *
  * A seed can lead to this node itself: all nodes may have the same list, or the seed may be a load balancer that picks
- * a random member. Such a reply joins nothing, so the seed is rechecked at intervals that are long enough for routers
- * to forget the flow.
- *
- * Who asks for the identity at an address, and Me is the reply. A *target* is one address of a seed. A target is
- * *missing* while no active member is known there, and *silent* while its latest Who has no reply. A *lookup* is a
- * request to the host to resolve a seed's name. Targets refer to their seed by its index in the list of seeds. */
+ * a random member. Such a reply joins nothing, so we *recheck* the seed later. The intervals grow long enough for
+ * routers to forget the flow, so that a load balancer may pick another member. */
 #ifndef SELKIE_NODE_JOIN_SEEDS_H
 #define SELKIE_NODE_JOIN_SEEDS_H
 
@@ -24,10 +24,10 @@ void resolve_failed(selkie_node *node, uint32_t lookup, const char *why);
 
 enum {
     SEED_ERROR_SIZE = 160,
-    SEED_TARGETS_MAX = 128, /* addresses of seeds */
-    SEED_LAN_MAX = 16,      /* of these: found by LAN discovery */
-    SEED_ANNOUNCED_MAX = 8, /* of these: given to the engine */
-    SEED_KNOWN_MAX = 5      /* members of the snapshot that are asked at a time */
+    SEED_TARGETS_MAX = 128,       /* addresses of seeds */
+    SEED_LAN_MAX = 16,            /* of these: found by LAN discovery */
+    SEED_ANNOUNCED_MAX = 8,       /* of these: given to the engine */
+    SEED_SNAPSHOT_TARGETS_MAX = 5 /* members of the snapshot that are asked at a time */
 };
 
 struct seed {
@@ -55,18 +55,18 @@ struct target {
     uint64_t token;            /* the reply must echo it */
     uint64_t asked_at;
     uint32_t seed;
-    uint32_t asked;            /* requests since the last reply */
-    uint32_t unjoined_answers; /* replies without a join; a burst counts once */
-    bool answered;
+    uint32_t unanswered_count; /* requests since the last reply */
+    uint32_t unjoined_answers; /* replies after which its member was still not active */
+    bool has_answered;
     bool is_silent; /* the latest request has got no reply */
-    bool left;      /* its member has left, and has not replied since */
+    bool has_left;  /* its member has left, and has not replied since */
 };
 
 struct seeds {
     char *text; /* the strings of all seeds */
     size_t text_size;
     struct seed list[SELKIE_NODE_SEEDS_MAX];
-    struct target targets[SEED_TARGETS_MAX + SEED_KNOWN_MAX];
+    struct target targets[SEED_TARGETS_MAX + SEED_SNAPSHOT_TARGETS_MAX];
     uint32_t count, target_count;
     uint32_t lookups; /* id of the latest lookup */
     uint16_t default_port, second_port;
@@ -80,13 +80,14 @@ int seeds_join(selkie_node *node, const char *given);
 /* Handles DEADLINE_JOIN: asks all missing targets. */
 void seeds_run(selkie_node *node);
 
-/* Returns false if there is nobody to wait for, as when all members have one seed and this node is that seed. */
+/* Returns true if a seed or the snapshot may lead to another member. That is not so if, for example, this node is the
+ * only seed. */
 bool seeds_expect_members(const selkie_node *node);
 
 /* Retries soon, because the network may have changed. */
 void seeds_reset_backoff(selkie_node *node);
 
-/* Follows the engine: resets the backoff when we are alone, have rejoined, or have lost a seed. */
+/* Handles a notification of the engine: resets the backoff when we are alone, have rejoined, or have lost a seed. */
 void seeds_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Handles Me. Returns false if no target has this token. */

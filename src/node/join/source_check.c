@@ -24,9 +24,10 @@ void source_check_ask_for_new_data(selkie_node *node) {
     }
 }
 
-/* Returns false if we hold data for this member under another certified name than that of the peer, the sender of the
- * current packet (P41.6). Then either the peer impersonates the member, or somebody else has taken the peer's identity.
- * So we send the peer that data, at most once a second, and a legitimate peer renews its identity. */
+/* The *peer* is the sender of the current packet, and claims to be this member. Returns false if our data of the member
+ * has another certified name than the peer has (P41.6). Then either the peer impersonates the member, or the peer is
+ * the real member, and somebody else has signed data for its identity. So we send the peer that data, at most once a
+ * second. If the peer is the real member, it then takes a new identity. */
 static bool has_name_of_peer(selkie_node *node, const struct selkie_member *member) {
     const char *name = signed_data_certified_name(node, member);
     const struct selkie_inet identity = node_identity_of(member);
@@ -64,7 +65,8 @@ bool source_check_admit(selkie_node *node, const struct selkie_inet *origin, con
     }
     const bool is_known = selkie_find(node->engine, &source, &held);
     if (is_known && node_same_identity(held.identity, &source)) {
-        /* An identity that is irrefutably down gets through, so that the engine can tell the sender that. */
+        /* A packet from an identity that is down for good passes without the check of the name, so that the engine can
+         * tell the sender that it is down. */
         const bool is_final = held.state == SELKIE_DOWN && held.incarnation == UINT16_MAX;
         return is_final || trust_accepts_unsigned(node) || has_name_of_peer(node, &held);
     }

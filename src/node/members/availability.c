@@ -3,8 +3,9 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* While the engine has no data of a member, this reads the data that we kept when the member went down. If that old
- * data says "leaving", it is about the previous process, so the member counts as available (P35.11). */
+/* A member that has returned after being down may have no new data yet, so this falls back on the data that we kept
+ * when it went down. If that old data says "leaving", that leave is over, because the member is back. So the member
+ * counts as available. Any other value may still be true, and is returned (P35.11). */
 enum availability availability_of(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     if (selkie_inet_same_address(address, node_self(node))) {
@@ -25,7 +26,7 @@ bool availability_is_suspended(const selkie_node *node) {
 int availability_publish(selkie_node *node, enum availability availability) {
     SELKIE_ASSERT(availability != AVAILABILITY_IMPAIRED);
     const uint8_t value = (uint8_t)availability;
-    /* Being impaired is published separately, so here it counts as AVAILABLE. */
+    /* This function neither sets nor clears AVAILABILITY_IMPAIRED, so for the comparison it counts as AVAILABLE. */
     const enum availability current = availability_is_suspended(node) ? node->tags.availability : AVAILABLE;
     if (availability == current) {
         return 0;

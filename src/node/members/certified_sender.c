@@ -14,12 +14,13 @@ static const char *member_name_of(const selkie_node *node, const struct certific
                                   const struct selkie_inet *address) {
     struct signed_data data;
     if (selkie_inet_same_address(address, node_self(node))) {
-        const bool is_own = trust_own(node) != NULL && strcmp(trust_own(node)->name, certificate->name) == 0;
-        return is_own ? tags_read(node->tags.data, node->tags.size).name : certificate->name;
+        const bool is_our_certified_name =
+            trust_own(node) != NULL && strcmp(trust_own(node)->name, certificate->name) == 0;
+        return is_our_certified_name ? tags_read(node->tags.data, node->tags.size).name : certificate->name;
     }
-    const bool is_its_own =
+    const bool has_same_certified_name =
         signed_data_find(node, address, &data) && strcmp(data.certificate.name, certificate->name) == 0;
-    return is_its_own ? data.name : certificate->name;
+    return has_same_certified_name ? data.name : certificate->name;
 }
 
 struct certified_sender certified_sender_of(const selkie_node *node, const struct certificate *certificate,
@@ -49,14 +50,15 @@ uint64_t certified_name_hash(const char *name) {
     return name != NULL ? codec_hash(0, name, strlen(name)) | 1 : 0;
 }
 
-/* An answer counts only from a peer with the certified name that the asked member had (P42.21). A sender without a
- * certificate has no name to compare. `name_hash` is 0 if the member had no certificate when we asked it. */
+/* A sender with a certificate must have the certified name of the member that we asked (P42.21). A sender without one
+ * has no name to compare, and passes. `name_hash` is 0 if the member had no certificate when we asked it. */
 bool certified_sender_was_asked(const selkie_node *node, const struct certified_sender *sender, uint64_t name_hash) {
     if (certified_sender_name(sender) == NULL) {
         return true;
     }
     if (name_hash == 0) {
-        return trust_accepts_unsigned(node); /* while a shared key is in use, it may have got a certificate since */
+        /* While a shared key is in use, the member may have got its first certificate since we asked it. */
+        return trust_accepts_unsigned(node);
     }
     return name_hash == certified_name_hash(sender->certificate_name);
 }

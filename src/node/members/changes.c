@@ -84,7 +84,7 @@ static bool append_change(selkie_node *node, enum selkie_node_change change, con
     return true;
 }
 
-static uint32_t hash_labels(const selkie_node *node, const struct selkie_member *member) {
+static uint32_t hash_name_and_tags(const selkie_node *node, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     uint32_t hash = fnv_add_string(FNV_INIT, described.name);
     for (const char *tag = described.tags; *tag != '\0'; tag += strlen(tag) + 1) {
@@ -103,8 +103,9 @@ static bool is_about_data(enum selkie_node_change change) {
            change == SELKIE_NODE_IMPAIRMENT;
 }
 
-/* Records what the host knows after this change. A host derives the status from the kind of each change. So a change of
- * data leaves the status as it is, and a suspicion that is still unreported gets its own report later. */
+/* Records what the host knows after this change. The host learns the status of a member only from changes such as
+ * JOINED and SUSPECTED. So a change that is about data leaves the recorded status as it is, even if the member has
+ * become suspect. That suspicion is then still reported later. */
 static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
                           const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
@@ -120,8 +121,8 @@ static void note_reported(const selkie_node *node, struct reported_member *repor
         reported->is_impaired = described.is_impaired != 0;
     }
     /* From here on, the record describes a report of this run, and no longer the snapshot. */
-    reported->is_inherited = false;
-    reported->labels_hash = hash_labels(node, member);
+    reported->is_from_snapshot = false;
+    reported->name_and_tags_hash = hash_name_and_tags(node, member);
     reported->services_hash = hash_services(node, member);
 }
 
@@ -137,7 +138,9 @@ static void queue_change(selkie_node *node, enum selkie_node_change change, cons
     }
     struct reported_member *reported = reserve_reported(node, member->slot);
     if (node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN) {
-        return; /* reconcile reports it later. It only visits listed members, so FORGOTTEN cannot wait */
+        /* The function reconcile reports this change later. FORGOTTEN cannot be left to it, because it only visits the
+         * members that the engine still has. */
+        return;
     }
     if (reported == NULL || !append_change(node, change, member, NULL)) {
         note_dropped_change(node);
@@ -165,11 +168,11 @@ static void queue_moved(selkie_node *node, const struct selkie_member *live, con
  * and UPDATED for the new one. */
 static void queue_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
-    if (!duplicate_names_find_live(node, member, &live)) {
+    if (!duplicate_names_find_replacement(node, member, &live)) {
         queue_change(node, SELKIE_NODE_FAILED, member);
         return;
     }
-    duplicate_names_replace(node, member);
+    duplicate_names_mark_replaced(node, member);
     if (node->host.changed != NULL && node->host.wants_moves) {
         queue_moved(node, &live, member);
         return;
@@ -192,7 +195,7 @@ static void queue_forgotten(selkie_node *node, const struct selkie_member *membe
 static void forget_replaced_members(selkie_node *node, const struct selkie_member *live) {
     struct selkie_member failed;
     for (uint32_t link = 0; duplicate_names_next_failed(node, live, &link, &failed);) {
-        duplicate_names_replace(node, &failed);
+        duplicate_names_mark_replaced(node, &failed);
         queue_forgotten(node, &failed);
     }
 }
@@ -203,9 +206,10 @@ static void queue_name_taken(selkie_node *node, const struct selkie_member *memb
     queue_change(node, SELKIE_NODE_NAME_TAKEN, member);
 }
 
-/* Queues a change that carries the member's name and tags, after forgetting the failed members that it replaces under
- * that name. If the member has our own name, reports that conflict too. */
-static void queue_with_labels(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+/* Queues a change by which the host learns the member's name: JOINED, RESTARTED or UPDATED. Failed members that this
+ * member replaces under that name are forgotten first. If the name is our own, reports that conflict too. */
+static void queue_and_check_name(selkie_node *node, enum selkie_node_change change,
+                                 const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
     const char *own = tags_read(node->tags.data, node->tags.size).name;
     forget_replaced_members(node, member);
@@ -213,7 +217,7 @@ static void queue_with_labels(selkie_node *node, enum selkie_node_change change,
     if (own[0] == '\0' || strcmp(described.name, own) != 0) {
         return;
     }
-    if (duplicate_names_may_be_former(node, member)) {
+    if (duplicate_names_may_be_predecessor(node, member)) {
         /* It may be our own previous process, whose crash has not been detected yet. Check again later. */
         node->deadlines[DEADLINE_NAME] = node->created_at + DUPLICATE_NAMES_OVERLAP_US;
     } else {
@@ -228,7 +232,8 @@ void changes_check_name(selkie_node *node) {
     }
 }
 
-/* The status does not change, so the report is dropped if there is no memory. */
+/* Reports that another member has accused this one. If there is no memory, the report is dropped without recording a
+ * gap, because an accusation does not change the status that the host knows. */
 static void queue_accused(selkie_node *node, const struct selkie_member *member) {
     if (node->host.changed != NULL && !node->changes.has_gaps && !signed_data_is_missing(node, member)) {
         (void)append_change(node, SELKIE_NODE_ACCUSED, member, NULL);
@@ -237,13 +242,13 @@ static void queue_accused(selkie_node *node, const struct selkie_member *member)
 
 /* ---- Active members ---- */
 
-/* Reports what differs between a member's data and what the host knows: its labels or else its services, and whether it
- * is impaired (P44.9). Unchanged data often arrives again, for example after a partition, and is not reported (P31.47,
- * P31.48). */
+/* Reports how a member's data differs from what the host knows. A new name or new tags give UPDATED, which also covers
+ * the services. New services alone give SERVICES. A change of impairment has its own report (P44.9). Unchanged data
+ * often arrives again, for example after a partition, and is not reported (P31.47, P31.48). */
 static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
-    if (reported == NULL || reported->labels_hash != hash_labels(node, member)) {
-        queue_with_labels(node, SELKIE_NODE_UPDATED, member);
+    if (reported == NULL || reported->name_and_tags_hash != hash_name_and_tags(node, member)) {
+        queue_and_check_name(node, SELKIE_NODE_UPDATED, member);
     } else if (reported->services_hash != hash_services(node, member)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
     }
@@ -252,20 +257,21 @@ static void report_data(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Reports how a member that is active, or has just been, differs from what the host knows. The kind of change follows
- * from that difference alone, so it is also right if earlier changes were dropped for lack of memory. A member is
- * always reported as alive when it joins or restarts. */
+/* Reports how a member differs from what the host knows. The member is active, or it went down while it waited for its
+ * data, and the caller reports that next. The kind of change follows from the difference alone, so it is also right if
+ * earlier changes were dropped for lack of memory. JOINED and RESTARTED always show the member as alive, and a
+ * suspicion follows as a change of its own. */
 static void report_active(selkie_node *node, const struct reported_member *reported,
                           const struct selkie_member *member) {
     struct selkie_inet identity = node_identity_of(member);
     struct selkie_member alive = *member;
     alive.state = SELKIE_ALIVE;
     alive.accuser = NULL;
-    /* A member that the host only knows from the snapshot (is_inherited) is new in this run. */
-    if (!is_active_for_host(reported) || reported->is_inherited) {
-        queue_with_labels(node, SELKIE_NODE_JOINED, &alive);
+    /* A member that the host only knows from the snapshot has not been reported in this run, so it joins. */
+    if (!is_active_for_host(reported) || reported->is_from_snapshot) {
+        queue_and_check_name(node, SELKIE_NODE_JOINED, &alive);
     } else if (reported->generation != selkie_inet_generation(&identity)) {
-        queue_with_labels(node, SELKIE_NODE_RESTARTED, &alive);
+        queue_and_check_name(node, SELKIE_NODE_RESTARTED, &alive);
     } else {
         report_data(node, member->state == SELKIE_DOWN ? &alive : member);
     }
@@ -343,7 +349,8 @@ void changes_review(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Returns when we stop waiting for a member's data, and report the member without it, or withdraw it (P31.46). */
+/* Returns the time at which we stop waiting for a member's data (P31.46). A member that needs signed data gets a fixed
+ * time. For other members, the wait starts over whenever the data of any waiting member arrives, up to AWAIT_MAX_US. */
 static uint64_t wait_ends_at(const selkie_node *node, const struct selkie_member *member,
                              const struct reported_member *reported) {
     if (signed_data_is_missing(node, member)) {
@@ -353,6 +360,7 @@ static uint64_t wait_ends_at(const selkie_node *node, const struct selkie_member
     return min_u64(latest_progress + AWAIT_US, reported->waits_since + AWAIT_MAX_US);
 }
 
+/* Reports a member that is down as left or as failed. A revoked member counts as having left (P41.9). */
 static void queue_down(selkie_node *node, const struct selkie_member *member) {
     if (member->flags & SELKIE_LEFT || signed_data_is_revoked(node, member->slot)) {
         queue_change(node, SELKIE_NODE_LEFT, member);
@@ -377,21 +385,21 @@ static void report_down(selkie_node *node, const struct selkie_member *member) {
     queue_down(node, member);
 }
 
-/* The host's handlers may still rely on a member that was alive in the previous run, so its failure has to be reported
- * once. A failure that the host already knows is only recorded, and the member is no longer listed if a live member
- * with its name replaces it. */
+/* The host may still rely on a member that was alive in the previous run, so that member's failure is reported once. If
+ * the host already knows of the failure, nothing is reported. The member is then only marked as replaced, if a live
+ * member has its name. */
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
     if (reported->status == REPORTED_FAILED) {
-        is_unreported = false; /* it has failed in this run, without its data */
+        is_unreported = false; /* gossip has brought its failure in this run, and that was reported */
     }
     reported->status = is_unreported ? REPORTED_ALIVE : REPORTED_FAILED;
-    reported->is_inherited = true; /* the status comes from the snapshot */
+    reported->is_from_snapshot = true;
     if (is_unreported) {
         queue_down(node, member);
-    } else if (duplicate_names_find_live(node, member, &live)) {
-        duplicate_names_replace(node, member);
+    } else if (duplicate_names_find_replacement(node, member, &live)) {
+        duplicate_names_mark_replaced(node, member);
     }
 }
 
@@ -415,8 +423,8 @@ static void reconcile(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Returns true for an active member without valid data that the host does not know. It still waits for its data, but
- * the end of the wait changes nothing for the host. */
+/* Returns true if an active member lacks valid signed data, and the host does not know the member. Its wait for data
+ * can then time out without anything to report. */
 static bool is_withdrawn(const selkie_node *node, const struct selkie_member *member,
                          const struct reported_member *reported) {
     return reported->status == REPORTED_NOTHING && member->state != SELKIE_DOWN && signed_data_is_missing(node, member);
@@ -442,7 +450,7 @@ static void end_overdue_waits(selkie_node *node) {
             continue;
         }
         if (count == REPORTS_PER_WAKE) {
-            /* Without memory, the same reports would fail again at once. */
+            /* Go on in the next wake-up. But pause if memory is short, or the same reports would fail again at once. */
             node_lower_deadline(node, DEADLINE_CHANGES, node->changes.has_gaps ? node->now + AWAIT_US : node->now);
             return;
         }
@@ -506,8 +514,9 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
 
 /* ---- Delivery ---- */
 
-/* Tells the host if this node has become impaired or has recovered (P44.9). Any change of our data can cause that, so
- * this runs before each delivery. Only a host that has set wants_moves expects changes about its own node. */
+/* Tells the host if this node has become impaired or has recovered (P44.9). Whether our data says "impaired" can change
+ * with any new version of that data, so this compares before each delivery. Only a host that has set wants_moves
+ * expects changes about its own node. */
 static void queue_own_impairment(selkie_node *node) {
     struct changes *changes = &node->changes;
     const bool is_impaired = node->tags.availability == AVAILABILITY_IMPAIRED;

@@ -6,9 +6,8 @@
  * If there is no memory to queue a change, the node later reconciles: it reports how each member differs from what the
  * host knows.
  *
- * A change is *reported* once it is queued. The *labels* of a member are its name, tags and certified name. A *gap* is
- * a change that was dropped for lack of memory. With credentials, a member that lacks valid signed data is *withdrawn*:
- * it is kept from the host until such data arrives. */
+ * A change is *reported* once it is queued. A *gap* is a change that was dropped for lack of memory. With credentials,
+ * a member that lacks valid signed data is *withdrawn*: it is kept from the host until such data arrives. */
 #ifndef SELKIE_NODE_MEMBERS_CHANGES_H
 #define SELKIE_NODE_MEMBERS_CHANGES_H
 
@@ -31,13 +30,13 @@ enum {
 
 /* What the host knows about a member. */
 struct reported_member {
-    unsigned status;      /* REPORTED_NOTHING, REPORTED_ALIVE, ... */
-    uint32_t labels_hash; /* of its name and tags */
+    unsigned status;             /* REPORTED_NOTHING, REPORTED_ALIVE, ... */
+    uint32_t name_and_tags_hash; /* includes its certified name */
     uint32_t services_hash;
     uint64_t generation;
     bool is_impaired;
-    bool waits_for_data; /* it has joined or restarted, which is reported when its data arrives */
-    bool is_inherited;   /* `status` is what the snapshot says: this run has reported nothing about it */
+    bool waits_for_data;   /* it has joined or restarted, which is reported when its data arrives */
+    bool is_from_snapshot; /* `status` is what the snapshot says: this run has reported nothing about it */
     uint64_t waits_since;
 };
 
@@ -54,22 +53,27 @@ struct changes {
  * waits for its data, and suspicions of it are not reported during that wait. */
 void changes_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Adds a member of the previous run that has not come back. `is_unreported`: the host still knew it as alive. */
+/* Records a member of the previous run that has not come back. `is_unreported` means that the member was alive when
+ * that run ended, so that the host has yet to learn of its failure. */
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported);
 
-/* The member has no valid data (P41.5). If the host knows it, reports it as failed and forgotten. */
+/* Withdraws a member that lacks valid signed data (P41.5). If the host knows the member, reports it as failed, unless
+ * it already is, and then as forgotten. */
 void changes_withdraw(selkie_node *node, const struct selkie_member *member);
 
 /* Returns true if the member has no valid data, and the host does not know its address as active (P41.5). */
 bool changes_is_hidden(const selkie_node *node, const struct selkie_member *member);
 
-/* Whether the member needs signed data may have changed. */
+/* Call this when our credential has changed, and with it perhaps whether the member needs signed data. Withdraws the
+ * member if it now lacks such data. If the member is waiting for its data, arms the timer that ends the wait
+ * instead. */
 void changes_review(selkie_node *node, const struct selkie_member *member);
 
 /* Handles DEADLINE_CHANGES: reports members whose data has not arrived, and reconciles after dropped changes. */
 void changes_run(selkie_node *node);
 
-/* Handles DEADLINE_NAME: a member with our name that is still alive by now cannot be our own previous process. */
+/* Handles DEADLINE_NAME: reports each live member that has our name as a conflict. If such a member were our own
+ * previous process, its crash would have been detected by now. */
 void changes_check_name(selkie_node *node);
 
 /* Delivers the next change. Returns false if there is none. */

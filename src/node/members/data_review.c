@@ -11,8 +11,8 @@ static struct data_signer *signer_at(const selkie_node *node, const struct selki
     return &slots_find(node, member->slot)->signer;
 }
 
-/* Returns false, and repeats the review later, if the engine has lacked memory. */
-static bool check_memory(selkie_node *node, int error) {
+/* Takes the result of a call to the engine. If the engine lacked memory, schedules another review and returns false. */
+static bool had_enough_memory(selkie_node *node, int error) {
     node_check(node, error);
     if (error == SELKIE_E_NO_MEMORY) {
         node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
@@ -29,15 +29,15 @@ static void renew_identity(selkie_node *node) {
                                          .incarnation = UINT16_MAX,
                                          .state = SELKIE_DOWN,
                                          .flags = SELKIE_LEFT};
-    (void)check_memory(node, selkie_apply_many(node->engine, &update, 1, false));
+    (void)had_enough_memory(node, selkie_apply_many(node->engine, &update, 1, false));
 }
 
-/* Verifies held data that has counted as unsigned so far, or whose authority is no longer trusted. If the data is no
- * longer acceptable, the member is reported as gone, and the data is dropped. Revoked data is left to
- * expel_if_revoked. */
+/* Verifies held data again after a change of our credential. The data has counted as unsigned so far, or we no longer
+ * trust its authority. If the data is no longer acceptable, this tells the host that the member is gone, and drops the
+ * data. Revoked data is left to expel_if_revoked. */
 static void verify_again(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
-    const bool was_signed = signer_at(node, member)->section_at != 0; /* it has a signature section */
+    const bool was_signed = signer_at(node, member)->section_offset != 0; /* it has a signature section */
     const enum data_verdict verdict = signed_data_verify_held(node, member);
     if (verdict == DATA_REVOKED) {
         return;
@@ -45,25 +45,28 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     const bool counts_as_unsigned = verdict == DATA_UNSIGNED && trust_accepts_unsigned(node);
     size_t size;
     if (verdict != DATA_VALID && !counts_as_unsigned && history_data(node, member, &size) != NULL) {
-        changes_withdraw(node, member); /* while it still has its name */
+        changes_withdraw(node, member); /* first, because the report needs the name in the data */
         signed_data_forget(node, member);
     }
-    /* Unless the data was unsigned and still counts as that, the engine has to check its own copy again. */
+    /* The engine has its own copy of the data, and must check that again too. That is unnecessary only if the data was
+     * unsigned before, and is still accepted as unsigned. */
     if ((was_signed || !counts_as_unsigned) && selkie_member_data(node->engine, &identity, &size) != NULL) {
         (void)selkie_check_data(node->engine, &identity); /* which drops refused data, and notifies all modules */
     }
     changes_review(node, member);
 }
 
-/* P41.9: a revocation of a member's older certificates may arrive before the data that the member has signed with its
- * new certificate. So the member gets a grace period, in which each DEADLINE_SIGNED_DATA asks for that data. Returns
- * false if the member has no grace period, or if that is over. */
-static bool await_new_data(selkie_node *node, const struct selkie_member *member, const struct signed_data *data) {
+/* Starts or continues the grace period of a member whose held data is revoked (P41.9). The member may have a newer
+ * certificate, and the data that it signed with that may still be on its way. During the grace period, each
+ * DEADLINE_SIGNED_DATA asks the member for that data. Returns false if the member gets no grace period, or if the
+ * period is over. */
+static bool continue_grace_period(selkie_node *node, const struct selkie_member *member,
+                                  const struct signed_data *data) {
     struct data_signer *signer = signer_at(node, member);
     const struct authority *authority = trust_find_authority(node, data->certificate.authority);
     const uint64_t before = revocation_set_find(&authority->revocations, data->certificate.name)->revocation.before;
-    /* The revocation covers the serials below `before`. Serials are multiples of the step, so if `before` is one, it
-     * names a newer certificate that the member keeps. */
+    /* The revocation covers the serials below `before`. Every serial is a multiple of SELKIE_SERIAL_STEP. So if
+     * `before` is such a multiple, it is the serial of a newer certificate that the revocation spares on purpose. */
     const bool keeps_a_certificate = before % SELKIE_SERIAL_STEP == 0;
     if (!keeps_a_certificate || member->state == SELKIE_DOWN || signer->is_revoked) {
         return false;
@@ -79,26 +82,27 @@ static bool await_new_data(selkie_node *node, const struct selkie_member *member
     return true;
 }
 
-/* P41.9: declares a member with revoked data as down. The member can refute that, because it may have a newer
- * certificate whose data we have not received yet. */
+/* If the member's held data is revoked, and it has no grace period left, marks the data as revoked and declares the
+ * member down, once (P41.9). The member can refute that, because it may have a newer certificate whose data we have not
+ * received yet. */
 static void expel_if_revoked(selkie_node *node, const struct selkie_member *member) {
     const struct selkie_inet identity = node_identity_of(member);
     struct signed_data data;
     if (signed_data_find(node, &identity, &data) && trust_recheck(node, &data.certificate) == CERTIFICATE_REVOKED &&
-        !await_new_data(node, member, &data)) {
+        !continue_grace_period(node, member, &data)) {
         signer_at(node, member)->is_revoked = true;
     }
     if (signed_data_is_revoked(node, member->slot) && !signer_at(node, member)->is_expelled) {
         const bool is_expelled =
-            member->state == SELKIE_DOWN || check_memory(node, selkie_declare_down(node->engine, &identity));
+            member->state == SELKIE_DOWN || had_enough_memory(node, selkie_declare_down(node->engine, &identity));
         signer_at(node, member)->is_expelled = is_expelled;
     }
 }
 
 void data_review_member(selkie_node *node, const struct selkie_member *member) {
     const struct data_signer *signer = signer_at(node, member);
-    /* section_at is 0 if the data counts as unsigned. */
-    if (signer->section_at == 0 || trust_find_authority(node, signer->authority) == NULL) {
+    /* section_offset is 0 if the data counts as unsigned. */
+    if (signer->section_offset == 0 || trust_find_authority(node, signer->authority) == NULL) {
         verify_again(node, member);
     }
     expel_if_revoked(node, member);

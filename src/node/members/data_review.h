@@ -8,10 +8,11 @@
 
 #include "selkie/node.h"
 
-/* Signs our data again, renews a disputed identity, and checks all held data. Also handles DEADLINE_SIGNED_DATA. */
+/* Signs our data again, takes a new identity if ours is disputed, and checks all held data. Also handles
+ * DEADLINE_SIGNED_DATA. */
 void data_review_all(selkie_node *node);
 
-/* Checks the data of one other member, whose slot is reserved. */
+/* Checks the held data of another member. The caller must have reserved its slot with slots_reserve. */
 void data_review_member(selkie_node *node, const struct selkie_member *member);
 
 #endif

@@ -17,7 +17,9 @@ static const char *value_if_key(const char *tag, const char *key) {
     return strncmp(tag, key, strlen(key)) == 0 ? tag + strlen(key) : NULL;
 }
 
-/* The tag `port` only has an effect together with the tag `service`, but may be set first. */
+/* Returns true if the rights allow this tag. The tag `service` needs the right for the service that it names. The tag
+ * `port` needs the right for any service, because it may be set before `service`. The tag `weight` needs no right, and
+ * any other tag needs the right for that tag. */
 static bool allow_tag(const char *rights, const char *tag, struct needed_right *needed) {
     const char *service = value_if_key(tag, "service=");
     if (service != NULL || value_if_key(tag, "port=") != NULL) {
@@ -45,8 +47,8 @@ static const char *read_entry_string(struct selkie_reader *reader) {
 }
 
 /* Returns true if the rights allow voting in each election of the section. An entry has the election's name, a second
- * string, and numbers. Their values are not validated, so this checks at least the entries that the elections accept. A
- * truncated entry ends the section. */
+ * string, and numbers. Only the name matters here, and the rest is skipped without validation. So this may check an
+ * entry that the elections would reject, but never misses one that they accept. A truncated entry ends the section. */
 static bool allow_elections(const char *rights, struct selkie_reader section, struct needed_right *needed) {
     for (;;) {
         const char *election = read_entry_string(&section);

@@ -21,8 +21,9 @@ static void count_takeover(selkie_node *node, struct takeovers *takeovers, const
     }
 }
 
-/* Counts a takeover if the name at an address changes while its generation rises only slightly. A crash loop with a
- * clock that is behind also raises the generation in small steps, but keeps its name. */
+/* Records the name and the generation in a member's new data. Counts a takeover if the name has changed while the
+ * generation has risen only slightly, as it does in a renewal and not in a restart. The name must differ, because a
+ * program that keeps crashing while its clock is behind also raises its generation in small steps. */
 static void note_holder(selkie_node *node, const struct selkie_member *member) {
     struct member_slot *state = slots_find(node, member->slot);
     const char *name = history_name(node, member);
@@ -41,16 +42,17 @@ static void note_holder(selkie_node *node, const struct selkie_member *member) {
     holder->name_hash = name_hash;
 }
 
-/* Returns true if we have renewed our identity to exceed another identity at our address. A refutation keeps our
- * generation, and an eviction adds 1, so only that case skips a generation. */
-static bool was_replaced(const selkie_node *node, const struct selkie_inet *former) {
+/* Call this after we have rejoined. Returns true if we had to exceed the generation of another identity at our address.
+ * Only then does our generation rise by more than 1: in any other rejoin it stays the same, or rises by exactly 1. */
+static bool has_outbid_other_identity(const selkie_node *node, const struct selkie_inet *former) {
     return selkie_inet_generation(node_self(node)) - selkie_inet_generation(former) > 1;
 }
 
 void duplicate_addresses_notify(selkie_node *node, const struct selkie_notification *notification) {
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
         note_holder(node, &notification->member);
-    } else if (notification->kind == SELKIE_NOTIFY_REJOIN && was_replaced(node, notification->old_identity)) {
+    } else if (notification->kind == SELKIE_NOTIFY_REJOIN &&
+               has_outbid_other_identity(node, notification->old_identity)) {
         count_takeover(node, &node->takeovers, node_self(node),
                        "another member keeps replacing this one there; give each its own address");
     }

@@ -18,7 +18,7 @@ struct address_holder {
     uint32_t name_hash;
 };
 
-/* Follows the engine, and reports the problem. */
+/* Handles a notification of the engine: counts takeovers, and logs a warning if they keep happening. */
 void duplicate_addresses_notify(selkie_node *node, const struct selkie_notification *notification);
 
 #endif

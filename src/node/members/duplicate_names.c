@@ -79,8 +79,9 @@ void name_index_update(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Returns the link after `link` whose name has this hash, or 0. Start with 0. All members may have the same name by
- * mistake, so filter by their slots before you look them up in the engine, which costs more. */
+/* Returns the link after `link` whose name has this hash, or 0. Start with 0. The chain can be long, because all
+ * members may have the same name by mistake. So this reads only the slots, and leaves the more costly lookup in the
+ * engine to the caller. */
 static uint32_t name_index_next(const selkie_node *node, uint32_t hash, uint32_t link) {
     if (node->name_index.bucket_count == 0) {
         return 0;
@@ -103,11 +104,14 @@ static uint64_t start_time_of(const struct selkie_member *member) {
     return selkie_inet_generation(&identity);
 }
 
-/* Returns true if a member that has been known since this time ran alongside the failed member. */
+/* Returns true if another member ran side by side with the failed member: we had known the other member for over
+ * DUPLICATE_NAMES_OVERLAP_US when the failed member fell silent. `known_since` is that of the other member. */
 static bool have_overlapped(const struct member_history *failed, uint64_t known_since) {
     return failed->silent_since > known_since && failed->silent_since - known_since > DUPLICATE_NAMES_OVERLAP_US;
 }
 
+/* Gets the member in this slot from the engine. Returns false if the slot is empty, or if the member has another name,
+ * which happens when hashes collide. */
 static bool get_member_named(const selkie_node *node, uint32_t slot, const char *name, struct selkie_member *member) {
     struct selkie_cursor cursor = {slot};
     return selkie_next(node->engine, &cursor, member) && member->slot == slot &&
@@ -138,7 +142,8 @@ bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struc
     return next_live(node, own_name(node), link, member);
 }
 
-/* False for a member that is only listed from the snapshot. */
+/* Returns true if we have seen the member fail in this run, and it is not replaced. A member that is only known from
+ * the snapshot has known_since == created_at, and does not count. */
 static bool has_failed_in_this_run(const selkie_node *node, const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     return history != NULL && history->failed && history->known_since != node->created_at &&
@@ -160,20 +165,23 @@ bool duplicate_names_is_in_use(const selkie_node *node, const char *name) {
     return strcmp(name, own_name(node)) == 0;
 }
 
-bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member) {
+bool duplicate_names_may_be_predecessor(const selkie_node *node, const struct selkie_member *member) {
     return start_time_of(member) < selkie_inet_generation(node_self(node)) &&
            node->now - node->created_at < DUPLICATE_NAMES_OVERLAP_US;
 }
 
+/* Returns true if this node replaces the failed member: we have its name, started later, did not run side by side with
+ * it, and are not leaving. */
 static bool is_replaced_by_us(const selkie_node *node, const struct selkie_member *failed,
                               const struct member_history *history, const char *name) {
     return selkie_inet_generation(node_self(node)) > start_time_of(failed) &&
            !have_overlapped(history, node->created_at) && !node_is_leaving(node) && strcmp(own_name(node), name) == 0;
 }
 
-/* This node is preferred. Among other members, the one that started last wins. */
-bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed,
-                               struct selkie_member *live) {
+/* If several live members could replace the failed one, this node is preferred, and otherwise the member that started
+ * last. */
+bool duplicate_names_find_replacement(const selkie_node *node, const struct selkie_member *failed,
+                                      struct selkie_member *live) {
     const struct member_history *history = history_find(node, failed->slot);
     uint32_t hash = name_index_hash_of(node, failed->slot);
     const char *name = history_name(node, failed);
@@ -249,7 +257,7 @@ void duplicate_names_notify(selkie_node *node, const struct selkie_notification 
     }
 }
 
-void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed) {
+void duplicate_names_mark_replaced(selkie_node *node, const struct selkie_member *failed) {
     slots_find(node, failed->slot)->is_replaced = true;
     if (node->deadlines[DEADLINE_FORGET] == NEVER) {
         node_set_deadline(node, DEADLINE_FORGET, FORGET_US);

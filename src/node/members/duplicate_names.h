@@ -31,15 +31,16 @@ void name_index_remove(selkie_node *node, uint32_t slot);
 /* Finds the next live member with the name of this node. Start with *link 0. */
 bool duplicate_names_next_of_ours(const selkie_node *node, uint32_t *link, struct selkie_member *member);
 
-/* Returns true if this node has this name, or another member that is live or has failed in this run. */
+/* Returns true if the name belongs to this node, to a live member, or to a member that has failed in this run. */
 bool duplicate_names_is_in_use(const selkie_node *node, const char *name);
 
 /* Returns true if this live member may be our own previous process: it started earlier, and its crash may not have been
  * detected yet. */
-bool duplicate_names_may_be_former(const selkie_node *node, const struct selkie_member *member);
+bool duplicate_names_may_be_predecessor(const selkie_node *node, const struct selkie_member *member);
 
 /* Finds the live member that replaces this failed one. It may be this node itself, without a slot. */
-bool duplicate_names_find_live(const selkie_node *node, const struct selkie_member *failed, struct selkie_member *live);
+bool duplicate_names_find_replacement(const selkie_node *node, const struct selkie_member *failed,
+                                      struct selkie_member *live);
 
 /* Finds the next failed member that this live member replaces, and that is not marked as replaced yet. Start with *link
  * 0. */
@@ -47,11 +48,11 @@ bool duplicate_names_next_failed(const selkie_node *node, const struct selkie_me
                                  struct selkie_member *failed);
 
 /* Marks a failed member as replaced. The engine keeps it for some minutes, because others may still gossip about it. */
-void duplicate_names_replace(selkie_node *node, const struct selkie_member *failed);
+void duplicate_names_mark_replaced(selkie_node *node, const struct selkie_member *failed);
 
 bool duplicate_names_is_replaced(const selkie_node *node, uint32_t slot);
 
-/* Follows the engine: indexes names, and unmarks a replaced member that comes back. */
+/* Handles a notification of the engine: indexes names, and unmarks a replaced member that comes back. */
 void duplicate_names_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Handles DEADLINE_FORGET: removes replaced members from the engine. */

@@ -19,7 +19,7 @@ int service_compare(const char *one, const char *other) {
     return lower(*one) - lower(*other);
 }
 
-/* Every reading of member data comes here, and strspn is slow with so many characters. */
+/* This runs whenever member data is read, and is faster than strspn with a list of all allowed characters. */
 static bool is_label_character(char character) {
     const bool is_letter = lower(character) >= 'a' && lower(character) <= 'z';
     const bool is_digit = character >= '0' && character <= '9';
@@ -69,14 +69,14 @@ const char *service_list_check(const void *bytes, size_t size) {
     const char *list = (const char *)bytes;
     const char *end = list + size;
     const char *at = list;
-    const char *before = ""; /* names must be in ascending order */
+    const char *previous_name = ""; /* names must be in ascending order */
     while (at < end && *at != '\0') {
         const char *zero = (const char *)memchr(at, '\0', (size_t)(end - at));
         if (zero == NULL || end - zero < SERVICE_SIZE_AFTER_NAME || !service_is_name(at) ||
-            service_compare(before, at) >= 0) {
+            service_compare(previous_name, at) >= 0) {
             return "";
         }
-        before = at;
+        previous_name = at;
         at = zero + SERVICE_SIZE_AFTER_NAME;
     }
     return at < end ? list : "";
@@ -205,8 +205,9 @@ uint32_t instance_list_digest(const char *list) {
     return digest;
 }
 
-/* Returns the number of the bit for the entry that ends at `end`: the offset of that end among the entries, divided by
- * 4. Entries have at least 4 bytes, so each has its own bit. */
+/* Returns the index of an entry's bit in the trailer's bitmap. `end` points just past the entry. The index is the
+ * distance from the start of the first entry to `end`, divided by 4. Every entry has at least 4 bytes, so no two
+ * entries get the same bit. */
 static size_t record_bit_of_entry(const char *list, const unsigned char *end) {
     const char *reason = list + SECTION_HEADER_SIZE + 1;
     const size_t reason_size = (list[SECTION_HEADER_SIZE] & HAS_MAINTENANCE) != 0 ? strlen(reason) + 1 : 0;

@@ -4,12 +4,11 @@
  * the section SECTION_INSTANCES, including its header, whose first byte cannot begin a name. Both forms know their own
  * size, so one pointer is enough to read or copy a list.
  *
- * The full form is validated while it is read: an invalid entry ends it. Its trailer says what the member has in the
- * store (P31.52).
+ * The full form is validated while it is read: an invalid entry ends it.
  *
  * An *entry* encodes one instance. In the full form, a byte of list flags and the reason for maintenance precede the
  * entries. A *record* describes an instance in the key-value store. The optional *trailer* follows the entries: it has
- * a bitmap of the instances that have a record, and a digest of the records. */
+ * a bitmap of the instances that have a record, and a digest of the records (P31.52). */
 #ifndef SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 #define SELKIE_NODE_MEMBERS_INSTANCE_LIST_H
 
@@ -107,8 +106,9 @@ uint32_t instance_list_digest(const char *list);
 /* Reads the next entry, whose strings point into the list. Returns false at the end. */
 bool instance_list_next(const char *list, struct instance_cursor *cursor, struct instance *instance);
 
-/* Reads the next service as its most usable instance at the member's address. Services
- * without such an instance are skipped. */
+/* Reads the next service, and describes it by one of its instances at the member's own address: a passing one if
+ * possible, or else a failing one, or else a draining one. Skips services that have no instance at that address.
+ * Returns false at the end. */
 bool instance_list_next_service(const char *list, struct instance_cursor *cursor, struct service *service);
 
 /* Returns true if the plain form says everything that this list says. */

@@ -73,9 +73,9 @@ struct selkie_node_member member_describe(const selkie_node *node, const struct 
     return described;
 }
 
-/* Returns true for a member of the engine that the program does not see: one that was replaced under its name, one that
- * lacks signed data, and a placeholder address. A node that started without an address announces the leave of that
- * placeholder, where no member ever was. */
+/* Returns true for a member of the engine that the program does not see: a failed member that a live one with its name
+ * has replaced, a member that lacks signed data, or a placeholder. A node that starts without an address uses a
+ * placeholder, and announces the leave of that placeholder when it gets its real address. */
 static bool is_hidden(const selkie_node *node, const struct selkie_member *member) {
     return duplicate_names_is_replaced(node, member->slot) || selkie_inet_is_placeholder(member->identity) ||
            signed_data_is_missing(node, member); /* P41.5 */
@@ -87,7 +87,8 @@ static bool copy_out(struct selkie_node_member *to, size_t struct_size, struct s
     return true;
 }
 
-/* The cursor is 0 for this node, which comes first, and then the engine's cursor plus 1. */
+/* Iterates over the members, beginning with this node. The cursor is 0 before this node. After that, it holds the
+ * engine's cursor plus 1. */
 bool selkie_node_next_(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_node_member *member,
                        size_t struct_size) {
     struct selkie_member found;
@@ -165,23 +166,23 @@ static const char *append_bytes(char **buffer, const char *bytes, size_t size) {
  * nothing is copied. */
 size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *buffer,
                                size_t size) {
-    size_t name = strlen(member->name) + 1, tags = string_list_size(member->tags);
-    size_t former_tags = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
-    size_t services = member->services != NULL ? instance_list_size(member->services) : 0;
-    size_t certified = member->certified_name != NULL ? strlen(member->certified_name) + 1 : 0;
-    size_t reporter = member->reported_by != NULL ? strlen(member->reported_by) + 1 : 0;
-    size_t needed = name + tags + former_tags + services + certified + reporter;
+    size_t name_size = strlen(member->name) + 1, tags_size = string_list_size(member->tags);
+    size_t former_tags_size = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
+    size_t services_size = member->services != NULL ? instance_list_size(member->services) : 0;
+    size_t certified_size = member->certified_name != NULL ? strlen(member->certified_name) + 1 : 0;
+    size_t reporter_size = member->reported_by != NULL ? strlen(member->reported_by) + 1 : 0;
+    size_t needed = name_size + tags_size + former_tags_size + services_size + certified_size + reporter_size;
     char *at = (char *)buffer;
     if (needed > size) {
         return needed;
     }
     *copy = *member;
-    copy->name = append_bytes(&at, member->name, name);
-    copy->tags = append_bytes(&at, member->tags, tags);
-    copy->former_tags = member->former_tags != NULL ? append_bytes(&at, member->former_tags, former_tags) : NULL;
-    copy->services = member->services != NULL ? append_bytes(&at, member->services, services) : NULL;
-    copy->certified_name = certified > 0 ? append_bytes(&at, member->certified_name, certified) : NULL;
-    copy->reported_by = reporter > 0 ? append_bytes(&at, member->reported_by, reporter) : NULL;
+    copy->name = append_bytes(&at, member->name, name_size);
+    copy->tags = append_bytes(&at, member->tags, tags_size);
+    copy->former_tags = member->former_tags != NULL ? append_bytes(&at, member->former_tags, former_tags_size) : NULL;
+    copy->services = member->services != NULL ? append_bytes(&at, member->services, services_size) : NULL;
+    copy->certified_name = certified_size > 0 ? append_bytes(&at, member->certified_name, certified_size) : NULL;
+    copy->reported_by = reporter_size > 0 ? append_bytes(&at, member->reported_by, reporter_size) : NULL;
     return needed;
 }
 
@@ -200,7 +201,8 @@ void members_finish_notify(selkie_node *node, const struct selkie_notification *
     history_update_data(node, notification);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_REMOVED && state != NULL) {
         name_index_remove(node, notification->member.slot);
-        *state = (struct member_slot){.name.head = state->name.head}; /* the head belongs to the index of names */
+        /* Keep the head of the bucket, which belongs to the index of names and not to this member. */
+        *state = (struct member_slot){.name.head = state->name.head};
     }
 }
 

@@ -8,13 +8,15 @@ static inline bool member_is_live(const struct selkie_node_member *member) {
     return member->status == SELKIE_MEMBER_ALIVE || member->status == SELKIE_MEMBER_SUSPECT;
 }
 
-/* Describes a member for the program; one without a slot is this node. Valid as long as its data in the engine. */
+/* Describes a member for the program. A member with SELKIE_NO_SLOT stands for this node. The strings in the result
+ * point into the member data, and are valid until that changes. */
 struct selkie_node_member member_describe(const selkie_node *node, const struct selkie_member *member);
 
-/* Before the other modules get a notification: updates times and names. */
+/* Handles a notification of the engine before the other modules do: updates our per-member state, which they read. */
 void members_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* After they have got it: releases what they still needed. */
+/* Handles the same notification after the other modules: keeps the data of a member that went down, and clears the
+ * state of a removed member. */
 void members_finish_notify(selkie_node *node, const struct selkie_notification *notification);
 
 void member_slots_free(selkie_node *node);

@@ -311,8 +311,8 @@ static const char *edit_list(struct instance_builder *builder, const char *list,
     return instance_builder_finish(builder);
 }
 
-/* Puts the list and the checksum of our records' state into our member data, and gossips it. A NULL list is one that
- * did not fit into its builder. */
+/* Puts the list, and a checksum over the state of our records, into our member data, and gossips that data. `list` may
+ * be NULL, which is how edit_list says that the list became too large. */
 static int publish_list_and_state(selkie_node *node, const char *list, uint32_t record_state) {
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
@@ -320,8 +320,9 @@ static int publish_list_and_state(selkie_node *node, const char *list, uint32_t 
     if (list == NULL) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    /* Growing data must leave room to begin maintenance later. A list in the plain form is exempt, because the API
-     * promises that it may fill all bytes. */
+    /* Data that grows must leave room, so that we can still begin maintenance later. That is unnecessary if we are in
+     * maintenance already. A list in the plain form is exempt too, because the API promises that it may fill all
+     * bytes. */
     const bool grows = instance_list_size(list) > instance_list_size(own_member(node).services) ||
                        (record_state != 0 && own_record_state(node) == 0);
     const bool needs_reserve = grows && !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL;
@@ -353,13 +354,15 @@ static void forget_drained(selkie_node *node, const struct selection *selection)
     const char *list =
         edit_list(&builder, drained_in_previous_run(node), &(struct list_edit){*selection, EDIT_REMOVE, NULL});
     if (list == NULL) {
-        list = ""; /* too large after a removal: only a list from a forged snapshot can be */
+        list = ""; /* only a list from a forged snapshot can be too large after a removal */
     }
     memcpy(node->own_services.drained, list, instance_list_size(list));
 }
 
-/* The snapshot has two lists. Draining instances are only kept aside, until the host sets them again. Draining
- * services, which are entries with port 0, and the maintenance are published at once, unless they no longer fit. */
+/* The snapshot has two lists. The first has the draining instances and the maintenance. Those instances are not
+ * published: we keep them aside, so that each drains again when the host sets it. The second list has the services that
+ * drain by name, as entries with port 0. That list and the maintenance are published at once, unless they no longer
+ * fit. */
 int own_services_init(selkie_node *node) {
     const struct snapshot *snapshot = &node->snapshot;
     const char *drained = instance_list_check(snapshot->instances, snapshot->instances_size);
@@ -370,14 +373,16 @@ int own_services_init(selkie_node *node) {
     }
     struct instance_builder builder;
     instance_builder_init(&builder, instance_list_maintenance(drained));
+    /* This edit changes nothing: it only copies the entries into the builder. */
     const struct list_edit none = {.selection = select_instances("", NULL)};
     const char *list = edit_list(&builder, services, &none);
     int error = list != NULL ? tags_set_services(node, list, 0, 0) : 0;
     return error == SELKIE_NODE_E_NO_MEMORY ? error : 0;
 }
 
-/* Writes the draining services that the snapshot stores by name alone, as a list in the plain form: the service in the
- * tags, and services with a single instance at our own address. These keep draining even if their port changes. */
+/* Writes the services that the snapshot stores as draining by name alone, as a list in the plain form. That applies to
+ * the service in the tags, and to each service whose only instance is at our own address. Because no port is stored,
+ * such a service keeps draining even if it has another port after the restart. */
 void own_services_put_draining(const selkie_node *node, struct selkie_writer *writer) {
     const char *list = own_member(node).services;
     const unsigned char *start = writer->next;
@@ -442,8 +447,9 @@ static uint64_t hash_stored_state(const selkie_node *node) {
 
 /* ---- The host's calls ---- */
 
-/* Publishes the edited list, and stores a snapshot if draining has changed. For the instances in `superseded`, we
- * forget that they were draining in the previous run, because the edit now decides that. */
+/* Applies the edit to our instances and publishes them. Stores a snapshot if that has changed what is draining.
+ * `superseded` selects the instances for which the edit decides whether they drain, so we forget whether they were
+ * draining in the previous run. */
 static int apply_edit(selkie_node *node, const struct list_edit *edit, const struct selection *superseded) {
     const char *list = own_member(node).services;
     uint64_t stored = hash_stored_state(node);
@@ -520,7 +526,8 @@ int own_services_set_instance(selkie_node *node, const struct selkie_node_instan
     return apply_edit(node, &(struct list_edit){replaced, EDIT_REMOVE, &added}, &this_instance);
 }
 
-/* Returns true if the selection includes the service in the tags, and then reads its entry. */
+/* Returns true if the selection includes the service in the tags. *entry is then the entry for that service, with port
+ * 0. */
 static bool selects_service_in_tags(const struct selkie_node_member *self, const struct selection *selection,
                                     struct instance *entry) {
     if (!services_read_tags(self, entry)) {

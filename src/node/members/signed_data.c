@@ -105,9 +105,12 @@ static void report_refusal(selkie_node *node, const struct selkie_inet *identity
     }
 }
 
-/* An identity must keep its certified name (P41.4). Returns false if we hold data for this identity under another name,
- * except that another member may change its name while we accept unsigned data. If the identity is our own, marks it as
- * disputed, so that DEADLINE_SIGNED_DATA renews it. */
+/* Returns true if new data under the certified name `name` is acceptable for this identity. An identity must keep its
+ * certified name (P41.4), so this compares with the data that we have for it. There is one exception: while we accept
+ * unsigned data, another member may change its name.
+ *
+ * If the name differs and the identity is our own, somebody else has claimed it. This then marks it as disputed, so
+ * that DEADLINE_SIGNED_DATA gives us a new identity. */
 static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *identity, const char *name) {
     struct signed_data held;
     if (!signed_data_find(node, identity, &held) || strcmp(held.certificate.name, name) == 0) {
@@ -121,8 +124,8 @@ static bool keeps_certified_name(selkie_node *node, const struct selkie_inet *id
     return false;
 }
 
-/* P41.9: our own earlier data may be revoked. It is safe to accept, because the engine stores nothing, and answers with
- * our current data. */
+/* Returns true for an earlier version of our own data. Such data is accepted even if it is revoked (P41.9). That is
+ * safe, because the engine does not store it, and only answers with our current data. */
 static bool is_our_former_data(const selkie_node *node, const void *identity, uint32_t version) {
     return node_same_identity(identity, node_self(node)) && version < node->signing.version;
 }
@@ -159,8 +162,9 @@ bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *i
     return selkie_inet_generation(identity) <= GENERATION_MARGIN + node_date(node, node->now);
 }
 
-/* Refuses gossip about an identity with an implausibly high generation. An identity that is already listed, because it
- * has sent its own packets, must still be able to fail and to leave. */
+/* The engine's hook for updates that arrive by gossip. Returns false if the identity has an implausibly high
+ * generation, which could leave the real member no higher one to take (P41.7). Such an identity can still enter the
+ * member list through its own packets. Updates about it then pass, so that it can fail and leave. */
 static bool check_update(void *ctx, const void *identity) {
     const selkie_node *node = ctx;
     if (signed_data_can_outbid(node, identity) || node_same_identity(identity, node_self(node))) {
@@ -180,15 +184,16 @@ void signed_data_set_hooks(selkie_node *node) {
 
 static const struct data_signer *signer_of(const selkie_node *node, uint32_t slot) {
     const struct member_slot *state = slots_find(node, slot);
-    return state != NULL && state->signer.section_at != 0 ? &state->signer : NULL;
+    return state != NULL && state->signer.section_offset != 0 ? &state->signer : NULL;
 }
 
 bool signed_data_is_revoked(const selkie_node *node, uint32_t slot) {
     return signer_of(node, slot) != NULL && signer_of(node, slot)->is_revoked;
 }
 
-/* Without a credential, no member needs signed data. Otherwise unsigned data is only enough while we accept it. Revoked
- * data still serves to list a member that is down, but does not count for an active one. */
+/* If this node has no credential, no member needs signed data. With a credential, a member may do without only while we
+ * accept unsigned data. Revoked data is enough for a member that is down, so that the member list can show its name,
+ * but not for an active member. */
 bool signed_data_is_missing(const selkie_node *node, const struct selkie_member *member) {
     if (node->trust == NULL) {
         return false;
@@ -203,7 +208,8 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
     if (signer->is_revoked) {
         return true;
     }
-    /* If there was no memory to keep the data when the member failed, it returns with a signer but without data. */
+    /* A signer does not prove that we hold the data. If there was no memory to retain the data when the member failed,
+     * and the member has returned, only the signer is left. */
     size_t size;
     return !trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL;
 }
@@ -221,7 +227,7 @@ static const unsigned char *signed_data_of(const selkie_node *node, const struct
         return NULL;
     }
     if (signer->is_revoked && member->state != SELKIE_DOWN) {
-        return NULL; /* revoked data only serves to list a member that is down */
+        return NULL; /* revoked data only serves to show the name of a member that is down */
     }
     if (selkie_inet_same_address(member->identity, node_self(node))) {
         return NULL; /* the engine would return our own data */
@@ -232,7 +238,7 @@ static const unsigned char *signed_data_of(const selkie_node *node, const struct
 const char *signed_data_certified_name(const selkie_node *node, const struct selkie_member *member) {
     size_t size;
     const unsigned char *data = signed_data_of(node, member, &size);
-    return data != NULL ? (const char *)data + signer_of(node, member->slot)->name_at : NULL;
+    return data != NULL ? (const char *)data + signer_of(node, member->slot)->name_offset : NULL;
 }
 
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found) {
@@ -250,7 +256,7 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
     }
     const unsigned char *data =
         selkie_find(node->engine, address, &member) ? signed_data_of(node, &member, &size) : NULL;
-    if (data == NULL || !read_signature_section(data, size, signer_of(node, member.slot)->section_at, &section)) {
+    if (data == NULL || !read_signature_section(data, size, signer_of(node, member.slot)->section_offset, &section)) {
         return false;
     }
     const struct data_signer *signer = signer_of(node, member.slot);
@@ -263,15 +269,16 @@ bool signed_data_find(const selkie_node *node, const struct selkie_inet *address
     return true;
 }
 
-/* Warns if a revoked name is back with a newer certificate (P41.10). A revocation covers the serials below `before`; a
- * certificate with exactly that serial was kept on purpose, and is no surprise. `former_serial` is that of the previous
- * certificate at this address, or 0. */
-static void report_return(selkie_node *node, const struct selkie_member *member, const struct certificate *certificate,
-                          uint64_t former_serial) {
+/* Warns if a member has a certificate for a revoked name that was issued after the revocation (P41.10). A revocation
+ * covers the serials below `before`. The certificate with exactly that serial was spared on purpose, and causes no
+ * warning. `former_serial` is the serial of the previous certificate at this address, or 0 if we have seen none. */
+static void warn_if_revoked_name_is_back(selkie_node *node, const struct selkie_member *member,
+                                         const struct certificate *certificate, uint64_t former_serial) {
     const struct selkie_inet identity = node_identity_of(member);
     const struct held_revocation *held =
         revocation_set_find(&trust_find_authority(node, certificate->authority)->revocations, certificate->name);
-    /* If we see the member for the first time, it has only just returned if it started after this node. */
+    /* Warn only when the certificate is new at this address. If we have seen none there before, the certificate counts
+     * as new if the member started after this node. */
     const bool is_new = former_serial != 0 ? former_serial != certificate->serial
                                            : selkie_inet_generation(&identity) > node_date(node, node->created_at);
     if (held != NULL && certificate->serial > held->revocation.before && is_new) {
@@ -290,14 +297,15 @@ static void note_signer(selkie_node *node, const struct selkie_member *member) {
     const enum validity validity = read_signature_section(data, size, offset, &section)
                                        ? trust_verify(node, &section.certificate)
                                        : CERTIFICATE_UNTRUSTED;
-    signer->section_at = 0;
+    signer->section_offset = 0;
     if (validity != CERTIFICATE_UNTRUSTED) {
-        report_return(node, member, &section.certificate, signer->serial);
-        *signer = (struct data_signer){.authority = section.certificate.authority,
-                                       .serial = section.certificate.serial,
-                                       .section_at = (uint16_t)offset,
-                                       .name_at = (uint16_t)((const unsigned char *)section.certificate.name - data),
-                                       .is_revoked = validity == CERTIFICATE_REVOKED};
+        warn_if_revoked_name_is_back(node, member, &section.certificate, signer->serial);
+        *signer =
+            (struct data_signer){.authority = section.certificate.authority,
+                                 .serial = section.certificate.serial,
+                                 .section_offset = (uint16_t)offset,
+                                 .name_offset = (uint16_t)((const unsigned char *)section.certificate.name - data),
+                                 .is_revoked = validity == CERTIFICATE_REVOKED};
     }
 }
 
@@ -307,7 +315,7 @@ enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie
     size_t size;
     const void *data = history_data(node, member, &size);
     const enum data_verdict verdict = verify_data(node, &identity, data, size, &section);
-    slots_find(node, member->slot)->signer.section_at = 0;
+    slots_find(node, member->slot)->signer.section_offset = 0;
     if (verdict == DATA_VALID || verdict == DATA_REVOKED) {
         note_signer(node, member);
     }
@@ -315,13 +323,14 @@ enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie
 }
 
 void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
-    slots_find(node, member->slot)->signer.section_at = 0;
+    slots_find(node, member->slot)->signer.section_offset = 0;
     history_drop_data(node, member->slot);
     name_index_remove(node, member->slot);
 }
 
-/* Records the signer of new data. When a new identity takes over an address (RENAME), forgets the signed data of the
- * former identity, unless it is revoked: that data stays to list the member. */
+/* Records the signer of new data. When a new identity takes over an address (RENAME), forgets the data that was signed
+ * for the former identity. Data with a revoked certificate is kept, so that the member list can still show the name of
+ * the revoked member. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
     if (slots_find(node, member->slot) == NULL) {
@@ -329,9 +338,11 @@ void signed_data_notify(selkie_node *node, const struct selkie_notification *not
     }
     const struct data_signer *signer = signer_of(node, member->slot);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA && node->trust != NULL) {
-        history_drop_data(node, member->slot); /* the retained data is unverified, and would replace empty new data */
+        /* If the new data is empty, note_signer would fall back on the retained copy, and take it for data that has
+         * just been verified. So drop that copy first. */
+        history_drop_data(node, member->slot);
         note_signer(node, member);
     } else if (notification->kind == SELKIE_NOTIFY_RENAME && signer != NULL && !signer->is_revoked) {
-        signed_data_forget(node, member); /* it was signed for the former identity */
+        signed_data_forget(node, member);
     }
 }

@@ -1,12 +1,13 @@
-/* Signed member data: section 41 of docs/protocol/credentials.md. Its last section is: version 4, flags 1, certificate,
- * signature 64. The signature covers the member's identity and all bytes before it. tags.c writes the section.
+/* Signed member data: section 41 of docs/protocol/credentials.md. Such data ends with the signature section: the
+ * version of the data (4 bytes), flags (1 byte), the certificate, and the signature (64 bytes). The signature covers
+ * the member's identity, and all bytes of the data before the signature. tags.c writes the section.
  *
- * The engine passes all data to this file before it holds any. So held data with a trusted certificate is verified.
- * While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned.
+ * The engine stores no data before this file has checked it. So if stored data has a trusted certificate, its signature
+ * is valid. While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned.
  *
- * *Held* data is the member data that we keep of another member, and its *signer* is our note of who signed it, in
- * which section_at is 0 for unsigned data. Our identity is *disputed* if data under another certified name exists for
- * it. */
+ * *Held* data is the member data that we have of another member: the engine's copy, or else the *retained* copy that we
+ * made when the member went down (slots.h). Its *signer* is our note of who signed it. Our identity is *disputed* if
+ * data under another certified name exists for it. */
 #ifndef SELKIE_NODE_MEMBERS_SIGNED_DATA_H
 #define SELKIE_NODE_MEMBERS_SIGNED_DATA_H
 
@@ -30,12 +31,12 @@ struct signed_data {
 /* Who signed the data that we hold of a member. */
 struct data_signer {
     uint64_t authority;
-    uint64_t serial;        /* of the latest certificate at this address; it outlasts the data */
-    uint64_t grace_ends_at; /* its data is revoked, but counts until then (P41.9); otherwise 0 */
-    uint16_t section_at;    /* offset of the signature section's contents; 0: the data is unsigned, or there is none */
-    uint16_t name_at;       /* offset of the certified name */
+    uint64_t serial;         /* of the latest certificate at this address; it outlasts the data */
+    uint64_t grace_ends_at;  /* its data is revoked, but counts until then (P41.9); otherwise 0 */
+    uint16_t section_offset; /* offset of the signature section's contents; 0: the data is unsigned, or there is none */
+    uint16_t name_offset;    /* offset of the certified name */
     bool is_revoked;
-    bool is_expelled; /* its identity has been marked as down. The data stays to list it, even under a later identity */
+    bool is_expelled; /* we have declared the revoked member down */
 };
 
 struct signing {
@@ -45,8 +46,9 @@ struct signing {
 
 /* ---- Held data ---- */
 
-/* Finds the verified signature section in the data of the member at this address, even if it is down, or this node.
- * Returns false if we hold no data, or unsigned data. A revoked member is down, or about to be (P41.9). */
+/* Reads the signature section in the held data of the member at this address. The member may be down, or be this node.
+ * Returns false if we hold no data, or unsigned data. Revoked data is found only during its grace period, or if the
+ * member is down (P41.9). */
 bool signed_data_find(const selkie_node *node, const struct selkie_inet *address, struct signed_data *found);
 
 /* Returns the certified name of another member, or NULL. */
@@ -55,19 +57,21 @@ const char *signed_data_certified_name(const selkie_node *node, const struct sel
 /* Returns true if the member needs signed data, and has none that is valid. It is not reported, and owns nothing. */
 bool signed_data_is_missing(const selkie_node *node, const struct selkie_member *member);
 
-/* Returns true if its data has been missing for so long that nothing waits for it. */
+/* Returns true if the member's signed data has been missing for so long that we no longer wait for it. */
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member);
 
 /* Returns true if the held data of the member in this slot is revoked. */
 bool signed_data_is_revoked(const selkie_node *node, uint32_t slot);
 
-/* Follows the engine, before the other files of this module do. */
+/* Handles a notification of the engine. Call it before the module's other *_notify functions, because it may drop the
+ * retained data that they would read. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Verifies the held data of a member, whose slot is reserved, and records its signer if it is valid or revoked. */
 enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie_member *member);
 
-/* Drops the data that is remembered of a member. The engine's data stays. */
+/* Drops the retained data of a member, and its entry in the index of names, and marks its signer as unsigned. The
+ * engine's copy stays. */
 void signed_data_forget(selkie_node *node, const struct selkie_member *member);
 
 /* ---- The engine's hooks ---- */
@@ -75,7 +79,8 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member);
 /* Gives the engine its hooks. Without a credential they check nothing. */
 void signed_data_set_hooks(selkie_node *node);
 
-/* Returns true if this generation leaves so many higher ones that a later process can always exceed it. */
+/* Returns true if the identity's generation is plausible: at most 2^47 above the wall-clock time. A later process at
+ * that address can then always take a higher generation (P41.7). */
 bool signed_data_can_outbid(const selkie_node *node, const struct selkie_inet *identity);
 
 #endif

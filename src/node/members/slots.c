@@ -80,8 +80,9 @@ void history_restore(selkie_node *node, const struct selkie_member *member, uint
     struct member_history *history = &slots_find(node, member->slot)->history;
     /* known_since == created_at marks a member that is only known from the snapshot. */
     history->known_since = history->silent_since = node->created_at;
-    /* The host's clock may have started after the failure, as it does at a reboot. since_us then gets the earliest
-     * valid time, because 0 means unknown, and earlier_us holds the rest of the age. */
+    /* The host's clock may have started after the failure, as it does at a reboot. The time of the failure would then
+     * be negative. So since_us gets the earliest valid time, which is 1 because 0 means unknown, and earlier_us holds
+     * the rest of the age. */
     history->since_us = age_us < node->now ? node->now - age_us : 1;
     history->earlier_us = age_us - (node->now - history->since_us);
     history->failed = (member->flags & SELKIE_LEFT) == 0;
@@ -97,7 +98,7 @@ void history_free(selkie_node *node) {
 
 /* ---- Following the engine ---- */
 
-static bool changes_status(const struct selkie_notification *notification) {
+static bool is_status_notification(const struct selkie_notification *notification) {
     return notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_RENAME ||
            notification->kind == SELKIE_NOTIFY_MEMBER_SUSPECT || notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED ||
            notification->kind == SELKIE_NOTIFY_MEMBER_DOWN;
@@ -108,19 +109,20 @@ static bool changes_status(const struct selkie_notification *notification) {
  * address. */
 void history_update_status(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
-    struct member_slot *state = changes_status(notification) ? slots_reserve(node, member->slot) : NULL;
+    struct member_slot *state = is_status_notification(notification) ? slots_reserve(node, member->slot) : NULL;
     if (state == NULL) {
         return;
     }
     struct member_history *history = &state->history;
     history->since_us = node->now;
     history->earlier_us = 0;
-    history->trust = MEMORY_TRUSTED; /* the status no longer comes from a snapshot that may be outdated */
+    history->freshness = SNAPSHOT_CURRENT; /* the status no longer comes from a snapshot that may be outdated */
     set_reporter(node, history, node->peer);
     /* known_since == created_at marks a member that is only known from the snapshot. That ends when the member
      * returns. */
-    const bool ends_restoration = history->known_since == node->created_at && member->state != SELKIE_DOWN;
-    if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0 || ends_restoration) {
+    const bool is_first_return_since_snapshot =
+        history->known_since == node->created_at && member->state != SELKIE_DOWN;
+    if (notification->kind == SELKIE_NOTIFY_RENAME || history->known_since == 0 || is_first_return_since_snapshot) {
         history->known_since = node->now;
     }
     if (member->state == SELKIE_ALIVE) {
@@ -199,8 +201,9 @@ const struct data_summary *summary_of(const selkie_node *node, uint32_t slot) {
     return state != NULL && state->summary.data_size != 0 ? &state->summary : NULL;
 }
 
-/* The offsets of the summary only apply to the data from which they were computed. So this refuses data of another
- * size, and a member at the address to which this node has just moved, for which the engine returns our own data. */
+/* The offsets in a summary apply only to the data from which they were computed. So this returns false if the engine's
+ * data has another size. It also returns false for a member at the address to which this node has just moved, because
+ * for that address the engine returns our own data. */
 bool summary_get_labels(const selkie_node *node, const struct selkie_member *member, struct selkie_node_member *to) {
     const struct data_summary *summary = summary_of(node, member->slot);
     if (summary == NULL || selkie_inet_same_address(member->identity, node_self(node))) {

@@ -1,9 +1,10 @@
 /* Per-member state, indexed by the member's slot in the engine. The parts share one array, so that a member has all of
  * them or none.
  *
- * The engine drops the data of a member that goes down, so the member's *history* keeps a copy, with the times of its
- * status. A *summary* caches what is often needed from the data. The *labels* of a member are its name, tags and
- * services. */
+ * The *history* of a member has the times of its status. A member that is only known from the snapshot is marked by
+ * known_since == node->created_at. The engine drops the data of a member that goes down, so the history also *retains*
+ * a copy of that data. A *summary* caches what is often needed from the data. The *labels* of a member are its name,
+ * tags and services. */
 #ifndef SELKIE_NODE_MEMBERS_SLOTS_H
 #define SELKIE_NODE_MEMBERS_SLOTS_H
 
@@ -17,20 +18,20 @@
 /* ---- History ---- */
 
 /* Whether the snapshot is still right about a member that has not come back (P33.14). */
-enum memory_trust {
-    MEMORY_TRUSTED,
-    MEMORY_CHANGED, /* another member saw it fail with other data */
-    MEMORY_EXPIRED  /* it has been gone for long */
+enum snapshot_freshness {
+    SNAPSHOT_CURRENT,
+    SNAPSHOT_DATA_CHANGED, /* another member saw it fail with other data */
+    SNAPSHOT_EXPIRED       /* the member has been gone for a long time */
 };
 
 struct member_history {
-    uint64_t since_us;       /* when it got its current status; 0: unknown */
-    uint64_t earlier_us;     /* how long it had that status before since_us. Only for a member from the snapshot */
-    enum memory_trust trust; /* likewise */
-    uint64_t known_since;    /* when this identity became a member here */
-    uint64_t silent_since;   /* when it became suspect, or down without a suspicion; 0: it is alive */
-    bool failed;             /* it went down without leaving, and has not been back since */
-    void *data;              /* the last data of a member that is down; NULL: none */
+    uint64_t since_us;   /* when it got its current status; 0: unknown */
+    uint64_t earlier_us; /* how long it had that status before since_us. Only for a member from the snapshot */
+    enum snapshot_freshness freshness; /* SNAPSHOT_CURRENT, unless the member is only known from the snapshot */
+    uint64_t known_since;              /* when this identity became a member here */
+    uint64_t silent_since;             /* when it became suspect, or down without a suspicion; 0: it is alive */
+    bool failed;                       /* it went down without leaving, and has not been back since */
+    void *data;                        /* the last data of a member that is down; NULL: none */
     size_t data_size;
     char *reported_by; /* the certified name of the peer that first reported the status; NULL: none */
 };
@@ -38,7 +39,7 @@ struct member_history {
 /* Returns NULL, or a history of zeros, if nothing is known about the member. */
 const struct member_history *history_find(const selkie_node *node, uint32_t slot);
 
-/* The data and the name of a member, even if it is down. */
+/* Return the data and the name of a member: from the engine, or from the retained copy if the engine has no data. */
 const void *history_data(const selkie_node *node, const struct selkie_member *member, size_t *size);
 const char *history_name(const selkie_node *node, const struct selkie_member *member);
 
@@ -50,8 +51,8 @@ uint64_t history_status_age(const struct member_history *history, uint64_t now);
 void history_restore(selkie_node *node, const struct selkie_member *member, uint64_t age_us, const void *data,
                      size_t size);
 
-/* Both follow the engine. The first comes before the other modules are notified, so that they see the new times. The
- * second comes after them, and retains or drops the data. */
+/* Both handle a notification of the engine. The first runs before the other modules are notified, so that they see the
+ * new times. The second runs after them, and retains or drops the data. */
 void history_update_status(selkie_node *node, const struct selkie_notification *notification);
 void history_update_data(selkie_node *node, const struct selkie_notification *notification);
 
@@ -75,7 +76,8 @@ struct data_summary {
     uint8_t store_flags;  /* its first byte */
 };
 
-/* Follows the engine's data of the member. */
+/* Handles a notification of the engine: summarizes a member's new data, and clears the summary if the engine drops the
+ * data. */
 void summary_notify(const selkie_node *node, const struct selkie_notification *notification);
 
 /* Returns NULL if there is no summary, because the engine has no data or the member has no name. The caller must then
@@ -102,7 +104,7 @@ struct rtt_probe {
 /* Returns the smoothed RTT of a member in microseconds, or 0 if it has not been measured. */
 uint32_t rtt_of(const selkie_node *node, uint32_t slot);
 
-/* Look at every packet that the engine sends or receives. */
+/* Call these for every packet that the engine sends or receives. They time Pings and their Acks. */
 void rtt_note_sent(selkie_node *node, const void *payload, size_t size);
 void rtt_note_received(selkie_node *node, const void *payload, size_t size);
 

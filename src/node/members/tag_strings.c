@@ -14,8 +14,6 @@ bool tags_is_name(const char *name) {
     return strlen(name) <= NAME_SIZE_MAX && tags_is_text(name);
 }
 
-/* Returns true if the member has the wanted tag. That is either `key=value`, or a key alone, which matches any
- * value. */
 bool tags_match(const struct selkie_node_member *member, const char *wanted) {
     size_t size = strlen(wanted);
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {

@@ -12,11 +12,11 @@ enum { NAME_SIZE = 256 };
 
 enum {
     VERSION = 1,
-    DATA_SIZE_MIN = 3,   /* the version, an empty name, and the end of the tags */
-    KNOWS_EVENTS = 1,    /* always set, and never read */
-    KNOWS_RECEIVERS = 2, /* always set */
-    KNOWS_MESSAGES = 4,  /* its program accepts messages */
-    KNOWS_ANSWERS = 8,   /* over a message channel */
+    DATA_SIZE_MIN = 3,    /* the version, an empty name, and the end of the tags */
+    KNOWS_EVENTS = 1,     /* always set, and never read */
+    KNOWS_RECEIVERS = 2,  /* always set */
+    ACCEPTS_MESSAGES = 4, /* its program accepts messages */
+    ACCEPTS_ANSWERS = 8,  /* over a message channel */
     CAN_LEAD = 16,
     CASTS_VOTES = 32, /* set with CAN_LEAD; version 0.4 reads it */
     RUNS_NO_JOBS = 64,
@@ -119,7 +119,7 @@ struct selkie_reader tags_read_section(const void *data, size_t size, enum data_
     return find_section(read_layout(data, size).sections, kind);
 }
 
-/* A reason that a later version adds counts as leaving, which only moves keys. */
+/* A value that this version does not know counts as leaving, which only makes other members take over the keys. */
 enum availability tags_read_availability(const void *data, size_t size) {
     struct selkie_reader reader = tags_read_section(data, size, SECTION_AVAILABILITY);
     uint8_t value = AVAILABLE;
@@ -128,27 +128,28 @@ enum availability tags_read_availability(const void *data, size_t size) {
 }
 
 bool tags_accept_messages(const void *data, size_t size) {
-    return (tags_read(data, size).flags & KNOWS_MESSAGES) != 0;
+    return (tags_read(data, size).flags & ACCEPTS_MESSAGES) != 0;
 }
 
 bool tags_accept_answers(const void *data, size_t size) {
-    return (tags_read(data, size).flags & KNOWS_ANSWERS) != 0;
+    return (tags_read(data, size).flags & ACCEPTS_ANSWERS) != 0;
 }
 
-/* A member whose flags we do not have lacks KNOWS_RECEIVERS, and so owns no jobs. */
+/* A member owns jobs unless it accepts messages, or has opted out. Every member sets KNOWS_RECEIVERS, so without that
+ * flag we do not have its flags at all, and it owns no jobs. */
 bool tags_run_jobs(const void *data, size_t size) {
-    return (tags_read(data, size).flags & (KNOWS_RECEIVERS | KNOWS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
+    return (tags_read(data, size).flags & (KNOWS_RECEIVERS | ACCEPTS_MESSAGES | RUNS_NO_JOBS)) == KNOWS_RECEIVERS;
 }
 
 /* ---- Our own ---- */
 
-/* Appends bytes. Returns false if they do not fit. */
-static bool append(struct tags *tags, const char *bytes, size_t size) {
-    if (size > sizeof tags->data - tags->size) {
+/* Appends bytes to a draft. Returns false if they do not fit. */
+static bool append(struct tags *draft, const char *bytes, size_t size) {
+    if (size > sizeof draft->data - draft->size) {
         return false;
     }
-    memcpy(tags->data + tags->size, bytes, size);
-    tags->size += size;
+    memcpy(draft->data + draft->size, bytes, size);
+    draft->size += size;
     return true;
 }
 
@@ -204,8 +205,9 @@ static void put_signature_section(struct selkie_writer *writer, const struct cer
     selkie_put(writer, no_signature, sizeof no_signature);
 }
 
-/* Data that announces a store needs the right store-read (P41.3). A store cannot be turned off while the node runs, so
- * without that right we leave the section out, instead of refusing the credential. */
+/* Data may announce a key-value store only if its certificate has the right store-read (P41.3). A running node may get
+ * a certificate without that right, and cannot turn its store off. We then leave the section out, instead of refusing
+ * the certificate. */
 static bool may_announce_store(const struct data_tail *tail) {
     return tail->certificate == NULL || rights_allow(tail->certificate->rights, RIGHT_STORE_READ, NULL);
 }
@@ -249,70 +251,72 @@ static bool is_tail_empty(const struct data_tail *tail) {
 /* Appends the flags, the services, the term and the sections. Unneeded parts are omitted, so that the name and tags
  * alone can fill all bytes, as the API promises. Returns false if the tail does not fit, or leaves less than its
  * reserve free. */
-static bool append_tail(struct tags *tags, const struct data_tail *tail) {
-    const bool can_lead = tags->candidacy.can_lead;
+static bool append_tail(struct tags *draft, const struct data_tail *tail) {
+    const bool can_lead = draft->candidacy.can_lead;
     /* The term and the sections follow the list of services, so they need a list, even an empty one. */
     const bool has_list = can_lead || !is_tail_empty(tail);
-    struct selkie_writer writer = {(unsigned char *)tags->data + tags->size, sizeof tags->data - tags->size, false};
-    /* Full data may omit even the flags, unless other members must learn that we accept messages. */
-    if (writer.left == 0 && !has_list && (tags->flags & KNOWS_MESSAGES) == 0) {
+    struct selkie_writer writer = {(unsigned char *)draft->data + draft->size, sizeof draft->data - draft->size, false};
+    /* If the name and tags fill all bytes, even the byte of flags may be omitted, unless other members must learn from
+     * it that we accept messages. */
+    if (writer.left == 0 && !has_list && (draft->flags & ACCEPTS_MESSAGES) == 0) {
         return true;
     }
-    selkie_put_u8(&writer, (uint8_t)(tags->flags | (can_lead ? CAN_LEAD | CASTS_VOTES : 0)));
+    selkie_put_u8(&writer, (uint8_t)(draft->flags | (can_lead ? CAN_LEAD | CASTS_VOTES : 0)));
     if (has_list) {
         put_plain_services(&writer, tail->services);
     }
     if (can_lead) {
-        selkie_put_u64(&writer, tags->candidacy.term);
+        selkie_put_u64(&writer, draft->candidacy.term);
     }
     put_data_sections(&writer, tail);
-    tags->size = sizeof tags->data - writer.left;
+    draft->size = sizeof draft->data - writer.left;
     return !writer.failed && writer.left >= tail->reserve;
 }
 
 /* Appends the tail to the name and tags, and checks that the result fits, and that our certificate allows it. Returns
  * 0, TOO_LARGE or NOT_ALLOWED. */
-static int complete_data(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+static int complete_data(selkie_node *node, struct tags *draft, const struct data_tail *tail) {
     struct needed_right needed;
-    if (!append_tail(tags, tail) || tags->size > selkie_data_limit(node->engine)) {
+    if (!append_tail(draft, tail) || draft->size > selkie_data_limit(node->engine)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    if (tail->certificate != NULL && !data_rights_allow(tail->certificate->rights, tags->data, tags->size, &needed)) {
+    if (tail->certificate != NULL && !data_rights_allow(tail->certificate->rights, draft->data, draft->size, &needed)) {
         return trust_refuse(node, needed.right, needed.subject);
     }
     return 0;
 }
 
-/* Like complete_data, and adds the section that says that we are impaired, if it fits. The program's data may fill all
- * bytes, and no call must fail because this node is impaired (P44.7). */
-static int complete_with_impairment(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
+/* Completes the draft like complete_data. If we are impaired, and the tail has no other availability, also tries a copy
+ * of the draft with a section that says so, and uses that copy if it fits. The section is optional, because the program
+ * may fill all bytes of the data, and no call must fail only because this node is impaired (P44.7). */
+static int complete_with_impairment(selkie_node *node, struct tags *draft, const struct data_tail *tail) {
     static const unsigned char impaired = AVAILABILITY_IMPAIRED;
-    if (!tags->is_impaired || tail->sections[SECTION_AVAILABILITY].left > 0) {
-        return complete_data(node, tags, tail);
+    if (!draft->is_impaired || tail->sections[SECTION_AVAILABILITY].left > 0) {
+        return complete_data(node, draft, tail);
     }
-    struct tags longer = *tags;
+    struct tags longer = *draft;
     struct data_tail longer_tail = *tail;
     longer_tail.sections[SECTION_AVAILABILITY] = (struct selkie_reader){&impaired, sizeof impaired, false};
     longer_tail.reserve = 0;
-    const int error = complete_data(node, tags, tail);
+    const int error = complete_data(node, draft, tail);
     if (error == 0 && complete_data(node, &longer, &longer_tail) == 0) {
-        *tags = longer;
+        *draft = longer;
     }
     return error;
 }
 
-/* Appends the tail to the new name and tags in `tags`, passes the result to the engine, and makes it our current data.
+/* Appends the tail to the name and tags in the draft, passes the result to the engine, and makes it our current data.
  * On an error, our data stays as it was. */
-static int publish(selkie_node *node, struct tags *tags, const struct data_tail *tail) {
-    int error = complete_with_impairment(node, tags, tail);
+static int publish(selkie_node *node, struct tags *draft, const struct data_tail *tail) {
+    int error = complete_with_impairment(node, draft, tail);
     if (error != 0) {
         return error;
     }
-    /* Unchanged data needs no new version. The engine cannot detect that, because its copy has the signature filled
-     * in. */
-    const bool is_same = tags->size == node->tags.size && memcmp(tags->data, node->tags.data, tags->size) == 0;
+    /* Unchanged data needs no new version. The engine cannot detect that itself: its copy has the signature filled in,
+     * and the draft has zeros there. */
+    const bool is_same = draft->size == node->tags.size && memcmp(draft->data, node->tags.data, draft->size) == 0;
     if (!is_same) {
-        error = selkie_set_data(node->engine, tags->data, tags->size);
+        error = selkie_set_data(node->engine, draft->data, draft->size);
     }
     if (error != 0) {
         return error == SELKIE_E_NO_MEMORY ? SELKIE_NODE_E_NO_MEMORY : SELKIE_NODE_E_TOO_LARGE;
@@ -324,31 +328,31 @@ static int publish(selkie_node *node, struct tags *tags, const struct data_tail 
     if (former[0] != '\0' && name[0] != '\0' && strcmp(former, name) != 0) {
         node->signing.disputed = *node_self(node);
     }
-    snprintf(tags->certified_name, sizeof tags->certified_name, "%s", name);
-    tags->availability = tags_read_availability(tags->data, tags->size);
-    tags->revision = node->tags.revision + 1;
-    node->tags = *tags;
+    snprintf(draft->certified_name, sizeof draft->certified_name, "%s", name);
+    draft->availability = tags_read_availability(draft->data, draft->size);
+    draft->revision = node->tags.revision + 1;
+    node->tags = *draft;
     return 0;
 }
 
 int tags_init(selkie_node *node, const char *name, bool runs_jobs) {
     /* The version, the name with its zero, and the empty string that ends the tags. */
-    struct tags tags = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
-    tags.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | KNOWS_ANSWERS | KNOWS_REQUESTS;
+    struct tags draft = {.data = {VERSION}, .size = 1 + strlen(name) + 1 + 1};
+    draft.flags = KNOWS_EVENTS | KNOWS_RECEIVERS | ACCEPTS_ANSWERS | KNOWS_REQUESTS;
     if (node_accepts_messages(node)) {
-        tags.flags |= KNOWS_MESSAGES;
+        draft.flags |= ACCEPTS_MESSAGES;
     }
     if (!runs_jobs) {
-        tags.flags |= RUNS_NO_JOBS;
+        draft.flags |= RUNS_NO_JOBS;
     }
-    memcpy(tags.data + 1, name, strlen(name));
+    memcpy(draft.data + 1, name, strlen(name));
     const struct data_tail tail = current_tail(node);
-    return publish(node, &tags, &tail);
+    return publish(node, &draft, &tail);
 }
 
-/* Returns the name that this node has under a certificate, which may be NULL. It keeps its own name if the certificate
- * covers that, and otherwise takes the certified name. Under `*.GROUP`, the first label of its own name replaces the
- * `*`, in lower case, and the result is written to `name`. */
+/* Returns the name that this node has under a certificate, which may be NULL. The node keeps its own name if the
+ * certificate covers that name. Otherwise it takes the certified name. If that is `*.GROUP`, the first label of the
+ * node's own name replaces the `*`, and the result is written to `name` in lower case. */
 static const char *name_under_certificate(const struct certificate *certificate, const char *own,
                                           char name[NAME_SIZE]) {
     if (certificate == NULL || certified_name_covers(certificate->name, own)) {
@@ -364,37 +368,37 @@ static const char *name_under_certificate(const struct certificate *certificate,
     return name;
 }
 
-/* Starts a new version of our data in `tags`: copies the name and tags of `before`, and sets one tag. The name is
- * adapted to the tail's certificate. A NULL value removes the tag. Returns false if the result does not fit. */
-static bool copy_with_tag(const struct tags *before, const struct data_tail *tail, struct tags *tags, const char *key,
+/* Starts a draft: copies the name and tags of `before`, and sets one tag. The name is adapted to the tail's
+ * certificate. A NULL value removes the tag. Returns false if the result does not fit. */
+static bool copy_with_tag(const struct tags *current, const struct data_tail *tail, struct tags *draft, const char *key,
                           const char *value) {
-    const struct labels labels = tags_read(before->data, before->size);
+    const struct labels labels = tags_read(current->data, current->size);
     char buffer[NAME_SIZE];
     const char *name = name_under_certificate(tail->certificate, labels.name, buffer);
-    size_t size = strlen(key);
-    tags->size = 0;
-    tags->flags = before->flags;
-    tags->candidacy = before->candidacy;
-    tags->is_impaired = before->is_impaired;
-    if (!append(tags, before->data, 1) || !append(tags, name, strlen(name) + 1)) { /* the version, and the name */
+    size_t key_size = strlen(key);
+    draft->size = 0;
+    draft->flags = current->flags;
+    draft->candidacy = current->candidacy;
+    draft->is_impaired = current->is_impaired;
+    if (!append(draft, current->data, 1) || !append(draft, name, strlen(name) + 1)) { /* the version, and the name */
         return false;
     }
     for (const char *tag = labels.tags; *tag != '\0'; tag = next_string(tag)) {
-        const bool is_replaced = strncmp(tag, key, size) == 0 && tag[size] == '=';
-        if (!is_replaced && !append(tags, tag, strlen(tag) + 1)) {
+        const bool is_replaced = strncmp(tag, key, key_size) == 0 && tag[key_size] == '=';
+        if (!is_replaced && !append(draft, tag, strlen(tag) + 1)) {
             return false;
         }
     }
     if (value != NULL) {
-        if (!append(tags, key, size) || !append(tags, "=", 1) || !append(tags, value, strlen(value) + 1)) {
+        if (!append(draft, key, key_size) || !append(draft, "=", 1) || !append(draft, value, strlen(value) + 1)) {
             return false;
         }
     }
-    return append(tags, "", 1);
+    return append(draft, "", 1);
 }
 
 int tags_set(selkie_node *node, const char *key, const char *value) {
-    struct tags tags;
+    struct tags draft;
     const bool is_key_valid = key[0] != '\0' && strchr(key, '=') == NULL && tags_is_text(key);
     const bool is_value_valid = value == NULL || tags_is_text(value);
     if (!is_key_valid || !is_value_valid) {
@@ -404,43 +408,43 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
         return SELKIE_NODE_E_LEAVING;
     }
     const struct data_tail tail = current_tail(node);
-    if (!copy_with_tag(&node->tags, &tail, &tags, key, value)) {
+    if (!copy_with_tag(&node->tags, &tail, &draft, key, value)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    int error = publish(node, &tags, &tail);
+    int error = publish(node, &draft, &tail);
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
     return error;
 }
 
-/* Starts a new version of our data with the same tags. No tag has the key "", so none is removed. */
-static bool copy_name_and_tags(const selkie_node *node, const struct data_tail *tail, struct tags *tags) {
-    return copy_with_tag(&node->tags, tail, tags, "", NULL);
+/* Starts a draft with our current name and tags. No tag has the key "", so none is removed. */
+static bool copy_name_and_tags(const selkie_node *node, const struct data_tail *tail, struct tags *draft) {
+    return copy_with_tag(&node->tags, tail, draft, "", NULL);
 }
 
 /* Publishes our current name and tags with this tail. */
 static int publish_tail(selkie_node *node, const struct data_tail *tail) {
-    struct tags tags;
-    if (!copy_name_and_tags(node, tail, &tags)) {
+    struct tags draft;
+    if (!copy_name_and_tags(node, tail, &draft)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    return publish(node, &tags, tail);
+    return publish(node, &draft, tail);
 }
 
 /* Builds the data that we would have under this certificate, without publishing it. */
 int tags_validate_certificate(selkie_node *node, const struct certificate *certificate) {
-    struct tags tags;
+    struct tags draft;
     struct data_tail tail = current_tail(node);
     tail.certificate = certificate;
-    if (!copy_name_and_tags(node, &tail, &tags)) {
+    if (!copy_name_and_tags(node, &tail, &draft)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    const int error = complete_data(node, &tags, &tail);
+    const int error = complete_data(node, &draft, &tail);
     if (error != 0) {
         return error;
     }
-    return certified_name_covers(certificate->name, tags_read(tags.data, tags.size).name) ? 0 : SELKIE_NODE_E_INVALID;
+    return certified_name_covers(certificate->name, tags_read(draft.data, draft.size).name) ? 0 : SELKIE_NODE_E_INVALID;
 }
 
 int tags_sign_again(selkie_node *node) {
@@ -466,21 +470,21 @@ int tags_set_section(selkie_node *node, enum data_section kind, const void *byte
 }
 
 int tags_set_impaired(selkie_node *node, bool is_impaired) {
-    struct tags tags;
+    struct tags draft;
     const struct data_tail tail = current_tail(node);
-    if (!copy_name_and_tags(node, &tail, &tags)) {
+    if (!copy_name_and_tags(node, &tail, &draft)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    tags.is_impaired = is_impaired;
-    return publish(node, &tags, &tail);
+    draft.is_impaired = is_impaired;
+    return publish(node, &draft, &tail);
 }
 
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term) {
-    struct tags tags;
+    struct tags draft;
     const struct data_tail tail = current_tail(node);
-    if (!copy_name_and_tags(node, &tail, &tags)) {
+    if (!copy_name_and_tags(node, &tail, &draft)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
-    tags.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};
-    return publish(node, &tags, &tail);
+    draft.candidacy = (struct candidacy){.can_lead = can_lead, .term = term};
+    return publish(node, &draft, &tail);
 }

@@ -2,10 +2,11 @@
  * Then come a byte of capability flags, the services (instance_list.h), the term of a member that can lead, and
  * sections: each has a kind, a size of 2 bytes, and its contents. Unknown sections are ignored.
  *
- * Only this file writes the data of this node, so that other members never see a part of it missing.
+ * Only tags.c writes the data of this node. It always writes all parts, so a change of one part cannot lose another.
  *
- * The *labels* are the name, tags, flags and services. The *tail* is everything after the tags. Our data is changed by
- * building a new version: copy the name and tags, append the tail, and publish the result to the engine. */
+ * The *labels* are the name, tags, flags and services. The *tail* is everything after the tags. To change our data, we
+ * build a *draft* of the new version: we copy the name and tags, and append the tail. We then *publish* the draft,
+ * which passes it to the engine. A `struct tags` holds all of our data, or of a draft, and not only the tags. */
 #ifndef SELKIE_NODE_MEMBERS_TAGS_H
 #define SELKIE_NODE_MEMBERS_TAGS_H
 
@@ -74,8 +75,8 @@ int tags_init(selkie_node *node, const char *name, bool runs_jobs);
  * our name gives no label for the certificate's group. */
 int tags_validate_certificate(selkie_node *node, const struct certificate *certificate);
 
-/* Makes our data follow the credential: its name, its certificate, and whether we trust a key. Returns 0 or
- * NO_MEMORY. */
+/* Rebuilds our data for the current credential, which decides our name, the certificate in the data, and the flag that
+ * says whether we accept a shared key. Returns 0 or NO_MEMORY. */
 int tags_sign_again(selkie_node *node);
 
 /* See selkie_node_set_tag. This and the following functions also return NOT_ALLOWED. */
@@ -89,8 +90,8 @@ int tags_set_services(selkie_node *node, const char *list, uint32_t record_state
  * NO_MEMORY. */
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
 
-/* While this is set, the data has AVAILABILITY_IMPAIRED, unless it has another value or is full. Returns 0,
- * TOO_LARGE or NO_MEMORY. */
+/* Sets whether this node is impaired. While it is, our data says AVAILABILITY_IMPAIRED, unless we are stalled or
+ * leaving, or the data has no room for that. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_impaired(selkie_node *node, bool is_impaired);
 
 /* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */

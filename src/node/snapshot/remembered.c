@@ -11,7 +11,7 @@ enum {
     SECTION_MAX = 256 << 10         /* further members are not stored */
 };
 
-/* ---- An entry: flags of the identity 1, identity, status 1, time 8, size 2, data ---- */
+/* ---- An entry: marked identity, status (1 byte), time (8 bytes), size of the data (2 bytes), data ---- */
 
 static void put_entry(struct selkie_writer *writer, const struct remembered *member) {
     codec_put_marked_identity(writer, &member->identity);
@@ -22,7 +22,7 @@ static void put_entry(struct selkie_writer *writer, const struct remembered *mem
 }
 
 /* Reads an entry: the identity, the status, its time, and the member data, which stays in the section. Returns false if
- * the entry is truncated or invalid. A suspect member is stored as alive, so that status is invalid. */
+ * the entry is truncated or invalid. The status SUSPECT is invalid, because a suspect member is stored as alive. */
 static bool get_entry(struct selkie_reader *reader, struct remembered *member) {
     uint8_t status;
     uint16_t size;
@@ -143,25 +143,29 @@ bool remembered_is_only_gossiped(const selkie_node *node, const struct remembere
     if (former->status == SELKIE_MEMBER_LEFT) {
         return false;
     }
-    /* We have never seen its status change, so if it is down, gossip has introduced it as down. */
+    /* Without a history, the engine has never notified us of a status of this member. If the member is down, gossip has
+     * introduced it as down. */
     if (history == NULL || history->known_since == 0) {
         return present->state == SELKIE_DOWN;
     }
-    /* The engine has more than gossip if we listed the member from the snapshot, if it has left, or if it has
-     * restarted. */
+    /* The engine's entry is at least as good as the snapshot's in three cases: we have added the entry from the
+     * snapshot ourselves, the member has left, or the member has another generation. */
     const bool is_listed_from_snapshot = history->known_since == node->created_at;
     if (is_listed_from_snapshot || member_has_left(node, present) ||
         selkie_inet_generation(present->identity) != selkie_inet_generation(&former->identity)) {
         return false;
     }
+    /* Otherwise the entry is mere gossip if the snapshot has data of the member, and we have received none in this
+     * run. */
     size_t size;
     return former->data_size > 0 && (history_data(node, present, &size) == NULL || size == 0);
 }
 
 /* ---- The next run ---- */
 
-/* Describes a present member. Returns false if it is not worth storing: a member with the same name has replaced it, it
- * was forced to leave after it had failed, or it left over 24 hours ago. */
+/* Fills in the entry that the next snapshot gets for a present member. Returns false if the member is not worth
+ * storing: a member with the same name has replaced it, it was forced to leave after it had failed, or it left over 24
+ * hours ago. */
 static bool describe_member(const selkie_node *node, const struct selkie_member *member, struct remembered *described) {
     const struct member_history *history = history_find(node, member->slot);
     const bool is_down = member->state == SELKIE_DOWN;
@@ -186,15 +190,17 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     return !has_left || age_ms < REMEMBERED_FOR_MS; /* P33.8 */
 }
 
-/* P33.8: returns true if the previous snapshot knows more about this member than the engine does. Its entry is then
- * stored again, or a restart during the wait for absent members would lose their data. */
+/* Returns true if the previous snapshot knows more about this member than the engine does. The next snapshot then
+ * repeats the previous entry (P33.8). Otherwise the member's data would be lost if we restarted again while we wait for
+ * the member to return. */
 static bool keeps_former_entry(const selkie_node *node, const struct selkie_member *present) {
     struct remembered former;
     return !member_has_left(node, present) && remembered_find_former(node, present->identity, &former) &&
            remembered_is_only_gossiped(node, &former, present);
 }
 
-static bool is_known(const selkie_node *node, const struct remembered *member) {
+/* Returns true if the engine has an entry at the address of this former member, and that entry takes its place. */
+static bool is_superseded_by_engine(const selkie_node *node, const struct remembered *member) {
     struct selkie_member found;
     return selkie_find(node->engine, &member->identity, &found) && !keeps_former_entry(node, &found);
 }
@@ -203,10 +209,11 @@ static bool is_self(const selkie_node *node, const struct remembered *member) {
     return selkie_inet_same_address(&member->identity, node_self(node));
 }
 
-/* Returns true if a former member belongs in the next snapshot, because the engine has nothing better. A member that
- * had not left is dropped once its name is in use at another address, or we have run for 24 hours. */
+/* Returns true if the entry of a former member should be copied to the next snapshot, because the engine has no better
+ * one. The entry of a member that had not left is dropped in two more cases: its name is in use at another address, or
+ * we have run for 24 hours. */
 static bool should_keep_former(const selkie_node *node, const struct remembered *member) {
-    if (is_self(node, member) || is_known(node, member)) {
+    if (is_self(node, member) || is_superseded_by_engine(node, member)) {
         return false;
     }
     if (member->status == SELKIE_MEMBER_LEFT) {
@@ -242,13 +249,14 @@ size_t remembered_section_size(const selkie_node *node) {
     return min_size(size, SECTION_MAX);
 }
 
-/* Writes the members that have left if `left` is true, and otherwise all others, as far as they fit into *space. */
-static void put_remembered(const selkie_node *node, struct selkie_writer *writer, bool left, size_t *space) {
+/* Writes the members that have left if `wants_left` is true, and otherwise all others, as far as they fit into
+ * *space. */
+static void put_remembered(const selkie_node *node, struct selkie_writer *writer, bool wants_left, size_t *space) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
     while (*space >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
         size_t size = ENTRY_MAX + member.data_size;
-        if ((member.status == SELKIE_MEMBER_LEFT) != left || size > *space) {
+        if ((member.status == SELKIE_MEMBER_LEFT) != wants_left || size > *space) {
             continue;
         }
         put_entry(writer, &member);
