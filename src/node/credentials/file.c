@@ -58,7 +58,8 @@ static bool read_hex(struct word word, unsigned char *bytes, size_t size) {
            decoded == size;
 }
 
-/* Parses a decimal number. Returns false if the word has another character than a digit, or the number overflows. */
+/* Parses a word, which is never empty, as a decimal number. Returns false if a character is not a digit, or the number
+ * overflows. */
 static bool read_number(struct word word, uint64_t *number) {
     *number = 0;
     for (size_t i = 0; i < word.size; i++) {

@@ -1,8 +1,8 @@
 /* The text of credentials and revocations: selkie/credential.h has the lines.
  *
  * A credential has a `secret` line, a `certificate` line and `authority` lines. An authority line has the authority's
- * public key and its *gate key*, which hides handshakes from outsiders. A function that returns a text returns an error
- * message, or NULL for success. */
+ * public key and its *gate key*, which hides handshakes from outsiders. Functions that return `const char *` return an
+ * error message, or NULL on success. */
 #ifndef SELKIE_NODE_CREDENTIALS_FILE_H
 #define SELKIE_NODE_CREDENTIALS_FILE_H
 
@@ -28,7 +28,8 @@ struct credential {
     uint32_t issuer; /* the index of the authority that signed the certificate */
 };
 
-/* Parses and validates a credential. Returns NULL, or a static error message and the number of its line, or 0. */
+/* Parses and validates a credential. Returns NULL, or a static error message. After an error, *line_number is the bad
+ * line, or 0 if the error is not in a single line. */
 const char *credential_parse(struct credential *credential, const char *text, uint32_t *line_number);
 
 /* Returns the certificate with its authority. It points into the credential. */

@@ -67,7 +67,7 @@ static void set_item_revocation(selkie_node *node, struct revocation_set *set, s
     (void)revocation_read(&(struct selkie_reader){held->bytes, revocation->size, false}, &held->revocation);
 }
 
-/* A revocation with a higher `before` replaces the one for the same name in its item. A new name gets a new item. */
+/* The set has one item for each name. If the name has an item already, the new revocation replaces the one in it. */
 int revocation_set_add(selkie_node *node, struct revocation_set *set, const struct revocation *revocation) {
     SELKIE_ASSERT(revocation_set_lacks(set, revocation));
     struct held_revocation *held = find_by_name(set, revocation->name);
@@ -96,7 +96,8 @@ int revocation_set_reserve(selkie_node *node, struct revocation_set *set, const 
     return count > set->count ? reserve_items(node, set, count) : 0;
 }
 
-/* Takes over the item of `other` for a name that is new to the set, and so allocates no item. */
+/* For a name that is new to the set, moves the item over from `other` instead of allocating one, so the merge cannot
+ * fail. */
 void revocation_set_merge(selkie_node *node, struct revocation_set *set, struct revocation_set *other) {
     for (uint32_t i = 0; i < other->count; i++) {
         const struct revocation revocation = other->items[i]->revocation;

@@ -29,7 +29,8 @@ bool rights_is_text(const char *rights) {
     return utf8_is_text(rights) && strchr(rights, ' ') == NULL;
 }
 
-/* Returns true if these bytes name the right, and then sets its pattern. No name begins with another. */
+/* Returns true if this item of a list is the given right, and then sets *pattern to what follows the right's name.
+ * Comparing the start of the item is enough, because no right's name begins with the name of another right. */
 static bool read_pattern(const char *item, size_t size, enum right right, struct pattern *pattern) {
     const size_t name_size = kinds[right].name_size;
     const bool fits = kinds[right].pattern == PATTERN_NONE ? size == name_size : size >= name_size;
@@ -91,8 +92,10 @@ static bool matches(struct pattern pattern, enum pattern_kind kind, const char *
     return is_prefix || subject[size] == '\0';
 }
 
-/* The tag `owner-id` takes over the keys of another member, so `tag:*` does not include it. */
-static bool is_too_wide(struct pattern pattern, enum right right, const char *subject) {
+/* Returns true if the subject is an `owner-id` tag, and the pattern is only a prefix that says nothing about its value.
+ * With that tag a member takes over the message keys that another member owns, so a pattern such as `tag:*` must not
+ * grant it. */
+static bool is_too_wide_for_owner_id(struct pattern pattern, enum right right, const char *subject) {
     return right == RIGHT_TAG && strncmp(subject, OWNER_ID, strlen(OWNER_ID)) == 0 && pattern.size <= strlen(OWNER_ID);
 }
 
@@ -104,7 +107,7 @@ static bool lists_right(const char *rights, enum right right, const char *subjec
         if (subject == NULL || kinds[right].pattern == PATTERN_NONE) {
             return true;
         }
-        if (matches(pattern, kinds[right].pattern, subject) && !is_too_wide(pattern, right, subject)) {
+        if (matches(pattern, kinds[right].pattern, subject) && !is_too_wide_for_owner_id(pattern, right, subject)) {
             return true;
         }
     }
@@ -128,7 +131,8 @@ bool selkie_rights_allow(const char *rights, const char *right) {
 
 /* ---- Validating ---- */
 
-/* Patterns that nothing can match are refused too, because they are mistakes. Returns what was expected, or NULL. */
+/* Returns NULL if the pattern is valid for this right, and otherwise a text that says what was expected. A pattern that
+ * nothing can match is invalid too, because it must be a mistake. */
 static const char *validate_pattern(enum right right, struct pattern pattern) {
     const bool is_prefix = is_prefix_pattern(pattern);
     const size_t literal_size = is_prefix ? pattern.size - 1 : pattern.size;

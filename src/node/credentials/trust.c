@@ -27,8 +27,8 @@ struct selkie_revocation authority_describe_revocation(const struct authority *a
     return described;
 }
 
-/* Only a revocation that we lack is verified, because that is slow. `needs_review` makes the modules drop what the
- * revocation covers. */
+/* Verifying a signature is slow, so we first check that we lack the revocation. `needs_review` makes the modules drop
+ * everything from the certificates that it revokes. */
 int trust_add_revocation(selkie_node *node, struct authority *authority, const struct revocation *revocation) {
     if (!revocation_set_lacks(&authority->revocations, revocation)) {
         return 0;
@@ -134,7 +134,8 @@ void trust_sign(const selkie_node *node, unsigned char signature[SIGNATURE_SIZE]
 
 /* ---- Rights ---- */
 
-/* Only `*` matches the empty subject. */
+/* Writes the right that a certificate would need for this subject, such as `event:deploy`. Without a subject, or with
+ * an empty one, the pattern is `*`. */
 static void format_right(char text[MISSING_RIGHT_SIZE], enum right right, const char *subject) {
     const char *name = right_name(right);
     const bool has_pattern = name[strlen(name) - 1] == ':';

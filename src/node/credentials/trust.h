@@ -29,7 +29,7 @@ struct certified_peer {
     uint64_t compare_after[SELKIE_AUTHORITIES_MAX]; /* when its revocations may be compared again */
     uint64_t digests_after;                         /* when it may be sent the digests of other authorities again */
     uint64_t dispute_after;                         /* when it may be told again that its identity has another name */
-    uint64_t answer_after[SELKIE_AUTHORITIES_MAX];  /* when it may be sent those of each authority again */
+    uint64_t answer_after[SELKIE_AUTHORITIES_MAX];  /* when it may be sent our revocations again */
 };
 
 enum { VERIFIED_MAX = 128, VERIFIED_HASH_SIZE = 32, MISSING_RIGHT_SIZE = 320 };

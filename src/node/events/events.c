@@ -69,8 +69,9 @@ static void event_queue_pop(selkie_node *node) {
     node_release(node, queued, sizeof *queued + queued->draft.text_size);
 }
 
-/* The budget grows by what was spent in the previous interval, because the other members have seen those events by now.
- * The first event of an interval always passes, because a share in a large cluster may be smaller than one event. */
+/* In each interval we may spend our share of the cluster's budget, plus what we spent in the previous interval: the
+ * other members have seen those events by now. An event passes if any budget is left, even if it costs more, because a
+ * share in a large cluster may be smaller than one event. */
 bool event_queue_spend_budget(selkie_node *node, size_t size) {
     struct event_queue *queue = &node->events.queue;
     uint64_t elapsed_us = node->now - queue->interval_start;
@@ -109,7 +110,7 @@ enum { BACKLOG_COUNT_MAX = 512, BACKLOG_BYTES_MAX = 65536 }; /* what gossip spre
 
 /* Returns false for a malformed event or query. Other kinds are not checked. Sets *lifetime_us to the lifetime of a
  * query, and to NEVER for all other kinds. */
-static bool is_valid(const struct event_header *head, uint64_t *lifetime_us) {
+static bool validate_event_body(const struct event_header *head, uint64_t *lifetime_us) {
     const char *name = (const char *)head->text;
     *lifetime_us = NEVER;
     if (head->kind > EVENT_KIND_QUERY) {
@@ -155,39 +156,42 @@ static bool is_alone(const selkie_node *node) {
     return selkie_active_count(node->engine) == 0;
 }
 
-/* Returns true for a time above the ceiling up to which a node with only credentials follows other clocks (P42.14). */
+/* Returns true if this is a strict node, and a received Lamport time is too high for it to accept: above our clock, and
+ * above a ceiling that rises with the wall-clock time in microseconds (P42.14). */
 static bool is_out_of_reach(const selkie_node *node, uint64_t time) {
     return !trust_accepts_unsigned(node) && time > node->events.clock &&
            time > CLOCK_CEILING + node_date(node, node->now) * 1000;
 }
 
-/* Returns true if an event with this time may have been sent before we joined. Our base says nothing about the times of
- * a clock that we do not follow. */
+/* Returns true if an event with this Lamport time may have been sent before we joined. That is so if the time is at or
+ * below our base. It is also so if the time is implausibly high, because our base says nothing about such a clock. */
 static bool may_predate_join(const selkie_node *node, uint64_t time) {
     return (node->events.knows_clock && time <= node->events.base) || is_out_of_reach(node, time);
 }
 
-/* We hold back an event that may predate our join. Schedules asking its sender, who may say that it is new (P42.22). */
-static void note_held_event(selkie_node *node) {
-    if (event_senders_are_asked(node)) {
-        node->events.holds_until = node->now + EVENT_RETENTION;
+/* Call it after holding back an event. If this node asks senders for their floors, makes the timer do so for a while,
+ * because the sender's answer may show that the event is new (P42.22). */
+static void schedule_floor_asks(selkie_node *node) {
+    if (event_senders_need_floors(node)) {
+        node->events.asks_floors_until = node->now + EVENT_RETENTION;
         node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
     }
 }
 
+/* Returns the index of the watermark for the event's signer: a hash of its certified name, or 0 if it is unsigned. */
 static uint8_t signer_bucket(const struct event_header *head) {
     const char *name = head->certificate.name;
     return name != NULL ? (uint8_t)(1 + certified_name_hash(name) % (SIGNER_BUCKETS - 1)) : 0;
 }
 
-/* Advances our Lamport clock to a received time. Returns false if we do not follow that time.
+/* Advances our Lamport clock to a received time. Returns false if we refuse that time as too far ahead.
  *
- * A malicious member could move the clock to its maximum, after which no event can be sent. So large leaps are
- * rate-limited, and that takes a year. Other members follow a clock that is far ahead as fast as it got there. A node
- * that has just joined has no clock yet, and accepts any time.
+ * A hostile member could move the clock to its maximum, after which no event can be sent. So large leaps are limited in
+ * size and in rate, and reaching the maximum would take a year. After a leap that is too large, our clock advances by
+ * the largest allowed leap, so it catches up in steps. A joining node has no clock yet, and accepts any time.
  *
- * With credentials, a hostile member could use up the leaps, and keep clocks apart forever. So the limit is a ceiling
- * that rises with the wall clock instead (P42.14). */
+ * A strict node does not limit leaps, because a hostile member could use up the allowed ones, and so keep clocks apart
+ * forever. It accepts any time up to a ceiling that rises with the wall clock instead (P42.14). */
 bool events_advance_clock(selkie_node *node, uint64_t clock) {
     struct events *events = &node->events;
     uint64_t ahead = clock > events->clock ? clock - events->clock : 0;
@@ -222,8 +226,8 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         return SELKIE_KNOWN;
     }
     const bool may_be_evicted = event_log_is_below_watermark(&events->log, event);
-    /* If we cannot tell whether the event is new, its sender can. For an event that we may have evicted, we only
-     * believe a sender with a certificate. */
+    /* The event may be old because we may have evicted it, or because it may predate our join. Its sender can confirm
+     * that it is new. In the first case only a strict node asks the sender, and other nodes drop the event. */
     const bool needs_confirmation = may_be_evicted ? !trust_accepts_unsigned(node) : may_predate_join(node, head->time);
     if (needs_confirmation) {
         event->is_confirmed = event_sender_confirms(node, head);
@@ -239,8 +243,8 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
         problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "a member without an event right sends too many queries");
         return SELKIE_KNOWN;
     }
-    const bool is_time_followed = events_advance_clock(node, head->time);
-    if (!is_time_followed && trust_accepts_unsigned(node)) { /* signed events count whatever their times are */
+    const bool is_time_accepted = events_advance_clock(node, head->time);
+    if (!is_time_accepted && trust_accepts_unsigned(node)) { /* a strict node keeps the event anyway */
         return SELKIE_REFUSED;
     }
     return SELKIE_NEW;
@@ -251,11 +255,12 @@ static enum selkie_verdict admit_event(selkie_node *node, struct event_header *h
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
     struct events *events = &node->events;
     uint64_t lifetime_us;
-    if (!is_valid(head, &lifetime_us)) { /* P32.4: a malformed event is ignored */
+    if (!validate_event_body(head, &lifetime_us)) { /* P32.4: a malformed event is ignored */
         return SELKIE_REFUSED;
     }
     if (!trust_accepts_unsigned(node) && !events->knows_clock && events->joined_at == 0 && is_alone(node)) {
-        /* P32.23: a strict node has seen no member yet, so the event may be for a former process at our address. */
+        /* P32.23: this strict node is joining, and has seen no member yet. So the event may have been meant for a
+         * former process at our address. */
         return SELKIE_KNOWN;
     }
     struct event event = {.time = head->time, .id = head->id, .size = (uint16_t)size, .signer = signer_bucket(head)};
@@ -278,9 +283,10 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
     }
     snapshot_change(node, false);
     if (is_held_back) {
-        note_held_event(node);
+        schedule_floor_asks(node);
     }
-    /* P42.15: a strict node starts repair for an old event too, so that a sender that is behind learns our clock. */
+    /* Repair sends our clock to other members. P42.15: so a strict node starts repair even for an event that it holds
+     * back, because the event's sender may have a clock that is behind. */
     if (!is_held_back || !trust_accepts_unsigned(node)) {
         events->received_at = node->now;
         schedule_repair(node);
@@ -301,8 +307,9 @@ static bool is_gossip_congested(const selkie_node *node) {
     return count >= BACKLOG_COUNT_MAX || (count > 0 && node->events.backlog_bytes >= BACKLOG_BYTES_MAX);
 }
 
-/* After a pause our clock may be behind, so it is checked before the next event. Every call ends in events_next, so no
- * pause goes unnoticed. An unnecessary check delays the next event by one round trip. */
+/* Requires a clock check before our next event if the host has not called the node for OWN_PAUSE_MIN, because we may
+ * have missed events meanwhile. node->last is the time of the previous call. Every call ends in events_next, which runs
+ * this function, so no pause goes unnoticed. An unnecessary check delays the next event by one round trip. */
 static void notice_own_pause(selkie_node *node) {
     if (node->last != NEVER && node->now - node->last >= OWN_PAUSE_MIN) {
         node->events.clock_check.is_needed = true;
@@ -314,26 +321,27 @@ bool events_is_clock_check_overdue(const selkie_node *node) {
     return check->started_at != 0 && node->now - check->started_at >= EVENTS_ASK_INTERVAL;
 }
 
-/* Returns true while an event has to wait for the check of our clock. A query stops waiting once the check is overdue:
- * its sender learns who missed it, and a node that is cut off must still answer itself. */
+/* Returns true while an event has to wait for the clock check. A query stops waiting once the check is overdue, because
+ * a node that is cut off must still answer its own query. If members then ignore the query, the asker notices that they
+ * are silent. */
 static bool waits_for_clock(const selkie_node *node, const struct event_draft *draft) {
     return node->events.clock_check.is_needed &&
            !(draft->kind == EVENT_KIND_QUERY && events_is_clock_check_overdue(node));
 }
 
-/* Returns true if an event may be published now, and then charges it to the pacing budget if there is one to keep.
- * Otherwise starts what the event has to wait for. Once our leave is announced there is no later chance, so the event
- * then needs only space in the log. */
+/* Returns true if an event may be published now. If it has to wait for a clock check or for gossip, this also schedules
+ * that work. The event is charged to the pacing budget, unless we are alone or have announced our leave. After that
+ * announcement there is no later chance to publish, so the event needs only space in the log. */
 static bool prepare_to_publish(selkie_node *node, const struct event_draft *draft) {
     bool is_last_chance = node_is_leaving(node) && !node->leave.delays_announcement;
-    if (events_await_clock(&node->events) && !is_last_chance) {
+    if (events_is_awaiting_clock(&node->events) && !is_last_chance) {
         return false;
     }
     if (!make_log_space(node, 1, event_log_footprint(draft->size))) { /* P32.8: repair needs it in the log */
         return false;
     }
     if (is_alone(node) && node_is_joining(node) && draft->kind == EVENT_KIND_PLAIN && !is_last_chance) {
-        return false; /* only repair would spread it, and this node may have left by then */
+        return false; /* there is nobody to gossip to yet, and we may exit before repair spreads the event */
     }
     if (is_alone(node) || is_last_chance) {
         return true;
@@ -399,9 +407,9 @@ static bool try_to_publish(selkie_node *node, const struct event_draft *draft) {
     return prepare_to_publish(node, draft) && publish(node, draft);
 }
 
-/* Publishes the queued events in order, until one has to wait; then tries again at the next pacing interval. Drops an
- * event that our credential no longer allows, and a query that has timed out in the queue, because nobody is waiting
- * for its answers. */
+/* Publishes the queued events in order. If one has to wait, sets the deadline to the next pacing interval. Drops an
+ * event that our credential no longer allows. Also drops a query that has timed out in the queue, because nobody is
+ * waiting for its answers. */
 static void publish_queued(selkie_node *node) {
     const struct event_draft *draft;
     while ((draft = event_queue_peek(&node->events.queue)) != NULL) {
@@ -491,16 +499,17 @@ void events_init(selkie_node *node, uint64_t clock, bool replay) {
 void events_start_join(selkie_node *node) {
     if (is_alone(node)) {
         node->events.knows_clock = false;
-        node->events.joined_at = node->events.answered_at = node->events.answered_base = 0;
+        node->events.joined_at = node->events.first_guess_at = node->events.highest_guess = 0;
     }
 }
 
-bool events_await_clock(const struct events *events) {
+bool events_is_awaiting_clock(const struct events *events) {
     return events->joined_at != 0 && !events->knows_clock;
 }
 
-/* Sets our base, and holds back the undelivered events in the log that are at or below it. `base` is what the other
- * members have told us. Ours stays higher if our snapshot had a higher clock. */
+/* Completes the join with `base`, which the other members have told us. Our own base stays as it is if our snapshot had
+ * a higher clock, or with the option replay_events. Events that arrived during the join and are at or below our base
+ * are held back: they are marked as delivered, with the arrival time 0. */
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
@@ -513,19 +522,21 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     event_senders_forget_floors(node); /* only a new answer releases the events that we hold back below */
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
         if (!events->log.events[i]->delivered) {
-            note_held_event(node);
+            schedule_floor_asks(node);
             events->log.events[i]->received_at = 0;
             event_log_mark_delivered(&events->log, events->log.events[i]);
         }
     }
-    /* P32.25: our base is above the others' clocks, so their next events would look old. Ours advances their clocks. */
+    /* P32.25: our base is above the clocks of the other members, so their next events would look old to us. An empty
+     * event from us raises their clocks. */
     if (events->is_base_ahead) {
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
     }
 }
 
-/* Follows the membership: a returning member needs repair of older events, a new or returning one may have a later
- * clock, and the first one that we see starts our join. A member's `history` says since when it had been silent. */
+/* Reacts to a change of a member. If the member returns, repair must also offer the events from its absence. If it may
+ * have a later clock than ours, we need a clock check. If it is the first member that we see, we start asking for the
+ * cluster's clock. A member's `history` says since when the member had been silent. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification) {
     struct events *events = &node->events;
     const struct member_history *history = history_find(node, notification->member.slot);
@@ -548,7 +559,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {
         events->joined_at = node->now;
     }
-    if (events_await_clock(events)) {
+    if (events_is_awaiting_clock(events)) {
         schedule_ask(node);
     }
 }
@@ -557,12 +568,12 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
 
 void events_deliver(selkie_node *node, const struct event_header *head) {
     const char *name = (const char *)head->text;
-    size_t skipped = strlen(name) + 1;
+    size_t name_size = strlen(name) + 1;
     const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);
     const struct selkie_node_event delivered = {.struct_size = sizeof delivered,
                                                 .name = name,
-                                                .payload = name + skipped,
-                                                .payload_size = head->text_size - skipped,
+                                                .payload = name + name_size,
+                                                .payload_size = head->text_size - name_size,
                                                 .sender = head->sender,
                                                 .time = head->time,
                                                 .certified_name = certified_sender_name(&sender)};
@@ -580,14 +591,15 @@ bool events_next(selkie_node *node, struct event_copy *next) {
     node->deadlines[DEADLINE_ORDER] = NEVER;
     notice_own_pause(node);
     publish_queued(node);
-    if (events_await_clock(events)) {
+    if (events_is_awaiting_clock(events)) {
         return false;
     }
     struct event *event = event_log_next_undelivered(&events->log);
     if (event == NULL) {
         return false;
     }
-    /* P42.14: an event whose time our clock has refused to follow takes no part in the order. */
+    /* P42.14: the time is above our clock only if we have refused it as too high. Such an event does not wait for
+     * earlier events, and does not raise `delivered_time`. */
     const bool is_ordered = event->time <= events->clock;
     bool follows_gap = is_ordered && event->time > events->delivered_time + 1;
     /* P32.17: events before this one may be missing, so it waits a while for them. */
@@ -608,7 +620,8 @@ bool events_next(selkie_node *node, struct event_copy *next) {
         return false;
     }
     next->head.certificate.authority = event->authority;
-    /* Terminate the text. In a signed event this overwrites the certificate's version, which has been read. */
+    /* Terminate the text with a zero. In a signed event the zero overwrites the first byte of the certificate, its
+     * version. That is harmless, because the certificate is already parsed. */
     const size_t text_end = (size_t)(next->head.text - next->bytes) + next->head.text_size;
     next->bytes[text_end] = '\0';
     return true;

@@ -9,11 +9,16 @@
  * while the event is in the logs. So a sender publishes only when its clock is current and the logs have space. Until
  * then its events wait in the send queue, and when that is full it refuses more.
  *
- * The *watermark* is the latest event that the log has evicted. To *publish* an event is to give it its time and start
- * gossiping it; before that it is a *draft*. An Ask requests a member's clock and recent events, and Known is the
- * answer. The *clock check* is such an Ask before we publish, when our clock may be behind. We *hold back* an event
- * that may predate our join: it is in the log, but is delivered only if its sender *confirms* that it is new
- * (senders.h). trust_accepts_unsigned is false only for a strict node. */
+ * The *watermark* is the latest event that the log has evicted. To *publish* an event is to give it its Lamport time
+ * and start gossiping it; before that it is a *draft*. An Ask requests a member's clock and recent events, and Known is
+ * the answer. To *pull* is to send frequent Asks because we seem to have missed an event.
+ *
+ * Our clock may be behind after we have paused, or when a member has come up. Others might then ignore our next event
+ * as too old. So before we publish it, we send an Ask and wait for the clock in the answer: the *clock check*.
+ *
+ * We *hold back* an event that may predate our join: it is in the log, but is delivered only if its sender *confirms*
+ * that it is new (senders.h). A *strict* node has a certificate and no shared key. trust_accepts_unsigned is true for
+ * all other nodes. */
 #ifndef SELKIE_NODE_EVENTS_EVENTS_H
 #define SELKIE_NODE_EVENTS_EVENTS_H
 
@@ -54,27 +59,27 @@ struct events {
     struct event_log log;
     struct event_queue queue;
     struct event_quota quota;
-    uint64_t clock;          /* the Lamport clock: the highest time that we know */
-    uint64_t leapt_at;       /* when the clock last jumped by more than CLOCK_STEP_MAX */
-    uint64_t base;           /* events up to this time are not delivered */
-    uint64_t joined_time;    /* events up to this time predate our membership; above `base` only with replay */
-    uint64_t delivered_time; /* the highest time of a delivered event */
-    uint64_t received_at;    /* when the last event arrived; 0: never */
-    uint64_t published_at;   /* when we published our latest; 0: never */
-    uint64_t gossiped_at;    /* when the last gossip round ran */
-    unsigned gossip_rounds;  /* remaining gossip rounds */
-    unsigned marker_rounds;  /* remaining gossip rounds for the latest marker */
-    size_t backlog_bytes;    /* of the events in the engine's broadcast queue; may overestimate */
-    uint64_t repaired_at;    /* when the last periodic round of repair ran */
-    uint64_t pulls_until;    /* an event was missed recently: send frequent Asks until this time */
-    uint64_t holds_until;    /* an event was held back recently: ask for floors until this time */
+    uint64_t clock;             /* the Lamport clock: the highest time that we know */
+    uint64_t leapt_at;          /* when the clock last jumped by more than CLOCK_STEP_MAX */
+    uint64_t base;              /* events up to this time are not delivered */
+    uint64_t joined_time;       /* events up to this time predate our membership; above `base` only with replay */
+    uint64_t delivered_time;    /* the highest time of a delivered event */
+    uint64_t received_at;       /* when the last event arrived; 0: never */
+    uint64_t published_at;      /* when we published our latest; 0: never */
+    uint64_t gossiped_at;       /* when the last gossip round ran */
+    unsigned gossip_rounds;     /* remaining gossip rounds */
+    unsigned marker_rounds;     /* remaining gossip rounds for the latest marker */
+    size_t backlog_bytes;       /* of the events in the engine's broadcast queue; may overestimate */
+    uint64_t repaired_at;       /* when the last periodic round of repair ran */
+    uint64_t pulls_until;       /* an event was missed recently: send frequent Asks until this time */
+    uint64_t asks_floors_until; /* an event was held back recently: ask for floors until this time */
     uint64_t floors_asked_at;
-    bool is_base_ahead;   /* our base is above the one that we were given, so events below it may be new */
-    bool knows_clock;     /* we know the cluster's clock, or are the first member */
-    uint64_t joined_at;   /* when we first saw another member, if we did not know the clock then; 0: not yet */
-    uint64_t asked_at;    /* when we last asked for the clock */
-    uint64_t answered_at; /* when the first member answered that does not know the clock either; 0: not yet */
-    uint64_t answered_base;
+    bool is_base_ahead;      /* our base is above the one that we were given, so events below it may be new */
+    bool knows_clock;        /* we know the cluster's clock, or are the first member */
+    uint64_t joined_at;      /* when we first saw another member, if we did not know the clock then; 0: not yet */
+    uint64_t asked_at;       /* when we last asked for the clock */
+    uint64_t first_guess_at; /* when the first guess of our base arrived (repair.h); 0: not yet */
+    uint64_t highest_guess;
     bool replays;           /* the option replay_events */
     uint64_t absence_us;    /* how long recently returned members were silent; repair looks back this much further */
     uint64_t absence_until; /* until this time */
@@ -87,7 +92,8 @@ struct events {
     } clock_check;
 };
 
-/* `clock` is the clock of the previous run, from the snapshot. */
+/* Starts with `clock`, the Lamport clock of the previous run, from the snapshot. `replay` is the option
+ * replay_events. */
 void events_init(selkie_node *node, uint64_t clock, bool replay);
 
 /* Accepts an event, which expires after `lifetime_us` unless that is NEVER. The errors are those of
@@ -100,23 +106,23 @@ bool events_start_clock(selkie_node *node);
 /* See selkie_node_send_event. */
 int events_send_plain(selkie_node *node, const char *name, const void *payload, size_t size);
 
-/* Advances the clock to that of another member. Returns false if that clock is too far ahead for now. */
+/* Advances our clock to that of another member. Returns false if that clock is implausibly far ahead. */
 bool events_advance_clock(selkie_node *node, uint64_t clock);
 
 /* Handles an event from gossip or repair. It must not be a marker. */
 enum selkie_verdict events_receive(selkie_node *node, struct event_header *head, const void *bytes, size_t size);
 
-/* Returns true if the member that the clock check asked first has had its time to answer. */
+/* Returns true if a clock check has been waiting for its answer for EVENTS_ASK_INTERVAL or longer. */
 bool events_is_clock_check_overdue(const selkie_node *node);
 
-/* We seem to have missed an event: starts or prolongs pulling. */
+/* Starts or prolongs pulling. Call it when we seem to have missed an event. */
 void events_note_missing(selkie_node *node);
 
-/* We are about to join a cluster, which already has a clock. */
+/* Call it before a join. If we have no other member, we will have to ask for the cluster's clock and our base. */
 void events_start_join(selkie_node *node);
 
 /* Returns true while we have joined and are waiting for the cluster's clock. */
-bool events_await_clock(const struct events *events);
+bool events_is_awaiting_clock(const struct events *events);
 
 /* Completes the join: events up to `base` predate our membership. */
 void events_learn_clock(selkie_node *node, uint64_t base);

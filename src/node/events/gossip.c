@@ -36,9 +36,9 @@ static enum selkie_verdict receive_broadcast(selkie_node *node, struct event_hea
     return events_receive(node, head, bytes, size);
 }
 
-/* The engine calls this for each broadcast that it receives, and for our own, whose `sender` is NULL. Writes the
- * broadcast's key, and returns SELKIE_NEW if the engine should spread it; we then schedule rounds for it. All markers
- * have the same key, so each replaces its predecessor. */
+/* The engine calls this for each broadcast that it receives, and for each of our own, whose `sender` is NULL. Writes
+ * the key under which the engine keeps the broadcast. If the broadcast is new, schedules rounds for it, and returns
+ * SELKIE_NEW, so that the engine spreads it. All markers have the same key, so each replaces its predecessor. */
 static enum selkie_verdict on_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     selkie_node *node = ctx;
     struct event_header head;
@@ -104,9 +104,9 @@ static bool send_round(selkie_node *node) {
     return node->stats.datagrams_sent > sent_before;
 }
 
-/* Sends a round, and withdraws the latest marker after its last round. P32.12: after the scheduled rounds, the engine
- * piggybacks the events on its other packets. That is enough only for a backlog that fits into one packet, so a larger
- * backlog gets further rounds. */
+/* Sends a round, and schedules the next one. Withdraws the latest marker once it has had its rounds. P32.12: when the
+ * scheduled rounds are over, the engine only piggybacks the events on its other packets. That is too slow for a backlog
+ * of more than one packet, so such a backlog gets further rounds. */
 void event_gossip_run(selkie_node *node) {
     struct events *events = &node->events;
     bool has_sent = send_round(node);

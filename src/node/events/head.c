@@ -34,8 +34,8 @@ static bool read_signed_body(struct selkie_reader *reader, struct event_header *
     return certificate_read(reader, &head->certificate) && reader->left == SIGNATURE_SIZE;
 }
 
-/* The first byte has the kind, and in its lowest bit whether the sender's address is IPv6. The Lamport time, which is
- * never 0, and the sender follow. The rest is the body. */
+/* An event begins with one byte, whose lowest bit says whether the sender's address is IPv6, and whose other bits are
+ * the kind. Then come the Lamport time, which is never 0, and the sender's identity. The rest is the body. */
 bool event_head_read_fields(const void *bytes, size_t size, struct event_header *head) {
     struct selkie_reader reader = {bytes, size, false};
     uint8_t flags = 0;
@@ -52,8 +52,9 @@ bool event_head_read_fields(const void *bytes, size_t size, struct event_header 
     return !is_signed || read_signed_body(&reader, head);
 }
 
-/* The ID lets us recognise copies of an event. For an unsigned event it is a hash of the header (P32.13). For a signed
- * event it is a cryptographic hash of all but the signature (P42.8), so that no other event can have it. */
+/* Also computes head->id, by which we recognise copies of an event. For an unsigned event the ID is a hash of the
+ * header (P32.13). For a signed event it is a cryptographic hash of all bytes but the signature, so that nobody can
+ * suppress the event by first sending another one with its ID (P42.8). */
 bool event_head_read(const void *bytes, size_t size, struct event_header *head) {
     unsigned char hash[crypto_generichash_BYTES_MIN];
     if (!event_head_read_fields(bytes, size, head)) {

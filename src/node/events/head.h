@@ -39,7 +39,7 @@ uint64_t event_head_put(struct selkie_writer *writer, unsigned kind, uint64_t ti
 /* Parses the header of a complete event. Returns false if it is malformed. */
 bool event_head_read(const void *bytes, size_t size, struct event_header *head);
 
-/* The same without the ID, which takes most of the time for a signed event. */
+/* Like event_head_read, but does not compute the ID, which is slow for a signed event. */
 bool event_head_read_fields(const void *bytes, size_t size, struct event_header *head);
 
 /* The built-in queries that need a right: see queries/builtin. */

@@ -28,7 +28,7 @@ static uint32_t index_of(const struct event_log *log, const struct event *event)
 }
 
 static bool is_above_watermark(const struct event_log *log, const struct event *event) {
-    return is_before(log->last_time, log->last_id, event->time, event->id);
+    return is_before(log->watermark_time, log->watermark_id, event->time, event->id);
 }
 
 bool event_log_contains(const struct event_log *log, const struct event *event) {
@@ -36,7 +36,8 @@ bool event_log_contains(const struct event_log *log, const struct event *event) 
     return index < log->count && log->events[index]->id == event->id && log->events[index]->time == event->time;
 }
 
-/* Checks the common watermark (P32.14), and that of the event's signer, which a strict node raises instead (P42.13). */
+/* Checks both watermarks, because a node can become strict while it runs. A strict node raises the watermark of the
+ * event's signer (P42.13), and other nodes raise the one for all events (P32.14). */
 bool event_log_is_below_watermark(const struct event_log *log, const struct event *event) {
     return !is_above_watermark(log, event) || event->time <= log->signer_times[event->signer];
 }
@@ -59,8 +60,9 @@ static void free_event(selkie_node *node, struct event *event) {
 
 /* ---- Eviction ---- */
 
-/* Records that an event is gone from the log. Later copies at or below the watermark count as duplicates. Also records
- * the event's arrival, and its time if it is our own, because senders.h needs both to tell old events from new ones. */
+/* Raises the watermark to an event that leaves the log, so that a later copy counts as a duplicate. Also records what
+ * the exchange of floors (senders.h) needs to know about evicted events: the latest arrival, and the highest Lamport
+ * time of our own events. */
 static void raise_watermark(selkie_node *node, const struct event *event) {
     struct event_log *log = &node->events.log;
     if (!trust_accepts_unsigned(node)) { /* P42.13: one signer's times must not make another's events look old */
@@ -69,10 +71,10 @@ static void raise_watermark(selkie_node *node, const struct event *event) {
             log->evicted_time = max_u64(log->evicted_time, event->time);
         }
     } else if (is_above_watermark(log, event)) {
-        log->last_time = event->time;
-        log->last_id = event->id;
+        log->watermark_time = event->time;
+        log->watermark_id = event->id;
     }
-    log->evicted_at = max_u64(log->evicted_at, event->received_at);
+    log->evicted_arrived_at = max_u64(log->evicted_arrived_at, event->received_at);
     if (event->is_own) {
         log->own_evicted_time = max_u64(log->own_evicted_time, event->time);
     }
@@ -140,8 +142,9 @@ static bool reserve_slot(selkie_node *node) {
     return events != NULL;
 }
 
-/* Evicts events to make space for a new one, and returns the index for it. With a shared key, only events that sort
- * before the new event are evicted, because it would otherwise fall below the watermark. */
+/* Evicts events to make space for a new event, and returns the index at which to insert it. Unless the node is strict,
+ * it evicts only events that sort before the new event. Evicting a later one would raise the watermark above the new
+ * event. */
 static uint32_t evict_for(selkie_node *node, const struct event *event) {
     const struct event_log *log = &node->events.log;
     size_t bytes = event_log_footprint(event->size);
@@ -176,8 +179,9 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
     }
     *copy = *event;
     if (index < log->count && !log->events[index]->delivered && !trust_accepts_unsigned(node)) {
-        /* P42.13: the event sorts before one that already waits for missing predecessors. It counts as waiting since
-         * the same time, or a trickle of events with low times could stop all delivery. */
+        /* P42.13: the new event sorts before an event that is already waiting for delivery. It takes over the waiting
+         * time of that event. Otherwise each new event with a low time would restart the wait, and a trickle of such
+         * events could stop all delivery. */
         const uint64_t late_us = node->now - event_log_waiting_since(log->events[index]);
         copy->late_ms = (uint16_t)min_u64((late_us + 999) / 1000, UINT16_MAX);
     }
@@ -197,7 +201,7 @@ enum event_added event_log_add(selkie_node *node, const struct event *event, con
 
 /* ---- Delivery ---- */
 
-/* Searches from the end, because undelivered events are usually the latest. */
+/* Undelivered events are usually the latest. So this searches from the end, until it has passed all of them. */
 struct event *event_log_next_undelivered(const struct event_log *log) {
     struct event *first = NULL;
     for (uint32_t i = log->count, undelivered_left = log->undelivered; undelivered_left > 0; i--) {
@@ -218,7 +222,7 @@ void event_log_mark_delivered(struct event_log *log, struct event *event) {
     }
 }
 
-void event_log_release(selkie_node *node, struct event *event) {
+void event_log_release_held(selkie_node *node, struct event *event) {
     struct event_log *log = &node->events.log;
     SELKIE_ASSERT(event->delivered);
     event->delivered = false;

@@ -5,12 +5,12 @@
  * event for EVENT_RETENTION, and senders stop when that fills the log's capacity. Since they notice this with a delay,
  * the log has a reserve of the same size again. Only when that is full too does it evict young events.
  *
- * With credentials, times cannot be trusted: the log evicts in the order of arrival, and has a watermark for each
- * signer. senders.h has the exception for a new event below a watermark.
+ * A *strict* node has a certificate and no shared key; trust_accepts_unsigned is true for all other nodes. A strict
+ * node does not trust the Lamport times that senders choose. So it evicts in the order of arrival, and has a separate
+ * watermark for each signer. Signers whose certified names have the same hash share a watermark.
  *
- * The watermark for a signer is shared by all certified names with the same hash: `signer` is that hash.
- * trust_accepts_unsigned is false only for a strict node, one with credentials alone. An event with received_at 0
- * predates our membership. */
+ * The sender of an event below a watermark can *confirm* that the event is new (senders.h). An event that may predate
+ * our join is *held back*: it is in the log with received_at 0, and is marked as delivered. */
 #ifndef SELKIE_NODE_EVENTS_LOG_H
 #define SELKIE_NODE_EVENTS_LOG_H
 
@@ -44,12 +44,12 @@ struct event_log {
     uint32_t count, slots;
     uint32_t undelivered;
     size_t bytes;
-    uint64_t last_time, last_id; /* the watermark */
+    uint64_t watermark_time, watermark_id; /* the watermark */
 
     struct list by_arrival;
     uint64_t signer_times[SIGNER_BUCKETS]; /* the watermarks with credentials */
     uint64_t evicted_time;                 /* the highest of them that our clock had reached */
-    uint64_t evicted_at;                   /* the latest arrival of an evicted event; 0: none */
+    uint64_t evicted_arrived_at;           /* the latest arrival of an evicted event; 0: none */
     uint64_t own_evicted_time;
 };
 
@@ -68,7 +68,8 @@ bool event_log_contains(const struct event_log *log, const struct event *event);
 /* Returns true if an event with this time, ID and signer may have been evicted. */
 bool event_log_is_below_watermark(const struct event_log *log, const struct event *event);
 
-/* Returns when the event arrived. Among signed events, a late one counts from the arrival of a waiting successor. */
+/* Returns since when the event has been waiting for delivery. That is its arrival, minus `late_ms`: on a strict node,
+ * an event that sorts before an undelivered one takes over the waiting time of that event. */
 uint64_t event_log_waiting_since(const struct event *event);
 
 /* Keeps a copy of an event, unless it is a duplicate. */
@@ -79,8 +80,8 @@ struct event *event_log_next_undelivered(const struct event_log *log);
 
 void event_log_mark_delivered(struct event_log *log, struct event *event);
 
-/* Treats an event that seemed to predate our membership as if it had just arrived. */
-void event_log_release(selkie_node *node, struct event *event);
+/* Makes an event that was held back due for delivery, as if it had just arrived. */
+void event_log_release_held(selkie_node *node, struct event *event);
 
 void event_log_free(selkie_node *node);
 

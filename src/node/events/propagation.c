@@ -76,8 +76,9 @@ static uint64_t random_below(const selkie_node *node, uint64_t limit) {
     return random % limit;
 }
 
-/* The sender of the latest marker sends the next marker too. Other members wait longer, with jitter, so that only one
- * of them takes over. */
+/* Leaves the sending of markers to another member: sets our timer to a little more than `periods` periods from now. A
+ * marker that arrives meanwhile sets the timer again. The extra time is random, so that only one member takes over when
+ * the markers stop. */
 static void wait_for_marker(selkie_node *node, unsigned periods) {
     struct propagation *propagation = &node->propagation;
     uint64_t every_us = propagation->every_us;
@@ -100,9 +101,9 @@ void propagation_init(selkie_node *node, uint64_t every_us) {
 
 /* ---- Sending markers ---- */
 
-/* Gossips a new marker with the delays of our previous one, and adds those to our own histogram. The sender's
- * generation in a marker is replaced by the wall-clock time, which makes the marker's ID unique, and orders concurrent
- * markers. */
+/* Gossips a new marker, which carries the delays that we measured for our previous marker, and adds those delays to our
+ * own histogram. In the sender's identity, a marker has the wall-clock time in place of the generation. That makes its
+ * ID unique, and lets receivers choose between concurrent markers. */
 static void send_marker(selkie_node *node) {
     struct propagation *propagation = &node->propagation;
     unsigned char text[MARKER_TEXT_MAX], bytes[EVENT_MAX];
@@ -121,9 +122,10 @@ static void send_marker(selkie_node *node) {
 }
 
 void propagation_run(selkie_node *node) {
-    bool is_member = selkie_active_count(node->engine) > 0 && !node_is_leaving(node) &&
-                     !events_await_clock(&node->events) && !trust_is_revoked(node);
-    if (is_member && events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
+    bool may_send_marker = selkie_active_count(node->engine) > 0 && !node_is_leaving(node) &&
+                           !events_is_awaiting_clock(&node->events) && !trust_is_revoked(node);
+    if (may_send_marker &&
+        events_start_clock(node)) { /* a marker has the time of the latest event, and 0 is not valid */
         send_marker(node);
         node_set_deadline(node, DEADLINE_MARKER, node->propagation.every_us);
     } else {
@@ -143,9 +145,10 @@ void propagation_receive(selkie_node *node, const struct selkie_inet *from, cons
 
 /* ---- Receiving markers ---- */
 
-/* Returns true if a marker supersedes the latest one. Of two concurrent markers, all members choose the same. After
- * MARKER_LIFETIME their wall-clock times are ignored, because clocks can be wrong. */
-static bool is_new(const struct marker *marker, const struct marker *latest) {
+/* Returns true if a received marker replaces the latest one. The later wall-clock time wins, and then the higher ID, so
+ * all members choose the same of two concurrent markers. If the latest marker is older than MARKER_LIFETIME, any other
+ * marker wins, because a wall clock that is far ahead must not block all later markers. */
+static bool supersedes_marker(const struct marker *marker, const struct marker *latest) {
     if (latest->seen_at == NEVER || marker->seen_at - latest->seen_at >= MARKER_LIFETIME) {
         return marker->id != latest->id;
     }
@@ -173,7 +176,7 @@ enum selkie_verdict propagation_receive_marker(selkie_node *node, struct event_h
                                                size_t size) {
     const struct marker marker = {
         .id = head->id, .wall_ms = selkie_inet_generation(&head->sender), .seen_at = node->now};
-    if (!is_new(&marker, &node->propagation.latest)) {
+    if (!supersedes_marker(&marker, &node->propagation.latest)) {
         return SELKIE_KNOWN;
     }
     const enum selkie_verdict verdict = event_verify(node, head, bytes, size);

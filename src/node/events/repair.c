@@ -24,7 +24,7 @@ enum {
 
 /* Chooses a random active member with an `event` right. A joining node prefers such a member as the source of its base
  * (P42.15). Returns false if there is none, or if we are not strict, so that rights do not matter. */
-static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chosen) {
+static bool pick_member_with_event_right(const selkie_node *node, struct selkie_inet *chosen) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     struct signed_data data;
@@ -43,10 +43,12 @@ static bool pick_event_sender(const selkie_node *node, struct selkie_inet *chose
     return count > 0;
 }
 
-/* A peer without an `event` right may only give us our base if no member has that right. */
-static bool may_give_base(const selkie_node *node) {
+/* Returns true if we may take our base from the sender of the current payload. A base that is too high hides events. So
+ * a strict node takes it from a peer without an `event` right only if no active member has such a right. */
+static bool sender_may_give_base(const selkie_node *node) {
     struct selkie_inet better = {0};
-    return node->peer == NULL || may_send_events(&node->peer->certificate) || !pick_event_sender(node, &better);
+    return node->peer == NULL || may_send_events(&node->peer->certificate) ||
+           !pick_member_with_event_right(node, &better);
 }
 
 /* ---- 16-bit hashes. Each payload has a new salt, so collisions do not repeat ---- */
@@ -70,14 +72,17 @@ static bool hashes_contain(const struct hashes *hashes, uint16_t hash) {
 
 /* ---- Known: the hashes of our events ---- */
 
+/* Returns the arrival time from which an event counts as recent, and so is listed in Known. After a member has
+ * returned, that reaches further back by its absence. The result is at least 1, which excludes the events that are held
+ * back: their arrival time is 0. */
 static uint64_t recent_since(const selkie_node *node) {
     uint64_t recent_us = RECENT_US + (node->now < node->events.absence_until ? node->events.absence_us : 0);
     return node->now > recent_us ? node->now - recent_us : 1;
 }
 
-/* Sends Known with the hashes of the unexpired events that arrived at or after `since`, newest first, in as many
- * payloads as they need (P32.19), and at least one. With KNOWN_FLOOR, the salt is `echo`, the token of the Ask that we
- * answer. */
+/* Sends Known with the hashes of the unexpired events that arrived at or after `since`, newest first (P32.19). It sends
+ * as many payloads as the hashes need, and one even if there is no hash. With KNOWN_FLOOR, `base` is our floor, and the
+ * field for the salt carries `echo`, the token of the Ask that we answer. */
 static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t flags, uint64_t base, uint64_t since,
                        uint64_t echo) {
     const struct event_log *log = &node->events.log;
@@ -104,23 +109,23 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
     } while (unvisited > 0);
 }
 
-/* Handles the base in an answer to our Ask while we join. A certain base completes the join. Of guesses we keep the
- * highest, to use if nothing better arrives soon: when all members start at once, nobody knows the clock, and all
- * answers are guesses. */
+/* Handles the base that a member has sent us while we join. Unless it is a guess, it completes the join. Otherwise we
+ * remember the highest guess, which the timer uses if no better answer arrives soon. When all members start at once,
+ * all answers are guesses. */
 static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
     struct events *events = &node->events;
     if (!is_guess) {
         events_learn_clock(node, base);
         return;
     }
-    if (events->answered_at == 0) {
-        events->answered_at = node->now;
+    if (events->first_guess_at == 0) {
+        events->first_guess_at = node->now;
     }
-    events->answered_base = max_u64(events->answered_base, base);
+    events->highest_guess = max_u64(events->highest_guess, base);
 }
 
-/* At first only the answer of the member that came up last counts. After one EVENTS_ASK_INTERVAL any answer counts,
- * because that member may be gone. */
+/* Ends the clock check if this answer is from the member that came up last, whose clock may be ahead. Once the check is
+ * overdue, an answer from any member ends it, because that member may be gone. */
 static void finish_clock_check(selkie_node *node, const struct selkie_inet *from) {
     struct clock_check *check = &node->events.clock_check;
     if (events_is_clock_check_overdue(node) || selkie_inet_same_address(from, &check->member)) {
@@ -129,16 +134,16 @@ static void finish_clock_check(selkie_node *node, const struct selkie_inet *from
     }
 }
 
-/* Follows the sender's clock. If this Known answers our Ask, takes the base or floor from it, and may end the check of
- * our clock that precedes publishing. Then replies with a Want for the listed events that we lack. */
+/* Handles a Known, and advances our clock to the sender's. If the Known answers our Ask, it may give us our base, end
+ * the clock check, or give us the sender's floor. Finally we reply with a Want for the listed events that we lack. */
 void event_repair_receive_known(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                                 size_t size) {
     struct selkie_reader reader = {bytes + 1, size - 1, false};
     if (!node->events.knows_clock && node->events.joined_at == 0) {
-        return; /* others may know us before we know them */
+        return; /* our join has not found a member yet, although this sender already knows of us */
     }
     struct events *events = &node->events;
-    struct hashes ours = {0};
+    struct hashes our_hashes = {0};
     unsigned char payload[PAYLOAD_MAX];
     struct selkie_writer writer = {payload, node->max_payload_size, false};
     uint8_t flags = 0;
@@ -147,15 +152,17 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     selkie_get_u8(&reader, &flags);
     selkie_get_u64(&reader, &clock);
     selkie_get_u64(&reader, &base);
-    if (!selkie_get_u64(&reader, &ours.salt)) {
+    if (!selkie_get_u64(&reader, &our_hashes.salt)) {
         return;
     }
-    const bool is_clock_followed = events_advance_clock(node, clock);
-    /* A strict node goes on, because signed events count whatever their times are (P42.14). */
-    if (!is_clock_followed && trust_accepts_unsigned(node)) {
+    const bool is_clock_accepted = events_advance_clock(node, clock);
+    /* We have refused the sender's clock if it is implausibly far ahead. Then we ignore the whole Known, except on a
+     * strict node, which still fetches the events, because it does not reject events for their times (P42.14). */
+    if (!is_clock_accepted && trust_accepts_unsigned(node)) {
         return;
     }
-    if (is_clock_followed && (flags & KNOWN_ANSWER) != 0 && events_await_clock(events) && may_give_base(node)) {
+    if (is_clock_accepted && (flags & KNOWN_ANSWER) != 0 && events_is_awaiting_clock(events) &&
+        sender_may_give_base(node)) {
         /* P42.15: a peer with credentials may be hostile, so its base counts only up to its own clock. */
         receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
@@ -163,16 +170,17 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
         finish_clock_check(node, from);
     }
     if ((flags & KNOWN_FLOOR) != 0) {
-        event_sender_learn_floor(node, from, base, ours.salt);
+        /* In this answer, the field `base` is the floor, and the salt is the token of our Ask. */
+        event_sender_learn_floor(node, from, base, our_hashes.salt);
     }
     for (uint32_t i = 0; i < events->log.count; i++) {
-        hashes_add(&ours, short_hash(events->log.events[i]->id, ours.salt));
+        hashes_add(&our_hashes, short_hash(events->log.events[i]->id, our_hashes.salt));
     }
     selkie_put_u8(&writer, PAYLOAD_WANT);
-    selkie_put_u64(&writer, ours.salt);
+    selkie_put_u64(&writer, our_hashes.salt);
     size_t space_without_hashes = writer.left;
     while (writer.left >= sizeof hash && selkie_get_u16(&reader, &hash)) { /* the rest waits for the next round */
-        if (!hashes_contain(&ours, hash)) {
+        if (!hashes_contain(&our_hashes, hash)) {
             selkie_put_u16(&writer, hash);
         }
     }
@@ -254,31 +262,35 @@ void event_repair_receive_events(selkie_node *node, const struct selkie_inet *fr
 
 /* ---- Ask: the clock and the base ---- */
 
-/* Only a member that is joining needs a base. The others ask as if they had joined just now, which anybody can
- * answer. */
+/* Sends an Ask, which says how long ago we joined, so that the receiver can work out our base. If we have our base
+ * already, we send 0, as if we had joined just now. No member has joined later than that, so the answer is not marked
+ * as a guess for that reason. */
 static void send_ask(selkie_node *node, const struct selkie_inet *to) {
     unsigned char payload[1 + 1 + 8];
     struct selkie_writer writer = {payload, sizeof payload, false};
     selkie_put_u8(&writer, PAYLOAD_ASK);
     selkie_put_u8(&writer, node->events.replays ? ASK_ALL : 0);
-    selkie_put_u64(&writer, events_await_clock(&node->events) ? node->now - node->events.joined_at : 0);
+    selkie_put_u64(&writer, events_is_awaiting_clock(&node->events) ? node->now - node->events.joined_at : 0);
     node->events.asked_at = node->now;
     envelope_send(node, to, payload, sizeof payload);
 }
 
-/* Returns the Lamport time of the latest event that had arrived by `then`. */
-static uint64_t clock_at(const selkie_node *node, uint64_t then) {
+/* Returns the base for a member that joined at `then`: the highest Lamport time among the events that had arrived by
+ * then. It skips events from before our own join, and those whose time we have refused as too high. If the log has no
+ * other such event, the result is the highest time that we have evicted, or the time at which we joined. */
+static uint64_t base_for_join_at(const selkie_node *node, uint64_t then) {
     const struct events *events = &node->events;
     for (uint32_t i = events->log.count; i > 0 && events->log.events[i - 1]->time > events->joined_time; i--) {
         if (events->log.events[i - 1]->received_at <= then && events->log.events[i - 1]->time <= events->clock) {
             return events->log.events[i - 1]->time;
         }
     }
-    return max_u64(max_u64(events->log.last_time, events->log.evicted_time), events->joined_time);
+    return max_u64(max_u64(events->log.watermark_time, events->log.evicted_time), events->joined_time);
 }
 
-/* Answers an Ask with Known. The Ask says how long ago its sender joined, and the base in our answer is the time of the
- * last event from before then. An Ask for our floor names a generation, and has a token that we echo. */
+/* Answers an Ask with Known. The Ask says how long ago its sender joined, and the base in our answer is the Lamport
+ * time of the last event from before then. If the Ask is for our floor, only our own events count. Such an Ask also has
+ * the generation that we must have, and a token that we send back. */
 void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from, const unsigned char *bytes,
                               size_t size) {
     struct selkie_reader reader = {bytes + 1, size - 1, false};
@@ -302,35 +314,35 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
     const bool is_authoritative = node->events.knows_clock && node->events.joined_at <= asker_joined_at;
     const uint8_t answer_flags = is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS;
     const uint64_t since = (flags & ASK_ALL) != 0 ? 0 : recent_since(node);
-    send_known(node, from, answer_flags, clock_at(node, asker_joined_at), since, 0);
+    send_known(node, from, answer_flags, base_for_join_at(node, asker_joined_at), since, 0);
 }
 
 /* ---- Timers ---- */
 
-/* Asks a few members for the clock and our base, among them one with an `event` right if we are strict, and repeats
- * that from the timer. If only guesses arrive, or nothing, it completes the join after a while with the highest guess,
- * or with 0. */
-static void sync_clock_on_join(selkie_node *node) {
+/* Runs from the timer while we wait for our base. Asks a few members for it; a strict node includes one with an `event`
+ * right. If only guesses have arrived after a while, it completes the join with the highest guess. If nothing has
+ * arrived, it uses the base 0. */
+static void ask_for_base(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other = {0};
-    const bool accepts_guess = events->answered_at != 0 && node->now - events->answered_at >= ANSWER_WAIT;
+    const bool accepts_guess = events->first_guess_at != 0 && node->now - events->first_guess_at >= ANSWER_WAIT;
     if (accepts_guess || node->now - events->joined_at >= JOIN_WAIT_MAX) {
-        events_learn_clock(node, events->answered_base);
+        events_learn_clock(node, events->highest_guess);
         return;
     }
-    const bool has_event_sender = pick_event_sender(node, &other);
-    if (has_event_sender) {
+    const bool has_preferred_member = pick_member_with_event_right(node, &other);
+    if (has_preferred_member) {
         send_ask(node, &other);
     }
-    for (unsigned i = has_event_sender; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
+    for (unsigned i = has_preferred_member; i < ASK_MEMBERS && node_pick_active(node, &other); i++) {
         send_ask(node, &other);
     }
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_ASK_INTERVAL);
 }
 
-/* Sends the Asks that check our clock before we publish: first to the member that came up last, whose clock may be
- * ahead, and from the second attempt on also to random members. Only a member with queued events needs a current clock,
- * so the check costs nothing at rest. */
+/* Sends the Asks of the clock check. The first goes to the member that came up last, whose clock may be ahead.
+ * Repetitions also go to random members. We ask only while events wait in our send queue, because only publishing needs
+ * a current clock. */
 static void check_clock(selkie_node *node) {
     struct clock_check *check = &node->events.clock_check;
     struct selkie_inet other;
@@ -349,8 +361,8 @@ static void check_clock(selkie_node *node) {
     }
 }
 
-/* Asks random members for their events after a sign that we have missed one. Waiting for their own rounds of repair
- * would take several seconds per attempt, and events are retained for only 20 s. */
+/* After a sign that we have missed an event, repeatedly asks a random member for its Known. Waiting until a member
+ * sends us a Known by itself would take several seconds per attempt, and events are retained for only 20 s. */
 static void pull_missing(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other;
@@ -368,14 +380,14 @@ static void pull_missing(selkie_node *node) {
 static void repair_periodically(selkie_node *node) {
     struct events *events = &node->events;
     struct selkie_inet other;
-    bool replays = events->replays && events->joined_at != 0 && node->now - events->joined_at < REPLAY_US;
+    bool wants_old_events = events->replays && events->joined_at != 0 && node->now - events->joined_at < REPLAY_US;
     bool has_recent = events->received_at >= recent_since(node);
-    if (!replays && !has_recent) {
+    if (!wants_old_events && !has_recent) {
         return;
     }
     if (node->now - events->repaired_at >= EVENTS_REPAIR_INTERVAL && node_pick_active(node, &other)) {
         events->repaired_at = node->now;
-        if (replays) {
+        if (wants_old_events) {
             send_ask(node, &other);
         }
         if (has_recent) {
@@ -387,8 +399,8 @@ static void repair_periodically(selkie_node *node) {
 }
 
 void event_repair_run(selkie_node *node) {
-    if (events_await_clock(&node->events)) {
-        sync_clock_on_join(node);
+    if (events_is_awaiting_clock(&node->events)) {
+        ask_for_base(node);
     } else {
         check_clock(node);
         pull_missing(node);

@@ -8,11 +8,20 @@
  *
  * Section 32 of docs/protocol/node.md has the payloads.
  *
- * Known also has its sender's clock. As the answer to an Ask it has a base for a joining member; that base is a *guess*
- * if the sender does not know the clock, or joined after the asker. An Ask may instead request a *floor*: the time up
- * to which the events of the asked member itself are old for the asker (senders.h). Each Known has a random *salt* for
- * its hashes, which the Want repeats. node->peer is the session's peer whose payload is being handled, or NULL.
- * trust_accepts_unsigned is false only for a strict node. */
+ * Each Known has its sender's Lamport clock, and a random *salt* for its hashes, which the Want repeats. An Ask has
+ * three further uses.
+ *
+ * A joining member asks for its base. The base in the answer is only a *guess* if the answering member is still
+ * joining, or joined after the asker.
+ *
+ * A member whose clock may be behind asks before it publishes an event, and waits for the clock in the answer.
+ * Otherwise members might ignore the event as too old. This is the *clock check*.
+ *
+ * A member asks the sender of an event for its *floor*: the Lamport time up to which the events of that sender are old
+ * for the asker (senders.h).
+ *
+ * A *strict* node has a certificate and no shared key; trust_accepts_unsigned is true for all other nodes. node->peer
+ * is the sender of the payload that is being handled if it came in a pairwise session, and otherwise NULL. */
 #ifndef SELKIE_NODE_EVENTS_REPAIR_H
 #define SELKIE_NODE_EVENTS_REPAIR_H
 

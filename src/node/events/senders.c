@@ -16,12 +16,12 @@ static uint64_t sender_hash(const selkie_node *node, const struct selkie_inet *i
            codec_secret_hash(node->pairwise.hash_secret, certified_name, strlen(certified_name));
 }
 
-bool event_senders_are_asked(const selkie_node *node) {
+bool event_senders_need_floors(const selkie_node *node) {
     return !trust_accepts_unsigned(node) || node->events.is_base_ahead;
 }
 
-/* Returns the floor and the state of our Asks for this identity, which live in its member's slot. Returns NULL unless
- * the identity is another active member. For a strict node that member must also have this certified name. */
+/* Returns what we know about the floor of this identity, which is stored in its member's slot. Returns NULL unless the
+ * identity is another active member. On a strict node, that member must also have this certified name. */
 static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
                                         const char *certified_name) {
     struct selkie_member member;
@@ -38,7 +38,7 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
     }
     struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
     const uint64_t hash = sender_hash(node, identity, name);
-    /* The state belongs to an earlier identity in this slot. */
+    /* If the slot's state is unused, or is that of another identity or name, start afresh. */
     if (sender->hash != hash) {
         *sender = (struct event_sender){.hash = hash};
     }
@@ -47,23 +47,25 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
 
 /* ---- Asking ---- */
 
-/* Events that were published within this time are from after our join, and we have evicted none of them. The margin is
- * for a sender whose monotonic clock is slow. */
+/* Returns how far back from now a sender's events are certainly new to us, unless they are in our log. That period
+ * begins after our join, and after the arrival of every event that we have evicted. We shorten the time since that
+ * arrival by a sixteenth, because the sender measures the period with its own clock, which may run slower. */
 static uint64_t look_back_us(const selkie_node *node) {
     const struct events *events = &node->events;
-    const uint64_t member_us = node->now - max_u64(events->joined_at, node->created_at);
-    const uint64_t kept_us = events->log.evicted_at != 0 ? (node->now - events->log.evicted_at) / 16 * 15 : NEVER;
-    return min_u64(min_u64(member_us, kept_us), LOOK_BACK_MAX);
+    const uint64_t since_join_us = node->now - max_u64(events->joined_at, node->created_at);
+    const uint64_t since_evicted_us =
+        events->log.evicted_arrived_at != 0 ? (node->now - events->log.evicted_arrived_at) / 16 * 15 : NEVER;
+    return min_u64(min_u64(since_join_us, since_evicted_us), LOOK_BACK_MAX);
 }
 
 /* Asks a sender for its floor, unless it has answered or was asked just now. Returns true if an Ask was sent. The Ask
- * says how far back events count as new for us, and which generation of the member we mean. It ends with our current
- * time, which the answer echoes. */
+ * has three fields: for how many microseconds back events are new to us, the generation that the receiver must have,
+ * and node->now as a token. The answer echoes the token, which tells us how old the answered Ask is. */
 static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const struct selkie_inet *identity) {
-    if (sender->asked_at == NEVER) {
-        return false; /* it has answered */
+    if (sender->asked_at == FLOOR_ANSWERED) {
+        return false;
     }
-    if (sender->asked_at == 0) {
+    if (sender->asked_at == FLOOR_NOT_ASKED) {
         sender->first_asked_at = node->now;
     } else if (node->now - sender->asked_at < EVENTS_PULL_INTERVAL) {
         return false;
@@ -80,11 +82,11 @@ static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const 
 
 bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
     struct event_sender *sender =
-        event_senders_are_asked(node) ? find_sender(node, &head->sender, head->certificate.name) : NULL;
+        event_senders_need_floors(node) ? find_sender(node, &head->sender, head->certificate.name) : NULL;
     if (sender == NULL || head->time <= sender->floor) {
         return false;
     }
-    const bool has_answered = sender->asked_at == NEVER;
+    const bool has_answered = sender->asked_at == FLOOR_ANSWERED;
     (void)ask_for_floor(node, sender, &head->sender);
     return has_answered;
 }
@@ -100,12 +102,12 @@ static struct event_sender *sender_of_held(const selkie_node *node, const struct
     return find_sender(node, &head->sender, head->certificate.name);
 }
 
-/* Repeats the Asks in each EVENTS_PULL_INTERVAL, for the newest events first, and up to ASKS_AT_ONCE. Stops at
- * `holds_until`, some time after the last event was held back. */
+/* Once per EVENTS_PULL_INTERVAL, asks up to ASKS_AT_ONCE senders of held-back events for their floors, starting with
+ * the newest event. The asking ends some time after the last event was held back. */
 void event_senders_ask_again(selkie_node *node) {
     struct events *events = &node->events;
     struct event_header head;
-    if (node->now >= events->holds_until || !event_senders_are_asked(node)) {
+    if (node->now >= events->asks_floors_until || !event_senders_need_floors(node)) {
         return;
     }
     if (node->now - events->floors_asked_at >= EVENTS_PULL_INTERVAL) {
@@ -120,16 +122,18 @@ void event_senders_ask_again(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_EVENT_REPAIR, events->floors_asked_at + EVENTS_PULL_INTERVAL);
 }
 
-/* Returns true if an answer belongs to a recent Ask of the current series. The floor in an answer to an earlier Ask
- * could be below events that we have evicted since, which would then be delivered twice. */
-static bool is_awaited(const selkie_node *node, const struct event_sender *sender, uint64_t asked_at) {
-    return sender->asked_at != NEVER && sender->asked_at != 0 && asked_at >= sender->first_asked_at &&
-           asked_at <= sender->asked_at && node->now - asked_at < ANSWER_WITHIN;
+/* Returns true if we are waiting for this sender's floor, and its answer belongs to a recent Ask. `echoed_at` is when
+ * we sent that Ask. An Ask from before we last forgot the floors does not count: the floor in its answer could be below
+ * events that we have evicted since, and those would be delivered twice. */
+static bool is_answer_to_recent_ask(const selkie_node *node, const struct event_sender *sender, uint64_t echoed_at) {
+    return sender->asked_at != FLOOR_ANSWERED && sender->asked_at != FLOOR_NOT_ASKED &&
+           echoed_at >= sender->first_asked_at && echoed_at <= sender->asked_at &&
+           node->now - echoed_at < ANSWER_WITHIN;
 }
 
-/* In a session (node->peer), the sender is the session's peer, whatever the source address is. `asked_at` is the time
- * of our Ask, as the answer echoes it. */
-void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from, uint64_t floor, uint64_t asked_at) {
+/* `echoed_at` is when we sent the Ask; the answer has echoed that time. If the answer came in a pairwise session
+ * (node->peer), its sender is the peer of that session, whatever the source address is. */
+void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from, uint64_t floor, uint64_t echoed_at) {
     struct event_log *log = &node->events.log;
     struct selkie_member member;
     struct event_header head;
@@ -139,32 +143,33 @@ void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from,
     const struct selkie_inet identity = node_identity_of(&member);
     struct event_sender *sender =
         find_sender(node, &identity, node->peer != NULL ? node->peer->certificate.name : NULL);
-    if (sender == NULL || !is_awaited(node, sender, asked_at)) {
+    if (sender == NULL || !is_answer_to_recent_ask(node, sender, echoed_at)) {
         return;
     }
-    sender->asked_at = NEVER;
+    sender->asked_at = FLOOR_ANSWERED;
     sender->floor = max_u64(sender->floor, floor);
     for (uint32_t i = 0; i < log->count; i++) {
         if (log->events[i]->time > sender->floor && sender_of_held(node, log->events[i], &head) == sender) {
-            event_log_release(node, log->events[i]);
+            event_log_release_held(node, log->events[i]);
         }
     }
 }
 
 /* ---- Floors ---- */
 
-/* Raises the sender's floor to an evicted event, so that a later copy is not delivered again. The sender need not be
- * active, because it may come back with its identity. A revoked event cannot arrive again. */
+/* Raises the floor of an evicted event's sender to that event, so that a later copy is not delivered again. We do so
+ * even if the sender is Down, because it may return with the same identity. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event) {
     struct event_header head;
     struct selkie_member member;
-    /* Skip an event that was held back, one that is unsigned, and one that is revoked, in that order. */
+    /* No floor is needed for an event that was held back and so never delivered (received_at 0), that is unsigned
+     * (authority 0), or that is revoked and so cannot be accepted again (ends_at 0). */
     if (event->received_at == 0 || event->authority == 0 || event->ends_at == 0 ||
         !event_head_read_fields(event->bytes, event->size, &head) ||
         !selkie_find(node->engine, &head.sender, &member)) {
         return;
     }
-    (void)find_sender(node, &head.sender, head.certificate.name); /* which starts a floor for an active member */
+    (void)find_sender(node, &head.sender, head.certificate.name); /* resets the state of an earlier identity */
     struct member_slot *slot = slots_find(node, member.slot);
     if (slot != NULL && slot->event_sender.hash == sender_hash(node, &head.sender, head.certificate.name)) {
         slot->event_sender.floor = max_u64(slot->event_sender.floor, event->time);

@@ -10,7 +10,8 @@ _Static_assert((int)EVENT_MAX <= (int)SIGNED_OBJECT_MAX, "every event can be sig
 
 /* ---- Rights (P42.9) ---- */
 
-/* RIGHT_NONE: any member may send it. Only events and queries have a name. */
+/* Returns the right that the sender of an event needs, or RIGHT_NONE if any member may send it. `name` is read only for
+ * a query. Of the built-in queries, only the reach query and the key query need a right. */
 static enum right right_for(uint8_t kind, const char *name) {
     if (kind != EVENT_KIND_QUERY) {
         return kind == EVENT_KIND_PLAIN ? RIGHT_EVENT : RIGHT_NONE;
@@ -42,9 +43,9 @@ bool may_send_events(const struct certificate *certificate) {
     return certificate == NULL || rights_allow(certificate->rights, RIGHT_EVENT, NULL);
 }
 
-/* P42.12: a signer without an `event` right can still send markers and built-in queries. The quota keeps it from
- * filling the event log with those. It applies per period of EVENT_RETENTION, and names with the same hash share
- * one. */
+/* P42.12: a signer without an `event` right can still send built-in queries and empty events. The quota keeps it from
+ * filling the event log with those. All quotas start afresh after each EVENT_RETENTION. Signers whose names have the
+ * same hash share a quota. */
 bool event_quota_spend(selkie_node *node, const struct certificate *signer, size_t size) {
     struct event_quota *quota = &node->events.quota;
     if (may_send_events(signer)) {
@@ -95,9 +96,9 @@ const struct certificate *event_signer(const struct event_header *head) {
     return head->certificate.authority != 0 ? &head->certificate : NULL;
 }
 
-/* Returns SELKIE_KNOWN to drop only this event, and SELKIE_REFUSED to drop the rest of its packet too. An honest member
- * may relay an event that we do not accept, if it lacks a revocation or still has the shared key, so only a forged
- * signature gets SELKIE_REFUSED. */
+/* Returns SELKIE_NEW to accept the event, SELKIE_KNOWN to drop only this event, and SELKIE_REFUSED to drop the rest of
+ * its packet too. Only a forged signature gets SELKIE_REFUSED. The other faults can occur in packets of an honest
+ * member, which may lack a revocation that we have, or may still accept the shared key. */
 enum selkie_verdict event_verify(selkie_node *node, struct event_header *head, const void *bytes, size_t size) {
     struct certificate *certificate = &head->certificate;
     const char *name = (const char *)head->text;

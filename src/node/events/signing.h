@@ -1,8 +1,8 @@
 /* Signatures and rights of events, queries and markers. Section 42 of docs/protocol/credentials.md has the format and
  * the rules.
  *
- * trust_accepts_unsigned is false only for a strict node. The *key query* rotates shared keys, so a strict node refuses
- * it. */
+ * A *strict* node has a certificate and no shared key; trust_accepts_unsigned is true for all other nodes. The *key
+ * query* rotates shared keys, so a strict node refuses it. */
 #ifndef SELKIE_NODE_EVENTS_SIGNING_H
 #define SELKIE_NODE_EVENTS_SIGNING_H
 

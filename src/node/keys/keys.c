@@ -6,12 +6,12 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 
-/* ---- The times of keys ---- */
+/* ---- The dates of keys ---- */
 
 /* Wall-clock times for key rotation: when each key was added, and until when the node encrypted with it.
  *
  * A member that left before a key was added lacks that key, and returns encrypting with the key that was primary when
- * it left. The snapshot stores these times by fingerprint. */
+ * it left. The snapshot stores the dates under each key's fingerprint. */
 
 static void key_dates_add(selkie_node *node, struct key_dates *dates) {
     dates->added_ms = node_wall_clock_ms(node);
@@ -50,7 +50,7 @@ void key_dates_read(selkie_node *node, struct selkie_reader reader) {
     }
 }
 
-/* The primary key is still in use. */
+/* Writes the dates of all keys for the snapshot. The primary key, at index 0, is in use until now. */
 void key_dates_put(const selkie_node *node, struct selkie_writer *writer) {
     for (uint32_t i = 0; i < node->keys.count; i++) {
         const struct key_dates *dates = &node->keys.dates[i];
@@ -180,8 +180,9 @@ static void swap_keys(struct keys *keys, uint32_t a, uint32_t b) {
     keys->dates[b] = dates;
 }
 
-/* Adds a key to a running node. A new key gets its dates, and is noted in the snapshot at once. It may also change
- * which members we accept, so the modules review their state. */
+/* Adds a key to a running node. If the key is new, we set its dates, and have the snapshot stored at once. A node with
+ * a certificate accepts unsigned data again once it has a key, so `needs_review` makes the modules check their
+ * state. */
 int keys_install(selkie_node *node, const void *key) {
     struct keys *keys = &node->keys;
     uint32_t before = keys->count;
@@ -330,8 +331,8 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 
 /* ---- Public calls ---- */
 
-/* Sets whether we accept or send plaintext, which a cluster needs while it turns encryption on. Allowing it is refused
- * unless we are on loopback or a trusted network, and also if we accept only credentials. */
+/* Sets whether we accept or send plaintext, which a cluster needs while it turns encryption on. Plaintext is allowed
+ * only on loopback or on a trusted network, and never on a node that has a certificate and no shared key. */
 int selkie_node_set_plaintext(selkie_node *node, enum selkie_plaintext plaintext) {
     if (plaintext != SELKIE_PLAINTEXT_REFUSE && !keys_allow_plaintext(node->trusted_network, node_self(node))) {
         return SELKIE_NODE_E_INSECURE;

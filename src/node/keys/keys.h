@@ -17,7 +17,7 @@ struct key_dates {
     uint64_t used_until_ms;            /* 0: never */
 };
 
-/* Sets the times of the initial keys: from the snapshot, or to now for new keys. */
+/* Sets the dates of the initial keys: from the snapshot, or to now for new keys. */
 void key_dates_init(selkie_node *node);
 
 /* Read and write the section of the snapshot. */
@@ -68,7 +68,7 @@ bool keys_allow_plaintext(bool trusted_network, const struct selkie_inet *addres
 bool keys_init(selkie_node *node, const char *cluster);
 void keys_free(selkie_node *node);
 
-/* Adds a key without setting its times. Returns 0, INVALID, NO_MEMORY or TOO_MANY. */
+/* Adds a key without setting its dates. Returns 0, INVALID, NO_MEMORY or TOO_MANY. */
 int keys_add(struct keys *keys, const void *key);
 
 /* See selkie_node_add_key, selkie_node_use_key and selkie_node_remove_key. */
@@ -78,7 +78,8 @@ int keys_remove(selkie_node *node, const void *key);
 
 struct selkie_reader keys_cluster_name(const struct keys *keys);
 
-/* The envelope under any key. The caller writes the first SEALED_HEAD bytes of the datagram that is encrypted. */
+/* These encrypt and decrypt with a given key, which need not be in the keyring. Before keys_encrypt, the caller must
+ * write the first SEALED_HEAD bytes of the datagram. */
 void keys_encrypt(struct keys *keys, const unsigned char *key, unsigned char *datagram,
                   const struct selkie_inet *receiver, const void *payload, size_t size);
 bool keys_decrypt(struct keys *keys, const unsigned char *key, const unsigned char *datagram, size_t size,

@@ -40,12 +40,11 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query) {
     node_release(node, query, sizeof *query);
 }
 
-/* When the table is full, answers_retransmit first removes the queries that have ended, or whose answers were
- * acknowledged. */
+/* If the table is full, first removes the queries that have timed out, or whose answers were acknowledged. */
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at) {
     if (node->queries.incoming_count == INCOMING_QUERIES_MAX) {
-        answers_retransmit(node);
+        answers_expire_and_retransmit(node);
     }
     struct incoming_query *query =
         node->queries.incoming_count < INCOMING_QUERIES_MAX ? node_allocate(node, sizeof *query) : NULL;
@@ -60,11 +59,11 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
     return query;
 }
 
-/* P42.12: signers without an `event` right, whose queries are `is_restricted`, must not crowd out the others. Finished
- * queries stay in the table until answers_retransmit removes them, so that runs first. */
-bool answers_is_within_share(selkie_node *node) {
+/* P42.12: restricted queries must not crowd out the others. We remove finished queries first, so that they do not
+ * count. */
+bool answers_has_space_for_restricted(selkie_node *node) {
     unsigned count = 0;
-    answers_retransmit(node);
+    answers_expire_and_retransmit(node);
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
         if (query->is_restricted) {
             count++;
@@ -102,8 +101,10 @@ static size_t answer_size(const struct message *answer) {
     return answer->frame_size - FRAME_HEAD - 1 - FRAME_QUERY;
 }
 
-/* P32.32: a member can send a query with a forged sender, whom the answers of all members would then flood. So an
- * address that is not an active member gets one transmission only, in case it is a member that we do not know yet. */
+/* Returns true for the first transmission of an answer, and for later ones only if the asker is an active member.
+ * P32.32: a query can name a forged asker, whom the retransmissions of all members would flood. We still send once,
+ * because the asker may be a member that we do not know yet. The backoff is BACKOFF_FIRST until the first
+ * transmission. */
 static bool may_send_datagram(const selkie_node *node, const struct incoming_query *query) {
     struct selkie_member asker;
     return query->backoff_us == BACKOFF_FIRST ||
@@ -111,8 +112,8 @@ static bool may_send_datagram(const selkie_node *node, const struct incoming_que
 }
 
 /* Sends the answer in one datagram, with the query's ID and our identity. An answer that does not fit is truncated, and
- * flagged ANSWER_CUT. The asker takes an answer of exactly ANSWER_DATAGRAM_MAX bytes for truncated, unless it is
- * flagged ANSWER_WHOLE. */
+ * flagged ANSWER_CUT. The asker assumes that an answer of exactly ANSWER_DATAGRAM_MAX bytes is truncated, so a complete
+ * answer of that size is flagged ANSWER_WHOLE. */
 static void send_datagram(selkie_node *node, const struct incoming_query *query) {
     unsigned char payload[ANSWER_HEAD_MAX + ANSWER_DATAGRAM_MAX];
     const struct message *answer = query->answer;
@@ -161,8 +162,9 @@ static struct message *new_answer_message(const selkie_node *node, uint64_t quer
     return message;
 }
 
-/* Queues the answer unless it is already in an outbox, which would hold a second reference. It is in none if it was
- * never queued, or was dropped because the asker was considered failed. */
+/* Queues the answer in the channel to the asker, if the asker is active and the answer is not queued already. An outbox
+ * holds its own reference, so an answer with only one reference is in no outbox: it was never queued, or the outbox
+ * dropped it when the asker was considered failed. */
 static void send_in_channel(selkie_node *node, const struct incoming_query *query) {
     struct selkie_member asker;
     if (query->answer->references == 1 && selkie_find(node->engine, &query->asker, &asker) &&
@@ -176,8 +178,10 @@ static void send_in_channel(selkie_node *node, const struct incoming_query *quer
 
 /* ---- Sending and retransmission ---- */
 
-/* P42.10: a query can name any address. The transport sends only to a peer with the name in that member's data. */
-static bool is_asker_certified(const selkie_node *node, const struct incoming_query *query) {
+/* Returns true if we may send an answer to the asker's address. P42.10: a signer can name any address as the asker, so
+ * the signed member data for that address must have the signer's certified name. If the query or the member data is not
+ * signed, we answer only if we accept unsigned data. */
+static bool may_answer_asker(const selkie_node *node, const struct incoming_query *query) {
     struct signed_data data;
     if (certified_sender_name(&query->signer) == NULL || !signed_data_find(node, &query->asker, &data)) {
         return trust_accepts_unsigned(node);
@@ -185,7 +189,9 @@ static bool is_asker_certified(const selkie_node *node, const struct incoming_qu
     return strcmp(data.certificate.name, query->signer.certificate_name) == 0;
 }
 
-/* A long answer to a new member waits for the member's data, which says whether the answer must be truncated. */
+/* Sends the answer once, in a channel or as a datagram. If the asker's member data has not arrived, we do not know
+ * whether it has a channel for answers. We then send only an answer that fits into a datagram. A longer one waits,
+ * because a datagram would truncate it. */
 static void transmit_answer(selkie_node *node, const struct incoming_query *query) {
     enum answer_transport kind = transport_for(node, &query->asker);
     if (kind == VIA_CHANNEL) {
@@ -196,8 +202,8 @@ static void transmit_answer(selkie_node *node, const struct incoming_query *quer
     }
 }
 
-static void send_answer(selkie_node *node, struct incoming_query *query) {
-    if (is_asker_certified(node, query)) {
+static void transmit_and_schedule_retry(selkie_node *node, struct incoming_query *query) {
+    if (may_answer_asker(node, query)) {
         transmit_answer(node, query);
     }
     query->transmit_at = node->now + query->backoff_us;
@@ -206,8 +212,8 @@ static void send_answer(selkie_node *node, struct incoming_query *query) {
 }
 
 /* P32.41: returns a random delay, which spreads the answers of many members so that they do not flood the asker. With
- * credentials each answer may need a handshake, so the spread is wider (P42.10). Half of the query's remaining time is
- * left for retransmissions. */
+ * credentials each answer may need a handshake, so the delays are longer (P42.10). The delay is at most half of the
+ * query's remaining time, which leaves the other half for retransmissions. */
 static uint64_t draw_delay(const selkie_node *node, const struct incoming_query *query) {
     if (query->target_count <= ANSWERS_AT_ONCE || query->ends_at <= node->now) {
         return 0;
@@ -229,7 +235,7 @@ int answers_send(selkie_node *node, struct incoming_query *query, const void *by
     query->backoff_us = BACKOFF_FIRST;
     query->transmit_at = node->now + draw_delay(node, query);
     if (query->transmit_at == node->now) {
-        send_answer(node, query);
+        transmit_and_schedule_retry(node, query);
     } else {
         node_lower_deadline(node, DEADLINE_QUERY, query->transmit_at);
     }
@@ -239,20 +245,20 @@ int answers_send(selkie_node *node, struct incoming_query *query, const void *by
 void answers_flush(selkie_node *node) {
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
         if (query->answer != NULL && query->backoff_us == BACKOFF_FIRST) {
-            send_answer(node, query);
+            transmit_and_schedule_retry(node, query);
         }
     }
 }
 
-/* Also removes the queries whose answer the asker has acknowledged in the channel (`is_handled`), and sets the deadline
- * for the others. */
-void answers_retransmit(selkie_node *node) {
+/* A query is removed when it has timed out, or when the asker has acknowledged our answer in the channel
+ * (`is_handled`). For each remaining query, we send the answer if it is due, and set the deadline. */
+void answers_expire_and_retransmit(selkie_node *node) {
     LIST_EACH_SAFE (query, &node->queries.incoming, struct incoming_query, link) {
         const struct message *answer = query->answer;
         if (query->ends_at <= node->now || (answer != NULL && answer->is_handled)) {
             answers_remove_query(node, query);
         } else if (answer != NULL && query->transmit_at <= node->now) {
-            send_answer(node, query);
+            transmit_and_schedule_retry(node, query);
         } else {
             node_lower_deadline(node, DEADLINE_QUERY, answer != NULL ? query->transmit_at : query->ends_at);
         }

@@ -48,8 +48,9 @@ struct incoming_query {
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at);
 
-/* Returns false if the queries of all signers without an `event` right fill half of the table. */
-bool answers_is_within_share(selkie_node *node);
+/* Returns true if we may record another query of a signer without an `event` right. Such *restricted* queries may fill
+ * only half of the table. */
+bool answers_has_space_for_restricted(selkie_node *node);
 
 /* Returns NULL if the query has ended or is already answered. */
 struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id);
@@ -64,7 +65,7 @@ size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker
 int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags);
 
 /* Retransmits unacknowledged answers, and removes queries that have timed out. */
-void answers_retransmit(selkie_node *node);
+void answers_expire_and_retransmit(selkie_node *node);
 
 /* Sends the answers that still wait for their random delay. */
 void answers_flush(selkie_node *node);

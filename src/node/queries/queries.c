@@ -93,9 +93,9 @@ struct query {
     uint32_t reported;       /* index of the next target to report as silent, unless it has answered */
     struct query_target {
         struct selkie_inet address;
-        bool answered; /* or was reported as silent */
-        uint32_t slot; /* in ascending order */
-        uint64_t name; /* certified_name_hash */
+        bool is_finished;   /* it has answered, or was reported as silent */
+        uint32_t slot;      /* in ascending order */
+        uint64_t name_hash; /* of its certified name */
     } targets[];
 };
 
@@ -107,8 +107,9 @@ static bool is_target(const struct query_text *text, const struct selkie_node_me
     return member_is_live(member) && query_text_selects(text, member);
 }
 
-/* Fills query->targets with the live members that the query selects, in the order of their slots, for a binary search.
- * The iteration returns this node first, but we list it last, because it has no slot, and SELKIE_NO_SLOT sorts last. */
+/* Fills query->targets with the live members that the query selects. They must be sorted by slot, because answers are
+ * matched by a binary search. selkie_node_next returns this node first, and then the others by slot. This node has no
+ * slot, and SELKIE_NO_SLOT is the highest value, so we put this node last. */
 static void list_targets(const selkie_node *node, const struct query_text *text, struct query *query,
                          uint32_t capacity) {
     struct selkie_cursor cursor = {0};
@@ -124,7 +125,7 @@ static void list_targets(const selkie_node *node, const struct query_text *text,
             query->targets[query->count++] =
                 (struct query_target){.address = candidate->address,
                                       .slot = has_slot ? found.slot : SELKIE_NO_SLOT,
-                                      .name = certified_name_hash(candidate->certified_name)};
+                                      .name_hash = certified_name_hash(candidate->certified_name)};
         }
     }
 }
@@ -292,11 +293,11 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
         return;
     }
     struct query_target *target = find_target(query, found.slot, member);
-    if (target == NULL || target->answered || !certified_sender_was_asked(node, sender, target->name)) {
+    if (target == NULL || target->is_finished || !certified_sender_was_asked(node, sender, target->name_hash)) {
         return;
     }
     SELKIE_ASSERT(query->pending > 0);
-    target->answered = true;
+    target->is_finished = true;
     query->pending--;
     const struct selkie_node_reply reply = {.struct_size = sizeof reply,
                                             .query = id,
@@ -332,12 +333,12 @@ static void postpone_ended_queries(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_QUERY, next_batch_at);
 }
 
-/* Counts the next unanswered target as silent, and returns its address. P32.42: after each SILENT_PER_MS of them we
- * pause for a millisecond, so that the host's loop can do other work. An answer that arrives in a pause still counts,
- * unless its sender has been reported. */
+/* Counts the target at query->reported as silent, and returns its address. P32.42: after every SILENT_PER_MS silent
+ * targets, we postpone the next report by a millisecond, so that the host's loop can do other work. A target that has
+ * not been reported yet can still answer during that pause. */
 static struct selkie_inet take_silent_target(selkie_node *node, struct query *query) {
     struct query_target *target = &query->targets[query->reported++];
-    target->answered = true;
+    target->is_finished = true;
     query->pending--;
     node->queries.silent_count++;
     if (node->queries.silent_count % SILENT_PER_MS == 0) {
@@ -346,9 +347,9 @@ static struct selkie_inet take_silent_target(selkie_node *node, struct query *qu
     return target->address;
 }
 
-/* Answers that have arrived in a channel come first. Otherwise we take a query that is fully answered or has timed out,
- * and report its next silent target or, after the last one, its end. A leaving node also sends its own delayed answers
- * now. */
+/* Answers that have arrived in a channel are delivered first. If there is none, we look for a query that all targets
+ * have answered, or that has timed out. We report its next silent target or, if none is left, its end. A leaving node
+ * also sends its own answers now, without waiting for their random delay. */
 bool queries_deliver(selkie_node *node) {
     if (node_is_leaving(node)) { /* the program may exit soon */
         answers_flush(node);
@@ -367,7 +368,7 @@ bool queries_deliver(selkie_node *node) {
     }
     struct selkie_node_reply reply = {
         .struct_size = sizeof reply, .query = query->id, .kind = SELKIE_REPLY_END, .answer = ""};
-    while (query->reported < query->count && query->targets[query->reported].answered) {
+    while (query->reported < query->count && query->targets[query->reported].is_finished) {
         query->reported++;
     }
     if (query->reported < query->count) {
@@ -412,8 +413,8 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
 }
 
 /* Applies a key query, and answers it. While the host is still storing the keys, or if there is no memory, there is no
- * answer yet (size 0), and we try again after KEYS_RETRY. An asker whose member data we lack gets an answer that fits
- * into a datagram. */
+ * answer yet (size 0), and we try again after KEYS_RETRY. If we lack the asker's member data, we limit the answer to
+ * one datagram, because the asker may have no channel for answers. */
 static void answer_key_query(selkie_node *node, struct incoming_query *incoming) {
     const size_t limit = answers_capacity(node, &incoming->asker, true);
     char *bytes = node_allocate(node, limit);
@@ -450,7 +451,8 @@ static void retry_key_query(selkie_node *node) {
     }
 }
 
-/* Answers a reserved query. A new member, whose data has not arrived, gets an answer that fits into a datagram. */
+/* Answers a reserved query, or tells the asker that we have no answer if this function does not know the name. If we
+ * lack the asker's member data, we limit the answer to one datagram, because it may have no channel for answers. */
 static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *incoming) {
     const size_t limit = answers_capacity(node, &incoming->sender, true);
     char *bytes = node_allocate(node, limit);
@@ -496,8 +498,9 @@ static uint32_t count_targets(const selkie_node *node, const struct query_text *
 }
 
 /* Ignores a query that has expired or does not select us. Otherwise records it, so that it can be answered later, and
- * dispatches it by its name. Signers without an `event` right may fill only a share of the table. The number of targets
- * decides how long our answer is delayed, which our own query does not need. */
+ * dispatches it by its name. Queries of signers without an `event` right may fill only half of the table of incoming
+ * queries. We count the query's targets because the more members answer, the longer each delays its answer. The answer
+ * to our own query is never delayed, so it needs no count. */
 void queries_receive(selkie_node *node, const struct event_header *head, uint64_t ends_at) {
     struct query_text text;
     struct selkie_cursor cursor = {0};
@@ -510,7 +513,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     }
     const struct certified_sender sender = certified_sender_of(node, event_signer(head), &head->sender);
     text.id = id_of_query(text.id, &head->certificate);
-    if (!may_send_events(event_signer(head)) && !answers_is_within_share(node)) {
+    if (!may_send_events(event_signer(head)) && !answers_has_space_for_restricted(node)) {
         node->stats.queries_ignored++;
         return;
     }
@@ -544,7 +547,7 @@ void queries_receive(selkie_node *node, const struct event_header *head, uint64_
     }
 }
 
-static struct incoming_query *find_waiting(const selkie_node *node) {
+static struct incoming_query *find_query_awaiting_reach(const selkie_node *node) {
     LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
         if (query->waits_for_reach) {
             return query;
@@ -553,14 +556,14 @@ static struct incoming_query *find_waiting(const selkie_node *node) {
     return NULL;
 }
 
-/* An asker whose member data we lack gets an answer that fits into a datagram. If the result does not fit, or there is
- * no memory, the asker is told that we have no answer. */
+/* If we lack an asker's member data, we limit the answer to one datagram, because the asker may have no channel for
+ * answers. If the result does not fit, or there is no memory, the asker is told that we have no answer. */
 void queries_reach(selkie_node *node) {
     struct incoming_query *incoming;
     if (!reach_run(node)) {
         return;
     }
-    while ((incoming = find_waiting(node)) != NULL) {
+    while ((incoming = find_query_awaiting_reach(node)) != NULL) {
         size_t limit = answers_capacity(node, &incoming->asker, true);
         char *bytes = node_allocate(node, limit);
         size_t size = bytes != NULL ? reach_query_answer(node, incoming->wants_full_size, bytes, limit) : 0;
@@ -572,7 +575,7 @@ void queries_reach(selkie_node *node) {
 }
 
 void queries_retransmit(selkie_node *node) {
-    answers_retransmit(node);
+    answers_expire_and_retransmit(node);
     retry_key_query(node);
     LIST_EACH (query, &node->queries.outgoing, struct query, link) {
         if (query->ends_at > node->now) {

@@ -35,7 +35,7 @@ static void send_summary(selkie_node *node, const struct selkie_inet *to, const 
     envelope_send(node, to, payload, (size_t)(writer.next - payload));
 }
 
-/* Returns true if the time has come, and then moves it on. */
+/* Returns false if it is still before *after. Otherwise sets *after to `interval_us` from now, and returns true. */
 static bool pass_rate_limit(const selkie_node *node, uint64_t *after, uint64_t interval_us) {
     if (node->now < *after) {
         return false;
@@ -46,8 +46,9 @@ static bool pass_rate_limit(const selkie_node *node, uint64_t *after, uint64_t i
 
 /* ---- Digests ---- */
 
-/* P42.3: answers a digest that differs from ours with our sums, at a limited rate for each peer and authority. Two sets
- * that have reached REVOCATIONS_MAX may differ for ever, so all peers then share one limit. */
+/* P42.3: if the peer's digest differs from ours, sends it our sums. The rate is limited for each authority, and
+ * normally for each peer. But a set that has reached REVOCATIONS_MAX takes no more names, and so may differ from every
+ * peer's set forever. Then all peers share one limit, as senders without a session always do. */
 static void compare_digest(selkie_node *node, const struct selkie_inet *from, const struct authority *authority,
                            uint32_t digest) {
     const bool has_own_limit = node->peer != NULL && authority->revocations.count < REVOCATIONS_MAX;
@@ -129,15 +130,16 @@ static void add_bucket(selkie_node *node, struct reply *reply, const struct auth
     }
 }
 
-/* Sends our revocations of the buckets whose sums differ from the peer's. P42.3: a reply is limited, so it starts at a
- * random bucket and a random revocation, and repeated replies cover all. A *bulk* reply, one of several datagrams, is
- * allowed once per BULK_INTERVAL for all peers together. Hostile peers can use those up, but every peer still gets one
- * datagram. */
+/* Sends our revocations in the buckets whose sums differ from the peer's. P42.3: a reply may be too small for all of
+ * them. So it starts at a random bucket and a random revocation, and repeated replies eventually cover all.
+ *
+ * Only once per BULK_INTERVAL, for all peers together, may a reply have several datagrams. Other replies have one
+ * datagram, so a peer makes progress even if hostile peers take all the large replies. */
 static void send_differing_buckets(selkie_node *node, const struct selkie_inet *to, const struct authority *authority,
                                    const uint32_t sums[REVOCATION_BUCKETS]) {
     const uint32_t *own_sums = authority->revocations.sums;
-    const bool is_bulk = node->now >= node->revocations.bulk_after;
-    struct reply reply = {.to = to, .datagrams_max = is_bulk ? BULK_DATAGRAMS_MAX : 1};
+    const bool may_send_bulk = node->now >= node->revocations.bulk_after;
+    struct reply reply = {.to = to, .datagrams_max = may_send_bulk ? BULK_DATAGRAMS_MAX : 1};
     uint32_t random[2];
     node_random(node, random, sizeof random);
     for (uint32_t i = 0; i < REVOCATION_BUCKETS && reply.datagrams < BULK_BUCKETS_UNTIL; i++) {
@@ -171,7 +173,8 @@ static void compare_sums(selkie_node *node, const struct selkie_inet *from, cons
     }
 }
 
-/* Without a session the source address may be forged, so only members get the larger replies. */
+/* Handles a summary. Our replies are larger than it, and outside a pairwise session its source address may be forged.
+ * So we ignore it there unless that address is a member's. */
 void revocations_receive_summary(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                                  size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};

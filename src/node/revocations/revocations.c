@@ -46,7 +46,7 @@ int revocations_from_options(selkie_node *node, const char *text) {
             report_damage(node, start, text);
         }
     }
-    node->revocations.stored = node->revocations.passed = node->revocations.added;
+    node->revocations.stored = node->revocations.gossiped = node->revocations.added;
     return 0;
 }
 
@@ -100,7 +100,8 @@ static int merge_staged(selkie_node *node, struct revocation_set staged[SELKIE_A
     return 0;
 }
 
-/* Known lines are announced too, so that an operator can repeat a revocation that a member has missed. */
+/* Starts announcing the revocations of this text to every member. That includes revocations that we already had, so
+ * that an operator can repeat one that a member has missed. */
 static void announce_lines(selkie_node *node, const char *text) {
     struct revocation_line line;
     while (revocation_parse_next(&text, &line) == PARSE_READ) {
@@ -111,11 +112,12 @@ static void announce_lines(selkie_node *node, const char *text) {
     }
 }
 
-/* Applies all lines of the text, or none: they are first verified and collected in `staged`. Staging numbers the
- * revocations, so a failure restores the counter. Then they are announced to every member. */
+/* Applies all lines of the text or none, and then announces them to every member. The lines are first verified and
+ * collected in `staged`. Collecting a revocation already increments the counter `added`, so we restore that counter
+ * after a failure. */
 int revocations_import(selkie_node *node, const char *text) {
     struct revocation_set staged[SELKIE_AUTHORITIES_MAX] = {0};
-    const uint64_t added = node->revocations.added;
+    const uint64_t added_before = node->revocations.added;
     int error = stage_lines(node, text, staged);
     if (error == 0 && node->trust != NULL) {
         error = merge_staged(node, staged);
@@ -124,7 +126,7 @@ int revocations_import(selkie_node *node, const char *text) {
         revocation_set_free(node, &staged[i]);
     }
     if (error != 0) {
-        node->revocations.added = added;
+        node->revocations.added = added_before;
         return error;
     }
     announce_lines(node, text);
@@ -139,18 +141,18 @@ bool revocation_is_stored(const selkie_node *node, const struct held_revocation 
 }
 
 struct report {
-    bool has_repeats;
+    bool includes_reported;
     uint32_t authority_index, index; /* where to continue */
 };
 
 /* Describes the next revocation that the host has not stored, and marks it as reported. One that was reported before is
- * included only with report->has_repeats. Returns false if none is left. */
+ * included only with report->includes_reported. Returns false if none is left. */
 static bool next_to_report(selkie_node *node, struct report *report, struct selkie_revocation *described) {
     for (; node->trust != NULL && report->authority_index < node->trust->authority_count; report->authority_index++) {
         const struct authority *authority = &node->trust->authorities[report->authority_index];
         while (report->index < authority->revocations.count) {
             struct held_revocation *held = authority->revocations.items[report->index++];
-            if (!revocation_is_stored(node, held) && (report->has_repeats || !held->is_reported)) {
+            if (!revocation_is_stored(node, held) && (report->includes_reported || !held->is_reported)) {
                 *described = authority_describe_revocation(authority, &held->revocation);
                 described->is_repeat = held->is_reported;
                 held->is_reported = true;
@@ -162,11 +164,12 @@ static bool next_to_report(selkie_node *node, struct report *report, struct selk
     return false;
 }
 
-/* Passes the revocations that are not stored to the host; without `has_repeats`, only those that it has not seen. Reads
- * one ahead, to tell the host whether more follow. Returns true if the host has stored all, and has not changed our
- * trust in the callback, which could have made us skip some. */
-static bool report_lines(selkie_node *node, bool has_repeats) {
-    struct report report = {.has_repeats = has_repeats};
+/* Passes the host the revocations that it has not stored. Without `includes_reported`, skips those that it has been
+ * passed before. We read one revocation ahead, to tell the host whether more follow. Returns true if the host has
+ * stored them all. Returns false also if the callback has changed our credential or revocations (`needs_review`),
+ * because the iteration may then have skipped some. */
+static bool report_lines(selkie_node *node, bool includes_reported) {
+    struct report report = {.includes_reported = includes_reported};
     struct selkie_revocation next;
     bool are_stored = true;
     bool has_more = next_to_report(node, &report, &next);
@@ -181,9 +184,9 @@ static bool report_lines(selkie_node *node, bool has_repeats) {
     return are_stored && !node->needs_review;
 }
 
-/* P42.5: the host may write its file only after the last line, so after a failure we report all unstored revocations
- * again, with a growing delay. During that delay we still report new revocations at once, but they count as stored only
- * after the next full attempt. */
+/* P42.5: the host may write its file only when it gets the last line, so a failure can lose all lines. We therefore
+ * report all unstored revocations again, after a growing delay: a *full attempt*. During the delay we still report each
+ * new revocation at once, but only a successful full attempt marks revocations as stored. */
 bool revocations_deliver(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     const bool is_full_attempt = node->now >= revocations->store_after;

@@ -10,8 +10,8 @@
  *
  * Revocations are numbered in the order of their arrival, so one counter says how far storing or gossip has got.
  *
- * The counters are `added` (the latest number), `reported` (given to the host), `stored` (by the host) and `passed` (on
- * by gossip). A *line* is the text form of a revocation. */
+ * Four such counters have the number of the latest revocation that was `added`, `reported` to the host, `stored` by the
+ * host, and `gossiped`. A *line* is the text form of a revocation. */
 #ifndef SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 #define SELKIE_NODE_REVOCATIONS_REVOCATIONS_H
 
@@ -28,7 +28,7 @@ struct revocations {
     uint64_t added;       /* the number of the latest revocation */
     uint64_t reported;    /* the host has seen all up to this number */
     uint64_t stored;      /* the host has stored all up to this number */
-    uint64_t passed;      /* gossip is done with all up to this number */
+    uint64_t gossiped;    /* gossip is done with all up to this number */
     uint64_t store_after; /* after the host has failed to store them */
     uint64_t store_backoff_us;
     uint64_t round_after; /* of gossip */
@@ -39,7 +39,7 @@ struct revocations {
     uint64_t digests_after; /* when to send digests in payloads again */
     uint64_t bulk_after;    /* when a reply may have many datagrams again */
 
-    /* As in a peer, for all senders without a session. */
+    /* Rate limits as in struct certified_peer, which all senders without a session share. */
     uint64_t compare_after[SELKIE_AUTHORITIES_MAX], answer_after[SELKIE_AUTHORITIES_MAX];
 };
 
@@ -56,7 +56,7 @@ bool revocations_deliver(selkie_node *node);
 
 bool revocation_is_stored(const selkie_node *node, const struct held_revocation *held);
 
-/* The credential or the revocations have changed. */
+/* Makes the timer run at once. Call it after the credential or the revocations have changed. */
 void revocations_review(selkie_node *node);
 
 /* Timer. */
@@ -79,7 +79,8 @@ void revocations_receive(selkie_node *node, const struct selkie_inet *from, cons
 
 /* ---- compare.c ---- */
 
-/* Takes the digest from a datagram of node->peer, and sends the peer those that no datagram carries. */
+/* Compares the digest in a datagram of node->peer with ours. Also sends the peer our digests of the authorities that
+ * the datagrams of its session do not cover. */
 void revocations_note_digest(selkie_node *node, uint32_t digest, uint8_t payload_kind);
 
 /* Sends our digests while we accept a shared key, if they are due. */

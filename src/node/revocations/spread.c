@@ -2,7 +2,7 @@
  *
  * In each round, the revocations that are new to us go to a few random members in one *batch*, which is one payload.
  * The *announcement* is the batch from selkie_node_revoke, which goes to every member, a few in each round. Revocations
- * are numbered on arrival: `added` is the latest number, and `passed` the latest that we have gossiped. */
+ * are numbered on arrival: `added` is the latest number, and `gossiped` is the number up to which gossip is done. */
 #include "node/core/state.h"
 #include "node/revocations/revocations.h"
 
@@ -40,8 +40,8 @@ void revocations_announce(selkie_node *node, const struct authority *authority, 
     revocations->announced = (struct selkie_cursor){0};
 }
 
-/* Sends the announcement to the next few members, and empties it after the last one. P42.2: includes members that are
- * down, because the revoked member may have declared them failed or left. */
+/* Sends the announcement to the next few members, and empties it after the last member. P42.2: members that are Down
+ * get it too, because the revoked member may have falsely declared them failed or left. */
 static void announce_to_next_members(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     struct selkie_member member;
@@ -61,7 +61,7 @@ static void add_new_to_batch(const selkie_node *node, struct revocation_batch *b
         const struct authority *authority = &node->trust->authorities[i];
         for (uint32_t left = authority->revocations.count; left > 0; left--) {
             const struct held_revocation *held = authority->revocations.items[left - 1];
-            const bool is_new = held->number > node->revocations.passed;
+            const bool is_new = held->number > node->revocations.gossiped;
             if (is_new && !revocation_batch_add(node, batch, authority, held)) {
                 return;
             }
@@ -69,8 +69,9 @@ static void add_new_to_batch(const selkie_node *node, struct revocation_batch *b
     }
 }
 
-/* P42.1: sends one datagram at most, because a newcomer must not flood the members that it got its revocations from. */
-static void pass_on_new(selkie_node *node) {
+/* Sends the revocations that we have not gossiped yet to a few random members. P42.1: each member gets one datagram at
+ * most. A new member learns all revocations at once, and would otherwise flood members that already have them. */
+static void gossip_new_revocations(selkie_node *node) {
     struct revocation_batch batch = {.size = 0};
     struct selkie_inet to;
     add_new_to_batch(node, &batch);
@@ -83,11 +84,11 @@ static void pass_on_new(selkie_node *node) {
 }
 
 static bool has_gossip(const struct revocations *revocations) {
-    return revocations->passed != revocations->added || revocations->announcement.size > 0;
+    return revocations->gossiped != revocations->added || revocations->announcement.size > 0;
 }
 
-/* A round passes on the new revocations, and continues the announcement. New revocations that do not fit into the
- * round's datagram count as passed too, because repair spreads them. */
+/* A round gossips the new revocations, and sends the announcement to further members. New revocations that do not fit
+ * into the round's datagram are never gossiped: we leave them to repair (compare.c). */
 void revocations_gossip(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     if (node->trust == NULL) {
@@ -95,9 +96,9 @@ void revocations_gossip(selkie_node *node) {
     }
     if (has_gossip(revocations) && node->now >= revocations->round_after) {
         revocations->round_after = node->now + ROUND_INTERVAL;
-        if (revocations->passed != revocations->added) {
-            pass_on_new(node);
-            revocations->passed = revocations->added;
+        if (revocations->gossiped != revocations->added) {
+            gossip_new_revocations(node);
+            revocations->gossiped = revocations->added;
         }
         announce_to_next_members(node);
     }

@@ -8,6 +8,7 @@
  * engine encodes a change of data (P18.4, P18.5). */
 static void send_data(selkie_node *node, const struct selkie_inet *to, const struct selkie_inet *identity,
                       uint32_t version, const void *data, size_t size) {
+    /* The packet has 0 updates, in two bytes. The third byte says that changes of member data follow. */
     static const unsigned char no_updates_and_changes[] = {0, 0, 3};
     if (node_has_announced_leave(node)) { /* the packet would show us alive (P11.9) */
         return;

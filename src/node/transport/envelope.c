@@ -10,23 +10,24 @@
 
 /* ---- Sending ---- */
 
-/* P31.23: returns false until we have the receiver's member data: it may not be a member yet, or have another address
- * than the one that we send to. A payload that has to be bound then draws a challenge, and travels in the answer. */
-static bool binds_receiver(const selkie_node *node, const struct selkie_inet *to, const unsigned char *payload) {
+/* Returns true if we bind this payload to `to`. P31.23: we do so only once we have member data for that address. Until
+ * then the receiver may advertise another address, and so could not decrypt a bound payload. We then send the payload
+ * unbound: the receiver challenges us, and gets it inside our answer. */
+static bool can_bind_to_receiver(const selkie_node *node, const struct selkie_inet *to, const unsigned char *payload) {
     size_t size;
-    return payload_is_bound(payload) && selkie_member_data(node->engine, to, &size) != NULL;
+    return payload_must_be_bound(payload) && selkie_member_data(node->engine, to, &size) != NULL;
 }
 
-/* Encrypts a payload under the shared key, and returns the datagram's size. Keeps a copy if the receiver may answer
- * with a challenge that asks for the payload again. P31.9: pads short payloads, so that such a challenge is no larger
- * than our datagram (no amplification). */
+/* Encrypts a payload under the shared key, and returns the datagram's size. Keeps a copy if we may have to resend the
+ * payload after a challenge. P31.9: pads a short payload to the size of a challenge, so that the challenge does not
+ * amplify traffic. */
 static size_t seal(selkie_node *node, unsigned char *datagram, const struct selkie_inet *to,
                    const unsigned char *payload, size_t size) {
     struct nonce nonce = sent_next_nonce(node);
     unsigned char padded[HANDSHAKE_SIZE] = {0};
-    bool binds = binds_receiver(node, to, payload);
-    const bool will_draw_challenge = payload_is_bound(payload) && !binds;
-    if (payload_is_kept(payload) || will_draw_challenge) {
+    bool binds = can_bind_to_receiver(node, to, payload);
+    const bool expects_challenge = payload_must_be_bound(payload) && !binds;
+    if (payload_is_kept(payload) || expects_challenge) {
         sent_keep(&node->sent, nonce.counter, to, payload, size);
     }
     if (size < sizeof padded && payload_is_padded(payload)) {
@@ -60,20 +61,21 @@ static void send_without_session(selkie_node *node, const struct selkie_inet *to
     output_send(node, to, datagram, datagram_size);
 }
 
-/* P40.20: we have both a certificate and a shared key. A member with unsigned data gets the payload under the key, and
- * one with signed data in a session. If we cannot be sure, we send both. That includes Me, because the Who may have
- * come from a process without a certificate that has replaced a member with one. */
+/* Sends a payload while we have both a certificate and a shared key (P40.20). A member with unsigned data gets it under
+ * the key, and a member with signed data in a pairwise session. If we cannot be sure what the receiver accepts, we send
+ * it both ways: if we have no data of the receiver, if its session is unanswered, or if the payload is Me. Me answers a
+ * Who, which may be from a new process without a certificate at the address of a member that had one. */
 static void send_during_migration(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                   size_t size) {
     struct signed_data data;
     size_t data_size;
-    const bool is_stranger = selkie_member_data(node->engine, to, &data_size) == NULL;
-    const bool has_signed_data = !is_stranger && signed_data_find(node, to, &data);
-    if (payload[0] == PAYLOAD_HANDSHAKE || (!is_stranger && !has_signed_data)) {
+    const bool lacks_member_data = selkie_member_data(node->engine, to, &data_size) == NULL;
+    const bool has_signed_data = !lacks_member_data && signed_data_find(node, to, &data);
+    if (payload[0] == PAYLOAD_HANDSHAKE || (!lacks_member_data && !has_signed_data)) {
         send_without_session(node, to, payload, size);
         return;
     }
-    if (is_stranger || payload[0] == PAYLOAD_ME || pairwise_is_silent(node, to)) {
+    if (lacks_member_data || payload[0] == PAYLOAD_ME || pairwise_is_unanswered(node, to)) {
         send_without_session(node, to, payload, size);
     }
     pairwise_send(node, to, payload, size);
@@ -96,15 +98,15 @@ static const char *guess_cause(const selkie_node *node, const struct opened *ope
     if (!trust_accepts_unsigned(node)) {
         return "it uses a shared key, and this member accepts only credentials";
     }
-    return opened->names_receiver ? "does it have another key, or is it for another member?"
-                                  : "does it have another key or cluster name?";
+    return opened->is_bound_to_receiver ? "does it have another key, or is it for another member?"
+                                        : "does it have another key or cluster name?";
 }
 
 /* Decrypts a datagram under the shared key into `opened`. If that fails, reports the likely cause and returns false. */
 static bool open_sealed(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
                         struct opened *opened) {
     bool fits = size > SEALED_OVERHEAD && size <= sizeof opened->buffer + SEALED_OVERHEAD;
-    opened->names_receiver = datagram[0] == SEALED_FOR_ONE;
+    opened->is_bound_to_receiver = datagram[0] == SEALED_FOR_ONE;
     opened->kind = datagram[0] == SEALED_FOR_ALL ? OPENED_DISCOVERY : OPENED_WITH_KEY;
     opened->authority = NULL;
     if (!fits || !keys_open(&node->keys, datagram, size, node_self(node), &opened->nonce, opened->buffer)) {

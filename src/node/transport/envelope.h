@@ -2,8 +2,9 @@
  * 31 and 40 of docs/protocol/ have the formats.
  *
  * To *seal* a payload is to encrypt it, and to *open* a datagram is to extract its payload. A payload is *bound* if the
- * encryption covers the receiver's address, so that no other member can decrypt it. A datagram *draws* the reply that
- * it causes. */
+ * encryption covers the receiver's address, so that no other member can decrypt it. A receiver that does not know our
+ * session, or gets a payload unbound that must be bound, drops the payload and sends a *challenge*. We then resend the
+ * payload inside our answer (handshake.h). */
 #ifndef SELKIE_NODE_TRANSPORT_ENVELOPE_H
 #define SELKIE_NODE_TRANSPORT_ENVELOPE_H
 

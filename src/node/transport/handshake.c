@@ -13,9 +13,9 @@
 #define FAR_BEHIND_PACKETS 16u
 
 enum {
-    FLAG_CHALLENGE = 1, /* return `challenge`, and resend the payload `missed` */
+    FLAG_CHALLENGE = 1, /* return `challenge`, and resend the payload that had `counter` */
     FLAG_ANSWER = 2,    /* `answer` is your challenge */
-    FLAG_USED = 8       /* counters up to `missed` of your session `challenge` are used */
+    FLAG_USED = 8       /* we have seen your session `challenge` up to `counter` */
 };
 
 _Static_assert(crypto_shorthash_KEYBYTES == sizeof((selkie_node *)0)->handshake_secret, "a key of SipHash");
@@ -38,7 +38,7 @@ struct handshake {
     uint8_t flags;
     uint64_t challenge; /* with FLAG_USED: the receiver's session */
     uint64_t answer;    /* without FLAG_ANSWER: the session of the packet that was dropped */
-    uint64_t missed;    /* the counter of the packet that was dropped; 0: none */
+    uint64_t counter;   /* of the packet that was dropped; 0: none. With FLAG_USED: the highest seen */
 };
 
 static void put_handshake(struct selkie_writer *writer, const struct handshake *handshake) {
@@ -46,7 +46,7 @@ static void put_handshake(struct selkie_writer *writer, const struct handshake *
     selkie_put_u8(writer, handshake->flags);
     selkie_put_u64(writer, handshake->challenge);
     selkie_put_u64(writer, handshake->answer);
-    selkie_put_u64(writer, handshake->missed);
+    selkie_put_u64(writer, handshake->counter);
 }
 
 static void send_handshake(selkie_node *node, const struct selkie_inet *to, const struct handshake *handshake,
@@ -60,35 +60,39 @@ static void send_handshake(selkie_node *node, const struct selkie_inet *to, cons
 }
 
 /* Parses a handshake, and leaves the reader at the payload that may follow it. Returns false if it is too short. The
- * sender may have truncated a challenge to prevent amplification. Then `missed`, the counter of the dropped packet, is
- * absent, and we set it to 0. */
+ * last field may be cut off, because senders truncate some challenges to prevent amplification. We then set it to 0,
+ * which asks for no payload. */
 static bool read_handshake(struct handshake *handshake, struct selkie_reader *reader) {
     uint8_t kind;
     if (!selkie_get_u8(reader, &kind) || !selkie_get_u8(reader, &handshake->flags) ||
         !selkie_get_u64(reader, &handshake->challenge) || !selkie_get_u64(reader, &handshake->answer)) {
         return false;
     }
-    if (!selkie_get_u64(reader, &handshake->missed)) {
-        handshake->missed = 0;
+    if (!selkie_get_u64(reader, &handshake->counter)) {
+        handshake->counter = 0;
         reader->left = 0;
     }
     return true;
 }
 
-/* P31.15, P31.16: the field `answer` carries the session of the dropped datagram. The challenge to a bound datagram is
- * truncated to that datagram's size, to prevent amplification. Other challenges are complete, because the dropped
- * payload may be acceptable only inside the answer, which needs `missed`. */
+/* P31.15: besides the challenge, the payload says which datagram we have dropped, so that its sender can resend the
+ * payload. The field `answer`, which a challenge does not otherwise use, has the datagram's session, and the last field
+ * has its counter.
+ *
+ * P31.16: if the dropped payload was bound and is shorter than ours, we truncate ours to that size, to prevent
+ * amplification. That cuts off the counter: the sender can still answer, but resends nothing. We do not truncate for a
+ * payload that was not bound, because it may be acceptable only when it is resent inside the answer. */
 void handshake_challenge(selkie_node *node, const struct selkie_inet *to, const struct opened *opened) {
     const struct nonce *nonce = &opened->nonce;
     const struct handshake handshake = {.flags = FLAG_CHALLENGE,
                                         .challenge = challenge_for(node, nonce->session, to),
                                         .answer = nonce->session,
-                                        .missed = nonce->counter};
+                                        .counter = nonce->counter};
     unsigned char bytes[HANDSHAKE_SIZE];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     put_handshake(&writer, &handshake);
     node->stats.greetings_sent++;
-    const bool is_truncated = opened->names_receiver && opened->size < sizeof bytes;
+    const bool is_truncated = opened->is_bound_to_receiver && opened->size < sizeof bytes;
     envelope_send(node, to, bytes, is_truncated ? opened->size : sizeof bytes);
 }
 
@@ -99,23 +103,22 @@ uint64_t handshake_missed(const selkie_node *node, const struct opened *opened) 
         return 0;
     }
     const bool is_challenge = (handshake.flags & (FLAG_CHALLENGE | FLAG_ANSWER)) == FLAG_CHALLENGE;
-    return is_challenge && handshake.answer == node->sent.session ? handshake.missed : 0;
+    return is_challenge && handshake.answer == node->sent.session ? handshake.counter : 0;
 }
 
-static bool requests_resend(const selkie_node *node, const struct handshake *handshake) {
+static bool asks_for_resend(const selkie_node *node, const struct handshake *handshake) {
     return (handshake->flags & FLAG_ANSWER) == 0 && handshake->answer == node->sent.session;
 }
 
-/* Returns the peer's challenge to it. P31.17: the answer carries the payload that the peer dropped (the one with the
- * counter `missed`), if we still have it. Unless the peer has already proved that `peer_session` is live at its
- * address, the answer also carries our own challenge. */
+/* Sends the answer to the peer's challenge. P31.17: we append the payload that the peer has dropped, if we still have
+ * it. Unless the peer has already proved `peer_session` at its address, we also add a challenge of our own. */
 static void answer_challenge(selkie_node *node, const struct selkie_inet *to, const struct handshake *theirs,
                              uint64_t peer_session, bool is_peer_proved) {
     struct handshake handshake = {.flags = FLAG_ANSWER, .answer = theirs->challenge};
     size_t size = 0;
-    const void *payload = requests_resend(node, theirs) ? sent_take(&node->sent, theirs->missed, to, &size) : NULL;
+    const void *payload = asks_for_resend(node, theirs) ? sent_take(&node->sent, theirs->counter, to, &size) : NULL;
     if (payload != NULL) {
-        handshake.missed = theirs->missed;
+        handshake.counter = theirs->counter;
     }
     if (!is_peer_proved) {
         handshake.flags |= FLAG_CHALLENGE;
@@ -124,8 +127,9 @@ static void answer_challenge(selkie_node *node, const struct selkie_inet *to, co
     send_handshake(node, to, &handshake, payload, size);
 }
 
-/* Adds the session of a sender that has answered correctly. Returns NULL if there is no memory. P31.25: evicting a
- * session changes the secret, so that a recorded answer cannot bring it back with an empty window. */
+/* Adds the session of a sender that has answered correctly. Returns NULL if there is no memory. P31.25: if we evict
+ * another session to make space, we change the secret of our challenges. Otherwise a recorded answer could add that
+ * session again with an empty replay window, and its old datagrams would be accepted a second time. */
 static struct session *add_session(selkie_node *node, const struct nonce *nonce) {
     uint32_t maximum = SESSIONS_SPARE + 2 * selkie_member_count(node->engine);
     while (sessions_evict(node, maximum)) {
@@ -144,23 +148,26 @@ static void accept_counter(selkie_node *node, struct session *session, uint64_t 
     sessions_touch(&node->sessions, session);
 }
 
-/* P31.27: if a peer has seen higher counters of our session than we have sent, this machine was restored from a VM
- * snapshot, and all its datagrams would look like replays. */
+/* Handles FLAG_USED, with which a peer tells us the highest counter that it has seen in our session. P31.27: if we have
+ * not reached that counter yet, this machine was restored from a VM snapshot. Our next datagrams would look like
+ * replays, so we start a new session. */
 static void receive_used_counters(selkie_node *node, const struct handshake *handshake) {
-    if (handshake->challenge == node->sent.session && handshake->missed > node->sent.counter) {
+    if (handshake->challenge == node->sent.session && handshake->counter > node->sent.counter) {
         node->sent.restores++;
         sent_new_session(node, 0);
     }
 }
 
-static bool is_bound_to(const struct session *session, const struct selkie_inet *address) {
+static bool is_proved_at(const struct session *session, const struct selkie_inet *address) {
     return session != NULL && selkie_inet_same_address(&session->address, address);
 }
 
-/* Handles a handshake, which may answer our challenge, challenge us, and tell us that our counters are used. `session`
- * is NULL if we do not know the sender's session. Returns true if the handshake has a correct answer and carries a
- * resent payload that is new; `opened` then points to that payload. A correct answer cannot be older than our last
- * eviction of a session, so even a late one is safe to accept once. */
+/* Handles a handshake, which can do three things: answer our challenge, challenge us, and tell us that it has already
+ * seen our counters. `session` is NULL if we do not know the sender's session. Returns true if the answer is correct
+ * and is followed by a resent payload that we have not had; `opened` then points to that payload.
+ *
+ * Even a late answer is safe to accept. It could only be an unnoticed replay if we had evicted its session, and each
+ * eviction changes our secret, which makes earlier answers wrong. */
 static bool receive_handshake(selkie_node *node, const struct selkie_inet *from, const struct nonce *nonce,
                               struct session *session, struct opened *opened) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
@@ -177,9 +184,9 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
         if (session == NULL) {
             return false;
         }
-        sessions_bind(node, session, from);
+        sessions_set_address(node, session, from);
     }
-    bool is_peer_proved = is_bound_to(session, from);
+    bool is_peer_proved = is_proved_at(session, from);
     if (is_peer_proved) {
         accept_counter(node, session, nonce->counter);
     }
@@ -194,8 +201,8 @@ static bool receive_handshake(selkie_node *node, const struct selkie_inet *from,
     if (!is_answer_correct || reader.left == 0 || *reader.next == PAYLOAD_HANDSHAKE) {
         return false;
     }
-    /* P31.20: the missed payload is older than the handshake, and counts once. */
-    return replay_window_accept(&session->window, handshake.missed);
+    /* P31.20: the resent payload counts under the counter of the dropped datagram, so that it is accepted only once. */
+    return replay_window_accept(&session->window, handshake.counter);
 }
 
 /* ---- All packets ---- */
@@ -234,29 +241,31 @@ static bool is_acceptable(const struct session *session, const struct selkie_ine
     if (is_engine_packet(opened)) {
         return true; /* P31.22: the engine replies to the member in the header, so any source address will do */
     }
-    if (payload_is_bound(opened->payload) && !opened->names_receiver) {
+    if (payload_must_be_bound(opened->payload) && !opened->is_bound_to_receiver) {
         return false; /* P31.23: it may have been meant for another member */
     }
-    /* P31.22: the reply goes to the source address. */
-    return is_bound_to(session, from);
+    /* P31.22: a reply to any other payload goes to the source address, so the session must be proved there. */
+    return is_proved_at(session, from);
 }
 
-/* Reports a datagram whose counter we have already seen. P31.26: if the counter is far behind, the sender may have been
- * restored from a VM snapshot, so we tell it our highest counter of its session, and it starts a new one. Duplicates
- * made by the network are not far behind. We never reply to a handshake, or two restored machines would reply to each
- * other forever, nor to a payload that is smaller than the reply (no amplification). */
+/* Reports a datagram whose counter we have already seen. P31.26: if the counter is far behind, the datagram is no
+ * duplicate made by the network, and its sender may have been restored from a VM snapshot. So we tell the sender the
+ * highest counter that we have seen, which makes such a sender start a new session.
+ *
+ * We do not reply to a handshake, or two restored machines would reply to each other forever. Nor do we reply to a
+ * payload that is smaller than the reply, which would amplify traffic. */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct session *session,
                           const struct nonce *nonce, const struct opened *opened) {
     const struct handshake handshake = {
-        /* With FLAG_USED, `challenge` carries the session, and `missed` its highest counter. */
+        /* With FLAG_USED, the fields carry the sender's session, and the highest counter that we have seen in it. */
         .flags = FLAG_USED,
         .challenge = session->id,
-        .missed = session->window.highest};
+        .counter = session->window.highest};
     problem_report(node, PROBLEM_REPLAY, from, NULL);
     if (opened->payload[0] == PAYLOAD_HANDSHAKE || opened->size < HANDSHAKE_SIZE) {
         return;
     }
-    if (is_bound_to(session, from) && session->window.highest - nonce->counter >= FAR_BEHIND_PACKETS) {
+    if (is_proved_at(session, from) && session->window.highest - nonce->counter >= FAR_BEHIND_PACKETS) {
         send_handshake(node, from, &handshake, NULL, 0);
     }
 }

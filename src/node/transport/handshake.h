@@ -2,14 +2,19 @@
  * sender has proved that it is alive now, and only by the member that it was sent to.
  *
  * Each node encrypts under its own random session. A datagram of an unknown session is dropped, and its sender gets a
- * challenge: a keyed hash of that session and the source address. The sender returns the challenge together with the
- * dropped payload. The key changes whenever a session is evicted, so a recorded answer is useless. ../README.md has a
- * diagram.
+ * *challenge*: a keyed hash of that session and the source address. The sender's *answer* returns the challenge,
+ * together with the dropped payload. That *proves* the session at that address. The key changes whenever a session is
+ * evicted, so a recorded answer is useless. ../README.md has a diagram.
  *
- * All receivers see the same session, so a datagram must name its receiver. Packets of the engine do that in their
- * header. Other payloads are bound to the receiver's address (payloads.h), or travel inside the answer to the
- * receiver's challenge. Only handshakes, Who and Me are exempt. An unverified address never gets a reply that is larger
- * than its datagram. */
+ * A sender uses one session for all receivers, so a datagram that was recorded on its way to one member could be
+ * replayed to another. Therefore packets of the engine name their receiver in their header. Other payloads must be
+ * *bound*, which means encrypted so that only their receiver can decrypt them (payloads.h), or must travel inside the
+ * answer to the receiver's challenge. Only handshakes, Who and Me are exempt.
+ *
+ * A source address can be forged, and a reply that is larger than its cause would *amplify* an attack on that address.
+ * So senders pad short payloads to the size of a challenge, and we truncate the challenge to a short bound payload.
+ *
+ * The statistic greetings_sent counts the handshake payloads that we send, challenges included. */
 #ifndef SELKIE_NODE_TRANSPORT_HANDSHAKE_H
 #define SELKIE_NODE_TRANSPORT_HANDSHAKE_H
 
@@ -18,8 +23,9 @@
 /* Draws the secret for challenges. */
 void handshake_init(selkie_node *node);
 
-/* Returns true if `opened` has a payload to handle: one that is no replay, and is meant for us. After a handshake, that
- * is the resent payload inside it. Otherwise the datagram has been dealt with. */
+/* Returns true if `opened` has a payload for the caller to handle: one that is no replay, and is meant for us. If the
+ * datagram is a handshake, `opened` then points to the resent payload inside it. Returns false if nothing is left to
+ * do. */
 bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened);
 
 /* Sends a challenge to the sender of a datagram, which also requests the payload again. */

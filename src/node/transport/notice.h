@@ -1,5 +1,5 @@
-/* Notices: gossip packets of the engine with a single update, usually that a member is Down. TurnUndead says that about
- * its receiver.
+/* A *notice* is a Gossip packet of the engine with a single update, usually that a member is Down. The engine's
+ * TurnUndead packet also counts as a notice: it says that its receiver is Down.
  *
  * A member that considers us Down replies to our packets with a notice. Members that leave at the same time send each
  * other notices of their own leave; otherwise each would wait for the other's confirmation. */

@@ -27,7 +27,7 @@ struct opened {
     size_t size;                  /* at least 1 */
 
     /* Under a shared key. */
-    bool names_receiver; /* it is bound to our address */
+    bool is_bound_to_receiver; /* the encryption covers our address */
     struct nonce nonce;
 
     /* In a session. */

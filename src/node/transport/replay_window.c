@@ -57,7 +57,7 @@ static uint32_t hash_address(const struct selkie_inet *address) {
     return hash ^ hash >> 16;
 }
 
-static void unbind_session(selkie_node *node, struct session *session) {
+static void clear_session_address(selkie_node *node, struct session *session) {
     if (selkie_inet_port(&session->address) != 0) {
         hash_table_remove(&node->sessions.by_address, &session->by_address, &node->allocator);
         session->address = (struct selkie_inet){.port = {0}};
@@ -75,18 +75,18 @@ struct session *sessions_at(const struct sessions *sessions, const struct selkie
 
 /* P31.21: an address has one session, so the former session there loses the address, and becomes the first to be
  * evicted. The port 0 stands for no address. */
-void sessions_bind(selkie_node *node, struct session *session, const struct selkie_inet *address) {
+void sessions_set_address(selkie_node *node, struct session *session, const struct selkie_inet *address) {
     struct sessions *sessions = &node->sessions;
     struct session *former = sessions_at(sessions, address);
     if (former == session) {
         return;
     }
     if (former != NULL) {
-        unbind_session(node, former);
+        clear_session_address(node, former);
         list_remove(&sessions->by_use, &former->by_use);
         list_prepend(&sessions->by_use, &former->by_use);
     }
-    unbind_session(node, session);
+    clear_session_address(node, session);
     if (selkie_inet_port(address) != 0) {
         session->address = *address;
         hash_table_add(&sessions->by_address, &session->by_address, hash_address(address), &node->allocator);
@@ -122,7 +122,7 @@ bool sessions_evict(selkie_node *node, uint32_t maximum) {
         return false;
     }
     struct session *oldest = LIST_POP(&sessions->by_use, struct session, by_use);
-    unbind_session(node, oldest);
+    clear_session_address(node, oldest);
     hash_table_remove(&sessions->by_id, &oldest->by_id, &node->allocator);
     node_release(node, oldest, sizeof *oldest);
     return true;

@@ -1,8 +1,9 @@
 /* Replay protection: for each sender's session, the highest counter and a sliding window of the counters below it, as
  * in IPsec (RFC 4303, section 3.4.3). handshake.h decides which sessions are added.
  *
- * A session is bound to the address at which its sender has proved that it receives datagrams. Only the latest session
- * is bound to an address, so datagrams that were recorded before a restart have no effect after it. */
+ * A session's *address* is where its sender has proved that it receives datagrams. Only the latest session at an
+ * address keeps that address, and we accept no payloads of a session without one. So datagrams that were recorded
+ * before their sender restarted have no effect afterwards. */
 #ifndef SELKIE_NODE_TRANSPORT_REPLAY_WINDOW_H
 #define SELKIE_NODE_TRANSPORT_REPLAY_WINDOW_H
 
@@ -44,11 +45,11 @@ struct session *sessions_find(const struct sessions *sessions, uint64_t id);
 /* Adds a session whose window starts after the counter `base`. Returns NULL if there is no memory. */
 struct session *sessions_add(selkie_node *node, uint64_t id, uint64_t base);
 
-/* Returns the session that is bound to an address, or NULL. */
+/* Returns the session that has this address, or NULL. */
 struct session *sessions_at(const struct sessions *sessions, const struct selkie_inet *address);
 
-/* Binds a session to an address, and unbinds the previous session there. */
-void sessions_bind(selkie_node *node, struct session *session, const struct selkie_inet *address);
+/* Gives a session this address, and takes the address away from the previous session there. */
+void sessions_set_address(selkie_node *node, struct session *session, const struct selkie_inet *address);
 
 /* Makes this the last session to be evicted. */
 void sessions_touch(struct sessions *sessions, struct session *session);

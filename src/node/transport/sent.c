@@ -82,9 +82,9 @@ void sent_keep_for_session(selkie_node *node, uint64_t counter, uint64_t label, 
     node->sent.packets[counter % SENT_PACKETS].sent_at = node->now;
 }
 
-/* P40.13: after a Reset, the peer's notice that it has lost a pairwise session, we resend the payload that it names, if
- * that is recent. `label` identifies the datagram: the peer's ID of the session plus the datagram's counter. Copies the
- * payload, forgets it, and returns its size, or 0 if it is not kept. */
+/* Finds the payload that a Reset asks us to resend (P40.13). A Reset is a peer's notice that it has lost a pairwise
+ * session. `label` identifies the datagram: it is the sum of the peer's ID for the session and the datagram's counter.
+ * If we have kept the payload and it is recent, copies it, forgets it, and returns its size. Otherwise returns 0. */
 size_t sent_take_for_session(selkie_node *node, uint64_t label, const struct selkie_inet *to, void *payload) {
     for (unsigned i = 0; i < SENT_PACKETS; i++) {
         const struct sent_packet *packet = &node->sent.packets[i];

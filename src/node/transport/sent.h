@@ -23,7 +23,7 @@ struct sent {
         struct selkie_inet to;
         uint16_t size;
         uint64_t label;      /* in a pairwise session: the receiver's ID plus the session's counter */
-        uint64_t sent_at;    /* the same */
+        uint64_t sent_at;    /* set only in a pairwise session */
     } packets[SENT_PACKETS]; /* by counter % SENT_PACKETS */
 };
 
@@ -47,10 +47,12 @@ void sent_keep(struct sent *sent, uint64_t counter, const struct selkie_inet *to
  * returns NULL. The payload is valid until the next sent_keep. */
 const void *sent_take(struct sent *sent, uint64_t counter, const struct selkie_inet *to, size_t *size);
 
-/* The same for pairwise sessions, which have counters of their own. The second copies the payload and returns its size,
- * or 0. */
+/* Like sent_keep, for a payload in a pairwise session. Such a session has its own counters, so the payload is found by
+ * `label`: the sum of the peer's ID for the session and the datagram's counter. */
 void sent_keep_for_session(selkie_node *node, uint64_t counter, uint64_t label, const struct selkie_inet *to,
                            const void *payload, size_t size);
+
+/* Removes the payload with this label, copies it, and returns its size. Returns 0 if it is not kept. */
 size_t sent_take_for_session(selkie_node *node, uint64_t label, const struct selkie_inet *to, void *payload);
 
 #endif

@@ -100,14 +100,14 @@ static void an_address_has_one_session(void **state) {
     for (unsigned i = 0; i < SESSIONS; i++) {
         placed[i] = sessions_add(node, id(i), 1);
         selkie_inet_set_port(&address, (uint16_t)(1 + i % (SESSIONS / 2)));
-        sessions_bind(node, placed[i], &address);
+        sessions_set_address(node, placed[i], &address);
     }
     for (unsigned i = 0; i < SESSIONS; i++) {
         assert_int_equal(selkie_inet_port(&placed[i]->address), i < SESSIONS / 2 ? 0 : 1 + i % (SESSIONS / 2));
     }
     for (unsigned i = 1; i <= 2; i++) { /* it comes back, and moves */
         address = placed[SESSIONS - i]->address;
-        sessions_bind(node, placed[0], &address);
+        sessions_set_address(node, placed[0], &address);
     }
     assert_int_equal(selkie_inet_port(&placed[0]->address), SESSIONS / 2 - 1);
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 1]->address), 0);

@@ -102,7 +102,7 @@ static size_t put_line(char *line, size_t capacity, const char *service, const c
 }
 
 /* Returns true if we have more than one instance of this service. */
-static bool has_other_instances(const struct selkie_node_member *self, const char *service) {
+static bool has_several_instances(const struct selkie_node_member *self, const char *service) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
     unsigned count = 0;
@@ -116,13 +116,14 @@ static bool has_other_instances(const struct selkie_node_member *self, const cha
 
 enum { INSTANCE_LABEL_SIZE = SERVICE_NAME_MAX + 1 + SELKIE_INET_TEXT_SIZE };
 
-/* Writes the name by which the host knows an instance: "web", or if the service has several instances "web:8081" or
- * "web:172.17.0.2:80". The short form is all that a host knows which does not use instances. */
+/* Writes the name by which the host knows an instance. That is "web:8081" or "web:172.17.0.2:80" if the service has
+ * several instances, and otherwise just "web", because a host that does not use the calls for instances knows only the
+ * service's name. */
 static void write_instance_label(const struct selkie_node_member *self, const struct selkie_node_instance *instance,
                                  char label[INSTANCE_LABEL_SIZE]) {
     char address[SELKIE_INET_TEXT_SIZE];
     unsigned port = selkie_inet_port(&instance->address);
-    if (port == 0 || !has_other_instances(self, instance->service)) {
+    if (port == 0 || !has_several_instances(self, instance->service)) {
         snprintf(label, INSTANCE_LABEL_SIZE, "%s", instance->service);
     } else if (instance->has_own_address) {
         snprintf(label, INSTANCE_LABEL_SIZE, "%s:%s", instance->service,
@@ -155,7 +156,7 @@ size_t service_query_answer(const selkie_node *node, char *answer, size_t capaci
 
 /* ---- selkie:credentials ---- */
 
-static const char *describe_set(const selkie_node *node, const struct revocation_set *set) {
+static const char *storage_state_of_set(const selkie_node *node, const struct revocation_set *set) {
     for (uint32_t i = 0; i < set->count; i++) {
         if (!revocation_is_stored(node, set->items[i])) {
             return "held";
@@ -164,10 +165,10 @@ static const char *describe_set(const selkie_node *node, const struct revocation
     return "stored";
 }
 
-/* Writes a `holder` line about a member with the certified name that a revocation is for, and returns its size, or 0 if
- * there is no such member. The revocation is given by `authority`, `name` and `before`. We prefer a member that it has
- * "missed": one whose certificate is valid, and has another authority or a serial above `before`. Otherwise the first
- * member is described as "known". */
+/* Writes a `holder` line about one member with the certified name `name`, and returns its size, or 0 if there is no
+ * such member. The asker wants to know whether its revocation, given by `authority`, `name` and `before`, has missed a
+ * certificate. So we look for a member whose certificate is still valid, and has another authority or a serial above
+ * `before`, and describe it as "missed". If there is none, we describe the first member with the name as "known". */
 static size_t describe_holder(const selkie_node *node, uint64_t authority, const char *name, uint64_t before,
                               char *text, size_t capacity) {
     struct selkie_cursor cursor = {0};
@@ -193,9 +194,9 @@ static size_t describe_holder(const selkie_node *node, uint64_t authority, const
     return size;
 }
 
-/* Answers the payload "FINGERPRINT NAME BEFORE", which names a revocation. Writes whether the host has "stored" that
- * revocation or a higher one, whether it is only "held" in memory, or "missing", and then a line about a member with
- * that name. Returns the size. */
+/* Answers the payload "FINGERPRINT NAME BEFORE", which names a revocation, and returns the answer's size. The first
+ * line says whether we have that revocation, or one with a higher BEFORE: "stored" by the host, "held" only in memory,
+ * or "missing". The second line describes a member with that certified name, if there is one. */
 static size_t describe_revocation(const selkie_node *node, const char *payload, char *text, size_t capacity) {
     char name[CERTIFIED_NAME_MAX + 1] = "", *end;
     const struct authority *authority = trust_find_authority(node, strtoull(payload, &end, 16));
@@ -234,7 +235,7 @@ size_t credential_query_answer(const selkie_node *node, const struct selkie_node
         const struct revocation_set *set = &node->trust->authorities[i].revocations;
         authority_fingerprint(node->trust->authorities[i].id, fingerprint);
         size += (size_t)snprintf(text + size, sizeof text - size, "authority %s %" PRIu32 " %08" PRIx32 " %s\n",
-                                 fingerprint, set->count, set->digest, describe_set(node, set));
+                                 fingerprint, set->count, set->digest, storage_state_of_set(node, set));
     }
     if (incoming->payload_size > 0) {
         size += describe_revocation(node, incoming->payload, text + size, sizeof text - size);

@@ -28,7 +28,7 @@ struct absentee {
 
 #define ALIVE UINT64_MAX /* left_ms of a member that has not left */
 
-static size_t count_all(const selkie_node *node) {
+static size_t count_remembered_and_self(const selkie_node *node) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
     size_t count = 1; /* this node */
@@ -38,9 +38,10 @@ static size_t count_all(const selkie_node *node) {
     return count;
 }
 
-/* Lists this node and all members that we remember, except the failed ones, and returns their number. `left_ms` is
- * ALIVE for those that have not left. They are listed because they show that a member with their name has returned. */
-static size_t list_all(const selkie_node *node, struct absentee *members) {
+/* Lists this node and all members that we remember, except the failed ones, and returns their number. Members that have
+ * not left get the `left_ms` ALIVE. They are no absentees, but the caller needs their names, to recognise a member that
+ * has left and returned at another address. */
+static size_t list_absentee_candidates(const selkie_node *node, struct absentee *members) {
     struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
     size_t count = 0;
@@ -78,12 +79,15 @@ static void insert_by_departure(struct absentee members[ABSENTEES_MAX], size_t c
     }
 }
 
-/* Of several members with the same name, only the last to leave is an absentee, and only if none is alive. */
+/* Copies the absentees in `all` to `members`, and returns their total number. `all` is sorted by name, and within a
+ * name by departure, latest first, with live members before all others. Only the first entry of each name can be an
+ * absentee, because the other entries are earlier runs of the same member. That does not apply to members without a
+ * name. */
 static size_t select_absentees(const struct absentee *all, size_t all_count, struct absentee members[ABSENTEES_MAX]) {
     size_t count = 0;
     for (size_t i = 0; i < all_count; i++) {
-        bool came_back = i > 0 && all[i].name[0] != '\0' && strcmp(all[i].name, all[i - 1].name) == 0;
-        if (all[i].left_ms != ALIVE && !came_back) {
+        bool has_later_run = i > 0 && all[i].name[0] != '\0' && strcmp(all[i].name, all[i - 1].name) == 0;
+        if (all[i].left_ms != ALIVE && !has_later_run) {
             insert_by_departure(members, count++, &all[i]);
         }
     }
@@ -92,23 +96,24 @@ static size_t select_absentees(const struct absentee *all, size_t all_count, str
 
 /* Lists the absentees by time of departure, oldest first, because those lack the most keys. *count is their total
  * number, of which at most ABSENTEES_MAX are written. Returns false if out of memory. */
-static bool key_absentees_list(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count) {
-    size_t size = count_all(node) * sizeof *members;
+static bool list_absentees(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count) {
+    size_t size = count_remembered_and_self(node) * sizeof *members;
     struct absentee *all = node_allocate(node, size);
     if (all == NULL) {
         return false;
     }
-    size_t all_count = list_all(node, all);
+    size_t all_count = list_absentee_candidates(node, all);
     qsort(all, all_count, sizeof *all, compare_by_name);
     *count = select_absentees(all, all_count, members);
     node_release(node, all, size);
     return true;
 }
 
-/* Writes the indexes of our keys that a member has if it left at `left_ms`: those that were added by then. Returns
- * their number. The key that the member encrypts with is moved to the front: it is the one whose use as the primary key
- * ended soonest after `left_ms`. The use of our primary key, at index 0, has not ended, so it counts as ending last. */
-static size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint32_t indexes[SELKIE_KEYS_MAX]) {
+/* Writes the indexes of our keys that a member still has if it left at `left_ms`: those that had been added by then.
+ * Returns their number. The first index is that of the key with which the member encrypts, which was the primary key
+ * when it left. Of the keys that were primary until `left_ms` or later, that is the one whose use ended first. Our own
+ * primary key, at index 0, is still in use, so it counts as ending last. */
+static size_t list_keys_of_absentee(const selkie_node *node, uint64_t left_ms, uint32_t indexes[SELKIE_KEYS_MAX]) {
     const struct keys *keys = &node->keys;
     uint64_t earliest_end_ms = UINT64_MAX;
     size_t count = 0;
@@ -133,7 +138,7 @@ static size_t key_absentees_keys(const selkie_node *node, uint64_t left_ms, uint
 struct plan {
     struct selkie_keys keys;
     unsigned char key[SELKIE_KEY_SIZE];
-    bool is_done; /* the change has no effect, because it was applied before */
+    bool changes_nothing; /* the keys are already as requested */
 };
 
 static unsigned char *key_at(struct selkie_keys *keys, size_t index) {
@@ -159,8 +164,8 @@ static const char *prepare_install(struct plan *plan, const char *digits) {
     }
     memcpy(plan->key, given.bytes, sizeof plan->key);
     sodium_memzero(&given, sizeof given);
-    plan->is_done = find_key(&plan->keys, selkie_key_fingerprint(plan->key, fingerprint)) < plan->keys.count;
-    if (plan->is_done) {
+    plan->changes_nothing = find_key(&plan->keys, selkie_key_fingerprint(plan->key, fingerprint)) < plan->keys.count;
+    if (plan->changes_nothing) {
         return NULL;
     }
     if (plan->keys.count == SELKIE_KEYS_MAX) {
@@ -180,7 +185,7 @@ static const char *prepare_use(struct plan *plan, const char *fingerprint) {
     memcpy(plan->key, key_at(keys, index), sizeof plan->key);
     memmove(key_at(keys, 1), keys->bytes, index * SELKIE_KEY_SIZE);
     memcpy(keys->bytes, plan->key, sizeof plan->key);
-    plan->is_done = index == 0;
+    plan->changes_nothing = index == 0;
     return NULL;
 }
 
@@ -188,8 +193,8 @@ static const char *prepare_use(struct plan *plan, const char *fingerprint) {
 static const char *prepare_remove(struct plan *plan, const char *fingerprint) {
     struct selkie_keys *keys = &plan->keys;
     size_t index = find_key(keys, fingerprint);
-    plan->is_done = index == keys->count;
-    if (plan->is_done) {
+    plan->changes_nothing = index == keys->count;
+    if (plan->changes_nothing) {
         return NULL;
     }
     if (index == 0) { /* P31.11: the primary key cannot be removed */
@@ -276,7 +281,7 @@ static const char *key_change_apply(selkie_node *node, const struct key_request 
     }
     memcpy(plan.keys.bytes, node->keys.secret, node->keys.count * sizeof *node->keys.secret);
     const char *error = action->prepare(&plan, request->key);
-    if (error == NULL && !plan.is_done) {
+    if (error == NULL && !plan.changes_nothing) {
         error = store_and_apply(node, action, &plan, sender);
     }
     sodium_memzero(&plan, sizeof plan);
@@ -291,8 +296,8 @@ static void put(struct selkie_writer *writer, const char *text) {
     selkie_put(writer, text, strlen(text));
 }
 
-/* Writes a JSON string. The host's error messages may contain any bytes, so unless the whole text is as clean as a
- * member's name must be, each byte that is not printable ASCII becomes `?`. */
+/* Writes a JSON string. The host's error messages may contain any bytes. So unless the text would be valid as a
+ * member's name, we replace each byte that is not printable ASCII with `?`. */
 static void put_string(struct selkie_writer *writer, const char *text) {
     bool is_clean = tags_is_name(text);
     put(writer, "\"");
@@ -330,7 +335,7 @@ static void put_absentee(const selkie_node *node, struct selkie_writer *writer, 
     char text[SELKIE_INET_TEXT_SIZE + 40];
     uint32_t indexes[SELKIE_KEYS_MAX];
     uint64_t now_ms = node_wall_clock_ms(node);
-    size_t count = key_absentees_keys(node, member->left_ms, indexes);
+    size_t count = list_keys_of_absentee(node, member->left_ms, indexes);
     put(writer, "{\"name\":");
     put_string(writer, member->name);
     put(writer, ",\"address\":");
@@ -345,8 +350,8 @@ static void put_absentee(const selkie_node *node, struct selkie_writer *writer, 
     put(writer, "]}");
 }
 
-/* Writes "away" with as many absentees as fit, and "away_count" with their total, `count`. An absentee that leaves less
- * than TRAILER_MAX bytes for the end of the answer is taken back. */
+/* Writes "away" with as many absentees as fit, and "away_count" with their total, `count`. If fewer than TRAILER_MAX
+ * bytes remain for the end of the answer after an entry, we remove that entry again, and stop. */
 static void put_absentees(const selkie_node *node, struct selkie_writer *writer, const struct absentee *members,
                           size_t count) {
     size_t listed = min_size(count, ABSENTEES_MAX);
@@ -382,7 +387,7 @@ size_t key_query_answer(selkie_node *node, const struct key_request *request, co
     if (is_pending(error)) {
         return 0;
     }
-    if (error == NULL && !key_absentees_list(node, absentees, &absentee_count)) {
+    if (error == NULL && !list_absentees(node, absentees, &absentee_count)) {
         error = "out of memory";
     }
     if (error != NULL) {

@@ -10,7 +10,7 @@
  *
  * An *absentee* is a member that has left recently, and may return with the keys that it had then. A change is first
  * worked out on a copy of the keys, the *plan*. The `prepare_` functions do that: they return an error message or NULL,
- * and set `is_done` if nothing would change. */
+ * and set `changes_nothing` if the keys are already as requested. */
 #ifndef SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 #define SELKIE_NODE_QUERIES_BUILTIN_KEY_QUERY_H
 

@@ -17,9 +17,9 @@ enum {
 enum awaited { AWAITS_NOTHING, AWAITS_SMALL, AWAITS_FULL_SIZE };
 
 struct reach {
-    uint64_t token;                  /* of small pings. Full-size pings have its complement */
-    uint32_t size, unfinished_count; /* entries in `others`, and how many owe a reply */
-    uint32_t next;                   /* the slot to ping next in this round */
+    uint64_t token;                        /* of small pings. Full-size pings have its complement */
+    uint32_t slot_count, unfinished_count; /* entries in `others`, and how many owe a reply */
+    uint32_t next;                         /* the slot to ping next in this round */
     unsigned waited_ticks;
     bool needs_round; /* a member has pings left */
     struct other {
@@ -34,8 +34,9 @@ static size_t allocation_size(uint32_t size) {
     return sizeof(struct reach) + size * sizeof(struct other);
 }
 
-/* Enters the members that have not left into reach->others, and returns the number of entries that this needs. With
- * `reach` NULL it only returns that number. Failed members are included, because other members may see them alive. */
+/* Enters each member that has not left into reach->others, at the index of its slot. Returns the size that this table
+ * needs. With `reach` NULL it only returns that size. We also ping members that we consider failed, because other
+ * members may see them alive. */
 static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -63,7 +64,7 @@ bool reach_start(selkie_node *node) {
         return false;
     }
     memset(reach, 0, allocation_size(size));
-    reach->size = size;
+    reach->slot_count = size;
     node_random(node, &reach->token, sizeof reach->token);
     (void)list_others(node, reach);
     node->queries.reach = reach;
@@ -73,7 +74,7 @@ bool reach_start(selkie_node *node) {
 
 void reach_free(selkie_node *node) {
     if (node->queries.reach != NULL) {
-        node_release(node, node->queries.reach, allocation_size(node->queries.reach->size));
+        node_release(node, node->queries.reach, allocation_size(node->queries.reach->slot_count));
         node->queries.reach = NULL;
     }
 }
@@ -103,15 +104,15 @@ bool reach_run(selkie_node *node) {
         reach->needs_round = false;
         reach->next = reach->waited_ticks = 0;
     }
-    for (uint32_t budget = reach->size / ROUND_TICKS + TICK_PINGS_MIN; reach->next < reach->size && budget > 0;
-         reach->next++) {
+    for (uint32_t budget = reach->slot_count / ROUND_TICKS + TICK_PINGS_MIN;
+         reach->next < reach->slot_count && budget > 0; reach->next++) {
         struct other *other = &reach->others[reach->next];
         if (other->awaited != AWAITS_NOTHING && other->pings < PINGS_MAX) {
             ping_other(node, other);
             budget--;
         }
     }
-    if (reach->next == reach->size) {
+    if (reach->next == reach->slot_count) {
         reach->waited_ticks++;
     }
     node_set_deadline(node, DEADLINE_REACH, TICK);
@@ -128,7 +129,7 @@ static void put_awaited(struct selkie_writer *writer, const char *title, const s
                         enum awaited awaited) {
     char text[SELKIE_INET_TEXT_SIZE];
     selkie_put(writer, title, strlen(title));
-    for (uint32_t i = 0; i < reach->size; i++) {
+    for (uint32_t i = 0; i < reach->slot_count; i++) {
         const struct other *other = &reach->others[i];
         if (other->awaited == awaited) {
             /* A space, and also `<` if the member did not reply although other datagrams from it have arrived. */
@@ -151,7 +152,7 @@ size_t reach_query_answer(const selkie_node *node, bool with_full_size, char *an
 static struct other *find_other(const selkie_node *node, const struct selkie_inet *address) {
     struct reach *reach = node->queries.reach;
     struct selkie_member member;
-    if (reach == NULL || !selkie_find(node->engine, address, &member) || member.slot >= reach->size) {
+    if (reach == NULL || !selkie_find(node->engine, address, &member) || member.slot >= reach->slot_count) {
         return NULL;
     }
     struct other *other = &reach->others[member.slot];
@@ -165,8 +166,8 @@ void reach_note_datagram(selkie_node *node, const struct selkie_inet *from) {
     }
 }
 
-/* The first reply of a member makes us send it full-size pings. The reply to one of those finishes its test; a late
- * reply to a small ping does not. */
+/* After a member has replied to a small ping, we send it full-size pings. A reply to a full-size ping, which has the
+ * inverted token, finishes the member's test. A second reply to a small ping is ignored. */
 bool reach_receive_answer(selkie_node *node, uint64_t token, const struct selkie_inet *member) {
     struct reach *reach = node->queries.reach;
     if (reach == NULL || (token != reach->token && token != ~reach->token)) {

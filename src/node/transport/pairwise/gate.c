@@ -92,7 +92,7 @@ uint64_t gated_read_u64(const struct gated *gated, size_t offset) {
 
 /* ---- IDs of sessions (P40.12) ---- */
 
-static uint64_t complete_id(const struct authority *authority, uint32_t lower_half) {
+static uint64_t session_id_from_half(const struct authority *authority, uint32_t lower_half) {
     unsigned char input[sizeof ID_PURPOSE + 4] = ID_PURPOSE, hash[crypto_generichash_BYTES_MIN];
     uint32_t upper_half;
     selkie_put_u32(&(struct selkie_writer){input + sizeof ID_PURPOSE, 4, false}, lower_half);
@@ -104,12 +104,12 @@ static uint64_t complete_id(const struct authority *authority, uint32_t lower_ha
 uint64_t gate_draw_id(selkie_node *node, uint64_t authority) {
     uint32_t random;
     node_random(node, &random, sizeof random);
-    return complete_id(trust_find_authority(node, authority), random);
+    return session_id_from_half(trust_find_authority(node, authority), random);
 }
 
 const struct authority *gate_authority_of_id(const selkie_node *node, uint64_t id) {
     for (uint32_t i = 0; i < node->trust->authority_count; i++) {
-        if (complete_id(&node->trust->authorities[i], (uint32_t)id) == id) {
+        if (session_id_from_half(&node->trust->authorities[i], (uint32_t)id) == id) {
             return &node->trust->authorities[i];
         }
     }

@@ -68,7 +68,8 @@ uint64_t gated_read_u64(const struct gated *gated, size_t offset);
 
 /* ---- IDs of sessions ---- */
 
-/* Returns a random ID whose upper half is a hash of the lower half, keyed from the gate key. */
+/* Returns a random session ID whose upper half is a hash of the lower half, keyed with the gate key. So even after a
+ * restart we can recognise an ID that we may have chosen, and answer it with a Reset. */
 uint64_t gate_draw_id(selkie_node *node, uint64_t authority);
 
 /* Returns the authority whose gate key gives this ID, or NULL. */
@@ -81,7 +82,7 @@ struct introduction {
     struct certified_peer peer;
 };
 
-/* Writes ours, and returns its size. */
+/* Writes our introduction, and returns its size. */
 size_t introduction_write(const selkie_node *node, uint64_t id, unsigned char bytes[INTRODUCTION_MAX]);
 
 bool introduction_read(struct selkie_reader *reader, struct introduction *introduction);

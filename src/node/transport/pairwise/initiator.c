@@ -58,7 +58,7 @@ bool pairwise_initiator_is_connecting(const selkie_node *node, const struct selk
     return find_by_address(node, to) != NULL;
 }
 
-static void await_budget(selkie_node *node, struct started_handshake *handshake) {
+static void queue_for_hello(selkie_node *node, struct started_handshake *handshake) {
     list_append(&node->pairwise.started.unsent, &handshake->unsent);
     node_lower_deadline(node, DEADLINE_PAIRWISE, node->now);
 }
@@ -76,7 +76,7 @@ static struct started_handshake *add_handshake(selkie_node *node, const struct s
     hash_table_add(&node->pairwise.started.by_address, &handshake->by_address, pairwise_hash(node, to, NULL, 0),
                    &node->allocator);
     list_append(&node->pairwise.started.by_age, &handshake->by_age);
-    await_budget(node, handshake);
+    queue_for_hello(node, handshake);
     return handshake;
 }
 
@@ -130,8 +130,10 @@ void pairwise_initiator_free(selkie_node *node) {
 
 /* ---- Hello ---- */
 
-/* P40.7: the padding lets the Reply be larger than the Noise message, without amplification. A cookie
- * does not prevent that, because the Hello can be replayed. So after a Retry, the Hello is as large as any Reply. */
+/* Sends the stored Hello, with padding. P40.7: a responder asks for a cookie before it sends a Reply that is larger
+ * than the Hello, so a little padding usually saves that round trip. After a Retry we pad the Hello to the size of the
+ * largest Reply. Otherwise an attacker could replay the Hello, with its valid cookie, to make the responder amplify
+ * traffic. */
 static void send_hello(selkie_node *node, struct started_handshake *handshake) {
     const size_t padded_size = min_size(GATED_HEAD + handshake->noise_size + PADDING, GATED_MAX);
     const size_t size = handshake->retries > 0 ? GATED_MAX : padded_size;
@@ -168,16 +170,18 @@ bool pairwise_initiator_send_next(selkie_node *node) {
     return true;
 }
 
-/* P40.15: a Hello with our former certificate or address is written again. Returns true if the Hello can be used. */
-static bool has_current_hello(selkie_node *node, struct started_handshake *handshake) {
+/* Returns true if the handshake has a Hello that we can use. P40.15: if the Hello has our former certificate or
+ * address, erases it, queues the handshake for a new Hello, and returns false. */
+static bool keep_hello_if_current(selkie_node *node, struct started_handshake *handshake) {
     if (handshake->noise_size > 0 && !own_claim_is_current(node, &handshake->own)) {
         erase_hello(node, handshake);
-        await_budget(node, handshake);
+        queue_for_hello(node, handshake);
     }
     return handshake->noise_size > 0;
 }
 
-/* Each handshake may keep one payload, so that silent addresses cannot stop the traffic to the others. */
+/* Returns true if this handshake must drop a waiting payload before it keeps another. It may keep one payload even when
+ * the limit for all handshakes is reached, so that addresses that never reply cannot stop the traffic to others. */
 static bool lacks_space(const selkie_node *node, const struct started_handshake *handshake) {
     const size_t count = list_length(&handshake->waiting);
     return count == WAITING_MAX || (count > 0 && node->pairwise.started.waiting_bytes > WAITING_BYTES_MAX);
@@ -213,7 +217,7 @@ void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to,
     if (is_contact) {
         handshake->is_contact = true;
     }
-    if (has_current_hello(node, handshake) && node->now >= handshake->next_hello_at) {
+    if (keep_hello_if_current(node, handshake) && node->now >= handshake->next_hello_at) {
         send_hello(node, handshake);
     }
     if (size > 0) {
@@ -230,15 +234,16 @@ static bool holds_cookie(const struct started_handshake *handshake, const unsign
     return false;
 }
 
-/* Stores the Retry's cookie in the Hello, and repeats the Hello, at most every REPEAT_AFTER. Anybody with the gate key
- * can forge a Retry, so a Hello carries the last HELLO_COOKIES cookies. P40.8: we send it early if the next Retry would
- * overwrite a cookie that we have not sent, so forged Retries cannot displace the real cookie. */
+/* Stores the Retry's cookie in the Hello, and sends the Hello again, at most every REPEAT_AFTER. Anybody with the gate
+ * key can forge a Retry, and we cannot tell which cookie is real. So a Hello carries the last HELLO_COOKIES cookies.
+ * P40.8: once all of those are unsent, we send the Hello without waiting, because the next Retry would overwrite a
+ * cookie that may be the real one. */
 bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry) {
     struct started_handshake *handshake = find_by_id(node, retry);
     if (handshake == NULL) {
         return false;
     }
-    if (!has_current_hello(node, handshake) || holds_cookie(handshake, retry->bytes + GATED_HEAD)) {
+    if (!keep_hello_if_current(node, handshake) || holds_cookie(handshake, retry->bytes + GATED_HEAD)) {
         return true;
     }
     const size_t offset = hello_cookie_offset(handshake->noise_size, handshake->retries % HELLO_COOKIES);
@@ -259,8 +264,8 @@ bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *ret
 static void finish_handshake(selkie_node *node, struct started_handshake *handshake, struct pairwise_session *session) {
     LIST_EACH (payload, &handshake->waiting, struct waiting_payload, link) {
         const bool is_recent = node->now - payload->queued_at < PAYLOAD_TIMEOUT;
-        const bool suits_path = session->is_direct || payload_is_contact(payload->bytes);
-        if (is_recent && suits_path && pairwise_session_carries(node, session, payload->bytes)) {
+        const bool is_allowed_at_address = session->is_direct || payload_is_contact(payload->bytes);
+        if (is_recent && is_allowed_at_address && pairwise_session_may_carry(node, session, payload->bytes)) {
             pairwise_session_send(node, session, payload->bytes, payload->size);
         }
     }
@@ -281,14 +286,16 @@ void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply
     }
 }
 
-/* P40.4: anybody can pass our Hello on to another member, whose Reply is then valid. */
+/* Returns true if a Reply is from the member that we wanted to reach. P40.4: an attacker can forward our Hello to
+ * another member, whose Reply is then authentic, so we compare the address that the peer advertises. */
 static bool is_expected_peer(const selkie_node *node, const struct started_handshake *handshake,
                              const struct certified_peer *peer) {
     struct selkie_member member;
     if (selkie_inet_same_address(&peer->address, &handshake->address)) {
         return true;
     }
-    /* An address that we only contact, such as a seed, may lead to a member that advertises another one. */
+    /* A Who or Me may go to an address, such as that of a seed, whose member advertises another address. We accept that
+     * unless the address belongs to an active member. */
     return handshake->is_contact && !node_find_active(node, &handshake->address, &member);
 }
 
@@ -319,7 +326,7 @@ void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *repl
     unsigned char remote_static[NOISE_KEY_SIZE], payload[GATED_MAX];
     struct introduction introduction;
     struct noise_keys keys;
-    if (handshake == NULL || !has_current_hello(node, handshake)) {
+    if (handshake == NULL || !keep_hello_if_current(node, handshake)) {
         return;
     }
     const struct noise_party party = introduction_party(node, handshake->ephemeral->secret);

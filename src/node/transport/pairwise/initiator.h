@@ -9,8 +9,9 @@
 
 #include "node/transport/pairwise/session.h"
 
-/* Starts a handshake, or repeats its Hello. The payload waits for the new session; with size 0 there is none.
- * `is_contact`: it is for Who or Me, so the peer need not advertise this address. */
+/* Starts a handshake, or repeats its Hello. The payload waits for the new session; with size 0 there is no payload.
+ * With `is_contact`, the handshake is for Who or Me, so we also accept a peer that advertises another address than
+ * `to`. */
 void pairwise_initiator_connect(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                 size_t size, bool is_contact);
 
@@ -22,11 +23,14 @@ bool pairwise_initiator_send_next(selkie_node *node);
 /* Returns false if no handshake has the Retry's ID. */
 bool pairwise_initiator_receive_retry(selkie_node *node, const struct gated *retry);
 
-/* The first queues a Reply. The second takes one from the queue, and does the key operations. */
+/* Queues a Reply if it belongs to one of our handshakes. */
 void pairwise_initiator_queue_reply(selkie_node *node, const struct gated *reply);
+
+/* Does the key operations for a Reply that was taken from the queue. */
 void pairwise_initiator_handle_reply(selkie_node *node, const struct gated *reply);
 
-/* The peer has opened this session, so our own handshake with its address is superfluous. */
+/* Call it when a session that the peer started is confirmed. If that session can replace our own unfinished handshake
+ * with the same address, sends the waiting payloads in it, and ends our handshake. */
 void pairwise_initiator_adopt(selkie_node *node, struct pairwise_session *session);
 
 /* Ends the handshakes that have timed out. Returns when the next one does, or NEVER. */

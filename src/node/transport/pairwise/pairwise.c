@@ -30,8 +30,9 @@ static void draw_secrets(selkie_node *node) {
 
 /* ---- Sending ---- */
 
-/* P40.14, P40.15: returns the session for this payload, or NULL if it needs a handshake. A contact payload may also use
- * a session whose peer advertises another address than `to`; the newer session wins. */
+/* Returns the session in which to send this payload, or NULL if a handshake is needed. P40.14: that is normally the
+ * direct session at `to`. A contact payload uses the indirect one if that is newer. P40.15: if our certificate or
+ * address has changed since the handshake, what we claimed then must still be good enough for the payload. */
 static struct pairwise_session *session_for_sending(const selkie_node *node, const struct selkie_inet *to,
                                                     const unsigned char *payload) {
     struct pairwise_session *session = pairwise_session_at(node, to, true); /* the direct one */
@@ -42,17 +43,18 @@ static struct pairwise_session *session_for_sending(const selkie_node *node, con
     if (session == NULL || !pairwise_session_is_valid(node, session)) {
         return NULL;
     }
-    return own_claim_covers(node, &session->own, payload) ? session : NULL;
+    return own_claim_suffices_for(node, &session->own, payload) ? session : NULL;
 }
 
-/* P40.16: a peer that has restarted with another gate key sends no Reset. */
-static bool is_silent(const selkie_node *node, const struct pairwise_session *session) {
+/* Returns true if nothing has arrived for SILENCE_MAX since our Ping or Who. P40.16: the peer may have lost the session
+ * without being able to send a Reset, as when it has restarted with another gate key. */
+static bool is_session_unanswered(const selkie_node *node, const struct pairwise_session *session) {
     return session->unanswered_since != NEVER && node->now - session->unanswered_since >= SILENCE_MAX;
 }
 
-bool pairwise_is_silent(const selkie_node *node, const struct selkie_inet *to) {
+bool pairwise_is_unanswered(const selkie_node *node, const struct selkie_inet *to) {
     const struct pairwise_session *session = pairwise_session_at(node, to, true);
-    return session != NULL && is_silent(node, session);
+    return session != NULL && is_session_unanswered(node, session);
 }
 
 /* Starts a handshake that replaces the session, at most once per RENEW_INTERVAL, or joins the one that is running. The
@@ -70,13 +72,14 @@ static void renew_session(selkie_node *node, struct pairwise_session *session, c
 
 static bool needs_renewal(const selkie_node *node, const struct pairwise_session *session) {
     const uint64_t age_max = session->is_initiator ? INITIATOR_RENEWS_AFTER : RESPONDER_RENEWS_AFTER;
-    return node->now - session->created_at >= age_max || session->is_reset || is_silent(node, session) ||
+    return node->now - session->created_at >= age_max || session->is_reset || is_session_unanswered(node, session) ||
            !own_claim_is_current(node, &session->own);
 }
 
-/* Sends the payload in a session, or lets it wait for a handshake. Most payloads may only go to a peer with the
- * certified name that the member data at its address has; if the session fails that check, the payload waits for a new
- * one. A session that is old, silent or outdated is still used while it is renewed. */
+/* Sends the payload in a session, or lets it wait for a handshake. Most payloads may only go to a peer whose certified
+ * name is the one in the member data for its address. If the session's peer has another name, the payload waits for a
+ * new session. If the session is merely old or unanswered, or has our former certificate, we send in it, and start a
+ * handshake to replace it. */
 void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload, size_t size) {
     draw_secrets(node);
     struct pairwise_session *session = session_for_sending(node, to, payload);
@@ -84,7 +87,7 @@ void pairwise_send(selkie_node *node, const struct selkie_inet *to, const unsign
         pairwise_initiator_connect(node, to, payload, size, payload_is_contact(payload));
         return;
     }
-    if (!pairwise_session_carries(node, session, payload)) { /* the member may have a new certificate */
+    if (!pairwise_session_may_carry(node, session, payload)) { /* the member may have a new certificate */
         renew_session(node, session, payload, size, false);
         return;
     }
@@ -110,15 +113,17 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
         }
         return;
     }
-    /* An outsider can draw a Reset from another member with a copy of a datagram that the peer has handled. */
+    /* We resend only if the Reset is from the session's peer. An outsider can send a copy of our datagram to another
+     * member, which answers with a Reset although the peer has handled the payload. */
     const bool is_from_peer = gate_is_reset_from(reset, &session->peer.address);
     const size_t resend_size = is_from_peer ? sent_take_for_session(node, id + counter, &session->address, payload) : 0;
-    if (session->is_reset && resend_size == 0) { /* it may be a replay, which must not draw a Hello */
+    if (session->is_reset && resend_size == 0) { /* a replayed Reset must not cause another Hello */
         return;
     }
     session->is_reset = true;
     if (session->is_current) {
-        /* In these cases the member that answers at this address may advertise another one. */
+        /* If another member has sent the Reset, or the session is not direct, the member at this address may advertise
+         * another address. The new handshake must allow that, as it does for a contact payload. */
         const bool is_contact = !is_from_peer || !session->is_direct;
         renew_session(node, session, payload, resend_size, is_contact);
     } else if (resend_size > 0) {
@@ -126,7 +131,8 @@ static void receive_reset(selkie_node *node, const struct gated *reset) {
     }
 }
 
-/* Returns the authority if it lacks the revocation in this message. */
+/* Parses a Revoked message into *revocation. Returns the authority whose gate key the message used, or NULL if the
+ * message is malformed or we already have that revocation. */
 static struct authority *read_revoked(const selkie_node *node, const struct gated *gated,
                                       struct revocation *revocation) {
     struct selkie_reader reader = {gated->bytes + 1, gated->size - 1, false};
@@ -220,10 +226,10 @@ static void send_reset(selkie_node *node, const struct selkie_inet *to, uint64_t
     }
 }
 
-/* Reports a datagram whose counter we have already seen. P40.12: its sender may have been restored from a VM snapshot,
- * and then needs a Reset to start a new session. Such a sender repeats counters with other random bytes, which we
- * remember for the last PAIRWISE_RECENT counters. For an older counter we cannot tell, so that Reset has the counter 0,
- * which asks for no payload. */
+/* Reports a datagram whose counter we have already seen. P40.12: it may be a replay, or its sender may have been
+ * restored from a VM snapshot, and then needs a Reset to start a new session. We can distinguish the two for the last
+ * PAIRWISE_RECENT counters, whose random bytes we remember: a restored sender uses other random bytes. For an older
+ * counter we send a Reset in any case, but with the counter 0, so that no payload is resent. */
 static void reject_replay(selkie_node *node, const struct selkie_inet *from, const struct pairwise_session *session,
                           const struct datagram_head *head, size_t size) {
     problem_report(node, PROBLEM_REPLAY, from, NULL);
@@ -237,7 +243,7 @@ static void reject_replay(selkie_node *node, const struct selkie_inet *from, con
     }
 }
 
-static void note_answer(struct pairwise_session *asked, const struct pairwise_session *answered) {
+static void mark_answered_if_same_process(struct pairwise_session *asked, const struct pairwise_session *answered) {
     if (asked != NULL && pairwise_sessions_share_process(asked, answered)) {
         asked->unanswered_since = NEVER;
     }
@@ -255,14 +261,14 @@ static void note_received(selkie_node *node, struct pairwise_session *session, c
     }
     session->received_at = node->now;
     session->unanswered_since = NEVER;
-    if (!session->is_current || !session->is_direct) { /* the peer may answer in another session than we asked in */
-        note_answer(pairwise_session_at(node, &session->address, false), session);
-        note_answer(pairwise_session_at(node, &session->peer.address, true), session);
+    if (!session->is_current || !session->is_direct) { /* this may answer a Ping or Who of another session */
+        mark_answered_if_same_process(pairwise_session_at(node, &session->address, false), session);
+        mark_answered_if_same_process(pairwise_session_at(node, &session->peer.address, true), session);
     }
 }
 
-/* Returns false if the payload is no packet of the engine. */
-static bool read_source(const struct opened *opened, struct selkie_inet *source) {
+/* Reads the sender's identity from the header of a packet of the engine. Returns false for any other payload. */
+static bool read_engine_sender(const struct opened *opened, struct selkie_inet *source) {
     struct selkie_reader reader = {opened->payload, opened->size, false};
     struct selkie_header header = {.struct_size = sizeof header};
     struct selkie_inet destination, peer;
@@ -278,7 +284,7 @@ static bool read_source(const struct opened *opened, struct selkie_inet *source)
  * engine must name the session's peer as its source, so that no member can speak for another. */
 static bool admit_payload(selkie_node *node, struct pairwise_session *session, struct opened *opened) {
     struct selkie_inet source;
-    if (read_source(opened, &source)) {
+    if (read_engine_sender(opened, &source)) {
         if (!selkie_inet_same_address(&source, &session->peer.address)) {
             return false;
         }
@@ -287,7 +293,7 @@ static bool admit_payload(selkie_node *node, struct pairwise_session *session, s
     opened->kind = OPENED_IN_SESSION;
     opened->peer = &session->peer;
     opened->sender = payload_is_contact(opened->payload) ? session->address : session->peer.address;
-    return pairwise_session_carries(node, session, opened->payload);
+    return pairwise_session_may_carry(node, session, opened->payload);
 }
 
 /* Decrypts a datagram of a confirmed session after we have given up our certificate. P40.20: the peer still probes us
@@ -343,7 +349,7 @@ static bool open_in_session(selkie_node *node, const struct selkie_inet *from, c
     opened->payload = opened->buffer + PAIRWISE_DIGEST_SIZE;
     opened->size = size - PAIRWISE_OVERHEAD;
     if (opened->size > 0 && opened->payload[0] == PAYLOAD_WHO && !pairwise_session_has_source(session, from)) {
-        send_reset(node, from, head.id, head.counter, size); /* a NAT has changed the source, so Me needs a session */
+        send_reset(node, from, head.id, head.counter, size); /* our Me needs a session at this new source address */
         return false;
     }
     return opened->size > 0 && admit_payload(node, session, opened);
@@ -366,7 +372,7 @@ bool pairwise_open(selkie_node *node, const struct selkie_inet *from, const unsi
 
 /* ---- The deadline ---- */
 
-static bool may_start(const struct pairwise *pairwise) {
+static bool may_write_hello(const struct pairwise *pairwise) {
     return !list_is_empty(&pairwise->started.unsent) && pairwise->budget.starts < BUDGET_PER_PERIOD;
 }
 
@@ -381,14 +387,15 @@ static bool may_handle_hello(const struct pairwise *pairwise) {
            pairwise->budget.hellos + pairwise->budget.replies < BUDGET_PER_PERIOD;
 }
 
-/* Anybody with the gate key can send Revoked blindly, so it must not use up the budget of Replies. */
+/* Revoked messages have their own budget. Anybody with the gate key can send them without a handshake, and must not be
+ * able to use up the budget for Replies that way. */
 static bool may_handle_revoked(const struct pairwise *pairwise) {
     return fair_queue_length(&pairwise->revoked) > 0 && pairwise->budget.revoked < REVOKED_PER_PERIOD;
 }
 
 /* Handles the queued Hellos, Replies and Revoked messages, and writes our own Hellos, as far as the budget allows
- * (P40.9). Hellos get at most half of a call's budget, so that a flood of them leaves room for the Replies to our own
- * handshakes. Writing a Hello is much cheaper than handling one, and has a separate budget. */
+ * (P40.9). Received Hellos get at most half of a call's budget, so that a flood of them cannot keep us from handling
+ * the Replies to our own handshakes. Writing a Hello is much cheaper than handling one, so it has a separate budget. */
 static void run_key_operations(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     unsigned char buffer[GATED_MAX];
@@ -410,14 +417,14 @@ static void run_key_operations(selkie_node *node) {
         handle_revoked(node, &gated);
         pairwise->budget.revoked++;
     }
-    for (unsigned i = 0; i < BUDGET_PER_CALL && may_start(pairwise) && pairwise_initiator_send_next(node); i++) {
+    for (unsigned i = 0; i < BUDGET_PER_CALL && may_write_hello(pairwise) && pairwise_initiator_send_next(node); i++) {
         pairwise->budget.starts++;
     }
 }
 
 static uint64_t next_key_operation(const selkie_node *node) {
     const struct pairwise *pairwise = &node->pairwise;
-    if (may_start(pairwise) || may_handle_reply(pairwise) || may_handle_hello(pairwise)) {
+    if (may_write_hello(pairwise) || may_handle_reply(pairwise) || may_handle_hello(pairwise)) {
         return node->now;
     }
     const bool is_idle = list_is_empty(&pairwise->started.unsent) && fair_queue_length(&pairwise->replies) == 0 &&
@@ -425,7 +432,8 @@ static uint64_t next_key_operation(const selkie_node *node) {
     return is_idle ? NEVER : pairwise->budget.ends_at;
 }
 
-/* P40.14: erasing the keys is what keeps stolen memory from decrypting older recordings. */
+/* Closes the sessions that have reached their lifetime, and returns when the next one does, or NEVER. P40.14: closing
+ * erases the keys, so that somebody who later reads our memory cannot decrypt recorded traffic. */
 static uint64_t expire_sessions(selkie_node *node) {
     LIST_EACH_SAFE (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
         if (node->now - session->created_at < PAIRWISE_LIFETIME) {
@@ -436,9 +444,9 @@ static uint64_t expire_sessions(selkie_node *node) {
     return NEVER;
 }
 
-/* We have no certificate any more. Keeps the sessions for CLOSING_TIME from the first call, because peers still probe
- * us in them until they learn of the change, and then frees everything. Without `has_secrets` this node has never used
- * a session. */
+/* Runs when we have no certificate. The first call starts a grace period of CLOSING_TIME, because peers go on probing
+ * us in their sessions until they learn of the rollback. After that period, or if there is no session, this frees
+ * everything. A node without `has_secrets` has never used a session, and needs no grace period. */
 static void close_after_rollback(selkie_node *node) {
     struct pairwise *pairwise = &node->pairwise;
     if (pairwise->closes_at == 0 && pairwise->has_secrets) {

@@ -107,20 +107,20 @@ static bool read_hello(const selkie_node *node, const struct gated *gated, struc
 static bool has_cookie(const selkie_node *node, const struct gated *gated, const struct hello *hello) {
     const uint64_t period = node->now / COOKIE_PERIOD;
     const uint64_t current = cookie_of(node, &gated->from, period);
-    const uint64_t former = cookie_of(node, &gated->from, period - 1);
+    const uint64_t previous = cookie_of(node, &gated->from, period - 1);
     for (size_t i = 0; i < HELLO_COOKIES; i++) {
         const size_t offset = hello_cookie_offset(hello->noise_message.size, i);
         if (offset + COOKIE_SIZE <= gated->size &&
-            (gated_read_u64(gated, offset) == current || gated_read_u64(gated, offset) == former)) {
+            (gated_read_u64(gated, offset) == current || gated_read_u64(gated, offset) == previous)) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns true if this Reply to an unverified address would amplify traffic. */
-static bool is_too_large(const selkie_node *node, const struct gated *gated, const struct hello *hello,
-                         size_t reply_size) {
+/* Returns true if our Reply would be larger than the Hello, and no cookie proves that the source address is real. */
+static bool would_amplify(const selkie_node *node, const struct gated *gated, const struct hello *hello,
+                          size_t reply_size) {
     return reply_size > gated->size && !has_cookie(node, gated, hello);
 }
 
@@ -145,7 +145,7 @@ void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gat
     const struct answered_hello *answered = find_answered(node, &hello);
     const bool is_busy = answered == NULL && fair_queue_length(&node->pairwise.hellos) >= QUEUED_WITHOUT_COOKIE;
     const size_t reply_size = answered != NULL ? answered->reply_size : own_reply_size(node);
-    if (is_too_large(node, gated, &hello, reply_size) || (is_busy && !has_cookie(node, gated, &hello))) {
+    if (would_amplify(node, gated, &hello, reply_size) || (is_busy && !has_cookie(node, gated, &hello))) {
         pairwise_responder_send_retry(node, gated->authority, &gated->from, hello.introduction.id);
     } else if (answered != NULL) { /* P40.6: a repeated Hello gets the stored Reply */
         gate_send(node, gated->authority, &gated->from, answered->reply, answered->reply_size);
@@ -198,7 +198,7 @@ static struct answered_hello *add_answered(selkie_node *node, const struct hello
 void pairwise_responder_handle_hello(selkie_node *node, const struct gated *gated) {
     struct hello hello;
     /* In the Noise message, the sender's static key follows its ephemeral key. */
-    if (!read_hello(node, gated, &hello) || is_too_large(node, gated, &hello, own_reply_size(node)) ||
+    if (!read_hello(node, gated, &hello) || would_amplify(node, gated, &hello, own_reply_size(node)) ||
         !introduction_verify(node, &hello.introduction, hello.noise_message.bytes + NOISE_KEY_SIZE, gated)) {
         return;
     }

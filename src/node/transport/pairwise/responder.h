@@ -10,15 +10,16 @@
 
 #include "node/transport/pairwise/session.h"
 
-/* The first repeats a Reply, asks for a cookie, or queues the Hello. The second takes a Hello from the queue, and does
- * the key operations. */
+/* Handles a Hello that has just arrived: repeats our Reply to it, asks for a cookie, or queues it. */
 void pairwise_responder_receive_hello(selkie_node *node, const struct gated *gated);
+
+/* Does the key operations for a Hello that was taken from the queue. */
 void pairwise_responder_handle_hello(selkie_node *node, const struct gated *gated);
 
 /* Sends the cookie of this address. */
 void pairwise_responder_send_retry(selkie_node *node, uint64_t authority, const struct selkie_inet *to, uint64_t id);
 
-/* The first datagram of this session has arrived. */
+/* Confirms a session whose first datagram has arrived, and forgets our Reply. */
 void pairwise_responder_confirm(selkie_node *node, struct pairwise_session *session);
 
 /* Ends the handshakes that have timed out. Returns when the next one does, or NEVER. */

@@ -47,10 +47,10 @@ bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim
            selkie_inet_same_address(&claim->address, node_self(node));
 }
 
-/* P40.15: after a change of our certificate, we may use the old session until the new one is ready. Our address and
- * certified name must be the same, we must still trust the old authority, and for a payload for members our rights must
- * be the same too. */
-bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload) {
+/* P40.15: after our certificate has changed, we may use an old session until the new one is ready. That requires that
+ * our address and certified name are unchanged, and that we still trust the authority of the old certificate. A payload
+ * for members also requires unchanged rights, because the peer judges it by the old certificate. */
+bool own_claim_suffices_for(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload) {
     if (own_claim_is_current(node, claim)) {
         return true;
     }
@@ -160,9 +160,10 @@ bool pairwise_sessions_share_process(const struct pairwise_session *one, const s
            selkie_inet_generation(&other->peer.address) <= one->latest_generation;
 }
 
-/* Raises the latest generation of this session, and of the current one if that is with the same process. We use it to
- * tell whether a later handshake comes from that process. A generation that is so high that a later process could not
- * exceed it is ignored. */
+/* Raises `latest_generation` of this session, and of the current session at its address if both have the same process
+ * as their peer. A later handshake with a generation up to that value counts as coming from the same process. We ignore
+ * an implausibly high generation (signed_data_can_outbid), because a restarted peer would stay below it, and its
+ * restart would go unnoticed. */
 void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session,
                                       const struct selkie_inet *source) {
     const uint64_t generation = selkie_inet_generation(source);
@@ -176,10 +177,10 @@ void pairwise_session_note_generation(selkie_node *node, struct pairwise_session
     session->latest_generation = generation;
 }
 
-/* Makes way for a newly confirmed session, among the sessions of the same address and kind. If the peer is a new
- * process, all of them are closed. Otherwise we keep the formerly current one for receiving, because the peer may still
- * send in it (P40.14). After simultaneous handshakes the two sides prefer different sessions, so we also keep an older
- * one if it had the peer's latest datagram. */
+/* Closes the sessions that a newly confirmed session replaces: those at the same address, and of the same kind. If the
+ * new session's peer is a new process, all of them are closed. Otherwise we keep the session that was current until
+ * now, because the peer may still send in it (P40.14). We also keep an older session if the peer's latest datagram came
+ * in it: after simultaneous handshakes, the two sides can have different current sessions. */
 static void replace_sessions(selkie_node *node, struct pairwise_session *session) {
     struct pairwise_session *former = pairwise_session_at(node, &session->address, session->is_direct);
     const bool is_same_process = former != NULL && pairwise_sessions_share_process(former, session);
@@ -211,7 +212,9 @@ static void replace_sessions(selkie_node *node, struct pairwise_session *session
     }
 }
 
-/* P40.14: one member can open sessions from many ports, which must not displace those of the others. */
+/* Returns the session to close when there are too many: the oldest whose address is not that of an active member, or
+ * else the oldest of all. P40.14: one member can open sessions from many ports, and those must not displace the
+ * sessions of other members. */
 static struct pairwise_session *least_needed_session(const selkie_node *node) {
     struct selkie_member member;
     LIST_EACH (session, &node->pairwise.sessions.by_age, struct pairwise_session, by_age) {
@@ -244,7 +247,8 @@ void pairwise_session_confirm(selkie_node *node, struct pairwise_session *sessio
     node->stats.sessions_opened++;
 }
 
-/* A session stays open until the end of the call in which it became invalid, because a handler may be using it. */
+/* A session whose peer was revoked is closed only by the review at the end of the call, because a handler may be using
+ * it. So while a review is pending (`needs_review`), we check the certificate here. */
 bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_session *session) {
     if (node->now - session->created_at >= PAIRWISE_LIFETIME) {
         return false;
@@ -254,10 +258,10 @@ bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_se
 
 /* ---- Datagrams ---- */
 
-/* P40.18: unless we have a shared key, a payload for members needs signed member data at the peer's address, with the
- * peer's certified name. The session remembers a success until the epoch rises, which it does whenever member data may
- * have changed. */
-bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const unsigned char *payload) {
+/* P40.18: on a node without a shared key, a payload for members may travel only if the peer is the member at the
+ * address that it advertises. The signed member data for that address must have the peer's certified name. The session
+ * caches a successful comparison until pairwise.epoch rises, which happens whenever member data may have changed. */
+bool pairwise_session_may_carry(selkie_node *node, struct pairwise_session *session, const unsigned char *payload) {
     struct signed_data data;
     if (!payload_is_for_members(payload) || node->keys.count > 0) {
         return true;
@@ -302,7 +306,7 @@ void pairwise_session_send(selkie_node *node, struct pairwise_session *session, 
         note_sent(node, session, nonce.counter, payload, size);
         selkie_put(&writer, payload, size);
     }
-    /* A peer that has lost the session answers with a Reset only if our datagram is at least as large as that. */
+    /* A peer that has lost the session sends no Reset that is larger than our datagram, so we pad short payloads. */
     if (size > 0 && size < HANDSHAKE_SIZE && payload_is_padded(payload)) {
         memset(writer_take(&writer, HANDSHAKE_SIZE - size), 0, HANDSHAKE_SIZE - size);
     }

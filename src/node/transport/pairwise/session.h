@@ -31,8 +31,9 @@ struct own_claim {
 struct own_claim own_claim_of(const selkie_node *node);
 bool own_claim_is_current(const selkie_node *node, const struct own_claim *claim);
 
-/* Returns true if the peer would judge this payload by the claim as it would by our current certificate. */
-bool own_claim_covers(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload);
+/* Returns true if we may send this payload in a session in which we made this claim, even if our certificate has
+ * changed since. */
+bool own_claim_suffices_for(const selkie_node *node, const struct own_claim *claim, const unsigned char *payload);
 
 struct pairwise_session {
     struct hash_link by_id, by_address, by_remote_id;
@@ -67,9 +68,12 @@ struct pairwise_session *pairwise_session_new(selkie_node *node, uint64_t id, co
 /* Makes it the current session at its address, and closes those that it replaces. */
 void pairwise_session_confirm(selkie_node *node, struct pairwise_session *session);
 
-/* P40.14: a process gets a new generation when it rejoins, so we note those that the peer uses in a session. */
+/* Records the generation that the peer has used in a packet of the engine. P40.14: a process gets a new generation when
+ * it rejoins, so a new generation alone does not show that the peer has restarted. */
 void pairwise_session_note_generation(selkie_node *node, struct pairwise_session *session,
                                       const struct selkie_inet *source);
+/* Returns true if the peers of two sessions are the same process: they have the same address and certified name, and
+ * the ranges of generations that they have used in the two sessions overlap. */
 bool pairwise_sessions_share_process(const struct pairwise_session *one, const struct pairwise_session *other);
 
 /* Erases and frees it. */
@@ -92,7 +96,7 @@ bool pairwise_session_has_source(const struct pairwise_session *session, const s
 bool pairwise_session_is_valid(const selkie_node *node, const struct pairwise_session *session);
 
 /* Returns true if this kind of payload may travel in the session, to or from the address that its peer advertises. */
-bool pairwise_session_carries(selkie_node *node, struct pairwise_session *session, const unsigned char *payload);
+bool pairwise_session_may_carry(selkie_node *node, struct pairwise_session *session, const unsigned char *payload);
 
 /* Sends a payload. With size 0, the datagram only confirms the session. */
 void pairwise_session_send(selkie_node *node, struct pairwise_session *session, const unsigned char *payload,
