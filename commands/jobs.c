@@ -43,9 +43,9 @@ static const char *format_seconds(const json_t *seconds, char text[HUMAN_TEXT_SI
         return human_duration(text, value * 1e6);
     }
     if (value < 2 * DAY_S) {
-        snprintf(text, HUMAN_TEXT_SIZE, "%.3g h", value / HOUR_S);
+        snprintf(text, HUMAN_TEXT_SIZE, "%.3g h", value / (double)HOUR_S);
     } else {
-        snprintf(text, HUMAN_TEXT_SIZE, "%.3g d", value / DAY_S);
+        snprintf(text, HUMAN_TEXT_SIZE, "%.3g d", value / (double)DAY_S);
     }
     return text;
 }
