@@ -23,7 +23,6 @@ WHOLE_FILES = {
     "src/engine/packet.c": "packets of the engine",
     "src/engine/receive.c": "packets of the engine",
     **{path.relative_to(ROOT).as_posix(): "identities and packets" for path in sorted(ROOT.glob("src/codec/*.c"))},
-    "src/node/core/codec.c": "identities, headers and updates",
     "src/node/transport/envelope.c": "datagrams",
     "src/node/events/repair.c": "payloads with events and their digests",
     "src/node/events/head.c": "the header of an event",
@@ -89,7 +88,7 @@ WHOLE_FILES = {
 PARTLY = {
     "src/node/members/slots.c": "",
     "src/node/members/signed_data.c": "verify_data",
-    "src/node/events/events.c": "is_valid",
+    "src/node/events/events.c": "validate_event_body",
     "src/node/queries/builtin/inspect.c": "format_rtt rtt_query_answer format_member_hash view_query_answer",
     "src/node/queries/builtin/key_query.c": "prepare_install prepare_use prepare_remove key_change_apply",
     "src/node/keys/keys.c": "",
@@ -155,6 +154,8 @@ PARTLY = {
     "commands/rtt.c": "",
     "commands/services.c": "",
     "agent/discovery/lost.c": "is_valid_record",
+    "src/node/core/codec.c": "codec_get_identity codec_get_marked_identity skip_bytes skip_extension decode_start "
+    "decode_header codec_read_source is_valid_member decode_member",
     "agent/consul/call.c": "consul_parse_duration",
     "agent/consul/parameters.c": "consul_parameters_parse skip_token consul_parse_service_filter",
     "agent/consul/reads.c": "read_wait",
