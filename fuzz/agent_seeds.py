@@ -279,8 +279,9 @@ def requests_of_clients(request: Callable[..., bytes]) -> Seeds:
     refused = (request("POST", "query", "{}"), request("POST", "leave"), request("GET", "kv"), request("GET", "none"))
     reads = ("kv?key=a", "members", "nothing")
     yield "client-reads", b"---\n".join(b"8" + request("GET", path) for path in reads)
-    lost = b'7selkie/lost/web/10.0.0.2:7946/web\n{"cause": "ttl-expired"}'
-    yield "client-lost", lost + b"---\n8" + request("POST", "deregister", '{"service": "web"}')
+    lost = b'7selkie/lost/web/10.0.0.1:7946/web:1\n{"cause": "ttl-expired"}'
+    returns = (b"8" + request("POST", route, '{"service": "web:1"}') for route in ("register", "deregister"))
+    yield "client-lost", b"---\n".join((lost, *returns))
     yield "client-health", b"8GET /healthz HTTP/1.1\r\nHost: agent\r\n\r\n"
     yield "client-routes", b"---\n".join(b"8" + part for part in (view, view, request("GET", "services"), *refused))
 

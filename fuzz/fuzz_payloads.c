@@ -115,6 +115,7 @@ static void send_query(selkie_node *node, struct input *input) {
     SELKIE_INIT(&query);
     query.name = names[choice % 8 % (sizeof names / sizeof *names)];
     query.tags = tags[choice / 8 % (sizeof tags / sizeof *tags)];
+    query.names = choice >= 248 ? "nobody\0" : NULL;
     query.payload = text;
     query.payload_size = input_copy(input, text, input_u8(input));
     (void)!selkie_node_send_query(node, &query, &number);

@@ -73,6 +73,10 @@ def serde() -> Seeds:
         yield f"verdict-{number}-{name}", bytes([(BINCODE1, BINCODE2, POSTCARD)[number // 13] | PLAIN_ID]) + data
     for name, data in captured("agent.txt"):
         yield f"agent-{name}", bytes([(POSTCARD if "10" in name.split("_")[0] else BINCODE1) | AGENT]) + data
+    u8, u16, ipv4, sockaddr_v6 = 1, 2, 7, 11  # of enum selkie_field_kind
+    yield "ipv4-and-port", bytes([POSTCARD | TABLE, 2, ipv4, 0, u16, 0]) + bytes(32)
+    yield "short-sockaddr", bytes([POSTCARD | TABLE, 1, sockaddr_v6, 0]) + bytes(3)
+    yield "no-third-party", bytes([POSTCARD | TABLE, 1, u8, 0]) + bytes([1, 0, 2, PING_REQ])
     v4 = bytes(10) + b"\xff\xff" + bytes([127, 0, 0, 1, 31, 10])
     v6 = bytes([32, 1, 13, 184]) + bytes(11) + bytes([1, 31, 10])
     identities = {
@@ -820,6 +824,10 @@ def payloads() -> Seeds:
         yield name, bytes([CANDIDATES]) + steps
     frames = (bytes([USE, 1, 2, FLIP_BITS, SEGMENT, offset, 0x80]) + run for offset in range(34, 54))
     yield "damaged-frames", b"\0" + b"".join(frames)
+    yield "ping-with-a-third-party", b"\0" + run + bytes([FLIP_BITS, PING, 1, 0x04]) + run
+    yield "query-for-nobody", b"\0" + bytes([QUERY, 254, 0]) + run
+    leave = bytes([USE, 7, USE + SECOND, 7])
+    yield "both-leave-with-a-message", b"\0" + long_run + message + leave + long_run
     addresses = ("10.0.0.1:7946", "10.0.0.2:7946", "10.0.0.9:1", "x" * 100)
     questions = [query("rtt", " ".join(addresses)), query("rtt"), query("view"), query("view", addresses[0])]
     questions += [query("view", "?"), query("services"), query("reach"), query("unknown"), query("keys", "{}")]
