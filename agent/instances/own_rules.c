@@ -1,7 +1,8 @@
 /* Decides which instances of this member can exist side by side. In a conflict, the operator wins: the instance of a
  * client is refused, or evicted from the table. An instance hides the service in the tags if it has the same name at
- * the member's address, because readers then ignore the tags. Functions named check_ or admit_ return false and set the
- * error if they refuse. `old` is the instance with the same ID, or NULL. */
+ * the member's address, because readers then ignore the tags. Two instances of a service are *aliases* if they are the
+ * same server, written once as NAME:PORT and once as NAME:ADDRESS:PORT with the member's address. Functions named
+ * check_ or admit_ return false and set the error if they refuse. `old` is the instance with the same ID, or NULL. */
 #include "agent/instances/own_rules.h"
 
 #include "agent/base/own_member.h"
@@ -30,13 +31,15 @@ bool own_rules_is_service_at_member(const struct instance_id *id, const char *se
            instance_id_suits_member_data(id);
 }
 
-/* Returns an instance of the operator at this port that would hide `service` if the tags named it, or NULL. */
+/* Returns an instance of the operator that would hide `service` if the tags named it, or NULL. An instance hides the
+ * tags whatever its port is, so most callers pass ANY_PORT. Another `port` limits the search to instances with that
+ * port, which shows whether the server that the tags describe is offered anyway. */
 static const struct own_instance *find_hiding_instance(const struct own_table *table, const char *service,
                                                        uint16_t port) {
     OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_SERVICE_AT_MEMBER, service) {
         const struct instance_id *id = own_id(each);
-        const bool has_port = port == 0 || selkie_inet_port(&id->address) == port;
-        if (has_port && each->origin != ORIGIN_CLIENT && !instance_id_is_name(id)) {
+        const bool matches_port = port == ANY_PORT || selkie_inet_port(&id->address) == port;
+        if (matches_port && each->origin != ORIGIN_CLIENT && !instance_id_is_name(id)) {
             return each;
         }
     }
@@ -243,6 +246,8 @@ static bool admit_registration(const struct own_table *table, const struct insta
     if (old != NULL && instance_id_same_endpoint(own_id(old), id)) {
         return true; /* this endpoint has been admitted before */
     }
+    /* An alias (NAME:PORT beside NAME:ADDRESS:PORT with the member's address) is refused even for the operator, because
+     * draining one of the two would leave the same server in rotation. */
     if (!check_no_alias(table, id, error)) {
         return false;
     }

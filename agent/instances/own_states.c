@@ -4,10 +4,10 @@
  * `is_resumed` if it asks for its state of the previous run.
  *
  * The node's snapshot has a copy of the drains, by endpoint, and the node would apply such a drain to any instance
- * there. If the file has the field "owns_drains", it has all drains, and wins over the snapshot. Earlier versions did
- * not write that field, and kept some drains only in the snapshot. Version 0.4 flags a drain in the file with
- * "drain_in_snapshot". Such a drain counts only if the snapshot still has it, because version 0.3 may have run since
- * then, and ended it there. */
+ * there. If the file has the field "owns_drains", it wins over the snapshot, with the two exceptions in
+ * snapshot_drain_applies. Earlier versions did not write that field, and kept some drains only in the snapshot. Version
+ * 0.4 flags a drain in the file with "drain_in_snapshot". Such a drain counts only if the snapshot still has it,
+ * because version 0.3 may have run since then, and ended it there. */
 #include "agent/instances/own_states.h"
 
 #include "cli/memory.h"
@@ -149,16 +149,22 @@ static bool lacks_drained_setting(const struct own_table *table, const char *ser
     return false;
 }
 
-/* Returns true if a drain that only the snapshot has at the instance's endpoint applies to the instance. */
+/* Returns true if a drain that only the snapshot has at the instance's endpoint applies to the instance. A file with
+ * "owns_drains" normally overrules such a drain. There are two exceptions, in which the file can lack the drain, or
+ * have it under another ID. */
 static bool snapshot_drain_applies(const struct own_table *table, const struct own_instance *instance) {
     if (!table->file_owns_drains) {
         return true; /* an earlier version has run, which kept some drains only in the snapshot */
     }
     if (instance->definition.is_attached && instance->origin != ORIGIN_CLIENT) {
-        /* The instance is registered for a running command, which may reconnect only after a further restart. */
+        /* The instance is registered for a running command. A drain of an earlier version moves from the snapshot to
+         * the file only when that command reconnects. If the agent has restarted again before that, the file already
+         * has "owns_drains", but still lacks the drain. */
         return true;
     }
-    /* A drained setting may have returned with another port or ID. */
+    /* The file has a drained setting of this service, but the table has no instance with its ID. This setting is
+     * probably the same one with a new ID or port, so it stays drained. The snapshot's drain matches a new port if it
+     * is stored under the name of the service alone. */
     return instance->origin == ORIGIN_SETTINGS && lacks_drained_setting(table, own_id(instance)->service);
 }
 
