@@ -19,7 +19,7 @@ int life_cycle_join(selkie_node *node, const char *seeds) {
         joining->state = SELKIE_NODE_STATE_JOINING;
         joining->ends_at = node->now + joining->timeout_us;
         joining->awaits_seeds = true;
-        joining->data_due_at = 0;
+        joining->data_due_at = 0; /* the wait for member data begins only when the first member appears */
         node_lower_deadline(node, DEADLINE_JOINING, joining->ends_at);
     }
     return error;

@@ -408,6 +408,7 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
     }
     session->sent_at = node->now;
     session->sent_count++;
+    /* In a salted session, the next frame begins with this hash, so that the receiver detects a lost frame (P43.14). */
     session->sent_hash = hash_frame(link, node->kv->links.buffer, size);
     session->pending_count++;
 }

@@ -96,10 +96,14 @@ static void mark_acked(struct flight *flight, uint64_t number, uint64_t ackable_
     }
 }
 
-/* Marks the segments up to the cumulative ack, and then those in the bitmap of selective acks (`sack`). */
+/* Marks the segments up to the cumulative ack, and then those in the bitmap of selective acks (`sack`).
+ *
+ * An ack needs about one RTT, so this ack can only answer transmissions up to the time `ackable_until`. A segment that
+ * was retransmitted later is still marked as acked. But the ack is then for an earlier copy, so loss detection does not
+ * use the time of that retransmission (P34.23). */
 struct newly_acked flight_apply_ack(struct flight *flight, const struct ack *ack, const struct congestion *cc,
                                     uint64_t now) {
-    uint64_t ackable_until = now - min_u64(now, congestion_earliest_ack(cc, flight->in_flight));
+    uint64_t ackable_until = now - min_u64(now, congestion_min_time_to_ack(cc, flight->in_flight));
     struct newly_acked newly = {0};
     while (flight->acked < ack->up_to) {
         mark_acked(flight, ++flight->acked, ackable_until, &newly);
