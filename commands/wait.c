@@ -157,10 +157,10 @@ static bool check_views(const struct wait_options *options, const json_t *alive,
     if (agreed >= needed && agreed > 0) {
         return true;
     }
-    bool is_silent = other != NULL && *json_text_of(views, other) == '\0';
-    return error_set(error, "%zu members are alive, but do not agree yet: %s %s", json_array_size(alive),
-                     other != NULL ? member_name_at(alive, other) : "this one",
-                     is_silent ? "does not answer" : "knows other members or tags");
+    const char *name = other != NULL ? member_name_at(alive, other) : "this one";
+    const bool is_silent = other != NULL && *json_text_of(views, other) == '\0';
+    const char *reason = is_silent ? "does not answer" : "knows other members or tags";
+    return error_set(error, "%zu members are alive, but do not agree yet: %s %s", json_array_size(alive), name, reason);
 }
 
 /* A client socket limits the rate of queries, which says nothing about the members. */
@@ -202,6 +202,9 @@ static bool check_store(const json_t *store, struct error *error) {
 }
 
 static bool check_synced(const struct wait_options *options, struct error *error) {
+    if (!options->synced) {
+        return true;
+    }
     int code;
     json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, error);
     bool good = agent != NULL && check_store(json_object_get(agent, "kv"), error);
@@ -234,7 +237,7 @@ static bool poll_once(const struct wait_options *options, struct error *error) {
     size_t count = count_chosen(options, alive);
     size_t instances = count_instances(options, alive);
     bool good = check_instances(options, instances, error) && check_count(options, count, error) &&
-                check_agreement(options, alive, error) && (!options->synced || check_synced(options, error));
+                check_agreement(options, alive, error) && check_synced(options, error);
     if (good) {
         print_count(options, count, instances);
     }
