@@ -174,13 +174,19 @@ static bool keep_missing(char *lines, const char *text) {
 static int append_missing(struct revocation_job *job) {
     char *text;
     (void)path_describe(job->path, &job->complete); /* it will be complete with the missing lines */
-    int error = revocation_file_load(job->path, &text);
+    const int error = revocation_file_load(job->path, &text);
     if (error != 0) {
         return error;
     }
-    error = keep_missing(job->lines, text != NULL ? text : "") ? 0 : UV_ENOMEM;
+    const bool had_memory = keep_missing(job->lines, text != NULL ? text : "");
     free(text);
-    return error == 0 && job->lines[0] != '\0' ? append_lines(job, job->lines) : error;
+    if (!had_memory) {
+        return UV_ENOMEM;
+    }
+    if (job->lines[0] == '\0') {
+        return 0; /* the file has all lines already */
+    }
+    return append_lines(job, job->lines);
 }
 
 static void *run_revocation_job(void *argument) {
