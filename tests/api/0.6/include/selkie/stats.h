@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Name and meaning of each counter. They count from the creation of the engine. Received packets are those that decode
- * and are addressed to us; bytes are those of whole packets. Messages and errors are in the order of their numbers. New
- * counters go to the end of their list. */
+/* The name and the meaning of each counter. Counting starts when the engine is created. A packet counts as received if
+ * it decodes and is addressed to this member. Counters of bytes count whole packets. The counters of messages and
+ * errors are in the order of their numbers, and new counters are added at the end of their list. */
 #define SELKIE_MESSAGE_COUNTERS(X, message, text)                                                                      \
     X(message##_sent, text " packets sent")                                                                            \
     X(message##_sent_bytes, "bytes of " text " packets sent")                                                          \
@@ -44,50 +44,50 @@
     X(error_same_identity, "selkie_change_identity to the current identity")                                           \
     X(error_invalid_config, "arguments, configurations and timers that were refused")                                  \
     X(error_encode, "calls in which a packet or an update could not be written")                                       \
-    X(error_no_memory, "calls that found no memory")                                                                   \
+    X(error_no_memory, "calls that ran out of memory")                                                                 \
     X(error_full, "broadcasts refused because the backlog was full: back-pressure")                                    \
     X(error_timer_lost, "calls in which the runtime refused a timer: call selkie_restart_timers")                      \
     X(error_unknown_member, "calls of selkie_evict and selkie_forget for unknown members")                             \
     X(error_unsupported, "calls for something that the configuration or the codec has turned off")
 #define SELKIE_COUNTERS_OF_EVENTS(X)                                                                                   \
     X(packets_not_for_us, "packets for another identity: usually the one we had before a restart")                     \
-    X(packets_from_inactive, "packets ignored because their sender is down here, or was replaced")                     \
-    X(packets_from_strangers, "packets from new members for which max_members leaves no room")                         \
+    X(packets_from_inactive, "packets ignored because we consider their sender down or replaced")                      \
+    X(packets_from_strangers, "packets from new members, ignored because max_members is reached")                      \
     X(updates_applied, "updates received that changed a member")                                                       \
     X(updates_ignored, "updates received that were known or outdated: normal")                                         \
-    X(updates_untold, "changes not passed on because there was no memory to queue them")                               \
+    X(updates_untold, "changes not gossiped because there was no memory to queue them")                                \
     X(updates_backlog_most, "largest number of queued updates")                                                        \
     X(broadcasts_backlog_most, "largest number of queued broadcasts")                                                  \
     X(broadcasts_new, "broadcasts that were new to the handler")                                                       \
     X(broadcasts_known, "broadcasts that the handler knew: normal, each arrives several times")                        \
     X(broadcasts_sent, "broadcasts sent as often as configured")                                                       \
-    X(broadcasts_replaced, "broadcasts replaced by a newer one before that")                                           \
+    X(broadcasts_replaced, "broadcasts replaced by a newer one while they were queued")                                \
     X(broadcasts_not_relayed, "new broadcasts received that did not fit into the backlog or a packet")                 \
     X(probes_acked, "probes answered directly: normal")                                                                \
     X(probes_forwarded, "probes answered through a helper first: a path is bad, or answers are slow")                  \
     X(probes_failed, "probes without an answer: the member or our own network has failed")                             \
-    X(probes_void, "probes that a pause ended")                                                                        \
+    X(probes_void, "probes cancelled by a pause")                                                                      \
     X(nacks_missed, "probes in which a helper did not answer: our own network is probably bad")                        \
     X(awareness, "current value of selkie_awareness: 0 is healthy")                                                    \
     X(suspicions_raised, "suspicions started by our own failed probes")                                                \
     X(suspicions_heard, "suspicions received from others")                                                             \
     X(suspicions_confirmed, "further accusers of a suspect; each shortens its timeout")                                \
     X(suspicions_refuted, "suspects that refuted in time: false alarms")                                               \
-    X(suspicions_expired, "members that went down here because they did not refute in time")                           \
+    X(suspicions_expired, "suspects that we declared down because they did not refute in time")                        \
     X(suspicions_untracked, "suspicions beyond max_suspicions or memory, which run for the shortest timeout")          \
     X(refutations, "suspicions of ourselves that we refuted: we were slow, or hard to reach")                          \
-    X(members_flapped, "members that came back after they failed here: crashes, or suspicion is too short")            \
+    X(members_flapped, "failed members that came back: crashes, or the suspicion timeout is too short")                \
     X(members_evicted, "members that selkie_evict declared down")                                                      \
-    X(members_refused, "unknown members ignored because max_members leaves no room")                                   \
+    X(members_refused, "unknown members ignored because max_members is reached")                                       \
     X(members_displaced, "down members forgotten early to make room for new ones")                                     \
-    X(rejoins, "times that we were declared down and went on under a renewed identity")                                \
+    X(rejoins, "times that we were declared down and rejoined with a renewed identity")                                \
     X(pauses, "calls of selkie_paused")                                                                                \
     X(broadcasts_dropped, "queued broadcasts for which packets became too small")                                      \
     X(repairs, "members learned by repair that gossip had missed")                                                     \
     X(packets_of_other_clusters, "packets that do not begin with the name of our cluster, and so ignored")             \
     X(data_applied, "times that the data of another member arrived or changed")                                        \
-    X(data_repaired, "those that repair brought: gossip had missed them, or this member was new")                      \
-    X(data_refused, "times that the data of a member found no memory, or no room: it is requested again")
+    X(data_repaired, "data of other members learned by repair: gossip missed it, or this member was new")              \
+    X(data_refused, "times that the data of a member could not be stored: it is requested again")
 #define SELKIE_COUNTERS(X)                                                                                             \
     SELKIE_COUNTERS_OF_MESSAGES(X)                                                                                     \
     SELKIE_COUNTERS_OF_ERRORS(X)                                                                                       \

@@ -369,8 +369,8 @@ struct selkie_host {
     void (*kv_write)(void *ctx, const struct selkie_kv_write *write);         /* bytes for its file */
     void (*kv_waited)(void *ctx, const struct selkie_kv_wait_result *result); /* a wait has ended */
 
-    /* Returns the wall-clock time in microseconds since 1970, and must not call the node. Only the store reads it.
-     * NULL: the node counts from the generation in its options. */
+    /* Returns the wall-clock time in microseconds since 1970, and must not call the node. The store and the snapshot
+     * read it. NULL: the node counts from the generation in its options. */
     uint64_t (*wall_clock)(void *ctx);
 
     /* Reports a new revocation (selkie/credential.h). Store its line, and pass all lines to the next run in
@@ -549,8 +549,8 @@ SELKIE_API int selkie_node_ping_full_size(selkie_node *node, const struct selkie
  * NOT_ALLOWED, REVOKED, INVALID, EVENT_TOO_LARGE, LEAVING, NO_MEMORY. BUSY: the cluster has had 4,096 events or 1 MiB
  * of them within 20 s, which is 200 small events per second, or 48 of the largest.
  *
- * While this node runs, an accepted event reaches every member that stays connected (docs/protocol.md, section 32). It
- * may first wait in a queue, so host.event of this node can be called after the call has returned. */
+ * While this node runs, an accepted event reaches every member that stays connected (docs/protocol/node.md, section
+ * 32). It may first wait in a queue, so host.event of this node can be called after the call has returned. */
 SELKIE_API int selkie_node_send_event(selkie_node *node, const char *name, const void *payload,
                                       size_t size) SELKIE_CHECK;
 

@@ -10,8 +10,8 @@
 extern "C" {
 #endif
 
-/* C has no aliases for the tags of types. Beside the former names, a type keeps its former tag, so that the forward
- * declarations and the C++ symbols of existing programs still match. */
+/* C has no aliases for struct and enum tags. So these macros map the current tags to the deprecated tags, which keeps
+ * the forward declarations and the C++ symbols of existing programs valid. */
 #ifndef SELKIE_NO_DEPRECATED
 #define selkie_node_incoming_query selkie_node_question
 #define selkie_thread_notification selkie_news
@@ -39,8 +39,8 @@ struct selkie_codec;
 struct selkie_reader;
 struct selkie_writer;
 
-/* selkie_codec.shortcuts: functions that read and write many members in one call. The engine ignores them, and calls
- * encode_member and decode_member instead. The codecs of selkie have none. */
+/* The types of selkie_codec.shortcuts, a table of functions that read and write many members in one call. They remain
+ * only so that existing codecs compile: the engine ignores the table, and calls encode_member and decode_member. */
 enum selkie_brief_bits {
     SELKIE_BRIEF_STATE = 3u, /* enum selkie_state */
     SELKIE_BRIEF_LEFT = 4u   /* SELKIE_LEFT */

@@ -1,7 +1,7 @@
 /* Runs a node (selkie/node.h) on a libuv loop.
  *
  * The handle follows the conventions of libuv: init, start, close with a callback, and a `data` field that is yours. It
- * installs no signal handlers and never blocks the loop. A complete member:
+ * installs no signal handlers. A complete member:
  *
  *     struct selkie_uv_options options = {.struct_size = sizeof options, .key_file = path, .seeds = "host1,host2"};
  *     selkie_uv member;
@@ -9,7 +9,13 @@
  *         errx(1, "%s", selkie_uv_errmsg(&member));
  *     uv_run(uv_default_loop(), UV_RUN_DEFAULT);
  *
- * Functions that return int return 0 on success, or a negative error of libuv (UV_E...). */
+ * The handle never waits for the network. It blocks the loop for the disk only in these cases:
+ * - selkie_uv_start and selkie_uv_kv_merge read their files, and a change of keys rewrites key_file.
+ * - With revocations_path, selkie_uv_close and selkie_uv_revocations_status wait until that file is written, however
+ *   long the disk takes. Otherwise the loop waits for that file for at most 50 ms at a time.
+ *
+ * Functions that return int return 0 on success, or a negative error of libuv (UV_E...), which uv_strerror explains.
+ * For the errors of calls on the handle's `node`, use selkie_node_strerror. */
 #ifndef SELKIE_UV_H
 #define SELKIE_UV_H
 
@@ -140,11 +146,18 @@ SELKIE_API uint64_t selkie_uv_snapshot_errors(const selkie_uv *handle);
 SELKIE_API int selkie_uv_snapshot_status(const selkie_uv *handle);
 
 /* Returns 0, or the libuv error because of which the file at revocations_path lacks a revocation. If the file was
- * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes. */
+ * deleted or replaced, this first appends what it lacks, as the handle does every 5 seconds and when it closes.
+ * It blocks the loop until the disk has answered. */
 SELKIE_API int selkie_uv_revocations_status(const selkie_uv *handle);
 
 /* The same, but waits at most 50 ms for the disk. UV_EBUSY: the file is still being written. */
 SELKIE_API int selkie_uv_revocations_poll(const selkie_uv *handle);
+
+/* A node keeps no revocations of an authority while it does not trust it, so call this after
+ * selkie_node_set_credential. It reads the file on the calling thread, and applies the revocations that the node lacks,
+ * including those that are not written yet. If the handle has no revocations_path, `path` becomes it. Returns 0 or a
+ * libuv error. UV_EINVAL: the handle is not started or has another path, or `path` is not a regular file. */
+SELKIE_API int selkie_uv_revocations_load(selkie_uv *handle, const char *path) SELKIE_CHECK;
 
 /* Returns the file descriptor that locks kv_path, or -1. A child of fork that does not exec must close its copy, or the
  * file stays locked until the child has ended, too. */
@@ -163,7 +176,8 @@ SELKIE_API int selkie_uv_kv_start_merge(selkie_uv *handle, const char *path,
 
 /* Stops the node. Other members will consider it failed, unless selkie_node_leave has finished. The callback, which may
  * be NULL, runs after the last snapshot and the last changes of the key-value store have been written. Pending DNS
- * lookups delay neither the loop nor the program's exit. */
+ * lookups delay neither the loop nor the program's exit. With revocations_path, the call blocks until pending
+ * revocations are on disk. */
 SELKIE_API void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed);
 
 #ifdef __cplusplus

@@ -106,12 +106,31 @@ SELKIE_API int selkie_node_drain_instance(selkie_node *node, const char *service
 SELKIE_API int selkie_node_set_maintenance(selkie_node *node, const char *reason) SELKIE_CHECK;
 
 /* Counts the members in the snapshot of which this run has seen nothing, also under another address. Members that left,
- * or that failed more than `failed_within_us` ago, do not count. Only for selkie's own programs. */
+ * that failed more than `failed_within_us` ago, or that have been gone for long, do not count. Only for selkie's
+ * own programs. */
 SELKIE_API size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us);
+
+/* Returns true while a member of the snapshot is neither back nor listed as failed. Only for selkie's own programs. */
+SELKIE_API bool selkie_node_awaits_absent(const selkie_node *node);
+
+/* Returns for how many microseconds the member at this address has been failed or left. The snapshot carries this age
+ * across a restart, so the result can be greater than the time that host.now returns.
+ *
+ * Returns 0 if the member is unknown or active, or if the time of its failure is not known. Returns UINT64_MAX if the
+ * member is known only from the snapshot, and that knowledge is outdated: another member has seen it with other data,
+ * or it has been gone for a long time. Only for selkie's own programs. */
+SELKIE_API uint64_t selkie_node_failure_age(const selkie_node *node, const struct selkie_inet *address);
 
 /* Sets what selkie_node_record_digest returns for this node. Only for selkie's own programs. TOO_LARGE, LEAVING,
  * NO_MEMORY. */
 SELKIE_API int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) SELKIE_CHECK;
+
+/* The same, and sets what selkie_node_record_state returns. Only for selkie's own programs. */
+SELKIE_API int selkie_node_announce_records(selkie_node *node, uint32_t digest, uint32_t state) SELKIE_CHECK;
+
+/* Returns the hash of the addresses, drains and failures in a member's records, or 0 if it announces none. Only for
+ * selkie's own programs. */
+SELKIE_API uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address);
 
 #ifdef __cplusplus
 }

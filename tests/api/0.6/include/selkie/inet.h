@@ -12,7 +12,7 @@
 #ifndef SELKIE_INET_H
 #define SELKIE_INET_H
 
-#ifdef _WIN32 /* winsock2.h would bring the macros of windows.h */
+#ifdef _WIN32 /* including winsock2.h would also define the macros of windows.h */
 struct sockaddr;
 struct sockaddr_storage;
 typedef int socklen_t;
@@ -47,10 +47,9 @@ SELKIE_API void selkie_inet_set_port(struct selkie_inet *inet, uint16_t port);
 SELKIE_API uint64_t selkie_inet_generation(const struct selkie_inet *inet);
 SELKIE_API void selkie_inet_set_generation(struct selkie_inet *inet, uint64_t generation);
 
-/* Returns the generation to start with: wall-clock milliseconds since 1970. A member must start with a larger
- * generation than it had before. With selkie_config.refutable_down the engine corrects a generation that is too small,
- * because the clock went backwards, within seconds. Without it, store the last generation in a file and start above
- * it. */
+/* Returns an initial generation: the wall-clock time in milliseconds since 1970. A member must start with a larger
+ * generation than in its previous run, which fails if the clock went backwards. With selkie_config.refutable_down, the
+ * engine corrects that within seconds. Without it, store the last generation in a file, and start with a larger one. */
 SELKIE_API uint64_t selkie_inet_generation_now(void);
 
 /* Returns true for an IPv4 address. */
@@ -62,8 +61,8 @@ SELKIE_API bool selkie_inet_is_unspecified(const struct selkie_inet *inet);
 /* Returns true for 127.0.0.0/8 and ::1, which only programs on the same machine reach. */
 SELKIE_API bool selkie_inet_is_loopback(const struct selkie_inet *inet);
 
-/* Returns the address for a member that has none yet: 192.0.0.8, the dummy address of RFC 7600. Nobody can reach
- * it. The generation is 0. */
+/* Returns the placeholder for a member that has no address yet: 192.0.0.8, the unreachable dummy address of RFC 7600,
+ * with the generation 0. selkie_inet_is_placeholder recognises it with any port. */
 SELKIE_API struct selkie_inet selkie_inet_placeholder(uint16_t port);
 SELKIE_API bool selkie_inet_is_placeholder(const struct selkie_inet *inet);
 
@@ -138,7 +137,7 @@ SELKIE_API const char *selkie_inet_parse_member(struct selkie_inet *inet, const 
  * if the text is valid. */
 SELKIE_API const char *selkie_inet_validate(const char *text);
 
-/* Writes the address in the form that selkie_inet_parse reads, IPv6 as in RFC 5952. `text` must have room for
+/* Writes the address in the form that selkie_inet_parse reads, IPv6 as in RFC 5952. `text` must have space for
  * SELKIE_INET_TEXT_SIZE bytes, which include the terminating zero. Returns `text`. */
 #define SELKIE_INET_TEXT_SIZE 54u
 SELKIE_API char *selkie_inet_format(const struct selkie_inet *inet, char *text);

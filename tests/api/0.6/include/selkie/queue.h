@@ -2,7 +2,7 @@
  * takes them out after the call.
  *
  * None of your code runs inside the engine, so it cannot call the engine at the wrong time. The queue copies everything
- * and keeps the order. Its memory is reused, so it allocates nothing once it has seen the largest burst.
+ * and keeps the order. Its memory is reused, so it allocates nothing once it has grown to the largest burst.
  *
  * Empty the queue after every call to the engine, in one of two ways:
  *   selkie_queue_next      returns notifications, packets, and timers with their delays, for programs that keep timers
@@ -29,10 +29,10 @@ struct selkie_queue;
 
 /* Creates an empty queue.
  *   allocator      copied; NULL: malloc and free
- *   identity_size  size of the engine's identities, 1 to SELKIE_IDENTITY_MAX. selkie_new corrects a wrong one
- *   limit_bytes    bound for the notifications and packets that wait in the queue, each with about 350 bytes of
- *                overhead; 0: none. Timers are stored beyond it, because a lost one stops a periodic task of the engine
- * INVALID_CONFIG, NO_MEMORY. */
+ *   identity_size  size of an identity, 1 to SELKIE_IDENTITY_MAX. selkie_new overwrites it with the engine's size
+ *   limit_bytes    maximum total size of the queued notifications and packets, each with about 350 bytes of overhead;
+ *                  0: no limit. Timers do not count, because a lost timer stops a periodic task of the engine
+ * Errors: INVALID_CONFIG, NO_MEMORY. */
 SELKIE_API int selkie_queue_new(struct selkie_queue **queue, const struct selkie_allocator *allocator,
                                 size_t identity_size, size_t limit_bytes) SELKIE_CHECK;
 
@@ -49,7 +49,7 @@ enum selkie_queued {
     SELKIE_QUEUED_COUNT         /* the number of kinds */
 };
 
-/* One thing to do. Fields that its kind does not use are 0. */
+/* An item of the queue. Fields that its kind does not use are 0. */
 struct selkie_queue_item {
     size_t struct_size;
     enum selkie_queued kind;
@@ -69,8 +69,8 @@ struct selkie_queue_item {
  * next call of selkie_queue_next or selkie_queue_next_due. You may call the engine meanwhile. */
 SELKIE_API const struct selkie_queue_item *selkie_queue_next(struct selkie_queue *queue);
 
-/* The same, but the queue keeps timers until they are due, and returns them last. `now_us` is the time of any clock
- * that never goes back. */
+/* Like selkie_queue_next, but the queue holds timers back until they are due, and returns them after all other items.
+ * `now_us` is the current time of any monotonic clock. */
 SELKIE_API const struct selkie_queue_item *selkie_queue_next_due(struct selkie_queue *queue, uint64_t now_us);
 
 /* Returns the timeout for poll(2) in a loop with selkie_queue_next_due: milliseconds until the next timer; 0 if an item
@@ -80,7 +80,7 @@ SELKIE_API int selkie_queue_wait_ms(const struct selkie_queue *queue, uint64_t n
 /* Returns how many items of this kind (enum selkie_queued) were lost since the last call for it, because the queue was
  * full or out of memory.
  *   timer         the engine's call also returned SELKIE_E_TIMER_LOST: call selkie_restart_timers
- *   notification  compare what you know with the engine's members (selkie_next)
+ *   notification  compare your program's state with the engine's members (selkie_next)
  *   send          do nothing: networks lose packets, too */
 SELKIE_API uint64_t selkie_queue_lost(struct selkie_queue *queue, int kind);
 

@@ -12,7 +12,7 @@ extern "C" {
 
 /* The version of these headers. selkie_version returns that of the library. */
 #define SELKIE_VERSION_MAJOR 0
-#define SELKIE_VERSION_MINOR 5
+#define SELKIE_VERSION_MINOR 6
 #define SELKIE_VERSION_PATCH 0
 
 #if defined(__GNUC__)
@@ -27,7 +27,8 @@ extern "C" {
 #define SELKIE_CHECK
 #endif
 
-/* Names that earlier versions had keep working (selkie/deprecated.h). Define SELKIE_NO_DEPRECATED to hide them. */
+/* Declares a field that was renamed. Its deprecated name keeps working (selkie/deprecated.h), unless you define
+ * SELKIE_NO_DEPRECATED. */
 #ifdef SELKIE_NO_DEPRECATED
 #define SELKIE_RENAMED_(field, former_field) field
 #else
@@ -38,7 +39,8 @@ extern "C" {
     }
 #endif
 
-/* A field that has taken the place of a reserved one, which is larger on some machines. */
+/* Declares a field that replaces a reserved field. The union keeps the layout of the struct on machines where the
+ * reserved field is larger. */
 #define SELKIE_IN_RESERVED_(field, reserved_field)                                                                     \
     union {                                                                                                            \
         field;                                                                                                         \
@@ -54,21 +56,21 @@ typedef struct selkie selkie; /* an engine */
 /* The size of a buffer for an error message, with its terminating zero. */
 #define SELKIE_ERRMSG_SIZE 512u
 
-/* All errors: name, value, class, text. The class tells what to do:
+/* All errors: name, value, class, text. The class says how to react:
  *   PEER      another member, or a program outside the cluster, sent something wrong: count it and continue
- *   RUNTIME   a timer was lost or came twice: the engine recovers, but check how you keep timers
+ *   RUNTIME   a timer was lost or fired twice: the engine recovers, but check how your program stores timers
  *   CALLER    the call was wrong and had no effect (ENCODE: only that packet is missing)
- *   RESOURCE  something ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
+ *   RESOURCE  memory or another capacity ran out: free some and retry (TIMER_LOST: call selkie_restart_timers) */
 #define SELKIE_ERRORS(X)                                                                                               \
     X(DATA_TOO_BIG, -1, PEER, "packet or broadcast over its size limit")                                               \
     X(DECODE, -2, PEER, "packet does not decode")                                                                      \
     X(MALFORMED_PACKET, -3, PEER, "packet has stray or missing bytes")                                                 \
     X(DATA_FROM_OURSELVES, -4, PEER, "packet claims our own address as its source")                                    \
-    X(INDIRECT_FOR_OURSELVES, -5, PEER, "indirect probe that names us as its own far end")                             \
+    X(INDIRECT_FOR_OURSELVES, -5, PEER, "indirect probe that names us as its third party")                             \
     X(CUSTOM_BROADCAST, -6, PEER, "the broadcast handler refused a broadcast")                                         \
-    X(VERSION, -7, PEER, "packet of a format version that we do not speak")                                            \
+    X(VERSION, -7, PEER, "packet of an unsupported format version")                                                    \
     X(NOT_CONNECTED, -8, RUNTIME, "probe timer while not connected")                                                   \
-    X(INCOMPLETE_PROBE_CYCLE, -9, RUNTIME, "a timer of the last probe cycle never came")                               \
+    X(INCOMPLETE_PROBE_CYCLE, -9, RUNTIME, "a timer of the last probe cycle never fired")                              \
     X(REENTRANT, -10, CALLER, "called from inside one of the engine's own callbacks")                                  \
     X(NOT_UNDEAD, -11, CALLER, "our identity is not down")                                                             \
     X(SAME_IDENTITY, -12, CALLER, "that is our identity already")                                                      \
@@ -77,7 +79,7 @@ typedef struct selkie selkie; /* an engine */
     X(NO_MEMORY, -15, RESOURCE, "out of memory")                                                                       \
     X(FULL, -16, RESOURCE, "the broadcast backlog is full")                                                            \
     X(TIMER_LOST, -17, RESOURCE, "the runtime could not keep a timer")                                                 \
-    X(UNKNOWN_MEMBER, -18, CALLER, "no active member has that very identity")                                          \
+    X(UNKNOWN_MEMBER, -18, CALLER, "no active member has this exact identity")                                         \
     X(UNSUPPORTED, -19, CALLER, "the configuration or the codec has that turned off")
 
 enum selkie_error {
@@ -87,7 +89,7 @@ enum selkie_error {
 #undef SELKIE_X
 };
 
-/* The classes of SELKIE_ERRORS, which tell what to do about an error. */
+/* The classes of SELKIE_ERRORS, which say how to react to an error. */
 enum selkie_error_class {
     SELKIE_CLASS_NONE, /* SELKIE_OK, and numbers that are not in enum selkie_error */
     SELKIE_CLASS_PEER,
@@ -96,7 +98,9 @@ enum selkie_error_class {
     SELKIE_CLASS_RESOURCE
 };
 
-/* Returns the text of an error: static, never NULL, for any number. */
+/* Returns the text of an error of the engine (enum selkie_error): static, never NULL, for any number. The errors of
+ * other libraries use the same numbers, and would get a wrong text, name and class here. Use selkie_node_strerror for
+ * the errors of nodes and threads, and uv_strerror for those of selkie/uv.h and selkie/file.h. */
 SELKIE_API const char *selkie_strerror(int error);
 
 /* Returns the name of an error ("NO_MEMORY"; "OK" for 0): static, never NULL. */
@@ -112,9 +116,9 @@ SELKIE_API const char *selkie_version(void);
 #define SELKIE_INIT(object) selkie_init_((object), sizeof *(object))
 SELKIE_API void selkie_init_(void *object, size_t struct_size);
 
-/* Called when an assertion inside the library fails, which no input and no wrong call can cause. The default prints
- * `what` and aborts. Define a function with this name to replace it; freestanding programs have to. It must not
- * return. A DLL keeps the default. */
+/* Called when an assertion inside the library fails. Only a bug in selkie can cause that, and no input or wrong call.
+ * The default prints `what` and aborts. To replace the default, define a function with this name, which must not
+ * return. Freestanding programs have to define it. A Windows DLL always uses the default. */
 SELKIE_API void selkie_panic(const char *what);
 
 #ifdef __cplusplus

@@ -1,7 +1,8 @@
 /* A priority queue for the timers of an engine. It also computes how long an event loop may sleep.
  *
  * The schedule has no clock. You pass the time in microseconds of any clock that never goes back, such as
- * selkie_clock_us. Timers that are due at the same time come in the order of selkie_timer_compare, then as pushed.
+ * selkie_clock_us. Timers that are due at the same time are ordered by selkie_timer_compare, and otherwise
+ * in the order in which they were pushed.
  *
  * Pushing and popping take O(log n). A growing schedule does not move the timers that it holds, so no call takes long,
  * even with millions of them. A timer takes 40 bytes. */
@@ -23,9 +24,10 @@ SELKIE_API uint64_t selkie_clock_with_sleep_us(void *ctx);
 
 struct selkie_schedule;
 
-/* Creates an empty schedule with capacity for `reserve` timers. The capacity doubles when the schedule is full; with
- * selkie_timers_max of an engine that has max_members, it never has to. The allocator is copied; NULL means malloc and
- * free, or NO_MEMORY on bare metal. It is only asked to allocate and to free, never to resize. NO_MEMORY. */
+/* Creates an empty schedule with capacity for `reserve` timers. The capacity doubles when the schedule is full, which
+ * never happens if you reserve selkie_timers_max of an engine with max_members. The allocator is copied, and is only
+ * asked to allocate and to free. NULL selects malloc and free, which bare metal does not have. Errors: NO_MEMORY, also
+ * for a NULL allocator on bare metal. */
 SELKIE_API int selkie_schedule_new(struct selkie_schedule **schedule, const struct selkie_allocator *allocator,
                                    uint32_t reserve) SELKIE_CHECK;
 

@@ -66,7 +66,8 @@ enum selkie_node_error {
 #undef SELKIE_X
 };
 
-/* Return the text and the name ("BAD_SEED") of an error: static, never NULL. */
+/* Return the text and the name ("BAD_SEED") of an error of a node or thread: static, never NULL. Other errors use the
+ * same numbers: use selkie_strerror for those of the engine, and uv_strerror for those of selkie/uv.h. */
 SELKIE_API const char *selkie_node_strerror(int error);
 SELKIE_API const char *selkie_node_error_name(int error);
 
