@@ -25,12 +25,26 @@ static uint64_t failed_after_ms(const struct catalog *catalog) {
     return config.suspect_to_down_after_us / 1000;
 }
 
+/* The fault may be on this agent's side. So neither the current suspicions nor those that begin within `duration_ms`
+ * make their members unresponsive. */
+static void disregard_suspicions(struct catalog *catalog, uint64_t duration_ms) {
+    const uint64_t until_ms = catalog->now_ms + duration_ms;
+    if (until_ms > catalog->probes.reliable_from_ms) {
+        catalog->probes.reliable_from_ms = until_ms;
+    }
+}
+
 /* Notes when a probe of this agent was last answered, directly or through another member. Returns true if no answer has
  * come for `failed-after`, so that members may be failing only because this agent is cut off. */
 bool own_probes_follow(struct catalog *catalog) {
     struct own_probes *probes = &catalog->probes;
     struct selkie_stats stats;
     selkie_get_stats(selkie_node_engine(catalog->options.node), &stats);
+    if (stats.refutations != probes->refutation_count) {
+        /* Others could not reach this agent. If it loses packets, it also misses the refutations of healthy members. */
+        probes->refutation_count = stats.refutations;
+        disregard_suspicions(catalog, failed_after_ms(catalog));
+    }
     const uint64_t answer_count = stats.probes_acked + stats.probes_forwarded;
     const bool has_nobody_to_probe = catalog->counts.live + catalog->counts.failed == 0;
     if (answer_count != probes->answer_count || has_nobody_to_probe) { /* an agent that is alone misses no answer */
@@ -42,13 +56,16 @@ bool own_probes_follow(struct catalog *catalog) {
     if (unanswered_ms < UNANSWERED_PERIODS * read_config(catalog).probe_period_us / 1000) {
         return false;
     }
-    /* This agent may be cut off. A suspicion that begins before reliable_from_ms may be caused by that, and will not
-     * make its member unresponsive. */
-    probes->reliable_from_ms = catalog->now_ms + RETURN_MS;
-
     /* A few unanswered probes do not prove a cut, because they may have gone to dead members. And a cut needs at least
      * `failed-after` to make a member fail, so a shorter silence explains no failure. */
-    return unanswered_ms >= failed_after_ms(catalog);
+    const bool may_explain_failures = unanswered_ms >= failed_after_ms(catalog);
+    if (catalog->counts.suspect == 1 && !may_explain_failures) {
+        /* One dead member explains this silence. It can get two probes in a row (P6.19), and the second lasts two
+         * periods if the first has raised our health score (P10.4). A cut soon makes a second member suspect. */
+        return false;
+    }
+    disregard_suspicions(catalog, RETURN_MS);
+    return may_explain_failures;
 }
 
 bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
@@ -56,7 +73,7 @@ bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspec
         return false; /* no probe was answered since then, so this agent may be the one that is cut off */
     }
     if (suspected_ms < catalog->probes.reliable_from_ms) {
-        return false; /* it was cut off, and the suspicion may be left from that time */
+        return false; /* this agent was cut off or hard to reach, which may have caused the suspicion */
     }
     return catalog->now_ms - suspected_ms >= failed_after_ms(catalog) / SUSPICION_DIVISOR;
 }

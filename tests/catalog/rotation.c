@@ -108,6 +108,7 @@ static void start_member(unsigned member) {
     char name[16];
     snprintf(name, sizeof name, "m%u", member);
     cluster.network.options.name = name;
+    network_date(&cluster.network, member); /* the identities decide which member is the reader's neighbour */
     network_start(&cluster.network, member, "10.0.0.2");
     cluster.network.options.name = NULL;
     if (member >= cluster.network.count - cluster.instances) {

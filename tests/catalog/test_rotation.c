@@ -21,6 +21,16 @@ static void a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds
     }
 }
 
+/* Among three members, two probes in a row often go to the dead member. If the reader took that for a cut, the machine
+ * would stay in the answers until it fails, after 6 seconds or more. */
+static void two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers(void **state) {
+    (void)state;
+    for (unsigned seed = 1; seed <= 10 * SEEDS; seed++) {
+        const struct rotation_case scenario = {.members = 3, .fault = ROTATION_CRASH};
+        assert_in_range(rotation_run(scenario, seed).gone_after_ms, 1000, 5500);
+    }
+}
+
 /* Now and then a member fails its loss test, and is impaired for a minute. That wakes the reader twice. */
 static void packet_loss_rarely_wakes_a_reader(void **state) {
     static const unsigned sizes[] = {3, 10};
@@ -46,10 +56,11 @@ static void assert_answer_stays(enum rotation_fault fault, unsigned loss_percent
 static void a_reader_that_is_briefly_cut_off_lacks_at_most_one_instance_for_three_seconds(void **state) {
     (void)state;
     assert_answer_stays(ROTATION_READER_LOSS, 100, 2000);
+    assert_answer_stays(ROTATION_READER_LOSS, 100, 3000);
 }
 
-static void a_reader_that_is_cut_off_for_three_probe_periods_lacks_no_instance(void **state) {
-    static const unsigned durations_ms[] = {3000, 5000, 15000};
+static void a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance(void **state) {
+    static const unsigned durations_ms[] = {4000, 5000, 15000};
     (void)state;
     for (size_t i = 0; i < sizeof durations_ms / sizeof *durations_ms; i++) {
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
@@ -73,9 +84,10 @@ static void a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_thre
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_average),
+        cmocka_unit_test(two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers),
         cmocka_unit_test(packet_loss_rarely_wakes_a_reader),
         cmocka_unit_test(a_reader_that_is_briefly_cut_off_lacks_at_most_one_instance_for_three_seconds),
-        cmocka_unit_test(a_reader_that_is_cut_off_for_three_probe_periods_lacks_no_instance),
+        cmocka_unit_test(a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance),
         cmocka_unit_test(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds),
         cmocka_unit_test(a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds),
     };
