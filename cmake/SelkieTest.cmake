@@ -2,7 +2,7 @@
 
 # scripts/test runs each of these, except `manual`.
 set(selkie_sets check test network consul containers upgrades packages install docs sanitizers
-    clang fuzz swarm large platforms portable kubernetes libuv bare manual)
+    clang fuzz swarm large platforms portable timed kubernetes libuv bare manual)
 
 # The programs that the tests of a set run, so that a phase builds nothing else.
 add_custom_target(set_check)

@@ -1,4 +1,4 @@
-"""The Redis recipe of docs/failover.md elects a primary after each fault, and in the documented time."""
+"""The Redis recipe of docs/failover.md elects a primary after a frozen agent, restarts and a long outage."""
 
 import os
 import signal
@@ -13,48 +13,6 @@ OUTAGE = int(os.environ.get("SELKIE_REDIS_OUTAGE", 15))  # seconds
 
 
 class Failover(_redis.Case):
-    def time_failover(self, what, fault):
-        old = self.until_healthy()
-        self.write_for(1.5)
-        began = time.monotonic()
-        self.faults.append(began)
-        fault(old)
-        seconds, _ = self.next_write(began, other_than=old)
-        print(f"{what}: the client writes again after {seconds:.1f} s", flush=True)
-        self.assert_kept(*self.faults)
-        return old, seconds
-
-    def fail_over(self, what, limit, fault):
-        old, seconds = self.time_failover(what, fault)
-        self.assertLess(seconds, limit)
-        return old
-
-    def switch_over(self, what, limit, switch, undo=lambda old: None):
-        """Most of this time is that of the handlers' processes, which a busy machine can only prolong."""
-        for _ in range(3):
-            old, seconds = self.time_failover(what, switch)
-            undo(old)
-            if seconds < limit:
-                return
-        self.fail(f"{what} took over {limit} s three times")
-
-    def test_the_client_writes_again_in_time(self):
-        def hand_over(primary):
-            self.assertEqual(self.observer.run("leader", "db", "--transfer", self.replicas_of(primary)[0].name)[0], 0)
-
-        def die(primary):
-            self.network.filter(*(f'{side} "{primary.host}" drop' for side in ("iifname", "oifname")))
-            primary.crash()
-
-        self.faults = []
-        self.switch_over("handover", 2, hand_over)
-        self.switch_over("drain", 2, lambda old: old.run("drain", "--all"), lambda old: old.run("undrain", "--all"))
-        self.fail_over("Redis dies", 5, _redis.Machine.kill_redis).start_redis()
-        dead = self.fail_over("the machine dies", 10, die)
-        self.network.filter()
-        dead.boot()
-        self.until_healthy()
-
     def test_a_primary_with_a_frozen_agent_stops_accepting_writes(self):
         frozen = self.until_healthy()
         began = time.monotonic()
