@@ -11,6 +11,7 @@
 
 #define SECOND_NS UINT64_C(1000000000)
 #define WAIT_PER_SECOND_NS (SECOND_NS / 20)
+#define WAITS_PER_SECOND 500 /* each costs two switches between threads, which add up in a burst */
 #define LOOK_AGAIN_NS (SECOND_NS / 500)
 
 /* At exit, a slow reader first gets time for all lines, and then for the last ones. */
@@ -72,10 +73,12 @@ static bool wait_within_budget(struct line_queue *queue) {
     if (now_ns - queue->period_start_ns >= SECOND_NS) {
         queue->period_start_ns = now_ns;
         queue->waited_ns = 0;
+        queue->wait_count = 0;
     }
-    if (queue->waited_ns >= WAIT_PER_SECOND_NS) {
+    if (queue->waited_ns >= WAIT_PER_SECOND_NS || queue->wait_count >= WAITS_PER_SECOND) {
         return false;
     }
+    queue->wait_count++;
     uv_cond_broadcast(&queue->changed);
     wait_until_drained(queue, now_ns + WAIT_PER_SECOND_NS - queue->waited_ns);
     queue->waited_ns += uv_hrtime() - now_ns;

@@ -29,11 +29,12 @@ struct line_queue {
     size_t head, size;
     uint64_t dropped;
     uint64_t period_start_ns, waited_ns;
+    unsigned wait_count;
 };
 
 /* Adds complete lines. While the reader keeps up, they are written when this returns, so that a crash loses none. The
- * caller waits for that at most 50 ms per second, and not at all behind a stalled line. Call it only from the main
- * thread, and not between fork and exec. */
+ * caller waits for that at most 500 times and 50 ms per second, and not at all behind a stalled line. Call it only from
+ * the main thread, and not between fork and exec. */
 void line_queue_add(struct line_queue *queue, const char *lines);
 
 /* Waits up to 5 seconds for all queues, for a process that is about to die from a signal. */
