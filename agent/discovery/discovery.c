@@ -16,7 +16,8 @@
 
 enum {
     INTERVAL_MS = 10000, /* between two writes, plus the time for the bytes */
-    BYTES_PER_MS = 100
+    BYTES_PER_MS = 100,
+    LONG_TURN_MS = 50
 };
 
 /* ---- The file ---- */
@@ -92,9 +93,22 @@ static void on_tick(uv_timer_t *timer) {
     }
 }
 
+/* libuv runs this before it polls the sockets again. After a long turn, such as a large reload, the tick is long too.
+ * So it waits a moment, in which the agent answers probes. */
+static void on_turn_ended(uv_timer_t *timer) {
+    const struct discovery *discovery = timer->data;
+    if (uv_now(timer->loop) - discovery->turn_began_ms >= LONG_TURN_MS) {
+        (void)uv_timer_start(timer, on_tick, 1, 0);
+        return;
+    }
+    on_tick(timer);
+}
+
 /* A timer that is closing does not start. */
-static void on_wake(void *discovery) {
-    (void)uv_timer_start(&((struct discovery *)discovery)->timer, on_tick, 0, 0);
+static void on_wake(void *context) {
+    struct discovery *discovery = context;
+    discovery->turn_began_ms = uv_now(discovery->timer.loop);
+    (void)uv_timer_start(&discovery->timer, on_turn_ended, 0, 0);
 }
 
 struct catalog *discovery_open(struct discovery *discovery, const struct agent_context *context) {

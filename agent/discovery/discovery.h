@@ -10,6 +10,7 @@ struct discovery {
     const struct agent_context *context;
     struct catalog *catalog;
     uv_timer_t timer;
+    uint64_t turn_began_ms; /* of the loop's turn in which the catalog last asked for a tick */
     char *path;             /* NULL: the agent has no snapshot */
     bool is_denied;         /* the agent may not read the file */
     struct writer *writer;  /* NULL: nothing has been saved */

@@ -120,7 +120,9 @@ static bool publish_tags(struct agent *agent, const struct tag_list *tags, struc
         get_published_tags(agent, &reached);
         (void)change_tags(agent, &reached, &old, &ignored);
     }
-    notify_own_data(agent);
+    if (!services_has_large_change(&agent->services)) { /* a large reload leaves this work to a later turn */
+        notify_own_data(agent);
+    }
     return good;
 }
 

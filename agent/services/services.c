@@ -80,13 +80,26 @@ void services_stop(struct services *services) {
 static void on_retry(uv_timer_t *timer);
 static void on_commit_due(uv_timer_t *timer);
 
+/* The loop serves its sockets before the step, because the timer is not due yet. */
+static void schedule_step(struct services *services) {
+    uv_update_time(services->context->loop);
+    (void)uv_timer_start(&services->next_commit, on_commit_due, STEP_EVERY_MS, 0);
+}
+
+static void on_turn_ended(uv_timer_t *timer) {
+    schedule_step(timer->data);
+}
+
+bool services_has_large_change(const struct services *services) {
+    return list_length(&services->table.changed) > OWN_STEP_MAX;
+}
+
 /* Tells the listener, and schedules what the commit has left: the next step, or a retry. */
 static void follow_commit(struct services *services) {
     (void)uv_timer_stop(&services->next_commit);
     services->listener.committed(services->listener.context);
     if (services->table.has_backlog) {
-        uv_update_time(services->context->loop);
-        (void)uv_timer_start(&services->next_commit, on_commit_due, STEP_EVERY_MS, 0);
+        schedule_step(services);
         return;
     }
     const bool needs_retry = !own_table_is_published(&services->table) && !services->context->is_leaving;
@@ -260,6 +273,12 @@ void services_use_settings(struct services *services) {
         own_checks_start(services, each, own_checks_next_delay(&spread));
     }
     own_table_mark_all_stale(table);
+    if (services_has_large_change(services)) {
+        /* This turn of the loop is long already, and the listener has much to do too. The rest of the turn would use up
+         * the delay of the step, so that delay begins only afterwards. */
+        (void)uv_timer_start(&services->next_commit, on_turn_ended, 0, 0);
+        return;
+    }
     (void)services_commit_in_steps(services, &ignored);
 }
 
