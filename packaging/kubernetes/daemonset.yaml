@@ -5,7 +5,7 @@
 #     kubectl apply -f daemonset.yaml
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image. Give each installation its own key
-# and its own name in --cluster: agents that share both merge into one cluster. Read docs/upgrading.md before you
+# and its own name in --cluster: agents that share both merge into one cluster. Read CHANGELOG.md before you
 # apply this over an installation of version 0.4.
 #
 # With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/discovery.md.
