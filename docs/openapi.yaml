@@ -729,7 +729,7 @@ paths:
       summary: Check the health of the agent (only over TCP)
       responses:
         '200': {description: Healthy, content: {text/plain: {schema: {type: string}}}}
-        '503': {description: Leaving or considered failed, content: {text/plain: {schema: {type: string}}}}
+        '503': {description: 'Leaving, revoked or considered failed', content: {text/plain: {schema: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /:
     get:
