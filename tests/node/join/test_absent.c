@@ -3,6 +3,7 @@
 #include "node/fixture.h"
 
 #include "node/join/absent.h"
+#include "node/members/tags.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -352,6 +353,23 @@ static void other_members_say_that_a_member_has_changed_or_failed_long_ago(void 
     assert_int_equal(selkie_node_absent_count(node_of(0), 0), 1);
 }
 
+/* A sick machine often crashes next, and its instances are still those that the first member remembers. */
+/* Rules: P31.8 */
+static void an_impairment_before_the_crash_does_not_outdate_the_memory(void **state) {
+    (void)state;
+    struct selkie_node_member member;
+    form(11);
+    network_crash(&network, 0);
+    assert_int_equal(tags_set_impaired(node_of(ABSENT), true), 0);
+    network_run(&network, SELKIE_S(5));
+    assert_true(selkie_node_find(node_of(1), &network.members[ABSENT].address, &member) && member.is_impaired != 0);
+    network_crash(&network, ABSENT);
+    network_run(&network, SELKIE_S(60));
+    start(0, 0, "");
+    (void)ms_until_listed();
+    assert_in_range(failure_age(0), 0, SELKIE_S(1));
+}
+
 /* Rules: P31.8 */
 static void a_question_without_a_hash_gets_no_answer_that_reads_as_a_leave(void **state) {
     (void)state;
@@ -419,6 +437,7 @@ int main(void) {
         NETWORK_TEST(members_remember_a_leave_across_their_own_restart),
         NETWORK_TEST(a_leave_of_an_earlier_generation_is_no_answer),
         NETWORK_TEST(other_members_say_that_a_member_has_changed_or_failed_long_ago),
+        NETWORK_TEST(an_impairment_before_the_crash_does_not_outdate_the_memory),
         NETWORK_TEST(a_question_without_a_hash_gets_no_answer_that_reads_as_a_leave),
         NETWORK_TEST(members_that_know_less_do_not_override_the_memory),
         NETWORK_TEST(an_absent_member_is_listed_despite_a_failed_allocation),
