@@ -14,6 +14,8 @@ selkie_register(discovery_swarm/regression_seeds discovery_swarm --file ${CMAKE_
 selkie_register(discovery_swarm/shared_endpoint_seed discovery_swarm --credentials --seed 702844)
 # A member that had returned from a cut still counted as only remembered, so its neighbours did not report its changes.
 selkie_register(discovery_swarm/returned_member_seed discovery_swarm --credentials --seed 95)
+# A member that gossip had named as suspect, without its data, did not count as absent when another member failed.
+selkie_register(discovery_swarm/gossiped_member_seed discovery_swarm --credentials --seed 23783)
 selkie_register(discovery_swarm/same_seed_same_trace discovery_swarm --seeds 1 4 --twice --only determinism)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(discovery_swarm/more_seeds discovery_swarm --seeds 61 1000 --require-coverage)
