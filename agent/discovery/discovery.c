@@ -87,6 +87,7 @@ static void on_lacks_saved(void *discovery, const char *member) {
 
 static void on_tick(uv_timer_t *timer) {
     struct discovery *discovery = timer->data;
+    discovery->is_postponed = false;
     (void)uv_timer_start(timer, on_tick, catalog_tick(discovery->catalog), 0);
     if (uv_now(timer->loop) >= discovery->allowed_ms && !uv_is_closing((uv_handle_t *)timer)) {
         save_changes(discovery);
@@ -96,8 +97,9 @@ static void on_tick(uv_timer_t *timer) {
 /* libuv runs this before it polls the sockets again. After a long turn, such as a large reload, the tick is long too.
  * So it waits a moment, in which the agent answers probes. */
 static void on_turn_ended(uv_timer_t *timer) {
-    const struct discovery *discovery = timer->data;
-    if (uv_now(timer->loop) - discovery->turn_began_ms >= LONG_TURN_MS) {
+    struct discovery *discovery = timer->data;
+    if (!discovery->is_postponed && uv_now(timer->loop) - discovery->turn_began_ms >= LONG_TURN_MS) {
+        discovery->is_postponed = true; /* only once, or a series of long turns would prevent all ticks */
         (void)uv_timer_start(timer, on_tick, 1, 0);
         return;
     }

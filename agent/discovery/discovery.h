@@ -11,6 +11,7 @@ struct discovery {
     struct catalog *catalog;
     uv_timer_t timer;
     uint64_t turn_began_ms; /* of the loop's turn in which the catalog last asked for a tick */
+    bool is_postponed;      /* that tick has waited for one more turn */
     char *path;             /* NULL: the agent has no snapshot */
     bool is_denied;         /* the agent may not read the file */
     struct writer *writer;  /* NULL: nothing has been saved */

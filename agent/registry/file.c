@@ -302,6 +302,7 @@ static void free_timer_data(uv_handle_t *timer) {
 
 void registry_file_close(struct registry_file *file) {
     if (file->writer != NULL) {
+        registry_file_follow(file); /* a large reload tells the registry only in a later turn */
         write_if_due(file);
         writer_close(file->writer);
     }
