@@ -5,10 +5,12 @@
  * leases and handlers. Taking an instance out of rotation is cheap and can be undone immediately, so a suspect member
  * is *unresponsive* much earlier, unless the fault may be on this agent's side. */
 #include "agent/catalog/state.h"
+#include "base/minmax.h"
 
 enum {
     UNANSWERED_PERIODS = 3,
-    SUSPICION_DIVISOR = 5 /* a healthy member refutes a suspicion within a fifth of failed-after */
+    REFUTATION_PERIODS = 5, /* for how long a suspicion of this agent discredits its suspicions of others */
+    SUSPICION_DIVISOR = 5   /* a healthy member refutes a suspicion within a fifth of failed-after */
 };
 
 static struct selkie_config read_config(const struct catalog *catalog) {
@@ -25,13 +27,9 @@ static uint64_t failed_after_ms(const struct catalog *catalog) {
     return config.suspect_to_down_after_us / 1000;
 }
 
-/* The fault may be on this agent's side. So neither the current suspicions nor those that begin within `duration_ms`
- * make their members unresponsive. */
+/* The fault may be on this agent's side. So no member is unresponsive for this long. */
 static void disregard_suspicions(struct catalog *catalog, uint64_t duration_ms) {
-    const uint64_t until_ms = catalog->now_ms + duration_ms;
-    if (until_ms > catalog->probes.reliable_from_ms) {
-        catalog->probes.reliable_from_ms = until_ms;
-    }
+    catalog->probes.reliable_from_ms = max_u64(catalog->probes.reliable_from_ms, catalog->now_ms + duration_ms);
 }
 
 /* Notes when a probe of this agent was last answered, directly or through another member. Returns true if no answer has
@@ -43,7 +41,7 @@ bool own_probes_follow(struct catalog *catalog) {
     if (stats.refutations != probes->refutation_count) {
         /* Others could not reach this agent. If it loses packets, it also misses the refutations of healthy members. */
         probes->refutation_count = stats.refutations;
-        disregard_suspicions(catalog, failed_after_ms(catalog));
+        disregard_suspicions(catalog, REFUTATION_PERIODS * read_config(catalog).probe_period_us / 1000);
     }
     const uint64_t answer_count = stats.probes_acked + stats.probes_forwarded;
     const bool has_nobody_to_probe = catalog->counts.live + catalog->counts.failed == 0;
@@ -69,11 +67,10 @@ bool own_probes_follow(struct catalog *catalog) {
 }
 
 bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
-    if (catalog->probes.answered_ms <= suspected_ms) {
+    /* A suspicion counts only from the time at which this agent's own trouble is over. */
+    const uint64_t since_ms = max_u64(suspected_ms, catalog->probes.reliable_from_ms);
+    if (catalog->probes.answered_ms <= since_ms) {
         return false; /* no probe was answered since then, so this agent may be the one that is cut off */
     }
-    if (suspected_ms < catalog->probes.reliable_from_ms) {
-        return false; /* this agent was cut off or hard to reach, which may have caused the suspicion */
-    }
-    return catalog->now_ms - suspected_ms >= failed_after_ms(catalog) / SUSPICION_DIVISOR;
+    return catalog->now_ms - since_ms >= failed_after_ms(catalog) / SUSPICION_DIVISOR;
 }
