@@ -81,6 +81,13 @@ static void a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_thre
     assert_answer_stays(ROTATION_READER_LOSS, 60, 60000);
 }
 
+/* A sick reader usually learns that others suspect it. With this seed, only its unanswered probes warn it in time. */
+static void a_reader_without_answers_disregards_its_suspicions(void **state) {
+    (void)state;
+    const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 60, 60000};
+    assert_in_range(rotation_run(scenario, 584).longest_missing_ms, 0, 3000);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_average),
@@ -90,6 +97,7 @@ int main(void) {
         cmocka_unit_test(a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance),
         cmocka_unit_test(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds),
         cmocka_unit_test(a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds),
+        cmocka_unit_test(a_reader_without_answers_disregards_its_suspicions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
