@@ -8,7 +8,7 @@ add_dependencies(discovery_swarm selkie_agent)
 target_link_libraries(discovery_swarm PRIVATE $<TARGET_FILE:selkie_agent> selkie_cli node_swarm_world selkie::libuv)
 
 selkie_register(discovery_swarm/first_seeds discovery_swarm --seeds 1 60 --require-coverage)
-selkie_register(discovery_swarm/credential_seeds discovery_swarm --credentials --seeds 1 40 --require-coverage)
+selkie_register(discovery_swarm/credential_seeds discovery_swarm --credentials --seeds 1 60 --require-coverage)
 selkie_register(discovery_swarm/regression_seeds discovery_swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 # Of two instances at one endpoint, only the drained one stayed in member data.
 selkie_register(discovery_swarm/shared_endpoint_seed discovery_swarm --credentials --seed 702844)
@@ -21,6 +21,6 @@ selkie_register(discovery_swarm/gossiped_failed_member_seed discovery_swarm --cr
 selkie_register(discovery_swarm/same_seed_same_trace discovery_swarm --seeds 1 4 --twice --only determinism)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(discovery_swarm/more_seeds discovery_swarm --seeds 61 1000 --require-coverage)
-    selkie_register(discovery_swarm/more_seeds_with_credentials discovery_swarm --credentials --seeds 41 500
+    selkie_register(discovery_swarm/more_seeds_with_credentials discovery_swarm --credentials --seeds 61 500
         --require-coverage)
 endif()
