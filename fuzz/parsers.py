@@ -215,6 +215,7 @@ EXEMPT = {
     "commands/tags.c": "the command's own arguments",
     "commands/demo.c": "names of environment variables",
     "src/node/members/services.c:read_record_state": "4 bytes of a section that tags.c has found",
+    "src/node/join/absent.c:hash_data": "parts of member data that tags.c has found",
     "agent/jobs/job_rights.c": "rights that src/node/credentials/rights.c has accepted",
     "agent/status/members.c": "tags that src/node/members/tags.c has accepted",
     "agent/events/describe.c": "tags that src/node/members/tags.c has accepted",

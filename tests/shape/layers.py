@@ -101,7 +101,7 @@ def complain(path, line, include, quoted):
         return None if allowed else "is not a header of the freestanding language"
     if "/" not in include and folder.startswith(("tests/", "examples", "bench/")) and (path.parent / include).exists():
         return None
-    if include == "selkie.h" and folder in ("examples", "tests/firmware"):  # the amalgamation
+    if include == "selkie.h" and folder.endswith(("examples", "tests/firmware")):  # the amalgamation
         return None
     if not any(is_below(include.rpartition("/")[0], layer) for layer in layers):
         return f"is not below {folder}"
