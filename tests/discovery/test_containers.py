@@ -58,7 +58,7 @@ class Containers(unittest.TestCase):
         base = _recipes.HAPROXY_BASE.format(socket=self.folder / "haproxy.sock")
         haproxy.write_text(base + for_container(_manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")))
         self.start_in_container(HAPROXY, "haproxy", "-db", "-q", "-f", haproxy)
-        _agents.until((self.folder / "haproxy.sock").exists)
+        _agents.until(self.haproxy_answers)
         self.until_haproxy_uses(instances_of(*self.machines))
 
     def start_agent(self, machine):
@@ -76,6 +76,11 @@ class Containers(unittest.TestCase):
         process = subprocess.Popen(["nsenter", f"--net=/run/netns/{self.balancer.containers[host]}", *command])
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
+
+    def haproxy_answers(self):
+        """Its socket exists before it listens."""
+        with contextlib.suppress(OSError):
+            return self.haproxy_uses() is not None
 
     def haproxy_uses(self):
         return _recipes.haproxy_uses(self.folder / "haproxy.sock")
