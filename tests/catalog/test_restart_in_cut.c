@@ -76,6 +76,25 @@ static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_on
     RUN_UNTIL(view->readiness == CATALOG_READY, 31)
 }
 
+/* It appears just before the wait for it would end, and its records never arrive. */
+static void a_late_member_gets_two_seconds_for_its_records(void **state) {
+    (void)state;
+    for (unsigned i = 1; i < MEMBERS; i++) {
+        network_crash(&network, i);
+    }
+    for (unsigned i = 1; i < 7; i++) {
+        start_numbered(i);
+    }
+    restart_reader();
+    run_ms(19500);
+    start_numbered(7);
+    assert_int_equal(selkie_node_set_record_digest(node_of(7), 1), 0);
+    RUN_UNTIL(member_at(7) != NULL, 1)
+    run_ms(1500);
+    assert_int_equal(view->readiness, CATALOG_ARRIVING);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 1)
+}
+
 static void an_instance_without_its_record_does_not_replace_the_kept_ones(void **state) {
     (void)state;
     OFFER(3, "web");
@@ -249,6 +268,7 @@ int main(void) {
         CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_partitioned_one),
         CLUSTER_TEST(a_kill_between_two_failures_keeps_the_second_member),
         CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
+        CLUSTER_TEST(a_late_member_gets_two_seconds_for_its_records),
         CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
         CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
         CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
