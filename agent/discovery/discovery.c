@@ -16,8 +16,7 @@
 
 enum {
     INTERVAL_MS = 10000, /* between two writes, plus the time for the bytes */
-    BYTES_PER_MS = 100,
-    LONG_TURN_MS = 50
+    BYTES_PER_MS = 100
 };
 
 /* ---- The file ---- */
@@ -85,32 +84,29 @@ static void on_lacks_saved(void *discovery, const char *member) {
 
 /* ---- The timer ---- */
 
-static void on_tick(uv_timer_t *timer) {
-    struct discovery *discovery = timer->data;
-    discovery->is_postponed = false;
-    (void)uv_timer_start(timer, on_tick, catalog_tick(discovery->catalog), 0);
+static void on_timer(uv_timer_t *timer);
+
+static void tick_catalog(void *context) {
+    struct discovery *discovery = context;
+    uv_timer_t *timer = &discovery->timer;
+    (void)uv_timer_start(timer, on_timer, catalog_tick(discovery->catalog), 0);
+    after_poll_stop(&discovery->requested_tick); /* the timer covers what the tick itself has asked for */
     if (uv_now(timer->loop) >= discovery->allowed_ms && !uv_is_closing((uv_handle_t *)timer)) {
         save_changes(discovery);
     }
 }
 
-/* libuv runs this before it polls the sockets again. After a long turn, such as a large reload, the tick is long too.
- * So it waits a moment, in which the agent answers probes. */
-static void on_turn_ended(uv_timer_t *timer) {
-    struct discovery *discovery = timer->data;
-    if (!discovery->is_postponed && uv_now(timer->loop) - discovery->turn_began_ms >= LONG_TURN_MS) {
-        discovery->is_postponed = true; /* only once, or a series of long turns would prevent all ticks */
-        (void)uv_timer_start(timer, on_tick, 1, 0);
-        return;
+static void on_timer(uv_timer_t *timer) {
+    const struct discovery *discovery = timer->data;
+    if (!after_poll_is_pending(&discovery->requested_tick)) {
+        tick_catalog(timer->data);
     }
-    on_tick(timer);
 }
 
-/* A timer that is closing does not start. */
+/* After a long turn of the loop, such as a large reload, the tick is long too. The agent answers probes in between. */
 static void on_wake(void *context) {
     struct discovery *discovery = context;
-    discovery->turn_began_ms = uv_now(discovery->timer.loop);
-    (void)uv_timer_start(&discovery->timer, on_turn_ended, 0, 0);
+    after_poll_start(&discovery->requested_tick);
 }
 
 struct catalog *discovery_open(struct discovery *discovery, const struct agent_context *context) {
@@ -125,6 +121,7 @@ struct catalog *discovery_open(struct discovery *discovery, const struct agent_c
     (void)uv_timer_init(context->loop, &discovery->timer);
     uv_unref((uv_handle_t *)&discovery->timer);
     discovery->timer.data = discovery;
+    after_poll_init(&discovery->requested_tick, context->loop, tick_catalog, discovery);
     return discovery->catalog;
 }
 
@@ -152,5 +149,6 @@ void discovery_close(struct discovery *discovery) {
     if (discovery->writer != NULL) {
         writer_close(discovery->writer);
     }
+    after_poll_close(&discovery->requested_tick);
     uv_close((uv_handle_t *)&discovery->timer, on_closed);
 }

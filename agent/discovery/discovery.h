@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_DISCOVERY_DISCOVERY_H
 #define SELKIE_AGENT_DISCOVERY_DISCOVERY_H
 
+#include "agent/base/after_poll.h"
 #include "agent/base/context.h"
 
 #define CATALOG_FILE_SUFFIX ".catalog" /* after the path of the snapshot */
@@ -9,9 +10,8 @@
 struct discovery {
     const struct agent_context *context;
     struct catalog *catalog;
-    uv_timer_t timer;
-    uint64_t turn_began_ms; /* of the loop's turn in which the catalog last asked for a tick */
-    bool is_postponed;      /* that tick has waited for one more turn */
+    uv_timer_t timer; /* for the periodic ticks */
+    struct after_poll requested_tick;
     char *path;             /* NULL: the agent has no snapshot */
     bool is_denied;         /* the agent may not read the file */
     struct writer *writer;  /* NULL: nothing has been saved */

@@ -12,8 +12,7 @@
 
 enum {
     RETRY_MS = 2000,
-    RESULTS_EVERY_MS = 20, /* a result after a quiet time does not wait */
-    STEP_EVERY_MS = 1      /* libuv runs a timer that is due already before it polls the sockets */
+    RESULTS_EVERY_MS = 20 /* a result after a quiet time does not wait */
 };
 
 struct steps_wait {
@@ -49,6 +48,8 @@ static void on_postponed(void *context, const struct own_instance *instance, con
     }
 }
 
+static void commit_due_changes(void *context);
+
 void services_init(struct services *services, const struct agent_context *context) {
     *services = (struct services){.context = context, .options = context->options};
     services->table = (struct own_table){
@@ -57,6 +58,7 @@ void services_init(struct services *services, const struct agent_context *contex
     services->retry.data = services;
     (void)uv_timer_init(context->loop, &services->next_commit);
     services->next_commit.data = services;
+    after_poll_init(&services->next_step, context->loop, commit_due_changes, services);
     own_checks_init_host(services);
 }
 
@@ -75,20 +77,10 @@ void services_stop(struct services *services) {
     }
     uv_close((uv_handle_t *)&services->retry, NULL);
     uv_close((uv_handle_t *)&services->next_commit, NULL);
+    after_poll_close(&services->next_step);
 }
 
 static void on_retry(uv_timer_t *timer);
-static void on_commit_due(uv_timer_t *timer);
-
-/* The loop serves its sockets before the step, because the timer is not due yet. */
-static void schedule_step(struct services *services) {
-    uv_update_time(services->context->loop);
-    (void)uv_timer_start(&services->next_commit, on_commit_due, STEP_EVERY_MS, 0);
-}
-
-static void on_turn_ended(uv_timer_t *timer) {
-    schedule_step(timer->data);
-}
 
 bool services_has_large_change(const struct services *services) {
     return list_length(&services->table.changed) > OWN_STEP_MAX;
@@ -97,9 +89,10 @@ bool services_has_large_change(const struct services *services) {
 /* Tells the listener, and schedules what the commit has left: the next step, or a retry. */
 static void follow_commit(struct services *services) {
     (void)uv_timer_stop(&services->next_commit);
+    after_poll_stop(&services->next_step);
     services->listener.committed(services->listener.context);
     if (services->table.has_backlog) {
-        schedule_step(services);
+        after_poll_start(&services->next_step);
         return;
     }
     const bool needs_retry = !own_table_is_published(&services->table) && !services->context->is_leaving;
@@ -137,24 +130,32 @@ void services_wait_for_steps(struct services *services, void (*done)(void *conte
     list_append(&services->waits, &wait->link);
 }
 
-static void on_commit_due(uv_timer_t *timer) {
-    struct services *services = timer->data;
+static void commit_due_changes(void *context) {
+    struct services *services = context;
     struct error ignored; /* it is logged and retried */
-    services->results_due_ms = uv_now(timer->loop) + RESULTS_EVERY_MS;
+    services->results_due_ms = uv_now(services->context->loop) + RESULTS_EVERY_MS;
     (void)services_commit_in_steps(services, &ignored);
+}
+
+static void on_commit_due(uv_timer_t *timer) {
+    commit_due_changes(timer->data);
+}
+
+static bool is_commit_pending(const struct services *services) {
+    return uv_is_active((const uv_handle_t *)&services->next_commit) || after_poll_is_pending(&services->next_step);
 }
 
 void services_commit_soon(struct services *services) {
     const uint64_t now_ms = uv_now(services->context->loop);
     const uint64_t delay_ms = services->results_due_ms > now_ms ? services->results_due_ms - now_ms : 0;
-    if (!uv_is_active((uv_handle_t *)&services->next_commit)) {
+    if (!is_commit_pending(services)) {
         (void)uv_timer_start(&services->next_commit, on_commit_due, delay_ms, 0);
     }
 }
 
 void services_flush(struct services *services) {
     struct error ignored; /* it is logged and retried */
-    if (uv_is_active((uv_handle_t *)&services->next_commit)) {
+    if (is_commit_pending(services)) {
         (void)services_commit(services, &ignored);
     }
 }
@@ -274,9 +275,9 @@ void services_use_settings(struct services *services) {
     }
     own_table_mark_all_stale(table);
     if (services_has_large_change(services)) {
-        /* This turn of the loop is long already, and the listener has much to do too. The rest of the turn would use up
-         * the delay of the step, so that delay begins only afterwards. */
-        (void)uv_timer_start(&services->next_commit, on_turn_ended, 0, 0);
+        /* This turn of the loop is long already, and the listener has much to do too. */
+        (void)uv_timer_stop(&services->next_commit);
+        after_poll_start(&services->next_step);
         return;
     }
     (void)services_commit_in_steps(services, &ignored);

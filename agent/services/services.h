@@ -3,6 +3,7 @@
 #ifndef SELKIE_AGENT_SERVICES_SERVICES_H
 #define SELKIE_AGENT_SERVICES_SERVICES_H
 
+#include "agent/base/after_poll.h"
 #include "agent/base/context.h"
 #include "agent/checks/checks.h"
 #include "agent/instances/own_table.h"
@@ -14,9 +15,10 @@ struct services {
     struct own_table table;
     struct check_host check_host;
     uv_timer_t retry;
-    uv_timer_t next_commit;  /* runs while results of checks, or the table's backlog, wait for a commit */
-    uint64_t results_due_ms; /* the earliest time to commit results */
-    struct list waits;       /* for the end of the backlog */
+    uv_timer_t next_commit;      /* runs while results of checks wait for a commit */
+    struct after_poll next_step; /* of a large change */
+    uint64_t results_due_ms;     /* the earliest time to commit results */
+    struct list waits;           /* for the end of the backlog */
     /* Callbacks of the registry, which depends on this module: */
     struct services_listener {
         void *context;
