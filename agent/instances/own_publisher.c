@@ -282,9 +282,9 @@ static int update_entry_after_removal(struct own_table *table, const struct own_
 }
 
 /* Takes the rows that have ended at this row's endpoint out of the entry, and withdraws their records. If the node
- * refuses to change the entry, the rows keep `is_in_member_data` and their records. They still lose `is_stale`, so
- * this publication does not try again. The end of the commit (own_changes.c) gives such a row the lifecycle
- * OWN_WITHDRAWING and marks it as stale, so the next commit does. */
+ * refuses to change the entry, the rows keep `is_in_member_data` and their records. `is_stale` is cleared even then, so
+ * that this publication does not retry. The next commit retries, because finish_commit_or_abort (own_changes.c) gives
+ * such a row the lifecycle OWN_WITHDRAWING, and marks it as stale again. */
 static void withdraw_endpoint(struct own_table *table, const struct own_instance *row, bool includes_replaced) {
     const int failed = update_entry_after_removal(table, row);
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {

@@ -162,9 +162,9 @@ static bool snapshot_drain_applies(const struct own_table *table, const struct o
          * has "owns_drains", but still lacks the drain. */
         return true;
     }
-    /* The file has a drained setting of this service, but the table has no instance with its ID. This setting is
-     * probably the same one with a new ID or port, so it stays drained. The snapshot's drain matches a new port if it
-     * is stored under the name of the service alone. */
+    /* If the file has a drained setting of this service whose ID is no longer in the table, this instance is probably
+     * that setting with a new ID or port, so it stays drained. After a change of the port, the snapshot's drain is
+     * found only if the snapshot has it under the name of the service alone. */
     return instance->origin == ORIGIN_SETTINGS && lacks_drained_setting(table, own_id(instance)->service);
 }
 

@@ -408,7 +408,8 @@ static void send_frame(selkie_node *node, struct kv_link *link, const struct sel
     }
     session->sent_at = node->now;
     session->sent_count++;
-    /* In a salted session, the next frame begins with this hash, so that the receiver detects a lost frame (P43.14). */
+    /* In a salted session, the next frame begins with a number derived from this hash. So a machine that was restored
+     * from a VM snapshot cannot continue the session with different frames (P43.14). */
     session->sent_hash = hash_frame(link, node->kv->links.buffer, size);
     session->pending_count++;
 }
