@@ -153,8 +153,9 @@ static void stop_listeners(struct http_listener *listeners, size_t count) {
 static void log_http_address(struct agent *agent, const struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE];
     bool has_api = http_tokens_are_set(&agent->http_tokens) || selkie_inet_is_loopback(address);
-    log_write(&agent->options.log, SELKIE_LOG_INFO, "serving /metrics%s /healthz%s at http://%s",
-              has_api ? "," : " and", has_api ? " and the API" : "", selkie_inet_format(address, text));
+    const char *routes = has_api ? "/metrics, /healthz and the API" : "/metrics and /healthz";
+    log_write(&agent->options.log, SELKIE_LOG_INFO, "serving %s at http://%s", routes,
+              selkie_inet_format(address, text));
 }
 
 static void log_consul_address(struct agent *agent, const struct selkie_inet *address) {

@@ -110,8 +110,9 @@ static const struct kv_action_row *find_action(const struct arguments *arguments
 static bool check_usage(const struct kv_action_row *action, const struct arguments *arguments, struct error *error) {
     size_t count = arguments->word_count - 1;
     if (count < action->least_words || count > action->most_words) {
-        return error_set(error, "too %s arguments: `selkie kv %s%s%s` is expected",
-                         count < action->least_words ? "few" : "many", action->title, action->most_words > 0 ? " " : "",
+        const char *amount = count < action->least_words ? "few" : "many";
+        const char *space = action->most_words > 0 ? " " : "";
+        return error_set(error, "too %s arguments: `selkie kv %s%s%s` is expected", amount, action->title, space,
                          action->words);
     }
     for (size_t i = 0; i < arguments->flag_count; i++) {

@@ -30,8 +30,10 @@ json_t *kv_request_endorsement(const struct client_options *options, json_t *bod
 /* "endorsed flags/checkout by web-1" */
 static void print_record(const json_t *record, bool is_dry_run) {
     const char *outcome = is_dry_run ? "would endorse" : "endorsed";
-    printf("%s%s", json_flag_of(record, "allowed") ? outcome : "may not endorse",
-           json_flag_of(record, "deleted") ? " the delete of" : "");
+    printf("%s", json_flag_of(record, "allowed") ? outcome : "may not endorse");
+    if (json_flag_of(record, "deleted")) {
+        printf(" the delete of");
+    }
     printable_print(" ", json_text_of(record, "key"));
     printable_print(" by ", json_text_of(record, "author"));
     putchar('\n');

@@ -112,11 +112,15 @@ static bool check_entries(const json_t *entries, struct error *error) {
 
 /* ---- Files of Consul that have lost their "flags" ---- */
 
+static bool is_unreadable_control(uint32_t character) {
+    return character < ' ' && character != '\t' && character != '\n' && character != '\r';
+}
+
 static bool is_readable_text(const unsigned char *bytes, size_t size) {
     for (size_t at = 0, length; at < size; at += length) {
         uint32_t character;
         length = utf8_take(bytes + at, size - at, &character);
-        if (length == 0 || (character < ' ' && character != '\t' && character != '\n' && character != '\r')) {
+        if (length == 0 || is_unreadable_control(character)) {
             return false;
         }
     }
@@ -133,11 +137,13 @@ static bool has_base64_values(const json_t *entries) {
         if (text == NULL || !base64_decode(text, bytes, sizeof bytes, &size)) {
             return false;
         }
-        const bool has_padding = strchr(text, '=') != NULL;
-        if (size % 3 != 0 && !has_padding) {
+        const bool needs_padding = size % 3 != 0;
+        if (needs_padding && strchr(text, '=') == NULL) {
             return false;
         }
-        has_evidence = has_evidence || (has_padding && size % 3 != 0) || is_readable_text(bytes, size);
+        if (needs_padding || is_readable_text(bytes, size)) {
+            has_evidence = true;
+        }
     }
     return has_evidence;
 }

@@ -196,9 +196,13 @@ struct kv_watch {
 
 /* After a stale start, the client is up to date only when it has the changes that followed, too. */
 static bool is_synced_due(const struct kv_watch *watch) {
-    return !watch->has_sent_synced && watch->walk.position == KV_WALK_AT_END &&
-           (watch->began_synced ||
-            (list_is_empty(&watch->feed.changes.queue) && selkie_node_kv_is_synced(watch->agent->member.node)));
+    if (watch->has_sent_synced || watch->walk.position != KV_WALK_AT_END) {
+        return false;
+    }
+    if (watch->began_synced) {
+        return true;
+    }
+    return list_is_empty(&watch->feed.changes.queue) && selkie_node_kv_is_synced(watch->agent->member.node);
 }
 
 static void fill_watch_chunk(struct kv_watch *watch, struct kv_chunk *chunk) {

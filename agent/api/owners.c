@@ -45,11 +45,17 @@ static bool read_query(struct asked *asked, char *query, struct error *error) {
             good = suggestion_refuse("parameter", name, names, error);
         }
     }
-    if (good && asked->key == NULL) {
+    if (!good) {
+        return false;
+    }
+    if (asked->key == NULL) {
         error_set(error, "the parameter key is missing");
         return false;
     }
-    return good && (asked->quorum == 0 || asked->is_job || error_set(error, "the parameter quorum needs job=true"));
+    if (asked->quorum != 0 && !asked->is_job) {
+        return error_set(error, "the parameter quorum needs job=true");
+    }
+    return true;
 }
 
 static json_t *list(const struct agent *agent, const struct selkie_inet *owners, size_t count) {

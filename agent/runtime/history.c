@@ -78,13 +78,15 @@ struct history_position history_end(const struct history *history) {
 }
 
 const struct past *history_previous(const struct history *history, struct history_position *position) {
-    const struct past *event = position->events > 0 ? ring_get(&history->events, position->events - 1) : NULL,
-                      *line = position->lines > 0 ? ring_get(&history->lines, position->lines - 1) : NULL;
+    const struct past *event = position->events > 0 ? ring_get(&history->events, position->events - 1) : NULL;
+    const struct past *line = position->lines > 0 ? ring_get(&history->lines, position->lines - 1) : NULL;
     if (event != NULL && (line == NULL || event->number > line->number)) {
         position->events--;
         return event;
     }
-    position->lines -= line != NULL;
+    if (line != NULL) {
+        position->lines--;
+    }
     return line;
 }
 

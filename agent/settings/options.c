@@ -64,10 +64,12 @@ static bool read_seeds(void *values, const struct setting *setting, const char *
 static bool read_address(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct selkie_inet address;
     int length = snprintf((char *)values + setting->offset, setting->size, "%s", text);
-    return ((size_t)length < setting->size ||
-            error_set(error, "an address has at most %zu characters", setting->size - 1)) &&
-           address_text_check(text, 0, error) &&
-           (strchr(text, '%') != NULL || address_text_read(text, SELKIE_UV_PORT, &address, error));
+    if ((size_t)length >= setting->size) {
+        return error_set(error, "an address has at most %zu characters", setting->size - 1);
+    }
+    const bool is_link_local = strchr(text, '%') != NULL;
+    return address_text_check(text, 0, error) &&
+           (is_link_local || address_text_read(text, SELKIE_UV_PORT, &address, error));
 }
 
 /* People give the secret itself instead of its file, so the error does not quote the value. */
@@ -121,9 +123,13 @@ static bool read_http(void *values, const struct setting *setting, const char *t
     if (address_text_count(text) == 0) {
         return error_set(error, "\"%s\" is not an address: expected one such as 127.0.0.1:%u", text, port);
     }
-    return check_addresses(text, port, error) && add_addresses(list, list_source, options->source, text, error) &&
-           (address_text_count(list) <= HTTP_ADDRESSES_MAX ||
-            error_set(error, "at most %d addresses are expected", HTTP_ADDRESSES_MAX));
+    if (!check_addresses(text, port, error) || !add_addresses(list, list_source, options->source, text, error)) {
+        return false;
+    }
+    if (address_text_count(list) > HTTP_ADDRESSES_MAX) {
+        return error_set(error, "at most %d addresses are expected", HTTP_ADDRESSES_MAX);
+    }
+    return true;
 }
 
 /* Sockets from the same source accumulate, and replace those from other sources. */
@@ -554,6 +560,10 @@ bool datagram_size_fits_credential(const struct agent_options *options, struct e
                      size, min);
 }
 
+static bool check_datagram_size(const struct agent_options *options, struct error *error) {
+    return options->credential[0] == '\0' || datagram_size_fits_credential(options, error);
+}
+
 static void keep_places(struct agent_options *options, const struct origins *origins) {
     static const char *const names[] = {"consul-config-dir", "service", "check", "election"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -566,7 +576,7 @@ static bool check_all(struct agent_options *options, struct origins *origins, st
     options->has_kv = origins_have(origins, "kv");
     bool good = check_key(options, error) && check_credential(options, error) &&
                 credential_setting_replace_key(options, error) && profile_check(options, error) &&
-                (options->credential[0] == '\0' || datagram_size_fits_credential(options, error)) &&
+                check_datagram_size(options, error) &&
                 handler_list_check(&options->handlers, options->serf_handlers, error) &&
                 complete_services(options, origins, error) && check_quorum(options, error) &&
                 election_settings_check(options, error) && check_propagation(options, error) &&

@@ -135,8 +135,9 @@ bool ledger_append(struct ledger *ledger, const char *text, struct error *error)
     const off_t old_size = lseek(file, 0, SEEK_END);
     const size_t length = strlen(ledger->text);
     const bool lacks_newline = length > 0 && ledger->text[length - 1] != '\n';
-    if (write_fully(file, "\n", lacks_newline ? 1 : 0) && write_fully(file, text, strcspn(text, "\n") + 1) &&
-        authority_sync(file)) {
+    const size_t newline_size = lacks_newline ? 1 : 0;
+    const size_t line_size = strcspn(text, "\n") + 1;
+    if (write_fully(file, "\n", newline_size) && write_fully(file, text, line_size) && authority_sync(file)) {
         if (lacks_newline) {
             memory_append(&ledger->text, "", "\n");
         }

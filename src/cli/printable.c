@@ -1,5 +1,6 @@
 #include "cli/printable.h"
 
+#include "base/utf8.h"
 #include "cli/memory.h"
 #include "cli/utf8.h"
 
@@ -17,20 +18,16 @@ static bool is_invisible(uint32_t character) {
            (character >= 0x2060 && character <= 0x206f) || character == 0xfeff;
 }
 
-static bool is_control(uint32_t character) {
-    return character < 0x20 || (character >= 0x7f && character < 0xa0);
-}
-
 /* Returns the length of the escape sequence, or 0 if the character is printable. */
 static int escape(char *to, const char *from, uint32_t character, size_t length) {
     if (character == '\n') {
         return snprintf(to, ESCAPE_MAX + 1, "\\n");
     }
     if ((character == UTF8_INVALID && length == 1) || character < 0x80) {
-        bool is_shown = character < 0x80 && !is_control(character);
+        bool is_shown = character < 0x80 && !utf8_is_control(character);
         return is_shown ? 0 : snprintf(to, ESCAPE_MAX + 1, "\\x%02x", (unsigned char)*from);
     }
-    bool is_shown = !is_control(character) && !is_invisible(character);
+    bool is_shown = !utf8_is_control(character) && !is_invisible(character);
     return is_shown ? 0 : snprintf(to, ESCAPE_MAX + 1, "\\u{%x}", (unsigned)character);
 }
 

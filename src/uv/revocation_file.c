@@ -346,7 +346,8 @@ static bool finish_revocation_job(struct selkie_uv_inner *inner, uint64_t deadli
 /* ---- Storing ---- */
 
 static bool has_unwritten_lines(const struct revocation_file *state) {
-    return state->pending.text != NULL || state->must_compare || (state->job != NULL && state->job->lines != NULL);
+    const bool job_has_lines = state->job != NULL && state->job->lines != NULL;
+    return state->pending.text != NULL || state->must_compare || job_has_lines;
 }
 
 /* A failed write is retried only by the next check, because it would fail again at once. */

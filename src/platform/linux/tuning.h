@@ -51,7 +51,8 @@ static inline bool linux_is_refusal(const struct cmsghdr *control, const struct 
     }
     memcpy(&error, CMSG_DATA(control), sizeof error);
     memcpy(&source, CMSG_DATA(control) + sizeof error, size - sizeof error);
-    return error.code == ECONNREFUSED && (error.origin == FROM_ICMP || error.origin == FROM_ICMP6) &&
+    const bool is_from_icmp = error.origin == FROM_ICMP || error.origin == FROM_ICMP6;
+    return error.code == ECONNREFUSED && is_from_icmp &&
            linux_has_ip(by, (struct sockaddr *)&source, (socklen_t)(size - sizeof error));
 }
 

@@ -181,9 +181,11 @@ static inline int path_remove(const char *path) {
 }
 
 static inline int path_sync_directory(const char *path) {
-    char directory[PLATFORM_PATH_SIZE];
+    char directory[PLATFORM_PATH_SIZE] = ".";
     const int length = (int)posix_directory_length(path);
-    snprintf(directory, sizeof directory, "%.*s", length > 0 ? length : 1, length > 0 ? path : ".");
+    if (length > 0) {
+        snprintf(directory, sizeof directory, "%.*s", length, path);
+    }
     const int file = file_open(directory, OPEN_READ);
     if (file < 0) {
         return file == -EACCES ? 0 : file; /* a directory need not be readable */
