@@ -9,13 +9,15 @@ import unittest
 
 import _lab
 import _manual
+import _selkie
 import slow_manual
 
 os.environ["CHECKPOINT_DISABLE"] = "1"  # no update checks
 os.environ["PATH"] = f"{_lab.CONDA}:{os.environ['PATH']}"
 TRAEFIK_OFFLINE = "--global.checknewversion=false --global.sendanonymoususage=false"
 CONSUL = "exec consul agent -data-dir consul -config-dir /etc/consul.d -hcl disable_update_check=true -bind {} {}"
-SELKIE = "exec selkie agent --config /etc/selkie/conf.d --snapshot $PWD/snapshot --kv-file $PWD/kv"
+CONFIG = "--config /etc/selkie/agent.conf --config /etc/selkie/conf.d"
+SELKIE = f"exec selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
 
 
 def write(block):
@@ -60,6 +62,9 @@ class FromConsul(unittest.TestCase):
 
     def move_services_and_dns(self, hosts):
         write(_manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf"))
+        packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
+        self.assertIn("Comment out the `dns` line", (_selkie.SOURCE / "docs/from-consul.md").read_text())
+        pathlib.Path("/etc/selkie/agent.conf").write_text(packaged.replace("\ndns ", "\n#dns "))
         shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
         reload, compare = _manual.block("docs/from-consul.md", "consul reload").commands
         for host in hosts:
