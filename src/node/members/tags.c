@@ -160,6 +160,7 @@ struct data_tail {
     size_t reserve;                                    /* bytes that have to stay free */
     const struct certificate *certificate;             /* NULL: the data is unsigned */
     bool trusts_key;
+    bool needs_record_state; /* false: SECTION_RECORD_STATE is left out if the data would not fit with it */
 };
 
 /* Returns the tail of our current data, as the starting point for a new version. The certificate comes from the current
@@ -273,11 +274,31 @@ static bool append_tail(struct tags *draft, const struct data_tail *tail) {
     return !writer.failed && writer.left >= tail->reserve;
 }
 
+static bool append_tail_within_limit(const selkie_node *node, struct tags *draft, const struct data_tail *tail) {
+    return append_tail(draft, tail) && draft->size <= selkie_data_limit(node->engine);
+}
+
+/* Returns false if the tail does not fit. The state of the records is optional (P31.57), because tags that fitted in
+ * release 0.5 must still fit. */
+static bool append_tail_that_fits(const selkie_node *node, struct tags *draft, const struct data_tail *tail) {
+    const size_t size_before = draft->size;
+    if (append_tail_within_limit(node, draft, tail)) {
+        return true;
+    }
+    if (tail->needs_record_state) {
+        return false;
+    }
+    struct data_tail shorter = *tail;
+    shorter.sections[SECTION_RECORD_STATE].left = 0;
+    draft->size = size_before;
+    return append_tail_within_limit(node, draft, &shorter);
+}
+
 /* Appends the tail to the name and tags, and checks that the result fits, and that our certificate allows it. Returns
  * 0, TOO_LARGE or NOT_ALLOWED. */
 static int complete_data(selkie_node *node, struct tags *draft, const struct data_tail *tail) {
     struct needed_right needed;
-    if (!append_tail(draft, tail) || draft->size > selkie_data_limit(node->engine)) {
+    if (!append_tail_that_fits(node, draft, tail)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     if (tail->certificate != NULL && !data_rights_allow(tail->certificate->rights, draft->data, draft->size, &needed)) {
@@ -298,6 +319,7 @@ static int complete_with_impairment(selkie_node *node, struct tags *draft, const
     struct data_tail longer_tail = *tail;
     longer_tail.sections[SECTION_AVAILABILITY] = (struct selkie_reader){&impaired, sizeof impaired, false};
     longer_tail.reserve = 0;
+    longer_tail.needs_record_state = true;
     const int error = complete_data(node, draft, tail);
     if (error == 0 && complete_data(node, &longer, &longer_tail) == 0) {
         *draft = longer;
@@ -459,6 +481,7 @@ int tags_set_services(selkie_node *node, const char *list, uint32_t record_state
     tail.services = list;
     tail.sections[SECTION_RECORD_STATE] = (struct selkie_reader){state, record_state != 0 ? sizeof state : 0, false};
     tail.reserve = reserve;
+    tail.needs_record_state = true; /* the host can make room, by moving an instance into a record */
     return publish_tail(node, &tail);
 }
 

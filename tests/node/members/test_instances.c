@@ -350,6 +350,33 @@ static void marks_and_the_digest_survive_other_changes(void **state) {
     assert_int_equal(count, 3);
 }
 
+/* Returns the length of the longest value that the tag can have, and leaves the tag with that value. */
+static size_t fill_with_tag(selkie_node *node) {
+    char value[SELKIE_DATA_MAX] = "";
+    size_t length = 0;
+    while (selkie_node_set_tag(node, "filler", value) == 0) {
+        value[length++] = 'x';
+    }
+    return length - 1;
+}
+
+/* Rules: P31.57 */
+static void the_state_of_the_records_gives_way_to_tags(void **state) {
+    (void)state;
+    form(2, 13);
+    selkie_node *node = node_of(0);
+    const struct selkie_inet address = find(0, 0).address;
+    assert_int_equal(selkie_node_set_record_digest(node, 1), 0);
+    const size_t length_without_state = fill_with_tag(node);
+    assert_int_equal(selkie_node_announce_records(node, 1, 2), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(selkie_node_set_tag(node, "filler", NULL), 0);
+    assert_int_equal(selkie_node_announce_records(node, 1, 2), 0);
+    assert_int_equal(selkie_node_set_tag(node, "filler", "short"), 0);
+    assert_int_equal(selkie_node_record_state(node, &address), 2);
+    assert_int_equal(fill_with_tag(node), length_without_state);
+    assert_int_equal(selkie_node_record_state(node, &address), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(all_members_see_each_instance_with_its_properties),
@@ -363,6 +390,7 @@ int main(void) {
         NETWORK_TEST(invalid_instances_are_refused),
         NETWORK_TEST(the_format_of_instances_is_stable),
         NETWORK_TEST(marks_and_the_digest_survive_other_changes),
+        NETWORK_TEST(the_state_of_the_records_gives_way_to_tags),
         NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
