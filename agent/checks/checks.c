@@ -165,7 +165,9 @@ static void record_result(struct check *check, enum health_result result, const 
         log_hindrance(check, failure);
     }
     check->is_hindered = result == RESULT_NONE;
-    if (result == RESULT_FAILED || result == RESULT_LATE) {
+    const bool has_failed = result == RESULT_FAILED || result == RESULT_LATE;
+    const bool is_first_failure = has_failed && check->reason == NULL;
+    if (has_failed) {
         checks->host->failed_runs++;
         set_reason(check, failure);
         result = is_in_grace_period(check) ? RESULT_NONE : result;
@@ -178,6 +180,8 @@ static void record_result(struct check *check, enum health_result result, const 
     }
     if (health_add(&check->health, result, check->target.options.failures, check->target.options.successes)) {
         note_change(check);
+    } else if (is_first_failure && check->health.state == STATUS_CRITICAL) {
+        log_change(check); /* it began as critical, as Consul's checks do, so no change will report this failure */
     }
     checks->host->checked(checks->context);
 }

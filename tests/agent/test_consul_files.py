@@ -209,6 +209,14 @@ class Files(_consul_api.Case):
         counts = [self.agent.text().count(f"the service {name} is still failing") for name in ("web", "db")]
         self.assertEqual(counts, [0, 1])
 
+    def test_a_check_that_fails_from_the_start_is_logged_once(self):
+        runs = self.directory / ".runs"
+        runs.touch()
+        self.write("web.json", service("web", check=script(f"echo >>{runs}; exit 2", interval="100ms")))
+        self.start_with_files()
+        until(lambda: len(runs.read_text()) >= 3, self.agent)
+        self.assertEqual(self.agent.text().count("the service web is failing: /bin/sh: exit code 2"), 1)
+
     def test_the_log_has_the_place_of_a_setting_that_refuses_the_reload(self):
         def assert_refused(logged):
             answer = ask(agent, "agent/reload", "PUT")
