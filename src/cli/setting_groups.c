@@ -48,8 +48,17 @@ bool found_setting_read(const struct found_setting *found, void *values, const c
     return setting_read(found->setting, (char *)values + found->group->offset, text, error);
 }
 
+/* `selkie keygen >>FILE` can put a key where a setting is expected, and the error goes to the log. */
+static bool looks_like_key(const char *word) {
+    enum { KEY_DIGITS_MIN = 32 };
+    return strspn(word, "0123456789abcdefABCDEF") >= KEY_DIGITS_MIN;
+}
+
 bool setting_groups_refuse(const struct setting_groups *groups, const char *name, const char *written,
                            struct error *error) {
+    if (looks_like_key(name)) {
+        return error_set(error, "this looks like a key, but a setting is expected: give a key a file of its own");
+    }
     unsigned count;
     const char *dashes = strcmp(name, written) == 0 ? "" : "--";
     struct found_setting other = find_matching(groups, true, name, plain_same, &count);

@@ -12,8 +12,8 @@ import _agents
 from _agents import _selkie, until
 
 SECRET = "hunter2hunter2"
-ROUTES = ("/metrics", "/v1/metrics", "/v1/agent", "/v1/members", "/v1/services", "/v1/stats", "/v1/why?member=one")
-ROUTES += ("/v1/status",)
+ROUTES = ("/metrics", "/v1/metrics", "/v1/agent", "/v1/members", "/v1/stats", "/v1/why?member=one")
+ROUTES += ("/v1/status", "/v1/services?stale=true")  # without stale, a member that has not joined waits 20 s
 
 
 class NotFound(http.server.BaseHTTPRequestHandler):
@@ -139,6 +139,15 @@ class Secrets(unittest.TestCase):
                 code, _, err = agent.run("reload")
                 self.assertEqual((code, SECRET in err), (1, False), err)
         self.assert_hidden(agent)
+
+    def test_a_key_in_place_of_a_setting_is_not_logged(self):
+        config, key = self.agents.folder / "agent.conf", _selkie.run("keygen")[1]
+        config.write_text("service web:1\n")
+        agent = self.start("--config", config)
+        config.write_text(f"service web:1\n{key}")
+        self.assertRegex(agent.run("reload")[2], r"agent.conf:2: this looks like a key")
+        until(lambda: "reload failed" in agent.text(), agent)
+        self.assertNotIn(key.strip()[:16], agent.text())
 
     def test_arguments_that_lack_their_quotes_are_not_repeated(self):
         for flags in (("--join", "exec:list"), ("--check", "web=check"), ("--on", "event=notify")):
