@@ -250,7 +250,9 @@ enum { ON_RELOAD = 1, ON_RESTART };
 static const struct setting cluster_settings[] = {
     {"join", "HOST", "a seed: the name or address of a member to join through; can be repeated, or separated by commas",
      SETTING_READ(SETTING_COMMAND_FUNCTION, read_seeds, ON_RELOAD)},
-    {"key", "FILE", "encrypt gossip with the key in this file, which all members need; `selkie keygen` generates one",
+    {"key", "FILE",
+     "encrypt gossip with the key in this file, which all members need; `selkie keygen` generates one, "
+     "and off overrides an earlier key",
      SECRET_PATH(key)},
     {"credential", "FILE",
      "use this member's own keys, certified name and rights instead of a shared key; `selkie credential new` issues "
@@ -312,7 +314,7 @@ static const struct setting member_settings[] = {
      SETTING_FUNCTION, 0, 0, FIELD(client_sockets), NULL, read_client_socket, ON_RESTART},
     {"http", "ADDRESS",
      "serve /metrics, /healthz, the web UI and the read-only API on this address and port, such as 127.0.0.1:9746; "
-     "can be repeated, or separated by commas (off)",
+     "can be repeated, or separated by commas",
      SETTING_FUNCTION, 0, 0, FIELD(http), NULL, read_http, ON_RESTART},
     {"http-token", "FILE",
      "require the token in this file for the API on --http; without a token, the API is only served on loopback "
@@ -328,7 +330,7 @@ static const struct setting member_settings[] = {
      SWITCH(metrics_omit_left, ON_RELOAD)},
     {"dns", "ADDRESS",
      "answer DNS queries for members and services on this address and port, such as 127.0.0.1:8600; can be repeated, "
-     "or separated by commas (off)",
+     "or separated by commas",
      SETTING_READ(SETTING_FUNCTION, read_dns, ON_RELOAD)},
     {"dns-domain", "DOMAIN", "the domain of the names in DNS, such as consul (selkie)", SETTING_FUNCTION, 0, 0,
      FIELD(dns_settings), NULL, dns_settings_read_domain, ON_RELOAD},
@@ -392,7 +394,7 @@ static const struct setting store_settings[] = {
 static const struct setting consul_api_settings[] = {
     {"consul-api", "ADDRESS",
      "serve the Consul-compatible API on this address and port, such as 127.0.0.1:8500; can be repeated, or separated "
-     "by commas (off)",
+     "by commas",
      SETTING_FUNCTION, 0, 0, FIELD(consul_api), NULL, read_http, ON_RESTART},
     {"consul-datacenter", "NAME", "the name of the datacenter in that API, and in DNS (" CONSUL_DEFAULT_DATACENTER ")",
      SETTING_FUNCTION, 0, 0, FIELD(consul.datacenter), NULL, consul_read_datacenter, ON_RELOAD},
@@ -428,7 +430,7 @@ static const struct setting log_settings[] = {
 static const struct setting other_settings[] = {
     {"config", "PATH",
      "read settings from this file, one per line and without the leading dashes, or from the *.conf files of this "
-     "directory; can be repeated",
+     "directory; can be repeated, but not used in a file",
      TEXT(config, ON_RESTART)},
     {"help", NULL, "print this help", SWITCH(help, ON_RESTART)},
     SETTING_END};
