@@ -789,6 +789,7 @@ def tags() -> Seeds:
     yield "too-large", (b"\x80\x02\x58" + b"x" * 600) + (b"\x81\x02\x58" + b"y" * 600) + b"\2\1z"
     yield "set-services", b"\x20\x50\x21\x51\x22\x23\0\3one\x20\x51\x24\x26\x22\x27"
     yield "services-too-large", (b"\x80\x02\x58" + b"x" * 600) + (b"\x81\x01\x7b" + b"y" * 379) + b"\x20\1\x21\1"
+    yield "tail-too-large", b"\x20\1" + (b"\x80\x02\x58" + b"x" * 600) + (b"\x81\x01\x7f" + b"y" * 383)
     yield "invalid", b"\4\1a\5\1a\6\1a\7\1a\0\1\n\0\2\xc3("
 
 

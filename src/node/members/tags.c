@@ -319,7 +319,6 @@ static int complete_with_impairment(selkie_node *node, struct tags *draft, const
     struct data_tail longer_tail = *tail;
     longer_tail.sections[SECTION_AVAILABILITY] = (struct selkie_reader){&impaired, sizeof impaired, false};
     longer_tail.reserve = 0;
-    longer_tail.needs_record_state = true;
     const int error = complete_data(node, draft, tail);
     if (error == 0 && complete_data(node, &longer, &longer_tail) == 0) {
         *draft = longer;
