@@ -154,6 +154,15 @@ static void set_reason(struct check *check, const char *failure) {
     free(name);
 }
 
+/* Consul's checks begin as critical. Their first failure changes no state, so it is logged here. */
+static void note_failure(struct check *check, const char *failure) {
+    const bool is_first = check->reason == NULL;
+    set_reason(check, failure);
+    if (is_first && check->health.state == STATUS_CRITICAL) {
+        log_change(check);
+    }
+}
+
 static bool is_in_grace_period(const struct check *check) {
     return check->health.state == STATUS_STARTING &&
            uv_now(check->checks->host->loop) - check->starting_ms < check->target.options.grace_ms;
@@ -165,11 +174,9 @@ static void record_result(struct check *check, enum health_result result, const 
         log_hindrance(check, failure);
     }
     check->is_hindered = result == RESULT_NONE;
-    const bool has_failed = result == RESULT_FAILED || result == RESULT_LATE;
-    const bool is_first_failure = has_failed && check->reason == NULL;
-    if (has_failed) {
+    if (result == RESULT_FAILED || result == RESULT_LATE) {
         checks->host->failed_runs++;
-        set_reason(check, failure);
+        note_failure(check, failure);
         result = is_in_grace_period(check) ? RESULT_NONE : result;
     }
     if (result == RESULT_WARNED) {
@@ -180,8 +187,6 @@ static void record_result(struct check *check, enum health_result result, const 
     }
     if (health_add(&check->health, result, check->target.options.failures, check->target.options.successes)) {
         note_change(check);
-    } else if (is_first_failure && check->health.state == STATUS_CRITICAL) {
-        log_change(check); /* it began as critical, as Consul's checks do, so no change will report this failure */
     }
     checks->host->checked(checks->context);
 }
@@ -306,7 +311,11 @@ static void start_ttl(struct check *check, enum check_status state, const char *
     free(check->report);
     check->report = report;
     check->began_ms = uv_now(check->checks->host->loop);
-    set_reason(check, reason);
+    if (state == STATUS_CRITICAL) {
+        note_failure(check, reason);
+    } else {
+        set_reason(check, reason);
+    }
     set_state(check, state);
     schedule_next_run(check);
 }

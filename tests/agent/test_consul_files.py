@@ -206,16 +206,26 @@ class Files(_consul_api.Case):
                 self.put(self.agent, f"agent/check/pass/service:{name}:{number}")
         self.put(self.agent, "agent/reload")
         until(lambda: "reloaded the files" in self.agent.text(), self.agent)
-        counts = [self.agent.text().count(f"the service {name} is still failing") for name in ("web", "db")]
+        counts = [self.agent.text().count(f"the service {name} is ") for name in ("web", "db")]
         self.assertEqual(counts, [0, 1])
 
     def test_a_check_that_fails_from_the_start_is_logged_once(self):
         runs = self.directory / ".runs"
         runs.touch()
         self.write("web.json", service("web", check=script(f"echo >>{runs}; exit 2", interval="100ms")))
+        self.write("db.json", service("db", check={"ttl": "1s"}))
         self.start_with_files()
+        until(lambda: "the service db is failing: TTL check: TTL expired" in self.agent.text(), self.agent)
         until(lambda: len(runs.read_text()) >= 3, self.agent)
         self.assertEqual(self.agent.text().count("the service web is failing: /bin/sh: exit code 2"), 1)
+
+    def test_the_log_has_the_reason_that_remains_after_a_check_recovers(self):
+        self.write("web.json", service("web", checks=[script("exit 2"), TTL]))
+        self.start_with_files()
+        until(lambda: "the service web is failing: /bin/sh" in self.agent.text(), self.agent)
+        self.put(self.agent, "agent/check/fail/service:web:2")
+        self.put(self.agent, "agent/check/pass/service:web:2")
+        until(lambda: "the service web is still failing: /bin/sh: exit code 2" in self.agent.text(), self.agent)
 
     def test_the_log_has_the_place_of_a_setting_that_refuses_the_reload(self):
         def assert_refused(logged):
