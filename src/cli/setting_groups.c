@@ -50,8 +50,9 @@ bool found_setting_read(const struct found_setting *found, void *values, const c
 
 /* `selkie keygen >>FILE` can put a key where a setting is expected, and the error goes to the log. */
 static bool looks_like_key(const char *word) {
-    enum { KEY_DIGITS_MIN = 32 };
-    return strspn(word, "0123456789abcdefABCDEF") >= KEY_DIGITS_MIN;
+    enum { KEY_LENGTH_MIN = 20 }; /* Consul's shortest key has 22 characters of base64 */
+    const size_t length = strspn(word, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz+/");
+    return length >= KEY_LENGTH_MIN && strcspn(word, "0123456789+/") < length;
 }
 
 bool setting_groups_refuse(const struct setting_groups *groups, const char *name, const char *written,

@@ -141,13 +141,14 @@ class Secrets(unittest.TestCase):
         self.assert_hidden(agent)
 
     def test_a_key_in_place_of_a_setting_is_not_logged(self):
-        config, key = self.agents.folder / "agent.conf", _selkie.run("keygen")[1]
+        config = self.agents.folder / "agent.conf"
         config.write_text("service web:1\n")
         agent = self.start("--config", config)
-        config.write_text(f"service web:1\n{key}")
-        self.assertRegex(agent.run("reload")[2], r"agent.conf:2: this looks like a key")
-        until(lambda: "reload failed" in agent.text(), agent)
-        self.assertNotIn(key.strip()[:16], agent.text())
+        for count, key in enumerate((_selkie.run("keygen")[1], "c2Vsa2llJ3MgdGVzdCBrZQ=="), 1):
+            config.write_text(f"service web:1\n{key}")
+            self.assertRegex(agent.run("reload")[2], r"agent.conf:2: this looks like a key")
+            until(lambda: agent.text().count("reload failed") == count, agent)
+            self.assertNotIn(key[:16], agent.text())
 
     def test_arguments_that_lack_their_quotes_are_not_repeated(self):
         for flags in (("--join", "exec:list"), ("--check", "web=check"), ("--on", "event=notify")):
