@@ -1,6 +1,5 @@
 """A change of thousands of instances is published in steps, and is complete when the command returns."""
 
-import concurrent.futures
 import contextlib
 import fcntl
 import json
@@ -51,12 +50,14 @@ class Steps(_consul_api.Case):
     def test_a_reload_of_all_ports_ends_a_blocking_read(self):
         agent = self.start_with_settings()
         index = _consul_api.ask(agent, "health/service/web").index
+        blocked = _consul_api.send(agent, f"health/service/web?index={index}")
+        _consul_api.until_waiting(agent, 1)
         self.write_settings(5000)
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            blocked = pool.submit(_consul_api.ask, agent, f"health/service/web?index={index}")
-            self.assertEqual(request(agent, "POST", "reload")[0], 200)
-            ports = {entry["Service"]["Port"] for entry in blocked.result().json}
-        self.assertEqual(ports, set(range(5000, 5000 + COUNT)))
+        self.assertEqual(request(agent, "POST", "reload")[0], 200)
+        answer = _consul_api.receive(blocked)
+        if any(entry["Service"]["Port"] < 5000 for entry in answer.json):  # a long list is not a snapshot
+            answer = _consul_api.ask(agent, f"health/service/web?index={answer.index}")
+        self.assertEqual({entry["Service"]["Port"] for entry in answer.json}, set(range(5000, 5000 + COUNT)))
 
     def test_a_stop_during_a_reload_stores_the_drains_of_the_new_ports(self):
         snapshot = self.agents.folder / "many.snapshot"
