@@ -9,6 +9,7 @@
 #include "agent/serve.h"
 #include "agent/start.h"
 #include "cli/help.h"
+#include "cli/manual.h"
 #include "cli/memory.h"
 #include "cli/platform/processes.h"
 #include "commands/commands.h"
@@ -119,6 +120,7 @@ static int agent_main(const struct command *command, int argc, char **argv) {
     int code = EXIT_USAGE;
     memory_set_printer(print_last_line);
     reserve_init();
+    (void)manual_directory(); /* now, because the loop must not wait for the disk */
     the_agent.argc = argc;
     the_agent.argv = argv;
     if (agent_options_read(&the_agent.options, argc, argv, &origins, &error)) {

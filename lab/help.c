@@ -1,5 +1,6 @@
 /* The help of `selkie sim`. Its lists come from the tables of settings. */
 #include "cli/help.h"
+#include "cli/manual.h"
 
 #include "lab/options.h"
 #include "lab/scenario/scenario_settings.h"
@@ -75,7 +76,9 @@ void sim_help(FILE *out) {
             print_event_keys(out);
         }
     }
-    fprintf(out, "\nExit codes: 0 success, 1 a run or a file failed, 2 the arguments make no sense, 3 a check failed\n"
-                 "(--checks), and the result is complete. More: man selkie-sim, lab/docs/sim.md.\n");
+    fprintf(out,
+            "\nExit codes: 0 success, 1 a run or a file failed, 2 the arguments make no sense, 3 a check failed\n"
+            "(--checks), and the result is complete. More: man selkie-sim, or\n%s/lab/docs/sim.md\n",
+            manual_directory());
     fputs(examples, out);
 }

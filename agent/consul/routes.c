@@ -6,8 +6,10 @@
 #include "agent/http/access.h"
 #include "agent/settings/options.h"
 #include "base/minmax.h"
+#include "cli/manual.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <strings.h>
 
 enum { LOGGED_ROUTE_MAX = 64, LOGGED_KINDS_MAX = 64 };
@@ -211,8 +213,10 @@ static void refuse_unknown_route(const struct consul_call *call) {
     if (json_object_size(call->consul->logged_refusals) < LOGGED_KINDS_MAX) {
         snprintf(kind, sizeof kind, "unknown route %.*s", (int)min_size(length, LOGGED_ROUTE_MAX), call->path);
     }
-    consul_refuse(call, 501, kind,
-                  "selkie's Consul-compatible API does not have this route: docs/consul-api.md lists what it has");
+    char *text =
+        manual_locate("selkie's Consul-compatible API does not have this route: docs/consul-api.md lists what it has");
+    consul_refuse(call, 501, kind, text);
+    free(text);
 }
 
 /* Never 404, which clients take for the absence of a key, a service or a check. */

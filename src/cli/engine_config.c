@@ -2,6 +2,7 @@
 #include "cli/engine_config.h"
 
 #include "cli/help.h"
+#include "cli/manual.h"
 #include "cli/plain_text.h"
 #include "cli/suggestion.h"
 
@@ -224,5 +225,6 @@ void engine_config_help(FILE *out) {
     fprintf(out,
             "\nIf max_transmissions or suspect_to_down_after is set, adapt_multiplier is off unless it is set, too.\n"
             "If probe_period is set to no more than probe_rtt, probe_rtt is reduced in proportion.\n"
-            "docs/engine.md and lab/docs/tuning.md say how to choose.\n");
+            "These pages say how to choose:\n  %s/docs/engine.md\n  %s/lab/docs/tuning.md\n",
+            manual_directory(), manual_directory());
 }

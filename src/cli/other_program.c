@@ -25,8 +25,8 @@ void other_program_record_start(const char *first_argument) {
     started_as = first_argument != NULL ? first_argument : "";
 }
 
-/* Writes "" if it is unknown. A program that was started without a slash is in PATH, which is searched later. */
-static void find_own_path(char path[PATH_MAX]) {
+/* A program that was started without a slash is in PATH, which other_program_become searches anyway. */
+void other_program_find_own_path(char path[PATH_MAX]) {
     process_own_path(path, PATH_MAX);
     if (path[0] == '\0' && strchr(started_as, '/') != NULL && realpath(started_as, path) == NULL) {
         path[0] = '\0';
@@ -37,7 +37,7 @@ int other_program_become(const char *name, char **argv) {
     char own_path[PATH_MAX], argument[NAME_MAX];
     snprintf(argument, sizeof argument, "%s", name);
     argv[0] = argument;
-    find_own_path(own_path);
+    other_program_find_own_path(own_path);
     if (own_path[0] != '\0') {
         exec_from_directory(dirname(own_path), argv);
     }
