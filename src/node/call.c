@@ -9,6 +9,7 @@
 #include "node/messages/messages.h"
 #include "node/messages/owners.h"
 #include "node/requests/requests.h"
+#include "node/requests/tenure.h"
 
 selkie_node *call_begin(selkie_node *node) {
     if (node->depth++ == 0) {
@@ -42,9 +43,13 @@ static bool deliver_next(selkie_node *node) {
     }
     messages_reroute(node);
     requests_reroute(node);
-    return revocations_deliver(node) || snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) ||
-           life_cycle_deliver(node) || owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) ||
-           messages_deliver(node) || requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
+    if (revocations_deliver(node) || snapshot_deliver(node) || leader_deliver(node) || changes_deliver(node) ||
+        life_cycle_deliver(node)) {
+        return true;
+    }
+    tenure_review(node); /* it follows the life cycle, and can make owners_changed due */
+    return owner_changes_deliver(node) || deliver_event(node) || queries_deliver(node) || messages_deliver(node) ||
+           requests_deliver(node) || kv_deliver(node) || leave_deliver(node);
 }
 
 /* Asks the host to wake the node at the next deadline, unless its timer is already set to that time. */

@@ -17,6 +17,7 @@
 #include "node/members/tags.h"
 #include "node/messages/messages.h"
 #include "node/requests/requests.h"
+#include "node/requests/tenure.h"
 #include "node/transport/envelope.h"
 #include "node/transport/handshake.h"
 #include "node/transport/pairwise/pairwise.h"
@@ -111,6 +112,13 @@ static const char *validate_messages(const struct options *options) {
     }
     if (options->host.message_scratch_size > SELKIE_NODE_MESSAGE_MAX) {
         return "host: message_scratch_size: expected up to 65536";
+    }
+    const char *among = options->given.owns_among;
+    if (among != NULL && options->host.request == NULL) {
+        return "owns_among: expected a host with `request`, because only requests are subject to admission";
+    }
+    if (among != NULL && !tags_is_name(among)) {
+        return "owns_among: expected up to 255 bytes of UTF-8 without control characters";
     }
     return NULL;
 }
@@ -390,6 +398,9 @@ static int init_modules(selkie_node *node, const struct options *options) {
     }
     if (error == 0) {
         error = kv_init(node, given);
+    }
+    if (error == 0) {
+        error = tenure_init(node, given->owns_among);
     }
     return error;
 }

@@ -14,6 +14,7 @@
 #include "node/members/data_review.h"
 #include "node/messages/inbox.h"
 #include "node/messages/messages.h"
+#include "node/requests/tenure.h"
 #include "node/transport/pairwise/pairwise.h"
 
 /* In a mass failure thousands of suspicions expire together, and the host gets a callback for each. */
@@ -50,6 +51,7 @@ void deadlines_detect_pause(selkie_node *node) {
         impairment_paused(node, node->now - expected_at);
         leader_paused(node, node->now - expected_at);
         kv_paused(node, node->now - expected_at);
+        tenure_paused(node, node->now - expected_at);
     }
 }
 

@@ -149,7 +149,8 @@ static int start_member(selkie_thread *thread, const struct selkie_thread_option
                                    .key_file = options->key_file,
                                    .kv_path = options->kv_path,
                                    .credential_file = options->credential_file,
-                                   .revocations_path = options->revocations_path};
+                                   .revocations_path = options->revocations_path,
+                                   .kv_standalone = options->kv_standalone};
     int error = fork_block();
     if (error != 0) {
         return fail_in_system(message, "prepare for fork", error);
@@ -214,6 +215,10 @@ static int join_seeds(selkie_node *node, const char *seeds, char *message) {
 static int start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
     if (options->stall_timeout_us != 0 && options->stall_timeout_us < SELKIE_THREAD_STALL_TIMEOUT_MIN) {
         return fail_with(message, SELKIE_NODE_E_INVALID, "stall_timeout_us: expected at least 100 ms, or 0");
+    }
+    if (options->kv_standalone && options->seeds != NULL && options->seeds[0] != '\0') {
+        return fail_with(message, SELKIE_NODE_E_INVALID,
+                         "kv_standalone: expected no seeds, because their cluster may have the store");
     }
     stall_init(&thread->stall, options->stall_timeout_us, options->release_when_stalled);
     int error = start_member(thread, options, message);

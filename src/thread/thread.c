@@ -201,6 +201,16 @@ bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size,
     return is_ours;
 }
 
+uint64_t selkie_thread_tenure(selkie_thread *thread, const void *key, size_t key_size) {
+    selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return 0;
+    }
+    const uint64_t tenure = selkie_node_tenure(node, key, key_size);
+    (void)thread_call_end_message(thread, 0);
+    return tenure;
+}
+
 /* ---- Requests ---- */
 
 struct request {

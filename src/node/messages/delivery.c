@@ -148,15 +148,15 @@ static bool is_unintended(const struct delivery *delivery, int why) {
     return delivery->is_to_hidden && why != SELKIE_NODE_E_BUSY;
 }
 
-/* Queues the delivery for whoever must react to the loss: requests/ for a request or response, the store for a frame of
- * a link, and the host for a message. Nobody reacts to a lost cancellation. A lost answer is only freed too, because
- * its query keeps the answer for retransmission. */
+/* Queues the delivery for whoever must react to the loss: requests/ for a request, cancellation or response, the store
+ * for a frame of a link, and the host for a message. A lost answer is only freed, because its query keeps the answer
+ * for retransmission. */
 void outcome_lost(selkie_node *node, struct delivery *delivery, int why, bool may_have_arrived) {
     const struct message *message = delivery->message;
     if (message->kind == FRAME_MESSAGE) {
         node->stats.messages_lost++;
     }
-    if (message->kind == FRAME_REQUEST || message->kind == FRAME_RESPONSE) {
+    if (message->kind == FRAME_REQUEST || message->kind == FRAME_CANCEL || message->kind == FRAME_RESPONSE) {
         delivery->why = why;
         delivery->may_have_arrived = may_have_arrived;
         delivery_queue_push(&node->messages.given_up, delivery);

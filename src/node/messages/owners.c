@@ -258,7 +258,7 @@ enum { INITIAL_CANDIDATES = 8, INITIAL_WORDS = 32 };
 
 /* ---- One list ---- */
 
-static void free_candidate_list(const selkie_node *node, struct candidate_list *list) {
+void candidate_list_free(const selkie_node *node, struct candidate_list *list) {
     node_release(node, list->among, list->among != NULL ? strlen(list->among) + 1 : 0);
     node_release(node, list->candidates, list->capacity * sizeof *list->candidates);
     node_release(node, list->words, list->word_capacity * sizeof *list->words);
@@ -296,7 +296,7 @@ static void point_to_words(struct candidate_list *list) {
     }
 }
 
-static int compare_score_inputs(const void *one, const void *other) {
+int candidate_compare_inputs(const void *one, const void *other) {
     const struct score_input *first = &((const struct candidate *)one)->input,
                              *second = &((const struct candidate *)other)->input;
     if (first->size != second->size) {
@@ -311,11 +311,11 @@ static int compare_score_inputs(const void *one, const void *other) {
 static void find_unique_ids(struct candidate_list *list) {
     struct candidate *all = list->candidates;
     if (list->count > 1) {
-        qsort(all, list->count, sizeof *all, compare_score_inputs);
+        qsort(all, list->count, sizeof *all, candidate_compare_inputs);
     }
     for (uint32_t i = 0; i < list->count; i++) {
-        const bool equals_previous = i > 0 && compare_score_inputs(&all[i - 1], &all[i]) == 0;
-        const bool equals_next = i + 1 < list->count && compare_score_inputs(&all[i], &all[i + 1]) == 0;
+        const bool equals_previous = i > 0 && candidate_compare_inputs(&all[i - 1], &all[i]) == 0;
+        const bool equals_next = i + 1 < list->count && candidate_compare_inputs(&all[i], &all[i + 1]) == 0;
         if (!equals_previous && !equals_next) {
             all[i].may_share_id = false;
         }
@@ -357,6 +357,23 @@ static bool fill_candidate_list(const selkie_node *node, struct candidate_list *
     return true;
 }
 
+bool candidate_list_fill(const selkie_node *node, struct candidate_list *list, const char *among) {
+    const struct candidate_filter filter = {among, .is_job = false};
+    if (!fill_candidate_list(node, list, &filter)) {
+        candidate_list_free(node, list);
+        return false;
+    }
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct candidate *candidate = &list->candidates[i];
+        if (!candidate->may_share_id || !candidate_is_superseded(node, candidate, &filter)) {
+            list->candidates[kept++] = *candidate;
+        }
+    }
+    list->count = kept;
+    return true;
+}
+
 static bool is_list_for(const struct candidate_list *list, const struct candidate_filter *filter) {
     bool is_same_among = list->among != NULL && filter->among != NULL ? strcmp(list->among, filter->among) == 0
                                                                       : list->among == filter->among;
@@ -367,7 +384,7 @@ static bool is_list_for(const struct candidate_list *list, const struct candidat
 
 static void clear_candidate_cache(const selkie_node *node, struct candidate_cache *cache) {
     for (unsigned i = 0; i < CANDIDATE_LISTS; i++) {
-        free_candidate_list(node, &cache->lists[i]);
+        candidate_list_free(node, &cache->lists[i]);
     }
 }
 
@@ -381,6 +398,7 @@ void candidate_cache_free(selkie_node *node) {
 
 void candidate_cache_invalidate(selkie_node *node) {
     node->candidate_cache.is_stale = true;
+    node->candidate_cache.invalidations++;
 }
 
 /* Returns the candidates for a filter, valid until the next call. A miss replaces the least recently used list, and a
@@ -410,9 +428,9 @@ static const struct candidate_list *candidate_cache_get(const selkie_node *node,
             oldest = list;
         }
     }
-    free_candidate_list(node, oldest);
+    candidate_list_free(node, oldest);
     if (!fill_candidate_list(node, oldest, filter)) {
-        free_candidate_list(node, oldest);
+        candidate_list_free(node, oldest);
         return NULL;
     }
     oldest->last_use = ++cache->uses;
@@ -540,6 +558,10 @@ size_t selkie_node_job_owners(const selkie_node *node, const void *job, size_t j
 }
 
 /* ---- Notifying the host ---- */
+
+void owner_changes_force(selkie_node *node) {
+    node->messages.are_owners_reported = false;
+}
 
 /* The callback is due after the join, and whenever the hash of all candidates has changed. This runs in every public
  * call, so that hash is computed only if the engine's cheap digest of the members and their data has changed. */

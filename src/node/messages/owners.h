@@ -27,6 +27,9 @@ struct candidate {
     bool may_share_id; /* it has an `owner-id`, and candidate_is_superseded may be true */
 };
 
+/* Orders two candidates by their address or ID, for qsort. */
+int candidate_compare_inputs(const void *one, const void *other);
+
 /* Returns true if another member matches `among`, which may be NULL. */
 bool candidate_is_among(const selkie_node *node, const struct selkie_member *member, const char *among);
 
@@ -42,12 +45,18 @@ struct candidate_list {
     uint32_t word_count, word_capacity;
 };
 
+/* Fills an empty list with the candidates for keys that are not superseded. Returns false if out of memory, and leaves
+ * the list empty. */
+bool candidate_list_fill(const selkie_node *node, struct candidate_list *list, const char *among);
+void candidate_list_free(const selkie_node *node, struct candidate_list *list);
+
 struct candidate_cache {
     struct candidate_cache *writable; /* points to this struct, since lookups take a const node */
     struct candidate_list lists[CANDIDATE_LISTS];
     uint64_t uses;
     uint64_t view_digest; /* of the member list that the lists were made from */
     bool is_stale;
+    uint64_t invalidations; /* for other modules that keep a list */
 };
 
 void candidate_cache_init(selkie_node *node);
@@ -63,6 +72,9 @@ bool owners_find(const selkie_node *node, const void *key, size_t key_size, cons
 
 /* Returns true if the message's key has an owner, and that owner is not at the address `from`. */
 bool owners_has_moved(const selkie_node *node, const struct message *message, const struct selkie_inet *from);
+
+/* Makes host.owners_changed due, even if the candidates are the same. */
+void owner_changes_force(selkie_node *node);
 
 /* Calls host.owners_changed. Returns false if that is not due. */
 bool owner_changes_deliver(selkie_node *node);

@@ -12,7 +12,8 @@ struct messages {
     struct peer { /* indexed by the engine's slot */
         struct outbox *outboxes[CHANNEL_KINDS];
         struct inbox *inboxes[CHANNEL_KINDS];
-        bool is_leaving; /* at the same time as this node, so it gets no more messages for owners */
+        bool is_leaving;    /* at the same time as this node, so it gets no more messages for owners */
+        bool is_notice_due; /* requests/notices.h */
     } * peers;
     uint32_t peer_capacity;
 
@@ -23,7 +24,7 @@ struct messages {
     uint64_t timeout_us;                 /* of a stalled channel */
     uint32_t epoch;                      /* of the latest channel; 0: none yet */
     struct delivery_queue lost;          /* until the host is notified */
-    struct delivery_queue given_up;      /* requests and responses that left an outbox unconfirmed */
+    struct delivery_queue given_up;      /* frames of requests/ that left an outbox unconfirmed */
     struct delivery_queue dropped_links; /* the same for frames of links: link_channel.h */
     bool has_link_progress;              /* a frame of a link was handled */
     size_t queued[FRAME_LINK + 1];       /* frames in all outboxes, by kind */

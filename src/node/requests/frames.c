@@ -11,7 +11,7 @@ static const int errors_by_status[] = {0,
                                        SELKIE_NODE_E_BUSY,
                                        SELKIE_NODE_E_NO_MEMORY};
 
-enum { STATUS_COUNT = sizeof errors_by_status / sizeof *errors_by_status, REQUEST_ID_SIZE = 8 };
+enum { STATUS_COUNT = sizeof errors_by_status / sizeof *errors_by_status, REQUEST_ID_SIZE = 8, REFUSAL_MARK = 0xff };
 
 /* ---- Writing ---- */
 
@@ -75,6 +75,10 @@ struct message *frames_new_cancel(const selkie_node *node, uint64_t id) {
     return new_nameless_frame(node, (struct frame_header){.kind = FRAME_CANCEL}, id, NULL, 0);
 }
 
+struct message *frames_new_notice(const selkie_node *node) {
+    return new_nameless_frame(node, (struct frame_header){.kind = FRAME_CANCEL, .number = CONTROL_NOTICE}, 0, NULL, 0);
+}
+
 struct message *frames_new_response(const selkie_node *node, uint64_t id, int error, const void *payload, size_t size) {
     uint32_t status = 0;
     while (status < STATUS_COUNT && errors_by_status[status] != error) {
@@ -84,7 +88,27 @@ struct message *frames_new_response(const selkie_node *node, uint64_t id, int er
     return new_nameless_frame(node, (struct frame_header){.kind = FRAME_RESPONSE, .number = status}, id, payload, size);
 }
 
+size_t frames_write_refusal(const struct request_refusal *refusal, unsigned char payload[REFUSAL_SIZE_MAX]) {
+    struct selkie_writer writer = {payload, REFUSAL_SIZE_MAX, false};
+    selkie_put_u8(&writer, REFUSAL_MARK);
+    selkie_put_u64(&writer, refusal->timeout_us);
+    selkie_put(&writer, refusal->among, strlen(refusal->among));
+    SELKIE_ASSERT(!writer.failed);
+    return REFUSAL_SIZE_MAX - writer.left;
+}
+
 /* ---- Reading ---- */
+
+/* A zero follows every frame, so the filter is a string. */
+bool frames_read_refusal(const struct selkie_node_response *response, struct request_refusal *refusal) {
+    struct selkie_reader reader = {response->payload, response->payload_size, false};
+    uint8_t mark;
+    if (!selkie_get_u8(&reader, &mark) || mark != REFUSAL_MARK || !selkie_get_u64(&reader, &refusal->timeout_us)) {
+        return false;
+    }
+    refusal->among = (const char *)reader.next;
+    return true;
+}
 
 static struct selkie_reader read_after_id(const void *bytes, size_t size, uint64_t *id) {
     size_t name_size = strlen(bytes) + 1;

@@ -4,6 +4,17 @@
 
 #include "node/messages/delivery.h"
 
+/* A *control frame* is a cancellation with the ID 0, which no request has. Its number is its type (P38.17). */
+enum { CONTROL_NOTICE = 2 };
+
+/* A *refusal* is the payload of a response LEAVING by which a node sends back a request that it does not admit. */
+struct request_refusal {
+    uint64_t timeout_us; /* of the request's frame. It tells the attempts apart */
+    const char *among;   /* the option owns_among, with "" for all members */
+};
+
+enum { REFUSAL_SIZE_MAX = 1 + 8 + 255 };
+
 /* The receiver of a request. */
 struct request_target {
     const struct selkie_inet *address; /* NULL: the owner of the key */
@@ -17,9 +28,16 @@ struct request_target {
 struct message *frames_new_request(const selkie_node *node, uint64_t id, const struct request_target *target,
                                    const struct selkie_node_message *request);
 struct message *frames_new_cancel(const selkie_node *node, uint64_t id);
+struct message *frames_new_notice(const selkie_node *node);
 struct message *frames_new_response(const selkie_node *node, uint64_t id, int error, const void *payload, size_t size);
 
 void frames_set_timeout(struct message *request, uint64_t timeout_us);
+
+/* Returns the size of the payload. */
+size_t frames_write_refusal(const struct request_refusal *refusal, unsigned char payload[REFUSAL_SIZE_MAX]);
+
+/* Returns false if the response is no refusal. The filter is not checked, and points into the payload. */
+bool frames_read_refusal(const struct selkie_node_response *response, struct request_refusal *refusal);
 
 /* The following read the `size` bytes after the header of a frame, which begin with a zero-terminated name and are
  * followed by a zero. */

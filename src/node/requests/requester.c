@@ -1,5 +1,7 @@
 #include "node/requests/requester.h"
 
+#include <stdio.h>
+
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/messages/inbox.h"
@@ -9,6 +11,8 @@
 #include "node/messages/routes.h"
 
 #define REQUEST_TIMEOUT_DEFAULT SELKIE_S(5)
+#define ASK_AGAIN_US SELKIE_MS(100)
+#define FILTER_WARNING_EVERY_US SELKIE_S(60)
 
 enum { MUST_WAIT = 1 }; /* a result besides 0 and the errors */
 
@@ -21,6 +25,8 @@ struct outgoing_request {
     enum request_state state;
     int error;                    /* FAILED: why. WAITING: why the last receiver did not respond, or 0 */
     struct selkie_inet to;        /* the latest receiver. Before that the given address, or zeros */
+    uint64_t ask_again_at;        /* WAITING: `to` has sent the request back, and does not get it before then */
+    uint64_t sent_timeout_us;     /* SENT: in the frame */
     uint64_t own_generation;      /* SENT: of this node */
     bool is_local;                /* SENT: to this node */
     uint64_t to_name_hash;        /* certified_name_hash of the latest receiver */
@@ -108,8 +114,8 @@ static int choose_owner(const selkie_node *node, const struct outgoing_request *
     if (!owners_find(node, message_key(message), message->key_size, message_among(message), owner)) {
         return node_awaits_members(node) ? MUST_WAIT : SELKIE_NODE_E_NO_OWNER; /* P38.4 */
     }
-    if (request->error == SELKIE_NODE_E_LEAVING && node_same_identity(owner, &request->to)) {
-        return MUST_WAIT; /* this owner is leaving and has refused: wait until gossip gives the key another owner */
+    if (node->now < request->ask_again_at && node_same_identity(owner, &request->to)) {
+        return MUST_WAIT; /* meanwhile, gossip may give the key another owner */
     }
     if (routes_is_earlier_owner(node, message, owner)) { /* P38.5 */
         return request->error != 0 ? request->error : SELKIE_NODE_E_MEMBER_DOWN;
@@ -171,11 +177,13 @@ static int dispatch_request(selkie_node *node, struct outgoing_request *request)
     if (!make_frame_writable(node, request)) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    frames_set_timeout(request->message, request->entry.due - node->now);
+    request->sent_timeout_us = request->entry.due - node->now;
+    frames_set_timeout(request->message, request->sent_timeout_us);
     routes_mark_frame(node, request->message, is_local ? NULL : &member); /* P38.5 */
     error = messages_send_frame(node, &to, request->message);
     if (error == 0) {
         request->state = REQUEST_SENT;
+        request->ask_again_at = 0;
         request->to = is_local ? *node_self(node) : node_identity_of(&member);
         request->to_name_hash = is_local ? 0 : certified_name_hash(signed_data_certified_name(node, &member));
         request->own_generation = selkie_inet_generation(node_self(node));
@@ -403,6 +411,38 @@ static bool is_from_any_receiver(const selkie_node *node, const struct outgoing_
     return was_sent && is_response_from(node, received, &request->to, request->to_name_hash);
 }
 
+/* With different filters, two members never agree on the owner of some keys, and those requests time out. */
+static void warn_if_filter_differs(selkie_node *node, const struct outgoing_request *request, const char *theirs) {
+    const char *ours = message_among(request->message) != NULL ? message_among(request->message) : "";
+    if (strcmp(ours, theirs) == 0 || node->host.log == NULL || node->now < node->requests.filter_warning_at) {
+        return;
+    }
+    char address[SELKIE_INET_TEXT_SIZE], line[700];
+    snprintf(line, sizeof line, "%s sends a request back: its owns_among is \"%s\", but the request's among is \"%s\"",
+             selkie_inet_format(&request->to, address), tags_is_name(theirs) ? theirs : "...",
+             tags_is_name(ours) ? ours : "...");
+    node->requests.filter_warning_at = node->now + FILTER_WARNING_EVERY_US;
+    node->host.log(node->host.ctx, SELKIE_LOG_WARNING, line);
+}
+
+/* The latest receiver has responded with LEAVING, so its program has not handled the request. */
+static void receive_refusal(selkie_node *node, struct outgoing_request *request,
+                            const struct selkie_node_response *response) {
+    struct request_refusal refusal;
+    if (!is_for_owner(request) || !frames_read_refusal(response, &refusal)) {
+        request->ask_again_at = NEVER;
+        give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false); /* P38.10 */
+        return;
+    }
+    /* A response can arrive twice (P38.7), and the receiver may have admitted our next attempt. */
+    if (refusal.timeout_us != request->sent_timeout_us) {
+        return;
+    }
+    warn_if_filter_differs(node, request, refusal.among);
+    request->ask_again_at = node->now + ASK_AGAIN_US; /* P38.13 */
+    give_up_on_receiver(node, request, request->error, false);
+}
+
 /* Ends a request with a response from any of its receivers. The error LEAVING is an exception: it says that the
  * receiver has refused the request without handling it, so a request for a key can go to the next owner. Such a refusal
  * is ignored unless it comes from the latest receiver. `received` is NULL if this node itself has responded. */
@@ -423,7 +463,7 @@ static void receive_response(selkie_node *node, const struct selkie_inet *sender
     }
     const bool is_from_latest_receiver = is_local ? request->is_local : node_same_identity(sender, &request->to);
     if (request->state == REQUEST_SENT && is_from_latest_receiver) {
-        give_up_on_receiver(node, request, SELKIE_NODE_E_LEAVING, false); /* P38.10 */
+        receive_refusal(node, request, &response);
     }
 }
 

@@ -3,12 +3,18 @@
 #include "node/core/state.h"
 #include "node/requests/requester.h"
 #include "node/requests/responder.h"
+#include "node/requests/tenure.h"
 
 void requests_review_soon(selkie_node *node) {
     node->requests.is_review_due = true;
 }
 
 void requests_notify(selkie_node *node, const struct selkie_notification *notification) {
+    notices_notify(node, notification);
+    if (notification->kind == SELKIE_NOTIFY_REJOIN) { /* P38.15: other members have owned our keys meanwhile */
+        owner_changes_force(node);
+        tenure_break(node);
+    }
     switch (notification->kind) {
     case SELKIE_NOTIFY_MEMBER_UP:
     case SELKIE_NOTIFY_MEMBER_DOWN:
@@ -33,6 +39,8 @@ void requests_reroute(selkie_node *node) {
     for (struct delivery *delivery; (delivery = delivery_queue_pop(&node->messages.given_up)) != NULL;) {
         if (delivery->message->kind == FRAME_REQUEST) {
             requester_take_back(node, delivery);
+        } else if (delivery->message->kind == FRAME_CANCEL) {
+            notices_take_back(node, delivery);
         } else {
             responses_take_back(node, delivery); /* P38.7 */
         }
@@ -40,6 +48,7 @@ void requests_reroute(selkie_node *node) {
     if (requests->is_review_due || (requests->review_at != 0 && requests->review_at <= node->now)) {
         requests->is_review_due = false;
         requests->review_at = 0;
+        notices_send(node);
         requester_review(node);
         responses_review(node);
     }
@@ -70,6 +79,7 @@ uint64_t requests_count_pending(const selkie_node *node) {
 void requests_free(selkie_node *node) {
     requester_free(node);
     responder_free(node);
+    tenure_free(node);
     delivery_queue_free(node, &node->requests.unsent);
     delivery_queue_free(node, &node->requests.local);
 }

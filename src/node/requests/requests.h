@@ -4,7 +4,8 @@
  * member. The receiver confirms them on delivery, so a slow handler holds up nothing else. Responses use the channel of
  * answers, so they never wait for the requester's own backlog.
  *
- * requester.h has the requests of this node, and responder.h those of others. */
+ * requester.h has the requests of this node, and responder.h those of others. tenure.h decides which requests for
+ * keys the program gets. */
 #ifndef SELKIE_NODE_REQUESTS_REQUESTS_H
 #define SELKIE_NODE_REQUESTS_REQUESTS_H
 

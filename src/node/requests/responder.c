@@ -5,6 +5,7 @@
 #include "node/messages/inbox.h"
 #include "node/messages/outbox.h"
 #include "node/requests/frames.h"
+#include "node/requests/tenure.h"
 
 /* ---- Responses ---- */
 
@@ -233,6 +234,13 @@ static int admit_request(selkie_node *node, struct received *received, uint64_t 
     return add_incoming(node, received, id, due) ? 0 : SELKIE_NODE_E_NO_MEMORY;
 }
 
+static void send_back(selkie_node *node, const struct requester *requester, uint64_t timeout_us) {
+    const struct request_refusal refusal = {timeout_us, tenure_filter(node)};
+    unsigned char payload[REFUSAL_SIZE_MAX];
+    const size_t size = frames_write_refusal(&refusal, payload);
+    (void)send_response_or_error(node, requester, SELKIE_NODE_E_LEAVING, payload, size);
+}
+
 /* Passes a request to the host, or responds with an error if we cannot take it. The frame is confirmed at once, so that
  * a slow handler does not hold up the channel. An invalid frame, or one with the ID of an open request, is dropped: no
  * correct requester sends them. */
@@ -250,6 +258,11 @@ static void deliver_request(selkie_node *node, struct received *received) {
         return;
     }
     const struct requester requester = requester_of(received, node->now + request.timeout_us);
+    if (request.key != NULL && !node_is_leaving(node) && !tenure_admit(node, request.key, (size_t)request.key_size)) {
+        inbox_finish(node, received);
+        send_back(node, &requester, request.timeout_us); /* P38.12 */
+        return;
+    }
     int error = admit_request(node, received, request.id, requester.waits_until);
     inbox_finish(node, received);
     if (error != 0) {
@@ -261,6 +274,9 @@ static void deliver_request(selkie_node *node, struct received *received) {
 }
 
 static void receive_cancel(selkie_node *node, struct received *received) {
+    if (received->number == CONTROL_NOTICE && frames_read_id(received->bytes, received->size) == 0) { /* P38.17 */
+        tenure_break(node);
+    }
     struct request_entry *entry = request_table_find(&node->requests.incoming, program_id_of(node, received));
     if (entry != NULL && entry->due != NEVER) {
         request_table_set_due(&node->requests.incoming, entry, 0);

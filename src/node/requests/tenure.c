@@ -1,0 +1,337 @@
+#include "node/requests/tenure.h"
+
+#include <stdlib.h>
+
+#include "node/core/state.h"
+#include "node/messages/scores.h"
+
+#define REFUSE_AFTER_BREAK_US SELKIE_MS(500)
+
+enum { RIVALS_INITIAL = 8, RIVALS_MAX = 1024 };
+
+struct rival {
+    struct candidate candidate;
+    uint64_t *words; /* of the candidate's input */
+    uint64_t tenure; /* that began when the candidate went */
+};
+
+/* Whether the program has got requests while this node knew no other active member. */
+enum lone_service { NOT_SERVED_ALONE, SERVED_WITHOUT_SEEDS, SERVED_WITH_SILENT_SEEDS };
+
+struct tenure {
+    /* The candidates at the last review, and the member list from which they were made. */
+    struct candidate_list candidates; /* sorted by compare_ranks */
+    uint64_t view_digest, invalidations;
+    enum { LIST_NOT_MADE, LIST_MADE, LIST_LACKS_MEMORY } list_state;
+
+    struct rival *rivals; /* oldest first */
+    uint32_t rival_count, rival_capacity;
+    uint64_t base; /* the tenure of the keys for which no rival outranks us */
+
+    /* This node's highest rank since the last break, with which the rivals are compared. Weight 0: it has none. */
+    struct candidate own;
+    uint64_t own_words[SCORE_WORDS_MAX];
+
+    uint64_t admits_from;
+    enum lone_service lone_service;
+    char among[]; /* the option */
+};
+
+static size_t words_size(const struct candidate *candidate) {
+    return score_word_count(&candidate->input) * sizeof *candidate->input.words;
+}
+
+/* Returns the option as a filter for owners.h. */
+static const char *among_of(const struct tenure *tenure) {
+    return tenure->among[0] != '\0' ? tenure->among : NULL;
+}
+
+static uint64_t new_tenure(selkie_node *node) {
+    return ++node->requests.last_tenure;
+}
+
+/* Orders candidates by all that decides which keys they own. */
+static int compare_ranks(const void *one, const void *other) {
+    const struct candidate *first = one, *second = other;
+    const int order = candidate_compare_inputs(first, second);
+    if (order != 0) {
+        return order;
+    }
+    if (first->tier != second->tier) {
+        return first->tier - second->tier;
+    }
+    return first->input.weight - second->input.weight;
+}
+
+/* ---- Rivals ---- */
+
+static void remove_rival(const selkie_node *node, struct tenure *tenure, uint32_t index) {
+    struct rival *rival = &tenure->rivals[index];
+    node_release(node, rival->words, words_size(&rival->candidate));
+    tenure->rival_count--;
+    memmove(rival, rival + 1, (tenure->rival_count - index) * sizeof *rival);
+}
+
+static void remove_all_rivals(const selkie_node *node, struct tenure *tenure) {
+    while (tenure->rival_count > 0) {
+        remove_rival(node, tenure, tenure->rival_count - 1);
+    }
+}
+
+/* An earlier rival with the same rank is replaced, so members that keep restarting do not fill the array. */
+static void make_room_for_rival(const selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
+    for (uint32_t i = 0; i < tenure->rival_count; i++) {
+        if (compare_ranks(&tenure->rivals[i].candidate, candidate) == 0) {
+            remove_rival(node, tenure, i);
+            return;
+        }
+    }
+    if (tenure->rival_count == RIVALS_MAX) { /* the oldest rival then counts as having outranked us for every key */
+        tenure->base = tenure->rivals[0].tenure;
+        remove_rival(node, tenure, 0);
+    }
+}
+
+/* Returns false if out of memory. */
+static bool add_rival(selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
+    make_room_for_rival(node, tenure, candidate);
+    struct rival *rivals = node_grow_array(node, tenure->rivals, &tenure->rival_capacity, sizeof *rivals,
+                                           tenure->rival_count, RIVALS_INITIAL);
+    if (rivals == NULL) {
+        return false;
+    }
+    tenure->rivals = rivals;
+    uint64_t *words = node_allocate(node, words_size(candidate));
+    if (words == NULL) {
+        return false;
+    }
+    struct rival *rival = &rivals[tenure->rival_count++];
+    *rival = (struct rival){*candidate, words, new_tenure(node)};
+    rival->candidate.input.words = memcpy(words, candidate->input.words, words_size(candidate));
+    return true;
+}
+
+/* ---- Breaks ---- */
+
+/* Requests that have waited in the socket may have been answered by the next owner, and overtaken by later ones. So all
+ * requests are sent back for a moment, and only those that are still open come again. */
+void tenure_break(selkie_node *node) {
+    struct tenure *tenure = node->requests.tenure;
+    if (tenure == NULL) {
+        return;
+    }
+    remove_all_rivals(node, tenure);
+    tenure->base = new_tenure(node);
+    tenure->admits_from = node->now + REFUSE_AFTER_BREAK_US;
+    owner_changes_force(node);
+}
+
+void tenure_paused(selkie_node *node, uint64_t duration_us) {
+    if (duration_us >= node_failed_after(node) / 2) { /* P38.15 */
+        tenure_break(node);
+    }
+}
+
+/* ---- Following the candidates ---- */
+
+static const struct candidate *find_own_candidate(const selkie_node *node, const struct candidate_list *list) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (selkie_inet_same_address(&list->candidates[i].address, node_self(node))) {
+            return &list->candidates[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns true if our own change can have brought us keys. NULL: we are no candidate. */
+static bool has_risen(const struct candidate *before, const struct candidate *now) {
+    if (before == NULL || now == NULL) {
+        return now != NULL;
+    }
+    return candidate_compare_inputs(before, now) != 0 || now->tier > before->tier ||
+           now->input.weight > before->input.weight;
+}
+
+static bool has_same_rank_in(const struct candidate_list *list, const struct candidate *candidate) {
+    return list->count > 0 &&
+           bsearch(candidate, list->candidates, list->count, sizeof *candidate, compare_ranks) != NULL;
+}
+
+/* Makes rivals of the candidates that have gone or changed. Returns false if only a break can account for them. */
+static bool add_rivals(selkie_node *node, struct tenure *tenure, const struct candidate_list *current) {
+    const struct candidate *own = find_own_candidate(node, current);
+    const bool is_lowered = own == NULL || tenure->own.input.weight == 0 || compare_ranks(own, &tenure->own) != 0;
+    for (uint32_t i = 0; i < tenure->candidates.count; i++) {
+        const struct candidate *former = &tenure->candidates.candidates[i];
+        if (selkie_inet_same_address(&former->address, node_self(node)) || has_same_rank_in(current, former)) {
+            continue;
+        }
+        if (is_lowered) { /* it may have outranked us for more keys than a comparison with tenure->own shows */
+            return false;
+        }
+        if (former->tier >= own->tier && !add_rival(node, tenure, former)) { /* P38.14 */
+            return false;
+        }
+    }
+    return true;
+}
+
+static void set_own_rank(struct tenure *tenure, const struct candidate *own) {
+    if (own == NULL) {
+        tenure->own = (struct candidate){0};
+        return;
+    }
+    tenure->own = *own;
+    tenure->own.input.words = memcpy(tenure->own_words, own->input.words, words_size(own));
+}
+
+/* Without the list, we admit nothing. The next list that can be made counts as a rise of our rank. */
+static void give_up_candidates(selkie_node *node, struct tenure *tenure) {
+    if (tenure->list_state != LIST_LACKS_MEMORY) {
+        tenure->list_state = LIST_LACKS_MEMORY;
+        candidate_list_free(node, &tenure->candidates);
+        tenure_break(node);
+    }
+}
+
+static void follow_candidates(selkie_node *node, struct tenure *tenure) {
+    struct candidate_list current = {0};
+    if (!candidate_list_fill(node, &current, among_of(tenure))) {
+        notices_enable(node); /* we may be a candidate */
+        give_up_candidates(node, tenure);
+        return;
+    }
+    if (current.count > 1) {
+        qsort(current.candidates, current.count, sizeof *current.candidates, compare_ranks);
+    }
+    const struct candidate *own = find_own_candidate(node, &current);
+    if (own != NULL) {
+        notices_enable(node);
+    }
+    if (has_risen(find_own_candidate(node, &tenure->candidates), own) || !add_rivals(node, tenure, &current)) {
+        tenure_break(node);
+        set_own_rank(tenure, own);
+    }
+    candidate_list_free(node, &tenure->candidates);
+    tenure->candidates = current;
+    tenure->list_state = LIST_MADE;
+}
+
+/* ---- A lone member meets the cluster ---- */
+
+static bool knows_older_member(const selkie_node *node) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        const bool is_older = selkie_inet_generation(member.identity) < selkie_inet_generation(node_self(node));
+        if (member.state != SELKIE_DOWN && is_older) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* P38.18: both sides may have served all keys, as in a network partition. But a member without seeds that is joined by
+ * younger members has been the whole cluster, and keeps its tenures. */
+static void end_lone_service(selkie_node *node, struct tenure *tenure) {
+    if (tenure->lone_service == SERVED_WITH_SILENT_SEEDS || knows_older_member(node)) {
+        notices_add_all(node);
+        tenure_break(node);
+    }
+    tenure->lone_service = NOT_SERVED_ALONE;
+}
+
+void tenure_review(selkie_node *node) {
+    struct tenure *tenure = node->requests.tenure;
+    if (tenure == NULL) {
+        return;
+    }
+    const uint64_t digest = selkie_view_digest(node->engine), invalidations = node->candidate_cache.invalidations;
+    if (tenure->list_state != LIST_MADE || digest != tenure->view_digest || invalidations != tenure->invalidations) {
+        tenure->view_digest = digest;
+        tenure->invalidations = invalidations;
+        follow_candidates(node, tenure);
+    }
+    const bool has_met_cluster = node->joining.state == SELKIE_NODE_STATE_JOINED && !node_awaits_members(node);
+    if (tenure->lone_service != NOT_SERVED_ALONE && has_met_cluster) {
+        end_lone_service(node, tenure);
+    }
+}
+
+/* ---- Keys ---- */
+
+uint64_t tenure_of(selkie_node *node, const void *key, size_t key_size) {
+    const struct tenure *tenure = node->requests.tenure;
+    tenure_review(node);
+    if (tenure == NULL || tenure->list_state != LIST_MADE) { /* P38.11: no state can be trusted */
+        return new_tenure(node);
+    }
+    if (tenure->rival_count == 0) {
+        return tenure->base;
+    }
+    const struct score_key hashed = score_key_of(key, key_size);
+    const uint64_t own_score = score_of(&hashed, &tenure->own.input);
+    for (uint32_t i = tenure->rival_count; i > 0; i--) {
+        const struct rival *rival = &tenure->rivals[i - 1];
+        if (rival->candidate.tier > tenure->own.tier || score_of(&hashed, &rival->candidate.input) >= own_score) {
+            return rival->tenure;
+        }
+    }
+    return tenure->base;
+}
+
+bool tenure_admit(selkie_node *node, const void *key, size_t key_size) {
+    struct tenure *tenure = node->requests.tenure;
+    if (tenure == NULL) {
+        return true;
+    }
+    tenure_review(node);
+    if (tenure->list_state != LIST_MADE || node->now < tenure->admits_from || node_is_joining(node)) {
+        return false;
+    }
+    const bool is_alone = selkie_active_count(node->engine) == 0;
+    if (node_awaits_members(node) && !is_alone) { /* a late seed has answered, and member data is on its way */
+        return false;
+    }
+    struct selkie_inet owner;
+    if (!owners_find(node, key, key_size, among_of(tenure), &owner) ||
+        !selkie_inet_same_address(&owner, node_self(node))) {
+        return false;
+    }
+    if (is_alone) {
+        tenure->lone_service = node_awaits_members(node) ? SERVED_WITH_SILENT_SEEDS : SERVED_WITHOUT_SEEDS;
+    }
+    return true;
+}
+
+/* ---- Life cycle ---- */
+
+const char *tenure_filter(const selkie_node *node) {
+    return node->requests.tenure->among;
+}
+
+int tenure_init(selkie_node *node, const char *among) {
+    if (among == NULL) {
+        return 0;
+    }
+    const size_t among_size = strlen(among) + 1;
+    struct tenure *tenure = node_allocate(node, sizeof *tenure + among_size);
+    if (tenure == NULL) {
+        return SELKIE_NODE_E_NO_MEMORY;
+    }
+    *tenure = (struct tenure){.list_state = LIST_NOT_MADE, .base = new_tenure(node)};
+    memcpy(tenure->among, among, among_size);
+    node->requests.tenure = tenure;
+    return 0;
+}
+
+void tenure_free(selkie_node *node) {
+    struct tenure *tenure = node->requests.tenure;
+    if (tenure == NULL) {
+        return;
+    }
+    remove_all_rivals(node, tenure);
+    node_release(node, tenure->rivals, tenure->rival_capacity * sizeof *tenure->rivals);
+    candidate_list_free(node, &tenure->candidates);
+    node_release(node, tenure, sizeof *tenure + strlen(tenure->among) + 1);
+}
