@@ -2,6 +2,7 @@
 #include "agent/base/log.h"
 #include "agent/definitions/definition.h"
 #include "agent/definitions/translate.h"
+#include "agent/instances/instance_options.h"
 #include "agent/supervisor/wrapper.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
@@ -63,7 +64,7 @@ struct service_wrapper {
 static int try_to_register(struct service_wrapper *wrapper, struct error *error) {
     int code;
     wrapper->stream = client_stream_open(&wrapper->options, "POST", "/v1/register",
-                                         definition_describe(&wrapper->definition), &code, error);
+                                         definition_describe_without_nulls(&wrapper->definition), &code, error);
     wrapper->state = wrapper->stream >= 0 ? STATE_REGISTERED : STATE_RETRYING;
     wrapper->due_us = selkie_clock_us() + RETRY_US;
     wrapper->definition.is_resumed |= wrapper->stream >= 0;
@@ -227,39 +228,14 @@ static int registered_command_run(const struct client_options *options, const st
 
 /* ---- Arguments ---- */
 
-/* Flags are named like the options of the setting `service`, except that --tag means a member's tag in all commands. */
+/* The setting's `id` is the index of the option. */
 static bool read_option(void *values, const struct setting *setting, const char *text, struct error *error) {
+    const struct instance_option *option = &instance_options[setting->id];
     struct instance_spec *spec = &((struct register_options *)values)->definition.spec;
-    return instance_spec_set(spec, strcmp(setting->name, "service-tag") == 0 ? "tag" : setting->name, text, error);
+    return instance_spec_set(spec, option->word, option->type != OPTION_SWITCH ? text : NULL, error);
 }
 
-#define OPTION SETTING_READ(SETTING_TEXT_FUNCTION, read_option, 0)
-
-static const struct setting register_settings[] = {
-    {"id", "ID", "identifies the instance on this machine (NAME:[HOST:]PORT)", OPTION},
-    {"service-tag", "TAG", "a tag of the instance: any text, or a label for TAG.NAME.service.selkie; can be repeated",
-     OPTION},
-    {"meta", "KEY=VALUE", "metadata of the instance; can be repeated", OPTION},
-    {"weight", "N", "the weight in SRV records (1)", OPTION},
-    {"strict", NULL, "if all instances of the service fail, answer DNS queries with none of them",
-     SETTING_FIELD(struct register_options, definition.spec.is_strict, SETTING_SWITCH, 0, 1)},
-    {"check", "KIND",
-     "tcp: check that the instance accepts connections; grpc or grpc/SERVICE: ask its gRPC health service", OPTION},
-    {"check-path", "PATH", "check the instance with an HTTP request for this path", OPTION},
-    {"check-https", NULL, "use TLS for the HTTP or gRPC check",
-     SETTING_FIELD(struct register_options, definition.spec.uses_https, SETTING_SWITCH, 0, 1)},
-    {"check-verify-tls", "yes|no", "verify the certificate of that check (yes)", OPTION},
-    {"check-port", "PORT", "the port to check (that of the instance)", OPTION},
-    {"check-host", "NAME", "the Host header of the HTTP check", OPTION},
-    {"check-status", "LIST", "the statuses that pass the HTTP check (200-299)", OPTION},
-    {"check-warning-status", "LIST", "the statuses that mean a warning", OPTION},
-    {"check-every", "TIME", "the interval of the check (the agent's setting)", OPTION},
-    {"check-timeout", "TIME", "the timeout of the check", OPTION},
-    {"check-failures", "N", "how many checks in a row must fail", OPTION},
-    {"check-successes", "N", "how many checks in a row must pass (1)", OPTION},
-    {"check-grace", "TIME", "how long failures do not count while the instance is starting", OPTION},
-    {"check-ttl", "TIME", "a check that fails unless `selkie report` renews it within this time", OPTION},
-    {"remove-after", "TIME", "deregister the instance when a check has been failing for this time", OPTION},
+static const struct setting lifetime_settings[] = {
     {"ttl", "TIME", "deregister after this time, unless the same command renews the registration",
      SETTING_FIELD(struct register_options, definition.ttl_us, SETTING_DURATION, DEFINITION_TTL_MIN_US,
                    DURATION_MAX_US)},
@@ -267,10 +243,28 @@ static const struct setting register_settings[] = {
      SETTING_FIELD(struct register_options, drain_delay_us, SETTING_DURATION, 0, 3600000000)},
     SETTING_END};
 
+/* register_main fills it. */
+static struct setting register_settings[INSTANCE_OPTIONS_MAX + sizeof lifetime_settings / sizeof *lifetime_settings];
+
+/* Flags are named like the options of the setting `service`, except that --tag means a member's tag in all commands. */
+static int register_main(const struct command *command, int argc, char **argv) {
+    struct setting *flag = register_settings;
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        const char *name = option->type == OPTION_TAGS ? "service-tag" : option->word;
+        const unsigned index = (unsigned)(option - instance_options);
+        *flag++ = (struct setting){name, option->argument, option->help,
+                                   SETTING_READ(SETTING_TEXT_FUNCTION, read_option, index)};
+    }
+    memcpy(flag, lifetime_settings, sizeof lifetime_settings);
+    return client_main(command, argc, argv);
+}
+
 /* Reads "tag=canary" or "strict", as in the setting `service`. */
 static bool read_option_word(struct instance_spec *spec, const char *word, struct error *error) {
     size_t length = strcspn(word, "=");
-    if (word[length] == '\0' && strcmp(word, "strict") != 0 && strcmp(word, "check-https") != 0) {
+    const struct instance_option *alone = instance_option_find(word);
+    const bool is_switch = alone != NULL && alone->type == OPTION_SWITCH;
+    if (word[length] == '\0' && !is_switch) {
         return error_set(error, "unexpected \"%s\": one instance is expected, and -- before a command", word);
     }
     char *key = memory_copy_part(word, length);
@@ -431,7 +425,7 @@ static int register_words(struct register_options *options, const struct argumen
         return EXIT_USAGE;
     }
     if (!arguments->has_literals) {
-        return register_once(options, definition_describe(&options->definition), false, error);
+        return register_once(options, definition_describe_without_nulls(&options->definition), false, error);
     }
     uint64_t delay_us = options->drain_delay_us != NOT_GIVEN ? options->drain_delay_us : DRAIN_DELAY_US;
     options->definition.is_attached = true;
@@ -493,7 +487,7 @@ static int deregister_instances(void *values, const struct arguments *arguments,
 const struct command register_command = {
     .name = "register",
     .summary = "add an instance of a service to this machine",
-    .main = client_main,
+    .main = register_main,
     .words = "NAME:[HOST:]PORT [-- COMMAND...] | FILE...",
     .description =
         "Registers an instance of a service with the local agent, or replaces its registration. The registration\n"

@@ -1,5 +1,6 @@
 #include "agent/checks/named_check.h"
 
+#include "base/minmax.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
 
@@ -8,7 +9,7 @@
 
 #define TOKEN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+-.^_`|~"
 
-enum { URL_MAX = 2048, HEADERS_MAX = 8192, PERIOD_MIN_MS = 1000 };
+enum { URL_MAX = 2048, HEADERS_MAX = 8192 };
 
 /* ---- Statuses ---- */
 
@@ -57,23 +58,22 @@ static bool read_ms(const json_t *value, uint64_t min_ms, uint64_t *ms, struct e
     return true;
 }
 
-/* ---- Fields ---- */
+/* ---- The fields that are no options ---- */
 
 struct field {
     const char *name;
-    bool (*read)(struct target *target, const struct field *field, json_t *value, struct error *error);
-    const char *option; /* the option that it stands for */
+    bool (*read)(struct target *target, json_t *value, struct error *error);
 };
 
-static bool read_label(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)target, (void)field;
+static bool read_label(struct target *target, json_t *value, struct error *error) {
+    (void)target;
     return check_line(value, CHECK_ID_MAX, error);
 }
 
 /* The Consul-compatible API lists checks with these IDs itself. */
-static bool read_check_id(struct target *target, const struct field *field, json_t *value, struct error *error) {
+static bool read_check_id(struct target *target, json_t *value, struct error *error) {
     static const char drain[] = "_service_maintenance:";
-    if (!read_label(target, field, value, error)) {
+    if (!read_label(target, value, error)) {
         return false;
     }
     const char *id = json_string_value(value);
@@ -84,15 +84,14 @@ static bool read_check_id(struct target *target, const struct field *field, json
     return true;
 }
 
-static bool read_notes(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)target, (void)field;
+static bool read_notes(struct target *target, json_t *value, struct error *error) {
+    (void)target;
     return (json_is_string(value) && json_string_length(value) <= CHECK_OUTPUT_MAX) ||
            error_set(error, "a string of at most %d bytes is expected", CHECK_OUTPUT_MAX);
 }
 
-static bool read_tcp_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
+static bool read_tcp_field(struct target *target, json_t *value, struct error *error) {
     char text[sizeof "tcp:" + TARGET_AUTHORITY_SIZE];
-    (void)field;
     if (!check_line(value, TARGET_AUTHORITY_SIZE, error)) {
         return false;
     }
@@ -104,8 +103,7 @@ static bool read_tcp_field(struct target *target, const struct field *field, jso
     return target_read(target, text, error);
 }
 
-static bool read_http_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
+static bool read_http_field(struct target *target, json_t *value, struct error *error) {
     if (!check_line(value, URL_MAX, error)) {
         return false;
     }
@@ -118,8 +116,7 @@ static bool read_http_field(struct target *target, const struct field *field, js
     return target_read(target, url, error);
 }
 
-static bool read_grpc_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
+static bool read_grpc_field(struct target *target, json_t *value, struct error *error) {
     if (!check_line(value, URL_MAX, error)) {
         return false;
     }
@@ -133,8 +130,7 @@ static bool read_grpc_field(struct target *target, const struct field *field, js
     return target_read(target, url, error);
 }
 
-static bool read_program_field(struct target *target, const struct field *field, json_t *words, struct error *error) {
-    (void)field;
+static bool read_program_field(struct target *target, json_t *words, struct error *error) {
     bool good = json_string_length(json_array_get(words, 0)) > 0 && json_array_size(words) <= ARGUMENTS_MAX + 1;
     for (size_t i = 0; good && i < json_array_size(words); i++) {
         good = json_is_string(json_array_get(words, i));
@@ -148,49 +144,13 @@ static bool read_program_field(struct target *target, const struct field *field,
     return true;
 }
 
-static bool read_ttl_field(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
+static bool read_ttl_field(struct target *target, json_t *value, struct error *error) {
     target->kind = CHECK_TTL;
     return read_ms(value, TARGET_TTL_MIN_MS, &target->ttl_ms, error);
 }
 
-static bool read_every(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
-    return read_ms(value, PERIOD_MIN_MS, &target->options.every_ms, error);
-}
-
-static bool read_timeout(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
-    return read_ms(value, CHECK_TIMEOUT_MIN_MS, &target->options.timeout_ms, error);
-}
-
-static bool read_remove_after(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
-    return read_ms(value, PERIOD_MIN_MS, &target->options.remove_after_ms, error);
-}
-
-static bool read_initial_status(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    (void)field;
+static bool read_initial_status(struct target *target, json_t *value, struct error *error) {
     return check_status_read(&target->initial_state, json_is_string(value) ? json_string_value(value) : "", error);
-}
-
-static bool read_text_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    return check_line(value, CHECK_HOST_SIZE, error) &&
-           check_options_set(&target->options, field->option, json_string_value(value), error);
-}
-
-static bool read_count_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    char text[VALUE_TEXT_SIZE];
-    snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-    return json_is_integer(value) ? check_options_set(&target->options, field->option, text, error)
-                                  : error_set(error, "a whole number is expected");
-}
-
-static bool read_switch_option(struct target *target, const struct field *field, json_t *value, struct error *error) {
-    if (!json_is_boolean(value)) {
-        return error_set(error, "true or false is expected");
-    }
-    return check_options_set(&target->options, field->option, json_is_true(value) ? "yes" : "no", error);
 }
 
 /* Adds the size of the header's lines to *size. */
@@ -213,11 +173,10 @@ static bool read_header(struct target *target, const char *name, const json_t *v
     return good;
 }
 
-static bool read_headers(struct target *target, const struct field *field, json_t *headers, struct error *error) {
+static bool read_headers(struct target *target, json_t *headers, struct error *error) {
     const char *name;
     json_t *values;
     size_t size = 0;
-    (void)field;
     json_object_foreach(headers, name, values) {
         if (!read_header(target, name, values, &size, error)) {
             return false;
@@ -230,37 +189,48 @@ static bool read_headers(struct target *target, const struct field *field, json_
 
 /* The kinds come first, because reading one resets the target. */
 enum { KIND_COUNT = 5 };
-static const struct field fields[] = {{"tcp", read_tcp_field, NULL},
-                                      {"http", read_http_field, NULL},
-                                      {"grpc", read_grpc_field, NULL},
-                                      {"ttl_s", read_ttl_field, NULL},
-                                      {"args", read_program_field, NULL},
-                                      {"id", read_check_id, NULL},
-                                      {"name", read_label, NULL},
-                                      {"notes", read_notes, NULL},
-                                      {"every_s", read_every, NULL},
-                                      {"timeout_s", read_timeout, NULL},
-                                      {"failures", read_count_option, "failures"},
-                                      {"successes", read_count_option, "successes"},
-                                      {"initial_status", read_initial_status, NULL},
-                                      {"method", read_text_option, "method"},
-                                      {"headers", read_headers, NULL},
-                                      {"verify_tls", read_switch_option, "verify-tls"},
-                                      {"status", read_text_option, "status"},
-                                      {"warning_status", read_text_option, "warning-status"},
-                                      {"remove_after_s", read_remove_after, NULL}};
+static const struct field fields[] = {
+    {"tcp", read_tcp_field},   {"http", read_http_field},    {"grpc", read_grpc_field},
+    {"ttl_s", read_ttl_field}, {"args", read_program_field}, {"id", read_check_id},
+    {"name", read_label},      {"notes", read_notes},        {"initial_status", read_initial_status},
+    {"headers", read_headers}};
 enum { FIELD_COUNT = sizeof fields / sizeof *fields };
+
+/* ---- Options ---- */
+
+static bool read_duration(struct check_options *options, const struct instance_option *option, const json_t *value,
+                          struct error *error) {
+    uint64_t ms = 0;
+    if (!read_ms(value, max_u64(option->min, option->named_min), &ms, error)) {
+        return false;
+    }
+    check_option_put_number(option, options, ms);
+    return true;
+}
+
+static bool read_option(struct check_options *options, const struct instance_option *option, const json_t *value,
+                        struct error *error) {
+    char buffer[VALUE_TEXT_SIZE];
+    if (option->type == OPTION_DURATION) {
+        return read_duration(options, option, value, error);
+    }
+    if (option->type == OPTION_TEXT && !check_line(value, CHECK_HOST_SIZE, error)) {
+        return false;
+    }
+    const char *text = instance_option_from_json(option, value, buffer, error);
+    return text != NULL && check_option_set(option, options, text, error);
+}
 
 /* ---- Checks ---- */
 
-static json_t *given_value(const json_t *object, const struct field *field) {
-    json_t *value = json_object_get(object, field->name);
+static json_t *given_value(const json_t *object, const char *name) {
+    json_t *value = json_object_get(object, name);
     return json_is_null(value) ? NULL : value;
 }
 
 /* Only clients can get this error, so it does not offer them a program. */
 static bool check_field_name(const char *name, struct error *error) {
-    const char *known[FIELD_COUNT + 1] = {NULL};
+    const char *known[FIELD_COUNT + INSTANCE_OPTIONS_MAX] = {NULL};
     size_t count = 0;
     for (size_t i = 0; i < FIELD_COUNT; i++) {
         if (strcmp(name, fields[i].name) == 0) {
@@ -269,6 +239,12 @@ static bool check_field_name(const char *name, struct error *error) {
         if (fields[i].read != read_program_field) {
             known[count++] = fields[i].name;
         }
+    }
+    INSTANCE_OPTIONS_EACH (option, ON_NAMED_CHECK) {
+        if (strcmp(name, check_option_field(option)) == 0) {
+            return true;
+        }
+        known[count++] = check_option_field(option);
     }
     return suggestion_refuse("field", name, known, error);
 }
@@ -283,23 +259,34 @@ static bool check_shape(json_t *object, struct error *error) {
         }
     }
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        kinds += given_value(object, &fields[i]) != NULL;
+        kinds += given_value(object, fields[i].name) != NULL;
     }
     return kinds == 1 ||
            error_set(error, "an object with one of \"tcp\", \"http\", \"grpc\" and \"ttl_s\" is expected");
 }
 
-bool named_check_read(struct target *target, json_t *object, struct error *error) {
-    *target = (struct target){.path = "", .initial_state = STATUS_STARTING};
-    if (!check_shape(object, error)) {
-        return false;
-    }
+static bool read_fields(struct target *target, const json_t *object, struct error *error) {
     for (const struct field *field = fields; field < fields + FIELD_COUNT; field++) {
-        json_t *value = given_value(object, field);
-        if (value != NULL && !field->read(target, field, value, error)) {
+        json_t *value = given_value(object, field->name);
+        if (value != NULL && !field->read(target, value, error)) {
             error_prefix(error, "\"%s\": ", field->name);
             return false;
         }
+    }
+    INSTANCE_OPTIONS_EACH (option, ON_NAMED_CHECK) {
+        const json_t *value = given_value(object, check_option_field(option));
+        if (value != NULL && !read_option(&target->options, option, value, error)) {
+            error_prefix(error, "\"%s\": ", check_option_field(option));
+            return false;
+        }
+    }
+    return true;
+}
+
+bool named_check_read(struct target *target, json_t *object, struct error *error) {
+    *target = (struct target){.path = "", .initial_state = STATUS_STARTING};
+    if (!check_shape(object, error) || !read_fields(target, object, error)) {
+        return false;
     }
     const bool has_stray_headers = target->headers != NULL && !check_kind_judges_status(target->kind);
     if (has_stray_headers || !check_options_suit(&target->options, target->kind)) {

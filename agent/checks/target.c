@@ -77,8 +77,9 @@ static size_t option_name_length(const char *text) {
 
 static bool begins_with_known_option(const char *text) {
     size_t length = option_name_length(text);
-    for (const char *const *name = check_option_names; *name != NULL; name++) {
-        if (strlen(*name) == length && strncmp(text, *name, length) == 0) {
+    INSTANCE_OPTIONS_EACH (option, ON_CHECK_LINE) {
+        const char *word = check_option_word(option);
+        if (strlen(word) == length && strncmp(text, word, length) == 0) {
             return true;
         }
     }

@@ -4,7 +4,7 @@
 #define SELKIE_AGENT_CHECKS_TARGET_H
 
 #include "agent/checks/health.h"
-#include "agent/instances/check_options.h"
+#include "agent/instances/instance_options.h"
 #include "agent/programs/invocation.h"
 #include "selkie/inet.h"
 

@@ -1,37 +1,9 @@
 #include "agent/definitions/definition.h"
 
+#include "agent/instances/instance_options.h"
 #include "cli/suggestion.h"
-#include "cli/value.h"
 
-#include <inttypes.h>
 #include <string.h>
-
-enum field_type { FIELD_TEXT, FIELD_TEXTS, FIELD_COUNT, FIELD_SECONDS, FIELD_SWITCH };
-
-/* The fields that stand for options of an instance. None of the options can name a program. */
-static const struct field {
-    const char *name, *option;
-    enum field_type type;
-} fields[] = {{"id", "id", FIELD_TEXT},
-              {"tags", "tag", FIELD_TEXTS},
-              {"weight", "weight", FIELD_COUNT},
-              {"strict", "strict", FIELD_SWITCH},
-              {"check", "check", FIELD_TEXT},
-              {"check_path", "check-path", FIELD_TEXT},
-              {"check_port", "check-port", FIELD_COUNT},
-              {"check_host", "check-host", FIELD_TEXT},
-              {"check_status", "check-status", FIELD_TEXT},
-              {"check_every_s", "check-every", FIELD_SECONDS},
-              {"check_timeout_s", "check-timeout", FIELD_SECONDS},
-              {"check_failures", "check-failures", FIELD_COUNT},
-              {"check_grace_s", "check-grace", FIELD_SECONDS},
-              {"check_successes", "check-successes", FIELD_COUNT},
-              {"check_https", "check-https", FIELD_SWITCH},
-              {"check_verify_tls", "check-verify-tls", FIELD_SWITCH},
-              {"check_warning_status", "check-warning-status", FIELD_TEXT},
-              {"check_ttl_s", "check-ttl", FIELD_SECONDS},
-              {"remove_after_s", "remove-after", FIELD_SECONDS}};
-enum { FIELDS_SIZE = sizeof fields / sizeof *fields };
 
 /* ---- Reading ---- */
 
@@ -39,79 +11,72 @@ static bool is_given(const json_t *value) {
     return value != NULL && !json_is_null(value);
 }
 
-static bool read_seconds(const json_t *value, uint64_t *us) {
-    double number = json_number_value(value) * 1e6;
-    bool is_valid = json_is_number(value) && number >= 0 && number <= (double)DURATION_MAX_US;
-    *us = is_valid ? (uint64_t)(number + 0.5) : 0;
-    return is_valid;
-}
-
 bool definition_read_ttl(const json_t *value, uint64_t *ttl_us, struct error *error) {
     *ttl_us = 0;
     if (!is_given(value)) {
         return true;
     }
-    if (!read_seconds(value, ttl_us) || *ttl_us < DEFINITION_TTL_MIN_US) {
+    if (!instance_option_read_seconds(value, ttl_us) || *ttl_us < DEFINITION_TTL_MIN_US) {
         return error_set(error, "\"ttl_s\": a number of seconds is expected, from 1 second to 366 days");
     }
     return true;
 }
 
-/* Returns the value as the option would have it in the settings, or NULL if the value has another type. */
-static const char *format_value(char text[VALUE_TEXT_SIZE], enum field_type type, const json_t *value) {
-    uint64_t us;
-    switch (type) {
-    case FIELD_COUNT:
-        snprintf(text, VALUE_TEXT_SIZE, "%" PRId64, (int64_t)json_integer_value(value));
-        return json_is_integer(value) ? text : NULL;
-    case FIELD_SECONDS:
-        return read_seconds(value, &us) ? format_duration(text, us) : NULL;
-    case FIELD_SWITCH:
-        if (json_is_true(value)) {
-            return "yes";
-        }
-        return json_is_false(value) ? "no" : NULL;
-    case FIELD_TEXT:
-    case FIELD_TEXTS:
-    default:
-        return json_string_value(value);
-    }
-}
-
-static bool refuse_type(const struct field *field, struct error *error) {
-    static const char *const expected[] = {[FIELD_TEXT] = "a string",
-                                           [FIELD_TEXTS] = "a list of strings",
-                                           [FIELD_COUNT] = "a whole number",
-                                           [FIELD_SECONDS] = "a number of seconds",
-                                           [FIELD_SWITCH] = "true or false"};
-    return error_set(error, "\"%s\": %s is expected", field->name, expected[field->type]);
-}
-
-static bool read_value(struct instance_spec *spec, const struct field *field, const json_t *value,
+static bool read_value(struct instance_spec *spec, const struct instance_option *option, const json_t *value,
                        struct error *error) {
     char buffer[VALUE_TEXT_SIZE];
-    const char *text = format_value(buffer, field->type, value);
-    if (text != NULL && field->type == FIELD_TEXTS && spec->id.given[0] != '\0') {
+    const char *text = instance_option_from_json(option, value, buffer, error);
+    if (text == NULL) {
+        error_prefix(error, "\"%s\": ", option->field);
+        return false;
+    }
+    if (option->type == OPTION_TAGS && spec->id.given[0] != '\0') {
         return instance_spec_add_tag(spec, text, error);
     }
-    return text != NULL ? instance_spec_set(spec, field->option, text, error) : refuse_type(field, error);
+    return instance_spec_set(spec, option->word, text, error);
 }
 
-static bool read_field(struct instance_spec *spec, const struct field *field, const json_t *value,
-                       struct error *error) {
-    if (strcmp(field->name, "strict") == 0 && json_is_string(value) &&
-        strcmp(json_string_value(value), "implied") == 0) {
+static bool read_tags(struct instance_spec *spec, const struct instance_option *option, const json_t *tags,
+                      struct error *error) {
+    if (!json_is_array(tags)) {
+        return error_set(error, "\"%s\": a list of strings is expected", option->field);
+    }
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        if (!read_value(spec, option, json_array_get(tags, i), error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool read_meta(struct instance_spec *spec, json_t *meta, struct error *error) {
+    const char *key;
+    const json_t *value;
+    bool good = json_is_object(meta) || error_set(error, "an object of strings is expected");
+    json_object_foreach(meta, key, value) {
+        good = good && (json_is_string(value) ? instance_spec_add_meta(spec, key, json_string_value(value), error)
+                                              : error_set(error, "an object of strings is expected"));
+    }
+    if (!good) {
+        error_prefix(error, "\"meta\": ");
+    }
+    return good;
+}
+
+static bool read_option(struct instance_spec *spec, const struct instance_option *option, json_t *value,
+                        struct error *error) {
+    if (option->type == OPTION_TAGS) {
+        return read_tags(spec, option, value, error);
+    }
+    if (option->type == OPTION_META) {
+        return read_meta(spec, value, error);
+    }
+    const bool is_implied = json_is_string(value) && strcmp(json_string_value(value), "implied") == 0;
+    if (is_implied && strcmp(option->field, "strict") == 0) {
         spec->is_strict = spec->is_strict_implied = true;
         return true;
     }
-    if (field->type != FIELD_TEXTS) {
-        return read_value(spec, field, value, error);
-    }
-    bool good = json_is_array(value) || refuse_type(field, error);
-    for (size_t i = 0; good && i < json_array_size(value); i++) {
-        good = read_value(spec, field, json_array_get(value, i), error);
-    }
-    return good;
+    return read_value(spec, option, value, error);
 }
 
 /* ---- Reading: details ---- */
@@ -124,20 +89,6 @@ static bool read_switch(const json_t *object, const char *name, bool *is_on, str
 
 static bool is_u16(const json_t *value) {
     return json_is_integer(value) && json_integer_value(value) >= 0 && json_integer_value(value) <= UINT16_MAX;
-}
-
-static bool read_meta(struct instance_spec *spec, json_t *meta, struct error *error) {
-    const char *key;
-    const json_t *value;
-    bool good = !is_given(meta) || json_is_object(meta) || error_set(error, "an object of strings is expected");
-    json_object_foreach(meta, key, value) {
-        good = good && (json_is_string(value) ? instance_spec_add_meta(spec, key, json_string_value(value), error)
-                                              : error_set(error, "an object of strings is expected"));
-    }
-    if (!good) {
-        error_prefix(error, "\"meta\": ");
-    }
-    return good;
 }
 
 static bool check_addresses(json_t *addresses, struct error *error) {
@@ -162,8 +113,7 @@ static bool read_details(struct instance_spec *spec, const json_t *object, enum 
     if (is_given(weight) && !is_u16(weight)) {
         return error_set(error, "\"warning_weight\": a whole number from 0 to 65535 is expected");
     }
-    if (!read_meta(spec, json_object_get(object, "meta"), error) ||
-        !check_addresses(json_object_get(object, "tagged_addresses"), error) ||
+    if (!check_addresses(json_object_get(object, "tagged_addresses"), error) ||
         !read_switch(object, "tag_override", &has_override, error) ||
         !named_checks_validate(json_object_get(object, "checks"), trust, error)) {
         return false;
@@ -180,12 +130,13 @@ static bool read_details(struct instance_spec *spec, const json_t *object, enum 
 /* ---- Reading: the whole ---- */
 
 static bool check_name(const char *name, struct error *error) {
-    enum { OTHERS = 11 };
-    const char *known[OTHERS + FIELDS_SIZE + 1] = {"service",      "ttl_s",          "attached", "resumed",
-                                                   "report_loss",  "meta",           "checks",   "tagged_addresses",
-                                                   "tag_override", "warning_weight", "more"};
-    for (size_t i = 0; i < FIELDS_SIZE; i++) {
-        known[OTHERS + i] = fields[i].name;
+    enum { OTHERS = 10 };
+    const char *known[OTHERS + INSTANCE_OPTIONS_MAX] = {"service",        "ttl_s",  "attached",         "resumed",
+                                                        "report_loss",    "checks", "tagged_addresses", "tag_override",
+                                                        "warning_weight", "more"};
+    size_t count = OTHERS;
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        known[count++] = option->field;
     }
     for (size_t i = 0; known[i] != NULL; i++) {
         if (strcmp(known[i], name) == 0) {
@@ -200,12 +151,16 @@ static bool read_spec(struct instance_spec *spec, const json_t *object, enum che
     if (service == NULL) {
         return error_set(error, "\"service\" is expected: NAME:PORT or NAME:ADDRESS:PORT, such as \"web:8080\"");
     }
-    bool good = instance_spec_init(spec, service, error);
-    for (size_t i = 0; good && i < FIELDS_SIZE; i++) {
-        const json_t *value = json_object_get(object, fields[i].name);
-        good = !is_given(value) || read_field(spec, &fields[i], value, error);
+    if (!instance_spec_init(spec, service, error)) {
+        return false;
     }
-    return good && read_details(spec, object, trust, error) && instance_spec_validate(spec, error);
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        json_t *value = json_object_get(object, option->field);
+        if (is_given(value) && !read_option(spec, option, value, error)) {
+            return false;
+        }
+    }
+    return read_details(spec, object, trust, error) && instance_spec_validate(spec, error);
 }
 
 static bool read_definition(struct definition *definition, json_t *object, enum check_trust trust,
@@ -284,55 +239,43 @@ bool definition_read_from_file(struct definition *definition, json_t *object, en
 
 /* ---- Describing ---- */
 
-static void put_text(json_t *object, const char *name, const char *text) {
-    json_put(object, name, text[0] != '\0' ? json_text(text) : json_null());
+static void put_options(json_t *object, const struct instance_spec *spec, bool are_basic) {
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        if (option->is_basic == are_basic && option->type != OPTION_META) {
+            json_put(object, option->field, instance_option_to_json(option, spec));
+        }
+    }
 }
 
-static void put_count(json_t *object, const char *name, uint64_t count) {
-    json_put(object, name, count != 0 ? json_count(count) : json_null());
-}
-
-static void put_seconds(json_t *object, const char *name, uint64_t us) {
-    json_put(object, name, us != 0 ? json_seconds(us) : json_null());
-}
-
-static void put_extensions(json_t *object, const struct instance_spec *spec) {
-    const struct check_options *check = &spec->check_options;
-    json_t *details = json_deep_copy(spec->details);
-    put_text(object, "id", spec->id.given);
-    put_count(object, "check_successes", check->successes);
-    json_put(object, "check_https", json_boolean(spec->uses_https));
-    json_put(object, "check_verify_tls",
-             check->verify_tls[0] != '\0' ? json_boolean(strcmp(check->verify_tls, "yes") == 0) : json_null());
-    put_text(object, "check_warning_status", check->warning_statuses);
-    put_seconds(object, "check_ttl_s", spec->check_ttl_ms * 1000);
-    put_seconds(object, "remove_after_s", check->remove_after_ms * 1000);
-    (void)json_object_update(object, details);
-    json_decref(details);
-}
-
+/* The file of registrations has the fields in this order. The metadata is among the details. */
 json_t *definition_describe(const struct definition *definition) {
     const struct instance_spec *spec = &definition->spec;
-    const struct check_options *check = &spec->check_options;
     char id[INSTANCE_ID_SIZE];
     json_t *object = json_object();
-    put_text(object, "service", instance_id_format_endpoint(&spec->id, id));
-    json_put(object, "tags", instance_spec_tags(spec));
-    put_count(object, "weight", spec->weight);
-    json_put(object, "strict", spec->is_strict_implied ? json_text("implied") : json_boolean(spec->is_strict));
-    put_text(object, "check", spec->check_word);
-    put_text(object, "check_path", spec->check_path);
-    put_count(object, "check_port", spec->check_port);
-    put_text(object, "check_host", check->host);
-    put_text(object, "check_status", check->statuses);
-    put_seconds(object, "check_every_s", check->every_ms * 1000);
-    put_seconds(object, "check_timeout_s", check->timeout_ms * 1000);
-    put_count(object, "check_failures", check->failures);
-    put_seconds(object, "check_grace_s", check->grace_ms * 1000);
-    put_seconds(object, "ttl_s", definition->ttl_us);
+    json_put(object, "service", json_text(instance_id_format_endpoint(&spec->id, id)));
+    put_options(object, spec, true);
+    if (spec->is_strict_implied) {
+        json_put(object, "strict", json_text("implied"));
+    }
+    json_put(object, "ttl_s", definition->ttl_us != 0 ? json_seconds(definition->ttl_us) : json_null());
     json_put(object, "attached", json_boolean(definition->is_attached));
     json_put(object, "resumed", json_boolean(definition->is_resumed));
     json_put(object, "report_loss", json_boolean(definition->reports_loss));
-    put_extensions(object, spec);
+    put_options(object, spec, false);
+    json_t *details = json_deep_copy(spec->details);
+    (void)json_object_update(object, details);
+    json_decref(details);
+    return object;
+}
+
+json_t *definition_describe_without_nulls(const struct definition *definition) {
+    json_t *object = definition_describe(definition), *value;
+    const char *name;
+    void *next;
+    json_object_foreach_safe(object, next, name, value) {
+        if (json_is_null(value)) {
+            (void)json_object_del(object, name);
+        }
+    }
     return object;
 }

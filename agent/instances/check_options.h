@@ -8,15 +8,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, CHECK_TIMEOUT_MIN_MS = 10, GRPC_SERVICE_MAX = 127 };
+enum { CHECK_HOST_SIZE = 262, CHECK_STATUSES_SIZE = 64, GRPC_SERVICE_MAX = 127 };
 
-/* 0 and "" mean that the option was not given. */
+/* Each field has a row in instance_options.c. 0 and "" mean that the option was not given. */
 struct check_options {
     uint64_t every_ms, timeout_ms;
     uint64_t grace_ms;        /* failures do not count for this long while the instance is starting */
     unsigned failures;        /* consecutive failed runs that make the check fail */
     unsigned successes;       /* consecutive successful runs that make the check pass */
-    uint64_t remove_after_ms; /* see check_host.failed_too_long. No option sets it */
+    uint64_t remove_after_ms; /* see check_host.failed_too_long */
     /* For HTTP. `host` and `verify_tls` are also for gRPC: */
     char host[CHECK_HOST_SIZE];                 /* the Host header */
     char statuses[CHECK_STATUSES_SIZE];         /* the accepted statuses: "200-299,404" */
@@ -25,20 +25,12 @@ struct check_options {
     char verify_tls[sizeof "yes"]; /* the option verify-tls: "yes" or "no" */
 };
 
-/* The names of the options. Ends with NULL. */
-extern const char *const check_option_names[];
-
-/* Validates and sets one option. An option can be set only once. */
-bool check_options_set(struct check_options *options, const char *name, const char *value, struct error *error);
+bool check_validate_host(const char *value, struct error *error);
+bool check_validate_statuses(const char *value, struct error *error);
+bool check_validate_method(const char *value, struct error *error);
 
 /* Validates the name of the service that a gRPC check asks for, which may be empty. */
 bool check_validate_grpc_service(const char *name, size_t length, struct error *error);
-
-/* Takes the options that were not given from `defaults`. */
-void check_options_inherit(struct check_options *options, const struct check_options *defaults);
-
-/* Returns false if options are given that a check of this kind cannot use. */
-bool check_options_suit(const struct check_options *options, enum check_kind kind);
 
 /* Returns true if an HTTP response with this status passes. */
 bool check_options_accept(const struct check_options *options, unsigned status);

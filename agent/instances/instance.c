@@ -3,20 +3,15 @@
  * its own, which its options define, a TTL check, and further checks, which `check` lines of the settings define. */
 #include "agent/instances/instance.h"
 
-#include "agent/base/address_text.h"
-#include "agent/base/redact.h"
+#include "agent/instances/instance_options.h"
 #include "cli/memory.h"
-#include "cli/suggestion.h"
-#include "cli/value.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define CHECK_PREFIX "check-"
-
-enum { DURATION_MIN_US = 1000000, META_KEY_MAX = 128 };
+enum { META_KEY_MAX = 128 };
 
 /* ---- Tags and metadata ---- */
 
@@ -100,8 +95,7 @@ static bool add_tag_of_list(struct instance_spec *spec, const char *tag, struct 
     return instance_spec_add_tag(spec, tag, error);
 }
 
-/* A text of only labels and commas is a list of tags. Any other text is one tag, including its commas. */
-static bool add_tags(struct instance_spec *spec, const char *tags, struct error *error) {
+bool instance_spec_add_tags(struct instance_spec *spec, const char *tags, struct error *error) {
     const bool is_list = tags[label_span(tags, ",")] == '\0';
     if (!is_list) {
         return instance_spec_add_tag(spec, tags, error);
@@ -140,7 +134,7 @@ bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const c
     return true;
 }
 
-static bool add_meta(struct instance_spec *spec, const char *pair, struct error *error) {
+bool instance_spec_add_meta_pair(struct instance_spec *spec, const char *pair, struct error *error) {
     const size_t length = strcspn(pair, "=");
     if (pair[length] != '=') {
         return error_set(error, "KEY=VALUE is expected");
@@ -149,198 +143,6 @@ static bool add_meta(struct instance_spec *spec, const char *pair, struct error 
     const bool good = instance_spec_add_meta(spec, key, pair + length + 1, error);
     free(key);
     return good;
-}
-
-/* ---- Options ---- */
-
-static bool refuse_repetition(struct error *error) {
-    return error_set(error, "it is given twice");
-}
-
-static bool set_weight(struct instance_spec *spec, const char *value, struct error *error) {
-    uint64_t weight;
-    if (spec->weight != 0) {
-        return refuse_repetition(error);
-    }
-    if (!parse_count(value, 1, UINT16_MAX, &weight, error)) {
-        return false;
-    }
-    spec->weight = (uint16_t)weight;
-    return true;
-}
-
-static bool set_own_check(struct instance_spec *spec, enum check_kind kind, struct error *error) {
-    if (spec->has_own_check && spec->own_check != kind) {
-        return error_set(error, "check=tcp, check=grpc and check-path cannot be used together");
-    }
-    spec->has_own_check = true;
-    spec->own_check = kind;
-    return true;
-}
-
-/* Sets the instance's own check, and `check_word`, the canonical value of the option `check`. Repeating the same value
- * is allowed. `service` is "", or a slash and the name of a gRPC service. */
-static bool set_check_word(struct instance_spec *spec, enum check_kind kind, const char *service, struct error *error) {
-    char word[sizeof spec->check_word];
-    snprintf(word, sizeof word, "%s%s", check_kind_name(kind), service);
-    if (!set_own_check(spec, kind, error)) {
-        return false;
-    }
-    if (spec->check_word[0] != '\0' && strcmp(spec->check_word, word) != 0) {
-        return refuse_repetition(error);
-    }
-    memcpy(spec->check_word, word, strlen(word) + 1);
-    return true;
-}
-
-/* Parses the option `check`. The value is not quoted in the error: it may be a program with its secrets. */
-static bool set_check(struct instance_spec *spec, const char *value, struct error *error) {
-    if (strcasecmp(value, "tcp") == 0) {
-        return set_check_word(spec, CHECK_TCP, "", error);
-    }
-    if (strcasecmp(value, "grpc") == 0) {
-        return set_check_word(spec, CHECK_GRPC, "", error);
-    }
-    if (strncasecmp(value, "grpc/", strlen("grpc/")) == 0) {
-        const char *name = value + strlen("grpc/");
-        if (!check_validate_grpc_service(name, strlen(name), error)) {
-            return false;
-        }
-        return set_check_word(spec, CHECK_GRPC, value + strlen("grpc"), error);
-    }
-    return error_set(error, "check=tcp is expected, or check=grpc[/SERVICE], or check-path=/PATH for HTTP. Only the "
-                            "agent's setting `check` can run a program");
-}
-
-/* The value is not quoted in an error: its query may be a secret. */
-static bool set_check_path(struct instance_spec *spec, const char *value, struct error *error) {
-    size_t length = strlen(value);
-    if (spec->check_path[0] != '\0') {
-        return refuse_repetition(error);
-    }
-    if (value[0] != '/') {
-        return error_set(error, "a path that begins with / is expected, such as /health");
-    }
-    for (size_t i = 0; i < length; i++) {
-        if (value[i] <= ' ' || value[i] > '~' || value[i] == '#') {
-            return error_set(error, "the path has a character that must be percent-encoded, such as %%20 for a space");
-        }
-    }
-    if (length >= sizeof spec->check_path) {
-        return error_set(error, "at most %zu characters are expected", sizeof spec->check_path - 1);
-    }
-    memcpy(spec->check_path, value, length + 1);
-    return set_own_check(spec, CHECK_HTTP, error);
-}
-
-static bool set_duration(uint64_t *ms, const char *value, struct error *error) {
-    uint64_t us;
-    if (*ms != 0) {
-        return refuse_repetition(error);
-    }
-    if (!parse_duration(value, &us, error)) {
-        return false;
-    }
-    *ms = us / 1000;
-    if (us < DURATION_MIN_US) {
-        return error_set(error, "%s is too short: at least 1s is expected", value);
-    }
-    return true;
-}
-
-static bool set_value(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
-    if (strcmp(key, "tag") == 0) {
-        return add_tags(spec, value, error);
-    }
-    if (strcmp(key, "id") == 0) {
-        if (spec->id.given[0] != '\0') {
-            return refuse_repetition(error);
-        }
-        return instance_id_set_given(&spec->id, value, error);
-    }
-    if (strcmp(key, "meta") == 0) {
-        return add_meta(spec, value, error);
-    }
-    if (strcmp(key, "check-https") == 0) {
-        return parse_yes_or_no(value, &spec->uses_https, error);
-    }
-    if (strcmp(key, "check-ttl") == 0) {
-        return set_duration(&spec->check_ttl_ms, value, error);
-    }
-    if (strcmp(key, "remove-after") == 0) {
-        return set_duration(&spec->check_options.remove_after_ms, value, error);
-    }
-    if (strcmp(key, "weight") == 0) {
-        return set_weight(spec, value, error);
-    }
-    if (strcmp(key, "strict") == 0) {
-        return parse_yes_or_no(value, &spec->is_strict, error);
-    }
-    if (strcmp(key, "check") == 0) {
-        return set_check(spec, value, error);
-    }
-    if (strcmp(key, "check-path") == 0) {
-        return set_check_path(spec, value, error);
-    }
-    if (strcmp(key, "check-port") == 0) {
-        if (spec->check_port != 0) {
-            return refuse_repetition(error);
-        }
-        return address_text_read_port(value, &spec->check_port, error);
-    }
-    /* The caller has validated the key, and all remaining keys are "check-" and an option of a check. */
-    return check_options_set(&spec->check_options, key + strlen(CHECK_PREFIX), value, error);
-}
-
-/* Refuses an unknown option, and suggests a similar one. A mistyped word may contain a secret, so the error shows only
- * as much of the key as redact_length allows. */
-static bool validate_option_name(const char *key, struct error *error) {
-    static const char *const keys[] = {"tag",
-                                       "weight",
-                                       "strict",
-                                       "check",
-                                       "check-path",
-                                       "check-port",
-                                       "check-host",
-                                       "check-status",
-                                       "check-every",
-                                       "check-timeout",
-                                       "check-failures",
-                                       "check-grace",
-                                       "id",
-                                       "meta",
-                                       "check-successes",
-                                       "check-https",
-                                       "check-verify-tls",
-                                       "check-warning-status",
-                                       "check-ttl",
-                                       "remove-after",
-                                       NULL};
-    for (const char *const *known = keys; *known != NULL; known++) {
-        if (strcmp(key, *known) == 0) {
-            return true;
-        }
-    }
-    char *shown = memory_copy_part(key, (size_t)redact_length(key));
-    (void)suggestion_refuse("option", shown, keys, error);
-    free(shown);
-    return false;
-}
-
-/* Sets one option. `value` is NULL for a word without "=", which only a switch may be, and then means "yes". */
-bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error) {
-    if (!validate_option_name(key, error)) {
-        return false;
-    }
-    const bool is_switch = strcmp(key, "strict") == 0 || strcmp(key, "check-https") == 0;
-    if (value == NULL && !is_switch) {
-        return error_set(error, "%s needs a value: %s=VALUE is expected", key, key);
-    }
-    if (!set_value(spec, key, value != NULL ? value : "yes", error)) {
-        error_prefix(error, "%s: ", key);
-        return false;
-    }
-    return true;
 }
 
 /* ---- Descriptions ---- */
@@ -381,9 +183,13 @@ bool instance_spec_needs_record(const struct instance_spec *spec) {
 }
 
 bool instance_spec_is_basic(const struct instance_spec *spec) {
-    const struct check_options *options = &spec->check_options;
-    return !instance_spec_needs_record(spec) && !spec->uses_https && options->verify_tls[0] == '\0' &&
-           options->successes == 0 && options->remove_after_ms == 0;
+    char text[VALUE_TEXT_SIZE];
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        if (!option->is_basic && instance_option_format(option, spec, text)[0] != '\0') {
+            return false;
+        }
+    }
+    return !instance_spec_needs_record(spec);
 }
 
 /* Refuses options for HTTP or gRPC requests that no check would use: neither the instance's own check, nor one of its
@@ -410,9 +216,11 @@ static bool validate_request_options(const struct instance_spec *spec, struct fu
     return true;
 }
 
-static bool has_timing_option(const struct check_options *options) {
-    return options->every_ms != 0 || options->timeout_ms != 0 || options->failures != 0 || options->grace_ms != 0 ||
-           options->successes != 0;
+/* Only remove-after also applies to a check that the agent does not run. */
+static bool has_option_for_runs(const struct check_options *options) {
+    struct check_options others = *options;
+    others.remove_after_ms = 0;
+    return !check_options_are_empty(&others);
 }
 
 /* Returns true if an option for checks is given, but the instance has no check to which it could apply. */
@@ -426,7 +234,7 @@ static bool has_option_without_check(const struct instance_spec *spec, struct fu
     if (further.has_any || json_object_get(spec->details, "checks") != NULL) {
         return false;
     }
-    if (has_timing_option(&spec->check_options)) {
+    if (has_option_for_runs(&spec->check_options)) {
         return true; /* the only possible check is a TTL check, which the agent does not run */
     }
     /* remove-after needs a check that can fail, and a TTL check is enough. */

@@ -110,13 +110,18 @@ bool instance_spec_read(struct instance_spec *spec, const char *words, struct er
 /* The same, except that the options of checks need no check: the settings can have it in another line. */
 bool instance_spec_read_setting(struct instance_spec *spec, const char *words, struct error *error);
 
-/* Builds a description piece by piece, for flags and JSON. `value` is NULL for a word without one: "strict". */
+/* Begins a description, for flags and JSON. instance_options.h sets its options. */
 bool instance_spec_init(struct instance_spec *spec, const char *id, struct error *error);
-bool instance_spec_set(struct instance_spec *spec, const char *key, const char *value, struct error *error);
 
-/* Adds one tag as it is, whereas the key "tag" splits a list of DNS labels. */
+/* Adds one tag as it is. */
 bool instance_spec_add_tag(struct instance_spec *spec, const char *tag, struct error *error);
+
+/* A text of only labels and commas is a list of tags. Any other text is one tag, including its commas. */
+bool instance_spec_add_tags(struct instance_spec *spec, const char *tags, struct error *error);
+
+/* `pair` is KEY=VALUE. */
 bool instance_spec_add_meta(struct instance_spec *spec, const char *key, const char *value, struct error *error);
+bool instance_spec_add_meta_pair(struct instance_spec *spec, const char *pair, struct error *error);
 
 /* Takes ownership of the value. */
 void instance_spec_put_detail(struct instance_spec *spec, const char *field, json_t *value);

@@ -2,10 +2,9 @@
  *
  * An example is `web:8081 tag=canary strict`. Blanks separate the words, so free-form values (of id=, tag= and meta=)
  * are escaped: the byte ESCAPE and two hexadecimal digits stand for one byte. */
-#include "agent/instances/instance.h"
+#include "agent/instances/instance_options.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
-#include "cli/value.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -139,17 +138,6 @@ static void append_text(char **words, const char *key, const char *value) {
     snprintf(*words + length, more, " %s=%s", key, value);
 }
 
-static void append_count(char **words, const char *key, unsigned count) {
-    char text[VALUE_TEXT_SIZE];
-    snprintf(text, sizeof text, "%u", count);
-    append_text(words, key, count != 0 ? text : "");
-}
-
-static void append_duration(char **words, const char *key, uint64_t ms) {
-    char text[VALUE_TEXT_SIZE];
-    append_text(words, key, ms != 0 ? format_duration(text, ms * 1000) : "");
-}
-
 /* Appends " key=text", or " key=name=text" if `name` is not NULL. The value is escaped. */
 static void append_escaped(char **words, const char *key, const char *name, const char *text) {
     char *whole = name != NULL ? plain_join_pair(name, text) : memory_copy(text);
@@ -160,45 +148,43 @@ static void append_escaped(char **words, const char *key, const char *name, cons
     free(whole);
 }
 
-/* Appends the words for the given ID, the tags and the metadata. */
-static void append_details(char **words, const struct instance_spec *spec) {
-    const json_t *tags = json_object_get(spec->details, "tags"), *value;
-    const char *key;
-    size_t i;
-    append_escaped(words, "id", NULL, spec->id.given);
+static void append_tags(char **words, const char *key, const struct instance_spec *spec) {
+    const json_t *tags = json_object_get(spec->details, "tags");
     if (tags == NULL) { /* otherwise the details have all tags, including these */
-        append_text(words, "tag", spec->tags);
+        append_text(words, key, spec->tags);
     }
-    json_array_foreach(tags, i, value) {
-        append_escaped(words, "tag", NULL, json_string_value(value));
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        append_escaped(words, key, NULL, json_string_value(json_array_get(tags, i)));
     }
-    json_object_foreach(json_object_get(spec->details, "meta"), key, value) {
-        append_escaped(words, "meta", key, json_string_value(value));
+}
+
+static void append_meta(char **words, const char *key, const struct instance_spec *spec) {
+    const char *name;
+    const json_t *value;
+    json_object_foreach(json_object_get(spec->details, "meta"), name, value) {
+        append_escaped(words, key, name, json_string_value(value));
+    }
+}
+
+static void append_option(char **words, const struct instance_option *option, const struct instance_spec *spec) {
+    char text[VALUE_TEXT_SIZE];
+    if (option->type == OPTION_TAGS) {
+        append_tags(words, option->word, spec);
+    } else if (option->type == OPTION_META) {
+        append_meta(words, option->word, spec);
+    } else if (strcmp(option->word, "id") == 0) {
+        append_escaped(words, option->word, NULL, spec->id.given);
+    } else {
+        append_text(words, option->word, instance_option_format(option, spec, text));
     }
 }
 
 /* Returns the definition as words in a fixed order, without the options that are not set. The caller frees the text. */
 char *instance_spec_format(const struct instance_spec *spec) {
-    const struct check_options *options = &spec->check_options;
     char id[INSTANCE_ID_SIZE];
     char *words = memory_copy(instance_id_format_endpoint(&spec->id, id));
-    append_details(&words, spec);
-    append_count(&words, "weight", spec->weight);
-    append_text(&words, "strict", spec->is_strict ? "yes" : "");
-    append_text(&words, "check", spec->check_word);
-    append_text(&words, "check-path", spec->check_path);
-    append_count(&words, "check-port", spec->check_port);
-    append_text(&words, "check-host", options->host);
-    append_text(&words, "check-status", options->statuses);
-    append_duration(&words, "check-every", options->every_ms);
-    append_duration(&words, "check-timeout", options->timeout_ms);
-    append_count(&words, "check-failures", options->failures);
-    append_duration(&words, "check-grace", options->grace_ms);
-    append_count(&words, "check-successes", options->successes);
-    append_text(&words, "check-https", spec->uses_https ? "yes" : "");
-    append_text(&words, "check-verify-tls", options->verify_tls);
-    append_text(&words, "check-warning-status", options->warning_statuses);
-    append_duration(&words, "check-ttl", spec->check_ttl_ms);
-    append_duration(&words, "remove-after", options->remove_after_ms);
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        append_option(&words, option, spec);
+    }
     return words;
 }

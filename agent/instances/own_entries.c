@@ -53,7 +53,7 @@ static bool begin_entry(const struct own_instance *row, enum entry_scope scope, 
             entry->has_record = true;
         }
         if (spec->tags[0] != '\0') {
-            (void)instance_spec_set(tag_buffer, "tag", spec->tags, &ignored);
+            (void)instance_spec_add_tags(tag_buffer, spec->tags, &ignored);
         }
     }
     instance_spec_free(tag_buffer); /* frees only the tags that did not fit, so entry->tags stays valid */

@@ -79,14 +79,7 @@ bool registry_contents_read(const json_t *contents, registry_on_entry *on_entry,
 /* ---- Writing ---- */
 
 static char *format_definition(const struct definition *definition) {
-    json_t *object = definition_describe(definition), *value;
-    const char *name;
-    void *next;
-    json_object_foreach_safe(object, next, name, value) {
-        if (json_is_null(value)) {
-            (void)json_object_del(object, name);
-        }
-    }
+    json_t *object = definition_describe_without_nulls(definition);
     json_put(object, "strict", json_boolean(definition->spec.is_strict));
     json_put(object, "resumed", json_false());
     return json_line(object);

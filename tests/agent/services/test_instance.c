@@ -1,6 +1,8 @@
 /* The words that describe an instance. */
-#include "agent/instances/instance.h"
+#include "agent/checks/named_check.h"
+#include "agent/instances/instance_options.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -130,6 +132,58 @@ static void only_the_listed_statuses_are_accepted(void **state) {
     }
 }
 
+/* Returns a value that the option accepts, as JSON. */
+static json_t *sample_of(const struct instance_option *option) {
+    static const char *const texts[] = {"200", "HEAD"};
+    struct error ignored;
+    if (option->type == OPTION_YES_OR_NO) {
+        return json_false();
+    }
+    if (option->type != OPTION_TEXT) {
+        return json_integer(7);
+    }
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (option->validate == NULL || option->validate(texts[i], &ignored)) {
+            return json_string(texts[i]);
+        }
+    }
+    fail_msg("add a valid text for %s", option->word);
+    return NULL;
+}
+
+static void assert_same_value(const struct instance_option *option, const struct check_options *a,
+                              const struct check_options *b) {
+    assert_memory_equal((const char *)a + option->offset, (const char *)b + option->offset, option->size);
+}
+
+static void every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherited(void **state) {
+    (void)state;
+    INSTANCE_OPTIONS_EACH (option, ON_CHECK_LINE | ON_NAMED_CHECK) {
+        struct check_options expected = {.every_ms = 0}, heir = {.every_ms = 0};
+        struct target target;
+        struct error error;
+        char buffer[VALUE_TEXT_SIZE], line[100];
+        json_t *check = json_pack("{ssso}", "http", "http://:1/", check_option_field(option), sample_of(option));
+        const json_t *sample = json_object_get(check, check_option_field(option));
+        const char *value = instance_option_from_json(option, sample, buffer, &error);
+        assert_true(check_option_set(option, &expected, value, &error));
+        assert_false(check_options_are_empty(&expected));
+
+        snprintf(line, sizeof line, "http://:1/ %s=%s", check_option_word(option), value);
+        assert_int_equal(target_read(&target, line, &error), (option->places & ON_CHECK_LINE) != 0);
+        if ((option->places & ON_CHECK_LINE) != 0) {
+            assert_same_value(option, &target.options, &expected);
+        }
+        assert_int_equal(named_check_read(&target, check, &error), (option->places & ON_NAMED_CHECK) != 0);
+        if ((option->places & ON_NAMED_CHECK) != 0) {
+            assert_same_value(option, &target.options, &expected);
+        }
+        check_options_inherit(&heir, &expected);
+        assert_same_value(option, &heir, &expected);
+        json_decref(check);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_canonical_words_are_read_as_the_same_instance),
@@ -137,6 +191,7 @@ int main(void) {
         cmocka_unit_test(mistakes_are_explained),
         cmocka_unit_test(a_value_cannot_add_words_or_headers),
         cmocka_unit_test(only_the_listed_statuses_are_accepted),
+        cmocka_unit_test(every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
