@@ -272,8 +272,12 @@ void own_table_retry(struct own_table *table);
 /* Makes the next commit publish all instances again: records may have been lost with a credential. */
 void own_table_mark_all_stale(struct own_table *table);
 
-/* Takes one entry out of member data, to make room for a tag or an election. It does so only if an instance of the
- * operator has overflowed into a record already. Returns false if it has not made room. */
+/* Removes the entry of the newest instance that can do with a record alone from member data. Returns false if it has
+ * not made room. */
+bool own_table_displace_entry(struct own_table *table);
+
+/* The same, to make room for a tag or an election. It does so only in maintenance, or if an instance of the operator
+ * has overflowed into a record already. */
 bool own_table_make_room(struct own_table *table);
 
 /* For own_table_commit_step: own_table_publish with a limit. */
