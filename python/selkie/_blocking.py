@@ -21,7 +21,7 @@ from selkie._options import Seeds, c_seeds
 from selkie._resumable import Resumable
 from selkie._session import Session
 from selkie._values import Receiver, Reply
-from selkie._workers import Workers
+from selkie._workers import ThreadRunner, Workers, call_in_thread
 
 LeaderFunction = TypeVar("LeaderFunction", bound=Callable[[int, threading.Event], None])
 Value = TypeVar("Value")
@@ -30,9 +30,19 @@ HANDLER_THREADS_MAX = 32
 
 
 async def lead_in_thread(function: Callable[[int, threading.Event], None], term: int) -> None:
-    workers, stop = Workers(1), threading.Event()
-    work = workers.run(function, term, stop)
-    workers.close()
+    outcome: concurrent.futures.Future[None] = concurrent.futures.Future()
+    stop = threading.Event()
+
+    def lead() -> None:
+        if not outcome.set_running_or_notify_cancel():
+            return
+        try:
+            outcome.set_result(call_in_thread(function, term, stop))
+        except Exception as error:
+            outcome.set_exception(error)
+
+    threading.Thread(target=lead, name="selkie-handler", daemon=True).start()
+    work = asyncio.wrap_future(outcome)
     try:
         await asyncio.shield(work)
     finally:
@@ -120,7 +130,7 @@ class BlockingCluster(BaseCluster):
             raise
 
     async def _start_session(self) -> Session:
-        session = self._session = Session(self._options, self._registry, self._thread.workers.run)
+        session = self._session = Session(self._options, self._registry, ThreadRunner(self._thread.workers))
         session.dispatcher.stop_expecting_listener()
         for job in self._leader_jobs:
             session.add_leader_job(job)
@@ -161,8 +171,7 @@ class BlockingCluster(BaseCluster):
 
     def request(self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
         """Sends a request to a member, and returns the response. It fails as Cluster.request does."""
-        request = self._running().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
-        return self._thread.run(request)
+        return self._started().dispatcher.pending.request_and_block(member_request(to, name, payload, number, timeout))
 
     def request_owner(
         self,
@@ -175,8 +184,8 @@ class BlockingCluster(BaseCluster):
         timeout: float = 5,
     ) -> bytes:
         """Sends a request to the owner of a key, and returns the response. It fails as Cluster.request_owner does."""
-        request = self._running().dispatcher.pending.request(owner_request(key, among, name, payload, number, timeout))
-        return self._thread.run(request)
+        call = owner_request(key, among, name, payload, number, timeout)
+        return self._started().dispatcher.pending.request_and_block(call)
 
     def query(
         self,

@@ -11,7 +11,6 @@ from selkie import _exit
 from selkie._base import BaseCluster, TagFilter, c_election, member_request, owner_request, query_call
 from selkie._convert import Content, c_duration
 from selkie._enums import State
-from selkie._handlers import invoke_on_loop
 from selkie._kv import Kv
 from selkie._leadership import LeaderJob
 from selkie._native import lib
@@ -19,6 +18,7 @@ from selkie._notifications import Notification
 from selkie._options import Seeds, c_seeds
 from selkie._resumable import Pause, Resumable
 from selkie._session import Session
+from selkie._tasks import TaskRunner
 from selkie._values import Receiver, Reply
 
 LeaderTask = TypeVar("LeaderTask", bound=Callable[[int], Awaitable[None]])
@@ -38,7 +38,7 @@ class Cluster(BaseCluster):
         """Starts the member, and waits until it has joined, or is alone after join_timeout."""
         if self._is_running:
             raise RuntimeError("this member is already running")
-        session = self._session = Session(self._options, self._registry, invoke_on_loop)
+        session = self._session = Session(self._options, self._registry, TaskRunner())
         _exit.register(session, self._options.leave_on_sigterm)
         try:
             for job in self._leader_jobs:

@@ -10,7 +10,7 @@ from typing import Any
 from selkie._deprecated import unnamed_election_change_of
 from selkie._enums import LogLevel
 from selkie._handle import Handle
-from selkie._handlers import Invoke, Registry, Runner
+from selkie._handlers import Registry, Runner
 from selkie._kv_events import KV_KINDS, KvEvents
 from selkie._listeners import Listeners
 from selkie._native import ffi, lib
@@ -51,10 +51,10 @@ def level_of(notification: Notification) -> int:
 
 
 class Dispatcher:
-    def __init__(self, handle: Handle, registry: Registry, invoke: Invoke, on_change: Callable[[], None]) -> None:
+    def __init__(self, handle: Handle, registry: Registry, runner: Runner, on_change: Callable[[], None]) -> None:
         """`on_change` is called when the state or an election may have changed."""
         self._handle, self._registry, self._on_change = handle, registry, on_change
-        self.listeners, self.runner, self.pending = Listeners(), Runner(invoke), Pending(handle)
+        self.listeners, self.runner, self.pending = Listeners(), runner, Pending(handle)
         self.kv = KvEvents(handle)
         self.expects_listener = True  # false: a program with handlers has had the time to start a loop
         self.has_lost_while_leaving = False

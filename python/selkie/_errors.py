@@ -45,6 +45,10 @@ class Rejected(Error):
         super().__init__(text, "REJECTED")
 
 
+def has_left() -> Error:
+    return Error("the member has left the cluster", "LEAVING")
+
+
 def code_of(error: int) -> ErrorCode:
     return ErrorCode(text_of(lib.selkie_node_error_name(error)))
 

@@ -1,27 +1,25 @@
-"""Runs the functions that the decorators register. Each call is a task of its own."""
+"""The functions that the decorators register, and what becomes of their results and exceptions."""
 
 from __future__ import annotations
 
+import abc
 import asyncio
 import dataclasses
-import inspect
 import logging
-import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._convert import c_bytes
 from selkie._enums import ErrorCode, State
 from selkie._errors import Error, Rejected
+from selkie._handle import NotRunning
 from selkie._native import lib
 from selkie._notifications import Incoming, Message, Notification, IncomingQuery, Request, receipt_of
 
 log = logging.getLogger("selkie")
 
-Invoke = Callable[[Callable[[Any], Any], Notification], Awaitable[Any]]
-
 RUNNING_MAX = 10_000  # messages and requests do not count: max_incoming_bytes limits them
-EXIT_GRACE_SECONDS = 1  # from the cancellation of all tasks until the event loop ends, or the member begins to leave
+CANCELLED = "the handler was cancelled"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,11 +50,6 @@ class Registry:
         return [handler for handler in named if isinstance(notification, handler.kind)]
 
 
-async def invoke_on_loop(function: Callable[[Any], Any], notification: Notification) -> Any:
-    result = function(notification)
-    return await result if inspect.isawaitable(result) else result
-
-
 def deliver_result(notification: Notification, result: Any) -> None:
     receipt = receipt_of(notification)
     if receipt is None or receipt.is_complete or receipt.is_deferred:
@@ -74,78 +67,72 @@ def was_cut_off(notification: Notification, error: Exception) -> bool:
     receipt = receipt_of(notification)
     if receipt is None or not isinstance(error, Error) or error.code != ErrorCode.LEAVING:
         return False
-    return not receipt.handle.is_running or receipt.handle.state() in (State.LEAVING, State.LEFT)
+    try:
+        return not receipt.handle.is_running or receipt.handle.state() in (State.LEAVING, State.LEFT)
+    except NotRunning:  # another thread has just stopped it
+        return True
 
 
-class Runner:
-    def __init__(self, invoke: Invoke) -> None:
-        self._invoke = invoke
-        self._tasks: dict[asyncio.Task[None], Notification] = {}
-        self._requests: dict[int, asyncio.Task[None]] = {}  # by ID
-        self._limited = 0  # how many tasks count towards RUNNING_MAX
+@dataclasses.dataclass(eq=False)
+class HandlerCall:
+    function: Callable[[Any], Any]
+    notification: Notification
+    request_id: int  # 0 for other notifications than requests
+
+
+class Runner(abc.ABC):
+    """Keeps the calls of handlers that are waiting or running. The event loop adds them, and the thread of a handler
+    may forget its own, so each change of a container is one atomic operation."""
+
+    def __init__(self) -> None:
+        self._calls: set[HandlerCall] = set()
+        self._limited: set[HandlerCall] = set()  # those that count towards RUNNING_MAX
+        self._requests: dict[int, HandlerCall] = {}  # those whose requesters wait, by ID
         self._dropped = 0
         self.is_leaving = False
         self.has_interrupted_requests = False  # their handlers were cancelled, but their requesters still wait
 
     def start(self, handler: Handler, notification: Notification, request_id: int) -> None:
-        """`request_id` is 0 for other notifications than requests."""
         is_limited = not isinstance(notification, (Message, Request))
-        if is_limited and self._limited >= RUNNING_MAX:
+        if is_limited and len(self._limited) >= RUNNING_MAX:
             self._drop(notification)
             return
-        task = asyncio.create_task(self._run(handler, notification))
-        self._tasks[task] = notification
-        self._limited += is_limited
+        call = HandlerCall(handler.function, notification, request_id)
+        self._calls.add(call)
+        if is_limited:
+            self._limited.add(call)
         if request_id != 0:
-            self._requests[request_id] = task
+            self._requests[request_id] = call
         receipt = receipt_of(notification)
         if receipt is not None:
             receipt.is_begun_request = isinstance(notification, Request)
-
-        def forget(task: asyncio.Task[None]) -> None:
-            del self._tasks[task]
-            self._limited -= is_limited
-            is_awaited = self._requests.pop(request_id, None) is not None
-            if task.cancelled() and isinstance(notification, Incoming):  # perhaps before it has begun
-                if is_awaited or isinstance(notification, Message):
-                    self._on_interrupted(notification)
-                else:
-                    notification.reject("the handler was cancelled")
-
-        task.add_done_callback(forget)
-
-    def _on_interrupted(self, notification: Incoming) -> None:
-        """asyncio.run cancels all tasks when the program ends, and then the next owner has to get the message or
-        request. Only time tells that from a cancellation in a program that goes on."""
-
-        def reject() -> None:
-            if not self.is_leaving:
-                notification.reject("the handler was cancelled")
-                self.has_interrupted_requests = False
-
-        self.has_interrupted_requests |= isinstance(notification, Request)
-        asyncio.get_running_loop().call_later(EXIT_GRACE_SECONDS, reject)
+        self._submit(call)
 
     def cancel_request(self, request_id: int) -> None:
-        if request_id in self._requests:
-            self._requests.pop(request_id).cancel()
+        call = self._requests.pop(request_id, None)
+        if call is not None:
+            self._cancel(call)
 
+    @abc.abstractmethod
     async def finish(self, kinds: tuple[type[Notification], ...], timeout: float) -> None:
         """Waits for the handlers of these kinds of notification, including those that start meanwhile."""
-        end = time.monotonic() + timeout
-        while time.monotonic() < end:
-            tasks = [task for task, notification in self._tasks.items() if isinstance(notification, kinds)]
-            if not tasks:
-                return
-            await asyncio.wait(tasks, timeout=end - time.monotonic())
 
+    @abc.abstractmethod
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         """Cancels the handlers, and returns their tasks. What they have not completed goes to the next owners."""
-        self.is_leaving = True
-        tasks = [task for task in self._tasks if task is not spared and not task.get_loop().is_closed()]
-        for task in tasks:
-            task.cancel()
-        return tasks
+
+    @abc.abstractmethod
+    def _submit(self, call: HandlerCall) -> None:
+        """Has the call run, its outcome reported, and then the call forgotten."""
+
+    @abc.abstractmethod
+    def _cancel(self, call: HandlerCall) -> None:
+        """The requester no longer waits."""
+
+    def _forget(self, call: HandlerCall) -> None:
+        self._requests.pop(call.request_id, None)
+        self._limited.discard(call)
+        self._calls.discard(call)
 
     def _drop(self, notification: Notification) -> None:
         if self._dropped % RUNNING_MAX == 0:
@@ -154,15 +141,12 @@ class Runner:
         if isinstance(notification, Incoming):
             notification.reject()
 
-    async def _run(self, handler: Handler, notification: Notification) -> None:
-        try:
-            deliver_result(notification, await self._invoke(handler.function, notification))
-        except Exception as error:
-            if self.is_leaving and isinstance(notification, (Message, Request)) and was_cut_off(notification, error):
-                log.warning("the member left before the handler of %s had finished", notification.text)
-                return  # it stays open, and goes to the next owner
-            is_intended = isinstance(error, Rejected) and isinstance(notification, Incoming)
-            if not is_intended:
-                log.exception("the handler of %s failed", notification.text)
-            if isinstance(notification, Incoming):
-                notification.reject(f"{error}" if is_intended else f"{type(error).__name__}: {error}")
+    def _report_failure(self, notification: Notification, error: Exception) -> None:
+        if self.is_leaving and isinstance(notification, (Message, Request)) and was_cut_off(notification, error):
+            log.warning("the member left before the handler of %s had finished", notification.text)
+            return  # it stays open, and goes to the next owner
+        is_intended = isinstance(error, Rejected) and isinstance(notification, Incoming)
+        if not is_intended:
+            log.error("the handler of %s failed", notification.text, exc_info=error)
+        if isinstance(notification, Incoming):
+            notification.reject(f"{error}" if is_intended else f"{type(error).__name__}: {error}")

@@ -6,7 +6,7 @@ import asyncio
 from typing import Any, Optional
 
 from selkie._enums import ErrorCode
-from selkie._errors import Error, Timeout, code_of
+from selkie._errors import Error, Timeout, code_of, has_left
 from selkie._handle import Handle
 from selkie._kv_values import KvStatus, Unconfirmed
 from selkie._native import ffi, lib
@@ -31,10 +31,6 @@ def error_of(result: Any) -> Error:
     names = ", ".join(map(str, missing[:MISSING_SHOWN]))
     rest = f" and {result.missing_total - MISSING_SHOWN} more" if result.missing_total > MISSING_SHOWN else ""
     return Unconfirmed(f"{names}{rest} did not confirm the writes in time", missing)
-
-
-def has_left() -> Error:
-    return Error("the member has left the cluster", "LEAVING")
 
 
 class KvEvents:

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import contextlib
+import queue
 from collections.abc import AsyncGenerator, Callable
-from typing import Any, Optional
+from typing import Any, Optional, Union
 
 from selkie._convert import bytes_of
 from selkie._enums import ErrorCode
-from selkie._errors import Error, Rejected, code_of
-from selkie._handle import Handle
+from selkie._errors import Error, Rejected, code_of, has_left
+from selkie._handle import Handle, NotRunning
 from selkie._native import ffi, lib
 from selkie._resumable import Pause
 from selkie._values import Reply
@@ -30,11 +32,43 @@ class Replies:
         self.arrived.set()
 
 
+class Waiter:
+    """The part of a future that a blocked thread needs. Only the first outcome counts."""
+
+    def __init__(self) -> None:
+        self.id = ffi.new("uint64_t *")  # the C library writes it before the response can arrive
+        self._outcomes: queue.SimpleQueue[Union[bytes, Error]] = queue.SimpleQueue()
+        self._is_done = False
+
+    def done(self) -> bool:
+        return self._is_done
+
+    def set_result(self, payload: bytes) -> None:
+        self._is_done = True
+        self._outcomes.put(payload)
+
+    def set_exception(self, error: Error) -> None:
+        self._is_done = True
+        self._outcomes.put(error)
+
+    def result(self) -> bytes:
+        outcome = self._outcomes.get()
+        if isinstance(outcome, Error):
+            raise outcome
+        return outcome
+
+
 class Pending:
+    """Other threads start requests without the event loop, and without a lock: a signal handler may interrupt such a
+    thread, and then wait for the event loop to stop the member. A waiter enters `_requests` before it leaves
+    `_starting`, so the event loop finds it if it looks at `_starting` first."""
+
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
-        self._requests: dict[int, asyncio.Future[bytes]] = {}
+        self._starting: set[Waiter] = set()
+        self._requests: dict[int, Union[asyncio.Future[bytes], Waiter]] = {}
         self._queries: dict[int, tuple[Replies, float]] = {}  # with the deadline
+        self._is_closed = False
 
     def _start(self, call: Call) -> int:
         function, arguments = call
@@ -52,6 +86,25 @@ class Pending:
             if self._requests.pop(number, None) is not None and self._handle.is_running:
                 self._handle.call(lib.selkie_thread_cancel, number)
 
+    def request_and_block(self, call: Call) -> bytes:
+        """For any thread but that of the event loop."""
+        function, arguments = call
+        waiter = Waiter()
+        try:
+            self._starting.add(waiter)
+            self._handle.run(function, *arguments, waiter.id)
+            self._requests[waiter.id[0]] = waiter
+            self._starting.remove(waiter)
+            if self._is_closed:  # perhaps before the waiter was added
+                waiter.set_exception(has_left())
+            return waiter.result()
+        finally:
+            self._starting.discard(waiter)
+            self._requests.pop(waiter.id[0], None)
+            if waiter.id[0] != 0 and not waiter.done():  # after KeyboardInterrupt
+                with contextlib.suppress(NotRunning):
+                    self._handle.call(lib.selkie_thread_cancel, waiter.id[0])
+
     async def query(self, call: Call, timeout: float) -> AsyncGenerator[Reply | Pause, None]:
         number = self._start(call)
         replies = Replies()
@@ -67,8 +120,14 @@ class Pending:
         finally:
             del self._queries[number]
 
+    def _take_request(self, number: int) -> Union[asyncio.Future[bytes], Waiter, None]:
+        for waiter in self._starting.copy():
+            if waiter.id[0] == number:
+                return waiter
+        return self._requests.pop(number, None)
+
     def on_response(self, response: Any) -> None:
-        future = self._requests.pop(response.request, None)
+        future = self._take_request(response.request)
         if future is None or future.done():
             return
         payload = bytes_of(response.payload, response.payload_size)
@@ -89,8 +148,10 @@ class Pending:
             asyncio.get_running_loop().call_at(deadline, replies.put, None)
 
     def close(self) -> None:
-        for future in self._requests.values():
+        self._is_closed = True
+        starting = self._starting.copy()
+        for future in (*starting, *self._requests.copy().values()):
             if not future.done():
-                future.set_exception(Error("the member has left the cluster", "LEAVING"))
+                future.set_exception(has_left())
         for replies, _ in self._queries.values():
             replies.put(None)

@@ -12,7 +12,7 @@ from selkie._convert import c_duration
 from selkie._dispatcher import Dispatcher
 from selkie._enums import State
 from selkie._handle import Handle, NotRunning
-from selkie._handlers import Invoke, Registry
+from selkie._handlers import Registry, Runner
 from selkie._leadership import LeaderJob, Leadership
 from selkie._native import lib
 from selkie._notifications import Message, OwnersChange, Request
@@ -24,10 +24,10 @@ CLEANUP_SECONDS = 1  # for cancelled handlers, and for an event loop that is lat
 
 
 class Session:
-    def __init__(self, options: Options, registry: Registry, invoke: Invoke) -> None:
+    def __init__(self, options: Options, registry: Registry, runner: Runner) -> None:
         self.loop = asyncio.get_running_loop()
         self.handle = Handle(options)
-        self.dispatcher = Dispatcher(self.handle, registry, invoke, self._on_change)
+        self.dispatcher = Dispatcher(self.handle, registry, runner, self._on_change)
         self._options, self._registry = options, registry
         self._changed = asyncio.Event()
         self._leaderships: list[Leadership] = []

@@ -1,46 +1,52 @@
-"""Threads for the handlers of BlockingCluster. ThreadPoolExecutor would refuse work as soon as the interpreter begins
-to exit, when the member has yet to leave, and a handler that hangs would keep the process alive."""
+"""Runs the handlers of BlockingCluster in threads. The thread of a handler also sends the outcome, because each switch
+to another thread costs more than the request itself."""
 
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
+import functools
+import logging
 import queue
 import threading
+import time
 from collections.abc import Callable
 from typing import Any, Optional
 
-Job = tuple["concurrent.futures.Future[Any]", Callable[..., Any], tuple[Any, ...]]
+from selkie._handlers import CANCELLED, HandlerCall, Runner, deliver_result
+from selkie._notifications import Incoming, Notification
+
+log = logging.getLogger("selkie")
+
+FINISH_POLL_SECONDS = 0.002  # only a member that leaves waits for handlers, so they never wake the event loop
 
 
-def run_job(job: Job) -> None:
-    future, function, arguments = job
-    if not future.set_running_or_notify_cancel():
-        return
+def call_in_thread(function: Callable[..., Any], *arguments: Any) -> Any:
+    """Raises only plain exceptions: SystemExit would end the thread, and a future cannot hold StopIteration."""
     try:
-        future.set_result(function(*arguments))
-    except BaseException as error:  # SystemExit would end the event loop, and a future cannot hold StopIteration
-        is_plain = isinstance(error, Exception) and not isinstance(error, StopIteration)
-        future.set_exception(error if is_plain else RuntimeError(f"the function raised {error!r}"))
+        return function(*arguments)
+    except BaseException as error:
+        if isinstance(error, Exception) and not isinstance(error, StopIteration):
+            raise
+        raise RuntimeError(f"the function raised {error!r}") from error
 
 
 class Workers:
-    """Call the methods on the event loop's thread."""
+    """A thread pool. ThreadPoolExecutor would refuse work as soon as the interpreter begins to exit, when the member
+    has yet to leave, and a handler that hangs would keep the process alive. Use it on the event loop."""
 
     def __init__(self, max_threads: int) -> None:
         self._max_threads = max_threads
-        self._jobs: queue.SimpleQueue[Optional[Job]] = queue.SimpleQueue()
-        self._idle = threading.Semaphore(0)
+        self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
+        self._idle: list[None] = []  # one entry per idle thread: a counter that needs no lock
         self._threads = 0
 
-    def run(self, function: Callable[..., Any], *arguments: Any) -> asyncio.Future[Any]:
-        """Cancelling the result drops the call only if it has not begun."""
-        if not self._idle.acquire(blocking=False) and self._threads < self._max_threads:
+    def submit(self, job: Callable[[], None]) -> None:
+        if self._idle:
+            self._idle.pop()
+        elif self._threads < self._max_threads:
             threading.Thread(target=self._work, name="selkie-handler", daemon=True).start()
             self._threads += 1
-        future: concurrent.futures.Future[Any] = concurrent.futures.Future()
-        self._jobs.put((future, function, arguments))
-        return asyncio.wrap_future(future)
+        self._jobs.put(job)
 
     def close(self) -> None:
         for _ in range(self._threads):
@@ -48,6 +54,61 @@ class Workers:
 
     def _work(self) -> None:
         while (job := self._jobs.get()) is not None:
-            run_job(job)
+            try:
+                job()
+            except Exception:  # nothing would replace this thread
+                log.exception("the outcome of a handler cannot be reported")
             del job  # a deferred request is rejected when its last reference is gone
-            self._idle.release()
+            self._idle.append(None)
+
+
+class ThreadRunner(Runner):
+    """A thread cannot be cancelled, so a cancelled call is only forgotten: it does not begin, or its outcome is
+    ignored."""
+
+    def __init__(self, workers: Workers) -> None:
+        super().__init__()
+        self._workers = workers
+        self._is_closed = False
+
+    def _submit(self, call: HandlerCall) -> None:
+        try:
+            self._workers.submit(functools.partial(self._run, call))
+        except RuntimeError as error:  # the process cannot start another thread
+            self._forget(call)
+            self._report_failure(call.notification, error)
+
+    def _run(self, call: HandlerCall) -> None:
+        if call not in self._calls:
+            return
+        try:
+            result = call_in_thread(call.function, call.notification)
+            if self._wants_outcome(call):
+                deliver_result(call.notification, result)
+        except Exception as error:
+            if self._wants_outcome(call):
+                self._report_failure(call.notification, error)
+        finally:
+            self._forget(call)
+
+    def _wants_outcome(self, call: HandlerCall) -> bool:
+        return call in self._calls and not self._is_closed
+
+    def _cancel(self, call: HandlerCall) -> None:
+        assert isinstance(call.notification, Incoming)
+        self._forget(call)
+        call.notification.reject(CANCELLED)
+
+    async def finish(self, kinds: tuple[type[Notification], ...], timeout: float) -> None:
+        end = time.monotonic() + timeout
+        while time.monotonic() < end and any(isinstance(call.notification, kinds) for call in self._calls.copy()):
+            await asyncio.sleep(FINISH_POLL_SECONDS)
+
+    def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
+        self.is_leaving = self._is_closed = True
+        for call in self._calls.copy():
+            if isinstance(call.notification, Incoming):
+                self._forget(call)
+        # The handlers of the last notifications, such as Lost, can still begin while the member stops.
+        asyncio.get_running_loop().call_soon(self._calls.clear)
+        return []

@@ -9,9 +9,10 @@ import sys
 import threading
 import unittest
 import warnings
+from unittest import mock
 
 import selkie
-from _cases import OPTIONS, SECONDS, address_of, main, wait_until
+from _cases import OPTIONS, SECONDS, address_of, key_of, main, wait_until
 
 
 class Case(unittest.TestCase):
@@ -87,6 +88,134 @@ class Blocking(Case):
         self.assertEqual(steps, ["start", True])
 
 
+class Requests(Case):
+    def setUp(self):
+        self.may_end, self.begun = threading.Event(), []
+        self.pool = concurrent.futures.ThreadPoolExecutor(4)
+        self.addCleanup(self.pool.shutdown)
+        self.addCleanup(self.may_end.set)
+
+    def start_two(self, **options):
+        client = self.start()
+        server = self.start(client, **options)
+        wait_until(lambda: len(client.owners("key", 2)) == 2)
+        return client, server
+
+    def hang(self, notification):
+        self.begun.append(notification.name)
+        self.may_end.wait(SECONDS)
+        return "late"
+
+    @mock.patch("selkie._blocking.HANDLER_THREADS_MAX", 1)
+    def test_a_request_that_ends_while_it_waits_for_a_thread_is_not_handled(self):
+        def interrupt():
+            wait_until(lambda: cluster.counters["requests_received"] == 3)
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+
+        cluster = self.start()
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        cluster.on_request()(self.hang)
+        first = self.pool.submit(cluster.request_owner, "key", "first", timeout=SECONDS)
+        wait_until(lambda: self.begun)
+        self.assertRaises(TimeoutError, cluster.request_owner, "key", "expired", timeout=0.2)
+        self.pool.submit(interrupt)
+        self.assertRaises(KeyboardInterrupt, cluster.request_owner, "key", "interrupted", timeout=SECONDS)
+        last = self.pool.submit(cluster.request_owner, "key", "last", timeout=SECONDS)
+        wait_until(lambda: cluster.counters["requests_received"] == 4)
+        cluster.query("after the cancellations", timeout=SECONDS)  # the notifications are read in order
+        self.may_end.set()
+        self.assertEqual((first.result(), last.result(), self.begun), (b"late", b"late", ["first", "last"]))
+
+    def test_a_response_may_arrive_before_its_call_has_returned(self):
+        def run_slowly(function, *arguments):
+            run(function, *arguments)
+            if threading.current_thread() is threading.main_thread():
+                wait_until(lambda: self.begun)
+                cluster.query("after the response", timeout=SECONDS)
+
+        cluster = self.start()
+        cluster.on_request()(lambda request: (request.respond("early"), self.begun.append(request))[0])
+        run = cluster._handle.run
+        with mock.patch.object(cluster._handle, "run", run_slowly):
+            self.assertEqual(cluster.request_owner("key", "", timeout=SECONDS), b"early")
+
+    def test_failures_are_reported_and_a_deferred_request_is_answered_later_or_dropped(self):
+        cluster, kept = self.start(), []
+        cluster.on_request("divide")(lambda request: 1 / 0)
+        cluster.on_request("number")(lambda request: 5)
+        cluster.on_request("defer")(lambda request: (request.defer(), kept.append(request))[0])
+        for name, text in (("divide", "ZeroDivisionError"), ("number", "TypeError")):
+            with self.assertLogs("selkie", "ERROR") as logs, self.assertRaisesRegex(selkie.Rejected, text):
+                cluster.request_owner("key", name, timeout=SECONDS)
+            self.assertIn(text, logs.output[0])
+        answered = self.pool.submit(cluster.request_owner, "key", "defer", timeout=SECONDS)
+        wait_until(lambda: kept)
+        kept.pop().respond("later")
+        self.assertEqual(answered.result(), b"later")
+        dropped = self.pool.submit(cluster.request_owner, "key", "defer", timeout=SECONDS)
+        wait_until(lambda: kept)
+        kept.clear()
+        self.assertRaisesRegex(selkie.Rejected, "dropped", dropped.result)
+
+    def test_a_request_is_rejected_if_no_thread_can_start(self):
+        cluster = self.start()
+        cluster.on_request()(lambda request: "served")
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError("can't start new thread")):
+            with self.assertLogs("selkie", "ERROR"), self.assertRaisesRegex(selkie.Rejected, "new thread"):
+                cluster.request_owner("key", "", timeout=SECONDS)
+        self.assertEqual(cluster.request_owner("key", "", timeout=SECONDS), b"served")
+
+    def test_stopping_waits_for_a_handler_which_can_still_send(self):
+        client, server = self.start_two(leave_timeout=2 * SECONDS)
+        client.on_request()(lambda request: "from the client")
+        server.on_request("probe")(lambda request: None)
+
+        @server.on_request("outer")
+        def outer(request):
+            self.hang(request)
+            return server.request(request.sender, "", timeout=SECONDS)
+
+        response = self.pool.submit(client.request, address_of(server), "outer", timeout=SECONDS)
+        wait_until(lambda: self.begun)
+        stopping = self.pool.submit(server.stop)
+        with self.assertRaises(selkie.Error):
+            while True:  # until the server has begun to stop
+                client.request(address_of(server), "probe", timeout=SECONDS)
+        self.may_end.set()
+        self.assertEqual((response.result(), stopping.result(SECONDS / 2)), (b"from the client", True))
+
+    @mock.patch("selkie._blocking.HANDLER_THREADS_MAX", 1)
+    def test_the_next_owner_gets_the_work_that_hangs_or_waits_for_a_thread_at_the_stop(self):
+        threads = set(threading.enumerate())
+        (client, server), messages = self.start_two(leave_timeout=0.5), []
+        client.on_request()(lambda request: f"{request.redeliveries}")
+        client.on_message()(messages.append)
+        server.on_request()(lambda request: (self.hang(request), server.owns("key")))  # fails after the stop
+        server.on_message()(self.hang)
+        key = key_of(server, client)
+        response = self.pool.submit(client.request_owner, key, "hangs", timeout=SECONDS)
+        wait_until(lambda: self.begun)
+        client.send_to_owner(key, "waits")
+        client.query("after the message", timeout=SECONDS)
+        self.assertFalse(server.stop())
+        self.assertEqual(response.result(), b"1")
+        wait_until(lambda: messages)
+        client.stop()
+        with mock.patch("logging.Logger.handle") as log:
+            self.may_end.set()
+            wait_until(lambda: all(t in threads or t.name != "selkie-handler" for t in threading.enumerate()))
+        self.assertEqual((self.begun, log.call_args_list), (["hangs"], []))
+
+    def test_stopping_ends_an_open_request(self):
+        client, server = self.start_two(leave_timeout=0.4)
+        client.on_request()(self.hang)
+        response = self.pool.submit(server.request, address_of(client), "", timeout=SECONDS)
+        wait_until(lambda: self.begun)
+        server.stop()
+        self.assertIs(response.exception(SECONDS / 2).code, selkie.ErrorCode.LEAVING)
+        self.assertRaises(RuntimeError, server.request, address_of(client), "after the end")
+
+
 PROLOGUE = """
 import asyncio, atexit, signal, sys, time, selkie
 options = dict(seeds=sys.argv[1], bind="127.0.0.1:0", name=sys.argv[2], join_timeout=60)
@@ -121,6 +250,16 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
         "cluster = selkie.BlockingCluster(**options); cluster.start(); print(flush=True)\n"
         "signal.signal(signal.SIGUSR1, lambda *_: sys.exit(7 if cluster.stop() else 1))\n"
         "cluster._handle.call(lambda _: signal.raise_signal(signal.SIGUSR1))",
+        False,
+        7,
+    ),
+    "handler-in-request": (
+        "cluster = selkie.BlockingCluster(**options, leave_timeout=1); cluster.start(); print(flush=True)\n"
+        "signal.signal(signal.SIGUSR1, lambda *_: (cluster.stop(), sys.exit(7)))\n"
+        "cluster.on_request()(lambda _: 'yes')\n"
+        "run = cluster._handle.run\n"
+        "cluster._handle.run = lambda *call: (run(*call), signal.raise_signal(signal.SIGUSR1))\n"
+        "cluster.request(cluster.members[0], '', timeout=60)",
         False,
         7,
     ),

@@ -150,7 +150,7 @@ class Requests(Case):
         self.assertFalse(await second.stop())
         self.assertEqual(await request, b"1")
 
-    @mock.patch("selkie._handlers.EXIT_GRACE_SECONDS", SECONDS)
+    @mock.patch("selkie._tasks.EXIT_GRACE_SECONDS", SECONDS)
     async def test_the_next_owner_gets_the_work_of_a_program_that_ends(self):
         first, started, begun, messages = await self.start(), [], [], []
         second = self.make(first, leave_timeout=1)
@@ -178,7 +178,7 @@ class Requests(Case):
         self.assertEqual(await request, b"1")
         await until(lambda: messages)
 
-    @mock.patch("selkie._handlers.EXIT_GRACE_SECONDS", 0.01)
+    @mock.patch("selkie._tasks.EXIT_GRACE_SECONDS", 0.01)
     async def test_a_handler_that_is_cancelled_in_a_program_that_goes_on_rejects(self):
         cluster = await self.start()
 
