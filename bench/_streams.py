@@ -1,4 +1,4 @@
-"""What bench/streams and bench/long-lines share: processes that stream messages, and the file that counts them."""
+"""What the benchmarks of messages and requests share: the processes at both ends, and the file in which they count."""
 
 from __future__ import annotations
 
@@ -10,16 +10,19 @@ import tempfile
 import time
 from collections.abc import Sequence
 
-from _fixtures import BUILD, agents
+from _fixtures import BUILD, agents, cpu_seconds
 
 PROGRAM = BUILD / "bench" / "bench_stream"
+
+
+def require_program() -> None:
+    if not PROGRAM.exists():
+        sys.exit(f"there is no {PROGRAM}: install libzmq3-dev, and run scripts/build release")
 
 
 class Stream(contextlib.ExitStack):
     def __init__(self) -> None:
         super().__init__()
-        if not PROGRAM.exists():
-            sys.exit(f"there is no {PROGRAM}: install libzmq3-dev, and run scripts/build release")
         self.counter = self.enter_context(tempfile.NamedTemporaryFile())
         self.counter.truncate(8)
 
@@ -35,3 +38,10 @@ class Stream(contextlib.ExitStack):
     def warm_up(self, seconds: float) -> None:
         agents.until(self.count)
         time.sleep(seconds)
+
+    def cpu_microseconds(self, processes: Sequence[int]) -> list[float]:
+        """Measure for a second, and return the CPU time of each process per counted message."""
+        first, before = self.count(), [cpu_seconds(process) for process in processes]
+        time.sleep(1)
+        messages, after = self.count() - first, [cpu_seconds(process) for process in processes]
+        return [(now - then) * 1e6 / messages for now, then in zip(after, before)]

@@ -1,0 +1,22 @@
+"""bench/requests runs, and BlockingCluster stays about as cheap as grpcio."""
+
+import subprocess
+import unittest
+
+import _install
+
+ISOLATION = subprocess.run(["unshare", "--net", "--map-root-user", "true"], capture_output=True, text=True)
+
+
+@unittest.skipUnless(ISOLATION.returncode == 0, f"no network namespaces: {ISOLATION.stderr}")
+class Requests(unittest.TestCase):
+    def test_a_blocking_request_takes_little_more_cpu_time_than_with_grpcio(self):
+        python = _install.install(_install.find_python("zmq grpc"), _install.copy_tree(), _install.PREBUILT)
+        table = _install.run(f"{_install.SOURCE}/bench/requests", python, "--style", "blocking")
+        ratios = {row[1]: float(row[-1]) for row in map(str.split, table.splitlines()[1:])}
+        self.assertEqual(list(ratios), ["selkie", "pyzmq", "grpcio"], table)
+        self.assertLessEqual(ratios["selkie"], 1.3, table)
+
+
+if __name__ == "__main__":
+    unittest.main()
