@@ -81,8 +81,9 @@ def request_timeout(seconds: float) -> int:
     return microseconds
 
 
-def member_request(to: Receiver, name: str, payload: Content, number: int, timeout: float) -> Call:
-    return lib.request_member, (c_address(to), *c_message(name, payload, number), request_timeout(timeout))
+def member_request(to: Any, name: str, payload: Content, number: int, timeout: float) -> Call:
+    """`to` is a C address."""
+    return lib.request_member, (to, *c_message(name, payload, number), request_timeout(timeout))
 
 
 def owner_request(key: Content, among: Optional[str], name: str, payload: Content, number: int, timeout: float) -> Call:
@@ -111,6 +112,7 @@ class BaseCluster(DeprecatedCalls):
         snapshot: Path = None,
         name: Optional[str] = None,
         tags: Optional[Tags] = None,
+        owns_among: Optional[str] = None,
         cluster: Optional[str] = None,
         trusted_network: bool = False,
         plaintext: Literal["refuse", "accept", "send"] = "refuse",
@@ -134,6 +136,7 @@ class BaseCluster(DeprecatedCalls):
         kv: bool = False,
         kv_file: Path = None,
         kv_size: Optional[int] = None,
+        kv_standalone: bool = False,
         clear: Literal["refuse", "accept", "send"] = "refuse",  # deprecated
     ) -> None:
         """Checks the options, but does not start the member. Durations are in seconds.
@@ -151,6 +154,8 @@ class BaseCluster(DeprecatedCalls):
         :param snapshot: a file that stores the member's state, so that it can rejoin after a restart
         :param name: the name that other members see. None means the name in the credential, if there is one
         :param tags: the tags that other members see: {"role": "cache"}
+        :param owns_among: for a member that keeps state for its keys: the `among` of all requests for them, or "" for
+            all members. A handler then gets a request only while this member owns its key, and with Request.tenure
         :param cluster: the cluster's name. Clusters with different names ignore each other
         :param trusted_network: allow members on other machines without a key
         :param plaintext: how a member with a key treats unencrypted packets. To enable encryption in a running cluster,
@@ -175,6 +180,8 @@ class BaseCluster(DeprecatedCalls):
         :param kv: take part in the replicated key-value store, which is then the attribute `kv`
         :param kv_file: a file that keeps the store over restarts. Each member needs its own
         :param kv_size: the limit of the store in bytes. Use the same value everywhere. None means 32 MiB
+        :param kv_standalone: no cluster has the store yet, as in a test, so kv.synced() does not wait 15 s for one.
+            Other members can still join this one. It excludes seeds
         """
         if keys is not None and key_file is not None:
             raise ValueError("keys and key_file exclude each other")
@@ -182,9 +189,11 @@ class BaseCluster(DeprecatedCalls):
             raise ValueError("credential and credential_file exclude each other")
         if revocations is not None and revocations_file is not None:
             raise ValueError("revocations and revocations_file exclude each other")
-        key_bytes = c_keys(keys)
+        key_bytes, seed_text = c_keys(keys), c_seeds(seeds)
+        if kv_standalone and seed_text:
+            raise ValueError("kv_standalone and seeds exclude each other")
         thread = {
-            "seeds": c_seeds(seeds),
+            "seeds": seed_text,
             "key_file": c_path("key_file", key_file),
             "credential_file": c_path("credential_file", credential_file),
             "revocations_path": c_path("revocations_file", revocations_file),
@@ -195,10 +204,11 @@ class BaseCluster(DeprecatedCalls):
             "tags": c_tags({} if tags is None else tags),
             "stall_timeout_us": c_duration("stall_timeout", stall_timeout, 0.1),
             "release_when_stalled": c_flag("release_when_stalled", release_when_stalled),
-            **c_kv(kv, kv_file, kv_size),
+            **c_kv(kv, kv_file, kv_size, kv_standalone),
         }
         node = {
             "cluster": c_text("cluster", cluster),
+            "owns_among": c_text("owns_among", owns_among),
             "keys": key_bytes or ffi.NULL,
             "key_count": len(key_bytes) // lib.SELKIE_KEY_SIZE,
             "credential": c_text("credential", credential),
@@ -384,15 +394,26 @@ class BaseCluster(DeprecatedCalls):
         finally:
             lib.selkie_members_free(members)
 
+    def _c_member(self, member: Receiver) -> Any:
+        if not isinstance(member, str):
+            return c_address(member)
+        found = self.find_member(member)
+        if found is None:
+            raise Error(f"no member has the name or address {member!r}", "UNKNOWN_MEMBER")
+        return c_address(found)
+
     def force_leave(self, member: Receiver) -> None:
         """Marks another member as left on all members, for a machine that is gone for good. A failed member then no
         longer counts as failed. A member that is still running comes back as restarted."""
-        self._handle.run(lib.selkie_thread_force_leave, c_address(member))
+        self._handle.run(lib.selkie_thread_force_leave, self._c_member(member))
 
     # ---- Credentials ----
 
     def find_credential(self, member: Optional[Receiver] = None) -> Optional[Credential]:
         """Returns the credential of a member, by default of this one. None if it has none, or is not known yet."""
+        if isinstance(member, str):
+            found = self.find_member(member)
+            return None if found is None else self.find_credential(found)
         info, address = ffi.new("struct selkie_credential_info *"), ffi.NULL if member is None else c_address(member)
         is_found = self._handle.call(lib.selkie_thread_find_credential_, address, info, ffi.sizeof(info[0]))
         return Credential._from_native(info) if is_found else None
@@ -429,18 +450,18 @@ class BaseCluster(DeprecatedCalls):
     def send(self, to: Receiver, name: str, payload: Content = b"", number: int = 0) -> None:
         """Sends a message to a member. Name and payload take up to 64 KiB together. Messages are delivered in order and
         at most once. A message that is not acknowledged is reported as selkie.Lost. `name` and `number` are
-        application-defined.
+        application-defined. `to` is a selkie.Member, a selkie.Address, or a str as in find_member.
 
         It goes to whichever process has the address now, even if that process has restarted. So do not use it to reply
         to a message: use a request."""
-        self._handle.run(lib.send_to, c_address(to), *c_message(name, payload, number))
+        self._handle.run(lib.send_to, self._c_member(to), *c_message(name, payload, number))
 
     def send_to_owner(
         self, key: Content, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None
     ) -> None:
         """Sends a message to the owner of a key, which may be this member. If the owner fails before handling the
         message, it is redelivered to the next owner, up to `max_deliveries` owners in total. Messages with the same key
-        stay in order."""
+        stay in order. The message arrives without its key, so put the key into the payload if the handler needs it."""
         self._handle.run(lib.send_to_owner, *c_owner(key, among), *c_message(name, payload, number))
 
     def send_to_all(self, name: str, payload: Content = b"", number: int = 0, *, among: Optional[str] = None) -> None:
@@ -469,6 +490,15 @@ class BaseCluster(DeprecatedCalls):
     def owns(self, key: Content, *, among: Optional[str] = None) -> bool:
         """Returns whether this member owns the key. It owns none while it is joining."""
         return bool(self._handle.call(lib.selkie_thread_owns, *c_owner(key, among)))
+
+    def tenure(self, key: Content) -> int:
+        """Returns this member's current tenure of a key, which stays when the key moves away. It is for a handover,
+        which sends only state of this tenure. The handler of a request uses Request.tenure instead, because the key may
+        have been elsewhere while the request waited. Raises RuntimeError without the option owns_among."""
+        content = c_bytes("the key", key)
+        if not self._handle.has_tenures:
+            raise RuntimeError("a tenure needs the option owns_among")
+        return int(self._handle.call(lib.selkie_thread_tenure, content, len(content)))
 
     # ---- Leader election ----
 
@@ -520,7 +550,7 @@ class BaseCluster(DeprecatedCalls):
 
     def transfer_leader(self, name: str, to: Optional[Receiver] = None) -> None:
         """Asks the leader to hand over to a candidate, or to the best one. selkie.ElectionChange tells the outcome."""
-        successor = ffi.NULL if to is None else c_address(to)
+        successor = ffi.NULL if to is None else self._c_member(to)
         self._handle.run(lib.selkie_thread_transfer_leader, c_text("the election", name), successor)
 
     @overload

@@ -171,7 +171,8 @@ class BlockingCluster(BaseCluster):
 
     def request(self, to: Receiver, name: str, payload: Content = b"", number: int = 0, *, timeout: float = 5) -> bytes:
         """Sends a request to a member, and returns the response. It fails as Cluster.request does."""
-        return self._started().dispatcher.pending.request_and_block(member_request(to, name, payload, number, timeout))
+        call = member_request(self._c_member(to), name, payload, number, timeout)
+        return self._started().dispatcher.pending.request_and_block(call)
 
     def request_owner(
         self,

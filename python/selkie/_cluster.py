@@ -103,8 +103,9 @@ class Cluster(BaseCluster):
     ) -> bytes:
         """Sends a request to a member, and returns the response. Name and payload take up to 64 KiB together. Raises
         selkie.Rejected if the handler failed, and after the timeout a selkie.Error with the code DEADLINE, which is
-        also a TimeoutError. Cancelling this cancels the handler."""
-        return await self._on_this_loop().dispatcher.pending.request(member_request(to, name, payload, number, timeout))
+        also a TimeoutError. Cancelling this cancels the handler. `to` is as in `send`."""
+        pending = self._on_this_loop().dispatcher.pending
+        return await pending.request(member_request(self._c_member(to), name, payload, number, timeout))
 
     async def request_owner(
         self,

@@ -27,6 +27,7 @@ from selkie._notifications import (
     Revocation,
     StateChange,
     attach_receipt,
+    attach_tenure,
     incoming_message_of,
     notification_of,
     receipt_of,
@@ -111,6 +112,8 @@ class Dispatcher:
         elif kind != lib.SELKIE_THREAD_NOTIFY_HEARTBEAT:
             notification = notification_of(native)
             log.log(level_of(notification), "%s", notification.text)
+            if self._handle.has_tenures and native.tenure != 0:
+                attach_tenure(notification, native.tenure)
             if isinstance(notification, Incoming):
                 attach_receipt(notification, Receipt(self._handle, native, self._incomplete))
                 self._dispatch(notification, native.message.id if isinstance(notification, Request) else 0)

@@ -93,7 +93,7 @@ class ErrorCode(TextEnum):
     UNKNOWN_KEY = "UNKNOWN_KEY"  #: the member does not have this key
     KEY_IN_USE = "KEY_IN_USE"  #: the member encrypts with this key: use another first
     TOO_LARGE = "TOO_LARGE"  #: name, tags and services take more than 1,000 bytes together
-    UNKNOWN_MEMBER = "UNKNOWN_MEMBER"  #: no other member has this address
+    UNKNOWN_MEMBER = "UNKNOWN_MEMBER"  #: no other member has this address or name
     EVENT_TOO_LARGE = "EVENT_TOO_LARGE"  #: an event with its name, a query or an answer exceeds its size limit
     BUSY = "BUSY"  #: too many events or messages are waiting: try again in a moment
     UNKNOWN_QUERY = "UNKNOWN_QUERY"  #: this query has timed out, or was already answered

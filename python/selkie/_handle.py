@@ -30,6 +30,7 @@ class Handle:
         if error != 0:
             raise Error(text_of(message), code=code_of(error))
         self._native: Any = started[0]  # None once it is stopped
+        self.has_tenures = options.node["owns_among"] != ffi.NULL
         self._process = os.getpid()
         # One entry for each call in progress. A lock would deadlock when a signal handler interrupts a call and then
         # waits for another thread to stop the member.

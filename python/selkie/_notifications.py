@@ -122,11 +122,24 @@ class Request(Incoming):
     redeliveries: int = 0  #: earlier owners that may have received the request, and may have crashed on it
     certified_name: Optional[str] = None  #: the name that the sender's certificate covers, or None with a shared key
 
+    @property
+    def tenure(self) -> int:
+        """This member's tenure of the key when the request arrived. Store it with the key's state, and discard state of
+        another tenure: the key may have had another owner meanwhile. A tenure is a local number, and not a lease.
+        Raises RuntimeError without the option owns_among, or if the request was sent to a member."""
+        if "_tenure" not in self.__dict__:  # no field, because dataclasses.asdict must not raise
+            raise RuntimeError("a tenure needs the option owns_among, and a request that was sent with request_owner")
+        return int(self.__dict__["_tenure"])
+
     def respond(self, payload: Content = b"") -> None:
         """Sends the response, of up to 64 KiB."""
         content, receipt = c_bytes("a response", payload), receipt_of(self)
         if receipt is not None:
             check(receipt.respond(content))
+
+
+def attach_tenure(request: Notification, tenure: int) -> None:
+    request.__dict__["_tenure"] = tenure
 
 
 @dataclasses.dataclass(frozen=True)

@@ -69,15 +69,16 @@ def c_keys(keys: Keys) -> bytes:
     return b"".join(found)
 
 
-def c_kv(kv: bool, file: Path, size: Optional[int]) -> dict[str, Any]:
+def c_kv(kv: bool, file: Path, size: Optional[int], is_standalone: bool) -> dict[str, Any]:
     if not c_flag("kv", kv):
-        if file is not None or size is not None:
-            raise ValueError("kv_file and kv_size need kv=True")
+        if file is not None or size is not None or is_standalone:
+            raise ValueError("kv_file, kv_size and kv_standalone need kv=True")
         return {}
     size = lib.SELKIE_KV_SIZE_DEFAULT if size is None else size
     return {
         "kv_path": c_path("kv_file", file),
         "kv_size": c_number("kv_size", size, lib.SELKIE_KV_SIZE_MIN, lib.SELKIE_KV_SIZE_MAX),
+        "kv_standalone": c_flag("kv_standalone", is_standalone),
     }
 
 

@@ -62,11 +62,11 @@ class Address(bytes):
         return bytes.__new__(cls, ffi.buffer(ffi.addressof(inet))[:])  # each message has one, so skip the checks
 
 
-def c_address(address: Receiver) -> Any:
+def c_address(address: Union[Address, Member]) -> Any:
     if isinstance(address, Member):
         address = address.address
     if not isinstance(address, Address):
-        raise wrong_type("the address", address, "a selkie.Address or a selkie.Member")
+        raise wrong_type("the address", address, "a selkie.Address, a selkie.Member or a name")
     return ffi.from_buffer("struct selkie_inet[]", address)
 
 
@@ -109,7 +109,7 @@ class Member:
         )
 
 
-Receiver = Union[Address, Member]
+Receiver = Union[Address, Member, str]  # a str as in find_member
 
 
 @dataclasses.dataclass(frozen=True)

@@ -21,11 +21,11 @@ class Arguments(Case):
     def test_wrong_options_are_refused(self):
         wrong_types = {
             "seeds": [5], "tags": {"a": None}, "name": b"x", "key_file": 5, "keys": "00" * 32, "trusted_network": "no",
-            "failed_after": "30s", "max_members": 1.5,
+            "failed_after": "30s", "max_members": 1.5, "owns_among": ["role=cache"],
         }
         wrong_values = {
             "tags": {"a=b": "c"}, "name": "a\0b", "max_deliveries": 0, "message_timeout": 0, "keys": b"short",
-            "profile": "moon", "join_timeout": float("nan"), "stall_timeout": 0,
+            "profile": "moon", "join_timeout": float("nan"), "stall_timeout": 0, "kv_standalone": True,
         }
         for error, options in ((TypeError, wrong_types), (ValueError, wrong_values)):
             for name, value in options.items():
@@ -39,7 +39,7 @@ class Arguments(Case):
             lambda: cluster.send_to_all("list", [1, 2]),
             lambda: cluster.send_event("none", None),
             lambda: cluster.owns(42),
-            lambda: cluster.send("127.0.0.1:7000", "text"),
+            lambda: cluster.send(("127.0.0.1", 7000), "text"),
             lambda: cluster.on_request(print),
             lambda: cluster.on("change"),
         ):
@@ -77,6 +77,21 @@ class Arguments(Case):
         ):
             replies = [reply.answer async for reply in cluster.query("load", timeout=SECONDS, **filters)]
             self.assertEqual(replies, [b"low"] * count, filters)
+
+    async def test_a_name_stands_for_its_member(self):
+        first, second = await self.start_two()
+        await self.start(first)  # without a name
+        second.on_request()(lambda request: "value")
+        for text in ("second", str(address_of(second))):
+            self.assertEqual(await first.request(text, "get", timeout=SECONDS), b"value")
+        second.send("first", "hello")
+        self.assertEqual((await next_of(first, selkie.Message)).name, "hello")
+        for unknown in ("third", "", "127.0.0.1:1"):
+            for call in (first.force_leave, lambda to: first.send(to, ""), lambda to: first.transfer_leader("db", to)):
+                with self.fails("UNKNOWN_MEMBER") as caught:
+                    call(unknown)
+                self.assertIn(repr(unknown), str(caught.exception))
+            self.assertIsNone(first.find_credential(unknown))
 
     async def test_a_member_stands_for_its_address(self):
         first, second = await self.start_two()

@@ -98,7 +98,7 @@ class Requests(Case):
     def start_two(self, **options):
         client = self.start()
         server = self.start(client, **options)
-        wait_until(lambda: len(client.owners("key", 2)) == 2)
+        wait_until(lambda: len(client.owners("key", 2)) == 2 and client.members[1].name == options.get("name", ""))
         return client, server
 
     def hang(self, notification):
@@ -166,7 +166,7 @@ class Requests(Case):
         self.assertEqual(cluster.request_owner("key", "", timeout=SECONDS), b"served")
 
     def test_stopping_waits_for_a_handler_which_can_still_send(self):
-        client, server = self.start_two(leave_timeout=2 * SECONDS)
+        client, server = self.start_two(name="server", leave_timeout=2 * SECONDS)
         client.on_request()(lambda request: "from the client")
         server.on_request("probe")(lambda request: None)
 
@@ -175,7 +175,7 @@ class Requests(Case):
             self.hang(request)
             return server.request(request.sender, "", timeout=SECONDS)
 
-        response = self.pool.submit(client.request, address_of(server), "outer", timeout=SECONDS)
+        response = self.pool.submit(client.request, "server", "outer", timeout=SECONDS)
         wait_until(lambda: self.begun)
         stopping = self.pool.submit(server.stop)
         with self.assertRaises(selkie.Error):

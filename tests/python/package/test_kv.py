@@ -156,6 +156,17 @@ class Store(Case):
             await syncing
         self.assertRaises(RuntimeError, cluster.kv.get, "key")
 
+    async def test_a_standalone_member_is_synced_without_a_cluster_and_can_be_joined(self):
+        first = await self.start(kv_standalone=True)
+        await first.kv.synced(timeout=5)  # without the option, it waits 15 s for a cluster
+        first.kv["flag"] = "on"
+        second = await self.start(first)
+        await second.kv.synced(timeout=SECONDS)
+        self.assertEqual(second.kv["flag"], b"on")
+        self.assertRaisesRegex(ValueError, "seeds", self.make, first, kv_standalone=True)
+        async with selkie.Cluster([], kv=True, kv_standalone=True, **OPTIONS) as cluster:  # an empty list is no seed
+            await cluster.kv.synced(timeout=5)
+
     async def test_members_share_entries_from_before_they_met(self):
         first, cluster = await self.start(), await self.start()
         first.kv["ban/old"] = "ssh"

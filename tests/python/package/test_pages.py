@@ -5,6 +5,8 @@ import asyncio
 import os
 import pathlib
 import re
+import subprocess
+import sys
 import tempfile
 from unittest import mock
 
@@ -16,7 +18,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
-RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup")
+RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup", "who")
 
 
 class Pages(Case):
@@ -49,8 +51,8 @@ class Pages(Case):
         return await selkie.Cluster(None, key_file=None, **options).__aenter__()
 
     def test_each_block_is_run_by_a_test(self):
-        runners = ("tests/python/test_package.py", "tests/network/slow_workers.py")
-        tests = "".join((SOURCE / name).read_text() for name in runners)
+        runners = [path for folder in ("python", "examples", "network") for path in SOURCE.glob(f"tests/{folder}/*.py")]
+        tests = "".join(path.read_text() for path in runners)
         for path, code in BLOCKS:
             if path:
                 self.assertEqual(code, (SOURCE / path).read_text())
@@ -89,6 +91,13 @@ class Pages(Case):
         await until(lambda: len(self.lines) == 2)
         self.assertEqual(self.lines, ["ban/10.0.0.5 b'ssh'", "ban/10.0.0.5 None"])
         await asyncio.gather(self.clusters[1].stop(), program)
+
+    def test_the_tests_with_one_and_with_three_members_pass(self):
+        (text,) = [code for _, code in BLOCKS if '"who"' in code]
+        with tempfile.TemporaryDirectory() as directory:
+            pathlib.Path(directory, "test_cluster.py").write_text(text)
+            done = subprocess.run([sys.executable, "-m", "unittest"], cwd=directory, capture_output=True, text=True)
+        self.assertRegex(done.stderr, r"^\.\.\n-+\nRan 2 tests .*\n\nOK\n$")
 
     async def test_only_one_name_may_start_a_backup(self):
         directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
