@@ -1,4 +1,5 @@
-"""An ASGI application with one member per worker. `GET /KEY` returns the process ID of the key's owner.
+"""An ASGI application with one member per worker. `GET /KEY` returns the process ID of the key's owner, or status 503
+if the owner does not answer in time, as during a failover.
 
     SEEDS=host1,host2,host3 KEY_FILE=cluster.key uvicorn --workers 2 asgi:app
 """
@@ -22,7 +23,10 @@ async def app(scope: dict[str, Any], receive: Any, send: Any) -> None:
             await send({"type": "lifespan.startup.complete"})
             await receive()
         await send({"type": "lifespan.shutdown.complete"})
-    else:
-        body = await cluster.request_owner(scope["path"], "pid", among="role=asgi")
-        await send({"type": "http.response.start", "status": 200})
-        await send({"type": "http.response.body", "body": body})
+        return
+    try:
+        status, body = 200, await cluster.request_owner(scope["path"], "pid", among="role=asgi")
+    except selkie.Error as error:
+        status, body = 503, f"{error}\n".encode()
+    await send({"type": "http.response.start", "status": status, "headers": [(b"content-type", b"text/plain")]})
+    await send({"type": "http.response.body", "body": body})

@@ -1,4 +1,5 @@
-"""A WSGI application with one member per worker. `GET /KEY` returns the process ID of the key's owner.
+"""A WSGI application with one member per worker. `GET /KEY` returns the process ID of the key's owner, or status 503
+if the owner does not answer in time, as during a failover.
 
     SEEDS=host1,host2,host3 KEY_FILE=cluster.key gunicorn -w 2 wsgi:app
 """
@@ -16,8 +17,11 @@ def get_pid(_: selkie.Request) -> str:
 
 
 def app(environ: dict[str, Any], start_response: Any) -> list[bytes]:
-    body = cluster.request_owner(environ["PATH_INFO"], "pid", among="role=wsgi")
-    start_response("200 OK", [])
+    try:
+        status, body = "200 OK", cluster.request_owner(environ["PATH_INFO"], "pid", among="role=wsgi")
+    except selkie.Error as error:  # a timeout is an OSError, after which gunicorn would only close the connection
+        status, body = "503 Service Unavailable", f"{error}\n".encode()
+    start_response(status, [("Content-Type", "text/plain")])
     return [body]
 
 
