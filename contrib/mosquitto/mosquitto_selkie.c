@@ -15,15 +15,25 @@
 
 enum { TICK_MAX = 1000 }; /* messages */
 
+/* Workers cannot connect before their broker runs. So a broker is *starting* for this long, and leaves its topics to
+ * the other brokers. If all are starting, the owner of a topic keeps its messages until that time is over. */
+#define START_US SELKIE_S(10)
+
 /* The number of a message: its quality of service, and these. */
 enum { QOS = 3, RETAIN = 4, FOR_OWNER = 8 };
 
-/* The broker delivers what a tick publishes after it. So the messages of a tick are handled at the next one, and if the
- * broker crashes before that, the next owner gets them. */
+/* Messages that are not yet acknowledged. If the broker crashes, the next owner gets them. */
+struct batch {
+    struct selkie_thread_notification *messages[TICK_MAX];
+    size_t count;
+};
+
 struct plugin {
     selkie_thread *cluster;
-    struct selkie_thread_notification *published[TICK_MAX];
-    size_t count;
+    bool is_starting;
+    uint64_t started_at_us;
+    struct batch kept;      /* for the workers, while the broker is starting */
+    struct batch published; /* by the last tick. The broker delivers them only after that tick */
 };
 
 /* ---- To other brokers ---- */
@@ -82,9 +92,37 @@ static void write_log(const struct selkie_thread_notification *notification) {
 }
 
 static void finish_published(struct plugin *plugin) {
-    while (plugin->count > 0) {
-        selkie_thread_notification_free(plugin->published[--plugin->count]);
+    while (plugin->published.count > 0) {
+        selkie_thread_notification_free(plugin->published.messages[--plugin->published.count]);
     }
+}
+
+static void receive_message(struct plugin *plugin, struct selkie_thread_notification *notification) {
+    if (plugin->is_starting && (notification->message->number & FOR_OWNER) != 0) {
+        plugin->kept.messages[plugin->kept.count++] = notification;
+        return;
+    }
+    publish(notification->message);
+    plugin->published.messages[plugin->published.count++] = notification;
+}
+
+static void finish_start(struct plugin *plugin) {
+    if (selkie_thread_set_available(plugin->cluster, true) != 0) {
+        return; /* out of memory: the next tick tries again */
+    }
+    plugin->is_starting = false;
+    for (size_t i = 0; i < plugin->kept.count; i++) {
+        receive_message(plugin, plugin->kept.messages[i]);
+    }
+    plugin->kept.count = 0;
+}
+
+/* Returns NULL also if a batch is full. Further messages then wait in the queue of the member. */
+static struct selkie_thread_notification *next_notification(struct plugin *plugin) {
+    if (plugin->published.count == TICK_MAX || plugin->kept.count == TICK_MAX) {
+        return NULL;
+    }
+    return selkie_thread_next(plugin->cluster);
 }
 
 /* Mosquitto 2.0 calls this at least every 100 ms. */
@@ -94,10 +132,12 @@ static int on_tick(int event, void *data, void *ctx) {
     size_t lost = 0; /* a failed broker can take thousands of messages with it: one line is enough */
     (void)event, (void)data;
     finish_published(plugin);
-    while (plugin->count < TICK_MAX && (notification = selkie_thread_next(plugin->cluster)) != NULL) {
+    if (plugin->is_starting && selkie_clock_us() - plugin->started_at_us >= START_US) {
+        finish_start(plugin);
+    }
+    while ((notification = next_notification(plugin)) != NULL) {
         if (notification->kind == SELKIE_THREAD_NOTIFY_MESSAGE) {
-            publish(notification->message);
-            plugin->published[plugin->count++] = notification;
+            receive_message(plugin, notification);
         } else {
             if (notification->kind != SELKIE_THREAD_NOTIFY_LOST || lost++ == 0) {
                 write_log(notification);
@@ -164,8 +204,14 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata, st
         free(plugin);
         return MOSQ_ERR_INVAL;
     }
+    int error = selkie_thread_set_available(plugin->cluster, false);
+    if (error != 0) { /* the broker then gets topics early, and keeps their messages */
+        mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: %s", selkie_node_strerror(error));
+    }
+    plugin->is_starting = true;
+    plugin->started_at_us = selkie_clock_us();
     *userdata = plugin;
-    int error = mosquitto_callback_register(identifier, MOSQ_EVT_MESSAGE, on_message, NULL, plugin);
+    error = mosquitto_callback_register(identifier, MOSQ_EVT_MESSAGE, on_message, NULL, plugin);
     return error != MOSQ_ERR_SUCCESS ? error
                                      : mosquitto_callback_register(identifier, MOSQ_EVT_TICK, on_tick, NULL, plugin);
 }
@@ -190,8 +236,11 @@ static void hand_over(struct plugin *plugin) {
     if (error != 0) {
         mosquitto_log_printf(MOSQ_LOG_WARNING, "selkie: %s", selkie_node_strerror(error));
     }
-    for (size_t i = 0; i < plugin->count; i++) {
-        pass_on(plugin->cluster, plugin->published[i]);
+    for (size_t i = 0; i < plugin->kept.count; i++) {
+        pass_on(plugin->cluster, plugin->kept.messages[i]);
+    }
+    for (size_t i = 0; i < plugin->published.count; i++) {
+        pass_on(plugin->cluster, plugin->published.messages[i]);
     }
     for (unsigned i = 0; i < TICK_MAX && (notification = selkie_thread_next(plugin->cluster)) != NULL; i++) {
         pass_on(plugin->cluster, notification);

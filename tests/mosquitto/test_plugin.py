@@ -1,6 +1,7 @@
 """Three brokers with the plugin of contrib/mosquitto share their messages, also while one of them crashes or stops."""
 
 import collections
+import itertools
 import os
 import pathlib
 import re
@@ -99,16 +100,30 @@ class Plugin(unittest.TestCase):
             self.assertLess(time.monotonic(), end, what)
             time.sleep(0.05)
 
-    def start(self, name):
+    def start_without_worker(self, name):
         broker = Broker(self.folder, name, self.brokers[0].address if self.brokers else None)
         self.addCleanup(broker.end)
         self.brokers.append(broker)
         self.until(lambda: broker.publish("start") == 0, f"{name} accepts no clients")
+        return broker
+
+    def start(self, name):
+        broker = self.start_without_worker(name)
         broker.subscribe()
         return broker
 
+    def until_it_owns_topics(self, broker):
+        topics = (f"probe/{number}" for number in itertools.count())
+
+        def has_work():
+            self.brokers[0].publish(next(topics))
+            time.sleep(0.2)
+            return any(topic.startswith("mine/probe/") for topic in broker.topics())
+
+        self.until(has_work, "a broker gets no work")
+
     def start_three(self):
-        """Ready when a message of each came to all."""
+        """Ready when a message of each came to all, and each owns topics."""
         for name in ("first", "second", "third"):
             self.start(name)
         for sender in self.brokers:
@@ -119,11 +134,13 @@ class Plugin(unittest.TestCase):
                 return all(topic in broker.topics() for broker in self.brokers)
 
             self.until(came_to_all, f"{topic} does not come to all brokers")
+        for broker in self.brokers:
+            self.until_it_owns_topics(broker)
         return self.brokers
 
     def mine(self):
         """How often each topic of mine/work came to any worker."""
-        topics = sum((broker.topics() for broker in self.brokers), collections.Counter())
+        topics = sum((broker.topics() for broker in self.brokers if broker.worker), collections.Counter())
         return {topic: count for topic, count in topics.items() if topic.startswith("mine/job/")}
 
     def test_a_message_reaches_the_subscribers_of_all_brokers_and_one_worker(self):
@@ -166,6 +183,26 @@ class Plugin(unittest.TestCase):
 
     def test_workers_get_all_messages_although_a_broker_stops(self):
         self.assert_none_is_lost(signal.SIGTERM)
+
+    def test_no_message_is_lost_before_the_worker_of_a_new_broker_connects(self):
+        first = self.start("first")
+        self.until_it_owns_topics(first)
+        second = self.start_without_worker("second")
+        self.until(lambda: f"{second.address} joined" in first.log.read_text(), "the second broker does not join")
+        for message in range(30):
+            self.assertEqual(first.publish(f"job/{message}"), 0)
+        time.sleep(1)  # the worker is late
+        second.subscribe()
+        self.until(lambda: len(self.mine()) == 30, "some messages come to no worker")
+
+    def test_the_only_broker_keeps_the_messages_until_its_worker_can_have_connected(self):
+        only = self.start_without_worker("only")
+        count = 1500  # more than the plugin takes from its queue
+        lines = "text\n" * count
+        subprocess.run(only.client("mosquitto_pub", "-q", "1", "-t", "job/0", "-l"), input=lines.encode(), check=True)
+        time.sleep(1)  # the worker is late
+        only.subscribe()
+        self.until(lambda: self.mine() == {"mine/job/0": count}, "some messages come to no worker")
 
     def test_it_needs_only_functions_that_all_brokers_export(self):
         """Brokers that are built with make export fewer functions to plugins than Debian's broker does."""
