@@ -91,8 +91,9 @@ class Machine(Server):
         self.install_redis(network.agents.folder / self.name)
         self.boot()
 
-    def start_agent(self):
-        flags = ("--config", self.network.agents.folder / "agent.conf", "--join", "10.0.0.1,10.0.0.2,10.0.0.3")
+    def start_agent(self, seeds=None):
+        addresses = ",".join(seed.address for seed in seeds) if seeds else "10.0.0.1,10.0.0.2,10.0.0.3"
+        flags = ("--config", self.network.agents.folder / "agent.conf", "--join", addresses)
         flags += ("--snapshot", self.folder / "snapshot")
         self.agent = self.network.start_member(self.host, *flags, name=self.name)
         self.started_at = time.monotonic()
@@ -101,11 +102,11 @@ class Machine(Server):
         self.agent.process.terminate()
         self.agent.exit_code()
 
-    def boot(self):
+    def boot(self, seeds=None):
         for file in self.network.agents.folder.glob(f"{self.name}.sock*"):  # as in /run
             file.unlink()
         self.start_redis()
-        self.start_agent()
+        self.start_agent(seeds)
 
     def crash(self):
         self.network.kill(self.agent)
