@@ -515,8 +515,26 @@ static bool add_file_service(json_t *sections, json_t *service, enum check_trust
     return good;
 }
 
+static bool has_service_id(json_t *check) {
+    const char *name;
+    const json_t *value;
+    json_object_foreach(check, name, value) {
+        if (consul_field_name_is(name, "service_id") && json_string_length(value) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool add_file_check(json_t *sections, json_t *check, enum check_trust trust, struct error *error) {
     json_t *checks = json_object_get(sections, "checks"), *translated = translate_check(check, trust, error);
+    /* A check of the whole machine may also be of a kind that selkie refuses. But an unknown field stays an error,
+     * because it may be a misspelt "service_id". */
+    const bool is_of_machine = translated == NULL && consul_find_refusal(error) != NULL && !has_service_id(check);
+    if (is_of_machine && trust == TRUST_OF_SETTINGS) {
+        json_append(checks, json_null());
+        return true;
+    }
     if (translated == NULL) {
         error_prefix(error, "check %zu: ", json_array_size(checks) + 1);
         return false;

@@ -8,6 +8,7 @@
 #include "cli/text_file.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,6 +19,7 @@
 struct reading {
     json_t *services, *checks;
     json_t *by_id; /* the definitions of `services` */
+    struct service_settings *settings;
     struct origins *origins;
 };
 
@@ -26,11 +28,36 @@ struct reading {
 static void append_items(json_t *list, const json_t *values, const char *path, const char *noun) {
     struct error place;
     for (size_t i = 0; i < json_array_size(values); i++) {
+        if (json_is_null(json_array_get(values, i))) {
+            continue; /* report_machine_checks has it */
+        }
         json_t *item = json_object();
         error_set(&place, "%s: %s %zu", path, noun, i + 1);
         json_put(item, "place", json_text(place.text));
         json_put(item, "value", json_incref(json_array_get(values, i)));
         json_append(list, item);
+    }
+}
+
+/* For a definition that Consul would use. */
+static void warn_of_skipped(const struct reading *reading, const char *path, const struct error *message) {
+    struct service_settings *settings = reading->settings;
+    if (settings->skipped_count == 0) {
+        snprintf(settings->first_skipped, sizeof settings->first_skipped, "%s", path);
+    }
+    settings->skipped_count++;
+    origins_add_notice(reading->origins, SELKIE_LOG_WARNING, message);
+}
+
+static void report_machine_checks(const struct reading *reading, const char *path, const json_t *checks) {
+    struct error message;
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        if (json_is_null(json_array_get(checks, i))) {
+            error_set(&message,
+                      "%s: check %zu is skipped: selkie has no checks of a whole machine, so give it a \"service_id\"",
+                      path, i + 1);
+            warn_of_skipped(reading, path, &message);
+        }
     }
 }
 
@@ -61,19 +88,22 @@ static bool read_file(struct reading *reading, const char *path, struct error *e
     }
     append_items(reading->services, json_object_get(sections, "services"), path, "service");
     append_items(reading->checks, json_object_get(sections, "checks"), path, "check");
+    report_machine_checks(reading, path, json_object_get(sections, "checks"));
     report_skipped_settings(reading->origins, path, json_object_get(sections, "skipped"));
     json_decref(sections);
     return true;
 }
 
 /* Scripts and certificates often lie beside the definitions, so only HCL gets a warning. */
-static void report_skipped_file(struct origins *origins, const char *path) {
-    const bool is_hcl = path_has_suffix(path, ".hcl");
+static void report_skipped_file(const struct reading *reading, const char *path) {
     struct error message;
-    error_set(&message, "%s is skipped: %s", path,
-              is_hcl ? "selkie does not read HCL, so write its services and checks as JSON"
-                     : "only files named *" SUFFIX " are read");
-    origins_add_notice(origins, is_hcl ? SELKIE_LOG_WARNING : SELKIE_LOG_INFO, &message);
+    if (path_has_suffix(path, ".hcl")) {
+        error_set(&message, "%s is skipped: selkie does not read HCL, so write its services and checks as JSON", path);
+        warn_of_skipped(reading, path, &message);
+        return;
+    }
+    error_set(&message, "%s is skipped: only files named *" SUFFIX " are read", path);
+    origins_add_notice(reading->origins, SELKIE_LOG_INFO, &message);
 }
 
 /* Consul would read a hidden JSON file. Other hidden entries, such as "..data" of Kubernetes, are not worth a line. */
@@ -97,7 +127,7 @@ static bool read_entry(struct reading *reading, const char *path, struct error *
         return error_set(error, "%s: %s", path, strerror(errno));
     }
     if (!is_wanted || S_ISDIR(about.st_mode)) {
-        report_skipped_file(reading->origins, path);
+        report_skipped_file(reading, path);
         return true;
     }
     if (!S_ISREG(about.st_mode)) {
@@ -167,7 +197,7 @@ static void drop_removal(struct origins *origins, const json_t *item) {
     }
 }
 
-static bool add_services(const struct reading *reading, struct service_settings *services, struct error *error) {
+static bool add_services(const struct reading *reading, struct error *error) {
     json_t *check_owners = json_object();
     struct definition definition;
     bool good = true;
@@ -176,7 +206,7 @@ static bool add_services(const struct reading *reading, struct service_settings 
         drop_removal(reading->origins, item);
         good = definition_read_from_file(&definition, json_object_get(item, "value"), TRUST_OF_SETTINGS, check_owners,
                                          error) &&
-               service_settings_add_from_file(services, &definition.spec, json_text_of(item, "place"), error);
+               service_settings_add_from_file(reading->settings, &definition.spec, json_text_of(item, "place"), error);
         instance_spec_free(&definition.spec);
         if (!good) {
             (void)refuse_item(item, error);
@@ -191,9 +221,9 @@ bool consul_files_read(const char *directory, struct service_settings *services,
     if (directory[0] == '\0') {
         return true;
     }
-    struct reading reading = {json_array(), json_array(), json_object(), origins};
-    const bool good = read_directory(&reading, directory, error) && attach_checks(&reading, error) &&
-                      add_services(&reading, services, error);
+    struct reading reading = {json_array(), json_array(), json_object(), services, origins};
+    const bool good =
+        read_directory(&reading, directory, error) && attach_checks(&reading, error) && add_services(&reading, error);
     json_decref(reading.services);
     json_decref(reading.checks);
     json_decref(reading.by_id);

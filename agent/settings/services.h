@@ -15,6 +15,8 @@ struct service_settings {
     size_t count, capacity;
     struct hash_table by_id, by_service;
     char repeated[INSTANCE_ID_SIZE]; /* the instance that was refused because it is given twice, or "" */
+    size_t skipped_count;            /* the HCL files and the checks of the whole machine in --consul-config-dir */
+    char first_skipped[256];         /* the file of the first of them */
 };
 
 /* Adds instances, which are separated by commas. They replace the instances of the same services from other sources. */

@@ -185,7 +185,9 @@ class Files(_consul_api.Case):
             (service("registered"), ": service 1", "this instance is registered"),
             ({"check": orphan}, ": check 1", 'defines its service "nobody"'),
             ({"check": {**orphan, "service_id": "web", "ttl": "1ms"}}, ": check 1", '"TTL"'),
-            ({"check": {"name": "memory", **TTL}}, ": check 1", "no checks of a whole machine"),
+            ({"checks": [{"name": "memory", **TTL}, orphan]}, ": check 2", "defines its service"),
+            ({"check": {"name": "c", "sevice_id": "web", **TTL}}, ": check 1", 'unknown field "sevice_id"'),
+            ({"check": {"name": "c", "ServiceID": "web", "udp": "127.0.0.1:1"}}, ": check 1", '"udp"'),
         ):
             with self.subTest(reason):
                 self.write("wrong.json", contents)
@@ -301,6 +303,21 @@ class Files(_consul_api.Case):
         (self.directory / "check").unlink()
         self.put(self.agent, "agent/reload")
         until(lambda: "cannot run" in self.agent.text(), self.agent)
+
+    def test_a_check_of_the_whole_machine_is_skipped_with_a_warning(self):
+        machine = [script("exit 2", name="disk"), {"name": "ntp", "udp": "127.0.0.1:1", "service_id": ""}]
+        self.write("web.json", {**service("web"), "checks": [*machine, {"name": "own", "service_id": "web", **TTL}]})
+        self.start_with_files()
+        self.assertEqual(set(self.statuses()), {"own"})
+        self.assertRegex(self.agent.text(), r"warning .*/web\.json: check 1 is skipped")
+        self.write("db.json", service("db"))
+        status, answer = request(self.agent, "POST", "reload", {})
+        self.assertEqual((status, len(answer["warnings"]), set(instances(self.agent))), (200, 2, {"web", "db"}))
+        self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 0)
+
+        # Nothing would keep reminding the operator of a check that a registration has dropped.
+        self.write("db.json", {**service("other"), "check": {"name": "memory", **TTL}})
+        self.assertIn("no checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
 
     def test_a_credential_limits_the_services_of_the_files(self):
         authority, credential = self.agents.folder / "authority", self.agents.folder / "credential"
