@@ -100,15 +100,6 @@ static bool check_curl(const struct agent_options *options, const struct agent_o
 
 /* ---- The checks of Consul's files ---- */
 
-static bool has_equal_item(const json_t *list, const json_t *item) {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (json_equal(json_array_get(list, i), item)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool can_run_named(json_t *check, struct error *error) {
     struct target target;
     (void)named_check_read(&target, check, error); /* it was validated */
@@ -122,8 +113,10 @@ static bool can_run_named(json_t *check, struct error *error) {
     return false;
 }
 
-static bool check_named(const struct agent_options *options, const struct agent_options *running,
-                        const struct instance_id *id, struct origins *origins, struct error *error) {
+/* A running agent only warns, as Consul does: configuration management often installs a script after its definition.
+ * The check is critical until then. */
+static bool check_named(const struct agent_options *options, bool is_running, const struct instance_id *id,
+                        struct origins *origins, struct error *error) {
     const json_t *checks = service_settings_named_checks(options, id);
     struct error problem;
     for (size_t i = 0; i < json_array_size(checks); i++) {
@@ -132,7 +125,7 @@ static bool check_named(const struct agent_options *options, const struct agent_
             continue;
         }
         service_settings_locate(options, id, &problem);
-        if (running == NULL || !has_equal_item(service_settings_named_checks(running, id), check)) {
+        if (!is_running) {
             *error = problem;
             return false;
         }
@@ -159,7 +152,7 @@ bool programs_check(const struct agent_options *options, const struct agent_opti
     }
     struct instance_spec spec;
     for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
-        good = check_named(options, running, &spec.id, origins, error);
+        good = check_named(options, is_running, &spec.id, origins, error);
     }
     return good;
 }

@@ -165,7 +165,7 @@ class Files(_consul_api.Case):
         self.put(self.agent, "agent/service/register", {"Name": "registered"})
         (self.directory / "b.json").unlink()
         self.write("c.json", service("new"))
-        orphan, missing = {"name": "c", "service_id": "nobody", **TTL}, {"args": ["/missing", SECRET]}
+        orphan = {"name": "c", "service_id": "nobody", **TTL}
         grpc_checks = 129 * [{"grpc": "127.0.0.1:1"}]
         for contents, position, reason in (
             ("", "", "the file is empty"),
@@ -178,7 +178,6 @@ class Files(_consul_api.Case):
             (service("a", check={"args": f"curl {SECRET}"}), ": service 1: check 1", "a list of strings"),
             (service("a", check={**script("true"), "docker_container_id": "a"}), ": service 1: check 1", "Docker"),
             (service("a", check={"script": f"curl {SECRET}"}), ": service 1: check 1", 'its arguments in "args"'),
-            (service("a", check=missing), ": service 1", "(/missing) cannot run"),
             (service("a", checks=grpc_checks), ": service 1", "128 of them"),
             (service("web"), ": service 1", "a.json: service 1"),
             (service("own"), ": service 1", "the setting `service`"),
@@ -303,6 +302,22 @@ class Files(_consul_api.Case):
         (self.directory / "check").unlink()
         self.put(self.agent, "agent/reload")
         until(lambda: "cannot run" in self.agent.text(), self.agent)
+
+    def test_a_script_that_is_not_installed_yet_fails_only_its_check(self):
+        program = self.agents.folder / "check-new"
+        self.write("old.json", service("old"))
+        self.start_with_files()
+        (self.directory / "old.json").unlink()
+        self.write("new.json", service("new", check={"args": [str(program), SECRET], "interval": "1s"}))
+        self.put(self.agent, "agent/reload")
+        status, answer = request(self.agent, "POST", "reload", {})
+        self.assertEqual(status, 200)
+        self.assertIn(f"({program}) cannot run", answer["warnings"][0])
+        until(lambda: instances(self.agent) == {"new": "failing"}, self.agent)
+        self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 1)
+        program.symlink_to("/bin/true")
+        until(lambda: instances(self.agent) == {"new": "passing"}, self.agent)
+        self.assertNotIn(SECRET, self.agent.text())
 
     def test_a_check_of_the_whole_machine_is_skipped_with_a_warning(self):
         machine = [script("exit 2", name="disk"), {"name": "ntp", "udp": "127.0.0.1:1", "service_id": ""}]
