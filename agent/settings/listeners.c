@@ -37,6 +37,10 @@ static bool add_addresses(char list[ADDRESS_LIST_SIZE], unsigned *list_source, u
 bool listeners_read_dns(void *values, const struct setting *setting, const char *text, struct error *error) {
     struct agent_options *options = values;
     (void)setting;
+    if (strcmp(text, "off") == 0) {
+        options->dns[0] = '\0';
+        return true;
+    }
     return check_addresses(text, DNS_PORT, error) &&
            add_addresses(options->dns, &options->dns_source, options->source, text, error);
 }

@@ -46,6 +46,20 @@ class Dns(_dns_case.Case):
         message = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
         self.assertEqual(agent.text().count(message), 1)
 
+    def test_off_removes_the_addresses_of_earlier_files_also_in_a_reload(self):
+        packaged, own = self.agents.folder / "agent.conf", self.agents.folder / "own.conf"
+        taken = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+        taken.bind(("127.0.0.1", 0))
+        packaged.write_text(f"dns 127.0.0.1:{taken.getsockname()[1]}\n")
+        own.write_text("dns off\n")
+        agent = self.agents.start("--config", packaged, "--config", own)
+        self.assertEqual(agent.json("info")["dns"], [])
+        for lines, count in ("dns off\ndns 127.0.0.1:0\n", 1), ("dns off\n", 0):
+            own.write_text(lines)
+            self.assertEqual(agent.run("reload")[0], 0)
+            self.assertEqual(len(agent.json("info")["dns"]), count)
+        self.assertEqual(self.agents.start("--config", packaged, "--dns", "off").json("info")["dns"], [])
+
     def test_the_domain_and_the_ttl_change_with_a_reload(self):
         config = self.agents.folder / "agent.conf"
         config.write_text("dns-domain Consul.\ndns-ttl 5s\n")
