@@ -129,21 +129,28 @@ static bool read_details(struct instance_spec *spec, const json_t *object, enum 
 
 /* ---- Reading: the whole ---- */
 
+/* There are too many fields to list them in an error. */
 static bool check_name(const char *name, struct error *error) {
-    enum { OTHERS = 10 };
-    const char *known[OTHERS + INSTANCE_OPTIONS_MAX] = {"service",        "ttl_s",  "attached",         "resumed",
-                                                        "report_loss",    "checks", "tagged_addresses", "tag_override",
-                                                        "warning_weight", "more"};
-    size_t count = OTHERS;
+    static const char *const others[] = {"service",        "ttl_s",  "attached",         "resumed",
+                                         "report_loss",    "checks", "tagged_addresses", "tag_override",
+                                         "warning_weight", "more"};
+    const char *known[sizeof others / sizeof *others + INSTANCE_OPTIONS_MAX];
+    size_t count = sizeof others / sizeof *others;
+    memcpy((void *)known, (const void *)others, sizeof others);
     INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
         known[count++] = option->field;
     }
-    for (size_t i = 0; known[i] != NULL; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (strcmp(known[i], name) == 0) {
             return true;
         }
     }
-    return suggestion_refuse("field", name, known, error);
+    struct suggestion suggestion = suggestion_for(name);
+    for (size_t i = 0; i < count; i++) {
+        suggestion_add(&suggestion, known[i]);
+    }
+    error_set(error, "unknown field \"%s\"", name);
+    return suggestion_complete(&suggestion, "", "the manual of the HTTP API lists the fields", error);
 }
 
 static bool read_spec(struct instance_spec *spec, const json_t *object, enum check_trust trust, struct error *error) {

@@ -278,13 +278,13 @@ const struct instance_option *instance_option_find(const char *word) {
 
 /* A mistyped word may contain a secret, so the error shows only as much of it as redact_length allows. */
 static bool refuse_unknown_word(const char *word, struct error *error) {
-    const char *known[INSTANCE_OPTIONS_MAX] = {NULL};
-    size_t count = 0;
-    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
-        known[count++] = option->word;
-    }
     char *shown = memory_copy_part(word, (size_t)redact_length(word));
-    (void)suggestion_refuse("option", shown, known, error);
+    struct suggestion suggestion = suggestion_for(shown);
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        suggestion_add(&suggestion, option->word);
+    }
+    error_set(error, "unknown option \"%s\"", shown);
+    (void)suggestion_complete(&suggestion, "", "`selkie help register` lists the options", error);
     free(shown);
     return false;
 }

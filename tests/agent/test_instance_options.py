@@ -108,6 +108,11 @@ class EveryOption(_registration.Case):
             for arguments in as_flags(options), as_words(options).split():
                 self.assertTrue(agent.json("register", f"{option.word}:1", *arguments)["renewed"], arguments)
 
+    def test_the_description_of_the_api_has_its_field(self):
+        described = (_selkie.SOURCE / "docs/openapi.yaml").read_text()
+        for option in OPTIONS.values():
+            self.assertTrue(f" {option.field}:" in described, f"docs/openapi.yaml lacks {option.field}")
+
     def test_a_setting_has_it_at_the_start_and_after_a_reload(self):
         """The settings may repeat an instance only with the same options, which shows what the agent has read."""
 

@@ -14,7 +14,7 @@ import unittest.mock
 
 import _manual
 import _openapi
-from _agents import DEADLINE, Agents, _selkie, until
+from _agents import DEADLINE, Agents, _selkie, request, until
 from _credentials import Authority
 from _openapi import OPERATIONS
 
@@ -205,11 +205,25 @@ class Responses(unittest.TestCase):
         self.post("/v1/kv/endorse", '{"records": [{"key": "signed"}]}', signer="ops-2")
         self.expect("api '/v1/kv?prefix=signed'", '{"entries": [{"endorser": "ops-1"}]}')
 
+    def check_fields_of_registration(self, declared):
+        """These are too many for a list, so the error only suggests the nearest. test_instance_options.py checks that
+        the file has all options."""
+
+        def error_for(fields):
+            return request(self.agent, "POST", "register", fields)[1]["error"]
+
+        self.assertIn('"service" is expected', error_for(dict.fromkeys(declared)))
+        for name in declared:
+            self.assertRegex(error_for({f"q{name}": 1}), f"did you mean {name}[?]$")
+        self.assertNotIn(",", error_for({"qqqqqq": 1}))
+
     def check_inputs(self):
         """The error for an unknown name lists the valid names."""
         for route, operation in OPERATIONS.items():
             method, path = route.split()
-            if path.startswith("/v1/") and method != "PATCH":  # tags have any name
+            if route == "POST /v1/register":
+                self.check_fields_of_registration(_openapi.inputs_of(operation))
+            elif path.startswith("/v1/") and method != "PATCH":  # tags have any name
                 unknown = f"'{path}?qqqqqq=1'" if method == "GET" else f"""{path} -d '{{"qqqqqq": 1}}'"""
                 valid = re.search(r"there (?:are|is) (.*)|takes no ()", self.call(f"api {unknown}")[0]["error"])
                 self.assertEqual(set(re.findall(r"\w+", valid[1] or "")), _openapi.inputs_of(operation), route)
