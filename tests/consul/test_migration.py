@@ -61,10 +61,10 @@ class FromConsul(unittest.TestCase):
         return agents
 
     def move_services_and_dns(self, hosts):
+        hosts[0].run(_manual.block("docs/from-consul.md", "selkie validate"), "the settings are valid")
         write(_manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf"))
         packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
-        self.assertIn("Comment out the `dns` line", (_selkie.SOURCE / "docs/from-consul.md").read_text())
-        pathlib.Path("/etc/selkie/agent.conf").write_text(packaged.replace("\ndns ", "\n#dns "))
+        pathlib.Path("/etc/selkie/agent.conf").write_text(packaged)
         shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
         reload, compare = _manual.block("docs/from-consul.md", "consul reload").commands
         for host in hosts:
