@@ -337,6 +337,7 @@ static bool check_startup(struct agent *agent, struct origins *origins, struct e
     if (kv_settings_have_handler(options)) {
         kv_handlers_warn_if_unprotected(&agent->options.log);
     }
+    agent->context.is_validating = true;
     agent->context.snapshot_conflict = own_files_snapshot_conflict(options);
     const char *snapshot = agent->context.snapshot_conflict == NULL ? options->snapshot : "";
     bool good = own_files_check(options, error) && check_state_file("snapshot", snapshot, error) &&

@@ -16,6 +16,7 @@ struct agent_context {
     bool remembers_members;        /* the snapshot had other members */
     bool has_joined;               /* at any time since the start */
     bool is_leaving, has_left;
+    bool is_validating; /* `selkie validate` has set the agent up, and it will never run */
 };
 
 #endif

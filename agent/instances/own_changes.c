@@ -171,6 +171,11 @@ void own_table_remove(struct own_table *table, struct own_instance *instance) {
     own_index_set_lifecycle(table, instance, OWN_REMOVED);
 }
 
+void own_table_evict(struct own_table *table, struct own_instance *instance) {
+    SELKIE_ASSERT(own_instance_is_registered(instance));
+    own_index_set_lifecycle(table, instance, OWN_EVICTED);
+}
+
 /* Marks `old` as replaced by `row`, which has the same ID. The new row takes over the health, the drain, the check
  * results and the object that runs the checks (`runner`). So a new definition does not move the instance into or out of
  * rotation. */
@@ -193,11 +198,27 @@ static void inherit_from_row(struct own_table *table, struct own_instance *row, 
     }
 }
 
+/* Returns the drain of the operator's registration whose ID this setting takes, or NULL. */
+static const char *find_evicted_drain(const struct own_table *table, const struct own_instance *setting) {
+    OWN_ROWS_LIKE (each, table, OWN_BY_ID, own_id(setting)) {
+        const bool is_evicted = each->lifecycle == OWN_EVICTED && each->origin == ORIGIN_REGISTRATION;
+        if (is_evicted && instance_id_equal(own_id(each), own_id(setting))) {
+            return each->drain;
+        }
+    }
+    return NULL;
+}
+
 /* Gives a row that replaces no offered instance its drain and its TTL statuses of the previous run, and computes its
  * health. */
 static void restore_row_state(struct own_table *table, struct own_instance *row) {
     if (!table->is_dry_run) {
         own_states_resume(table, row);
+    }
+    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS) {
+        /* Across a restart, a drain also stays with its ID. */
+        const char *reason = find_evicted_drain(table, row);
+        row->drain = reason != NULL ? memory_copy(reason) : NULL;
     }
     if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_are_removed_settings_drained(row)) {
         /* A setting with a changed port has another default ID, so it looks new, and the former setting looks removed.
@@ -344,6 +365,19 @@ void own_table_end_dry_run(struct own_table *table) {
     undo_changes(table, false);
 }
 
+/* Keeps an evicted registration in the file, as a start does with one that it cannot restore. */
+static void keep_inactive(struct own_table *table, struct own_instance *evicted) {
+    struct own_instance *row = add_row(table, &evicted->definition, evicted->origin, evicted);
+    row->is_inactive = true;
+    row->definition.is_resumed = true;
+    row->expires_ms = evicted->expires_ms;
+    row->state_text[0] = '\0';
+    const bool has_passed_drain_on = own_table_find(table, own_id(row)) != NULL;
+    if (evicted->drain != NULL && !has_passed_drain_on) {
+        own_states_hold_drain(table, evicted);
+    }
+}
+
 /* Publishes the changed rows and makes the changes final, or undoes them if the node refuses. For a new row, the file
  * then gets the row's current drain and TTL statuses in place of the held state. At most `records_max` existing records
  * are rewritten now, and the others wait for the next commit. */
@@ -362,6 +396,9 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
             own_states_update(table, row);
         } else if (is_removed_or_evicted(row) && table->host.removed != NULL) {
             table->host.removed(table->host.context, row);
+        }
+        if (row->lifecycle == OWN_EVICTED && own_instance_outlasts_eviction(row)) {
+            keep_inactive(table, row);
         }
     }
     finish_commit_or_abort(table);

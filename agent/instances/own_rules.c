@@ -1,5 +1,6 @@
 /* Decides which instances of this member can exist side by side. In a conflict, the operator wins: the instance of a
- * client is refused, or evicted from the table. An instance hides the service in the tags if it has the same name at
+ * client is refused, or evicted from the table. Likewise, a setting evicts a registration, so that a reload ends like a
+ * start, which adds the settings first. An instance hides the service in the tags if it has the same name at
  * the member's address, because readers then ignore the tags. Two instances of a service are *aliases* if they are the
  * same server, written once as NAME:PORT and once as NAME:ADDRESS:PORT with the member's address. Functions named
  * check_ or admit_ return false and set the error if they refuse. `old` is the instance with the same ID, or NULL. */
@@ -7,6 +8,7 @@
 
 #include "agent/base/own_member.h"
 #include "agent/instances/own_index.h"
+#include "base/panic.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,8 +36,7 @@ bool own_rules_is_service_at_member(const struct instance_id *id, const char *se
 /* Returns an instance of the operator that would hide `service` if the tags named it, or NULL. An instance hides the
  * tags whatever its port is, so most callers pass ANY_PORT. Another `port` limits the search to instances with that
  * port, which shows whether the server that the tags describe is offered anyway. */
-static const struct own_instance *find_hiding_instance(const struct own_table *table, const char *service,
-                                                       uint16_t port) {
+static struct own_instance *find_hiding_instance(const struct own_table *table, const char *service, uint16_t port) {
     OWN_INSTANCES_WITH_KEY (each, table, OWN_BY_SERVICE_AT_MEMBER, service) {
         const struct instance_id *id = own_id(each);
         const bool matches_port = port == ANY_PORT || selkie_inet_port(&id->address) == port;
@@ -160,32 +161,30 @@ static struct selkie_inet server_address(const struct own_table *table, const st
     return address;
 }
 
-/* Refuses `id` if an instance at `endpoint` is an alias of it: the same server, written once with and once without the
- * member's address. An instance counts as an alias only if it is new or in member data. The comparison uses
- * own_table_public_id, because the row of the service in the tags has no port, and that function adds it. */
-static bool check_no_alias_at(const struct own_table *table, const struct instance_id *endpoint,
-                              const struct instance_id *id, struct error *error) {
+/* Returns an instance at `endpoint` that is an alias of `id`, or NULL. An instance counts as an alias only if it is new
+ * or in member data. The comparison uses own_table_public_id, because the row of the service in the tags has no port,
+ * and that function adds it. */
+static struct own_instance *find_alias_at(const struct own_table *table, const struct instance_id *endpoint,
+                                          const struct instance_id *id) {
     const struct selkie_inet address = server_address(table, id);
-    char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
     OWN_INSTANCES_LIKE (each, table, OWN_BY_ENDPOINT, endpoint) {
         const struct instance_id other = own_table_public_id(table, each);
         const struct selkie_inet other_address = server_address(table, &other);
         const bool is_alias =
             selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id);
         if (is_alias && (each->is_in_member_data || each->is_new)) {
-            return error_set(error, "the instance %s exists already as %s, at the address of this member",
-                             instance_id_format(id, text), instance_id_format_endpoint(&other, other_text));
+            return each;
         }
     }
-    return true;
+    return NULL;
 }
 
-/* Refuses an instance that exists already in another spelling. NAME:PORT and NAME:ADDRESS:PORT with the member's
+/* Returns the instance that is `id` in another spelling, or NULL. NAME:PORT and NAME:ADDRESS:PORT with the member's
  * address are one server, and draining one would leave the other in rotation. Instances with given IDs may share a
  * server. */
-static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
+static struct own_instance *find_alias(const struct own_table *table, const struct instance_id *id) {
     if (id->given[0] != '\0' || !instance_id_suits_member_data(id)) {
-        return true;
+        return NULL;
     }
     /* The service in the tags is indexed by its name alone. */
     struct instance_id name = *id;
@@ -197,37 +196,53 @@ static bool check_no_alias(const struct own_table *table, const struct instance_
         other_form.address = own_member(table->node).address;
     }
     selkie_inet_set_port(&other_form.address, selkie_inet_port(&id->address));
-    return check_no_alias_at(table, &other_form, id, error) && check_no_alias_at(table, &name, id, error);
+    struct own_instance *alias = find_alias_at(table, &other_form, id);
+    return alias != NULL ? alias : find_alias_at(table, &name, id);
 }
 
-/* Decides whether the settings may have this instance. If `id` is a name alone, the instance is the service in the
- * tags, which the settings define with --tag. If the setting takes the place of a service that the command `selkie
- * tags` has added, this also removes the row of that service. */
+static bool check_no_alias(const struct own_table *table, const struct instance_id *id, struct error *error) {
+    const struct own_instance *alias = find_alias(table, id);
+    char text[INSTANCE_ID_SIZE], other_text[INSTANCE_ID_SIZE];
+    if (alias == NULL) {
+        return true;
+    }
+    const struct instance_id other = own_table_public_id(table, alias);
+    return error_set(error, "the instance %s exists already as %s, at the address of this member",
+                     instance_id_format(id, text), instance_id_format_endpoint(&other, other_text));
+}
+
+/* Returns an instance that cannot exist beside a setting with this ID, or NULL. If `id` is a name alone, the setting is
+ * the service in the tags. */
+static struct own_instance *find_obstacle(const struct own_table *table, const struct instance_id *id) {
+    struct own_instance *same = own_table_find(table, id);
+    if (same != NULL && own_instance_is_registered(same)) {
+        return same;
+    }
+    return instance_id_is_name(id) ? find_hiding_instance(table, id->service, ANY_PORT) : find_alias(table, id);
+}
+
+static void evict_registrations(struct own_table *table, const struct instance_id *setting) {
+    struct own_instance *obstacle = find_obstacle(table, setting);
+    while (obstacle != NULL && own_instance_is_registered(obstacle)) {
+        own_index_set_lifecycle(table, obstacle, OWN_EVICTED);
+        obstacle = find_obstacle(table, setting);
+    }
+}
+
+/* Decides whether the settings may have this instance, which no registration obstructs any more. If the setting takes
+ * the place of a service that the command `selkie tags` has added, this also removes the row of that service. */
 static bool admit_setting(struct own_table *table, const struct instance_id *id, const struct own_instance *old,
                           struct error *error) {
-    char text[INSTANCE_ID_SIZE];
-    if (old != NULL && old->origin == ORIGIN_SETTINGS) {
-        return true; /* a reload replaces the setting */
-    }
     if (old != NULL) {
-        return error_set(error, "this instance is registered: run `selkie deregister %s%s` first",
-                         own_selector_prefix(id), instance_id_format(id, text));
+        SELKIE_ASSERT(old->origin == ORIGIN_SETTINGS);
+        return true; /* a reload replaces the setting */
     }
     OWN_ROWS_OF_ORIGIN (each, table, ORIGIN_TAGS) {
         if (own_instance_is_offered(each) && own_rules_is_service_at_member(id, own_id(each)->service)) {
             own_index_set_lifecycle(table, each, OWN_REMOVED);
         }
     }
-    if (!instance_id_is_name(id)) {
-        return check_no_alias(table, id, error);
-    }
-    const struct own_instance *hiding = find_hiding_instance(table, id->service, ANY_PORT);
-    if (hiding != NULL) {
-        return error_set(error,
-                         "--tag service=%s would have no effect, because %s is registered: use --service instead",
-                         id->service, instance_id_format(own_id(hiding), text));
-    }
-    return true;
+    return instance_id_is_name(id) || check_no_alias(table, id, error);
 }
 
 /* Decides whether this instance may be registered at run time, by a client or by the operator. */
@@ -276,8 +291,8 @@ static struct own_instance *find_check_holder(const struct own_table *table, con
 }
 
 /* Makes sure that no other instance has a check with the same ID as a requested check, because an application names
- * only that ID when it reports a status. If the operator wants an ID that the instance of a client has, that instance
- * is evicted. Any other duplicate is refused. */
+ * only that ID when it reports a status. If the operator wants an ID that the instance of a client has, or a setting one
+ * that a registration has, that instance is evicted. Any other duplicate is refused. */
 static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
                             bool is_client, struct error *error) {
     char id[INSTANCE_ID_SIZE];
@@ -286,7 +301,9 @@ static bool claim_check_ids(struct own_table *table, const struct own_request *r
         if (other == NULL) {
             continue;
         }
-        if (is_client || other->origin != ORIGIN_CLIENT) {
+        const bool yields_to_operator = !is_client && other->origin == ORIGIN_CLIENT;
+        const bool yields_to_setting = request->is_setting && own_instance_is_registered(other);
+        if (!yields_to_operator && !yields_to_setting) {
             return error_set(error, "the instance %s has a check with the ID %s already",
                              instance_id_format(own_id(other), id), request->checks[i].id);
         }
@@ -318,7 +335,7 @@ static bool check_replaceable(const struct own_table *table, const struct defini
 }
 
 /* Decides whether the requested instance may be added to the table. For an instance of the operator, it first evicts
- * the instances of clients that conflict with it. */
+ * the instances of clients that conflict with it, and for a setting also such registrations. */
 enum service_result own_rules_admit(struct own_table *table, const struct own_request *request,
                                     enum instance_origin origin, struct error *error) {
     const struct instance_spec *spec = &request->definition->spec;
@@ -328,6 +345,9 @@ enum service_result own_rules_admit(struct own_table *table, const struct own_re
     }
     if (!is_client) {
         evict_clients(table, &spec->id);
+    }
+    if (request->is_setting) {
+        evict_registrations(table, &spec->id);
     }
     const struct own_instance *old = own_table_find(table, &spec->id);
     const bool is_admitted = request->is_setting ? admit_setting(table, &spec->id, old, error)

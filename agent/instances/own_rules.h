@@ -1,5 +1,6 @@
 /* Which instances of one member can exist side by side. In a conflict, the instance of a client socket is refused or
- * evicted. Like all changes of the table, an eviction is tentative until own_table_commit. */
+ * evicted, and so is a registration that conflicts with a setting. Like all changes of the table, an eviction is
+ * tentative until own_table_commit. */
 #ifndef SELKIE_AGENT_INSTANCES_OWN_RULES_H
 #define SELKIE_AGENT_INSTANCES_OWN_RULES_H
 

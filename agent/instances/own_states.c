@@ -269,6 +269,17 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
     }
 }
 
+void own_states_hold_drain(struct own_table *table, const struct own_instance *instance) {
+    char key[KEY_SIZE];
+    json_t *state = json_object();
+    json_put(state, "drain", json_text(instance->drain));
+    if (table->held_states == NULL) {
+        table->held_states = json_object();
+    }
+    json_put(table->held_states, key_of(key, instance), state);
+    table->is_unsaved = true;
+}
+
 /* Ends the held drains of settings that were removed while the agent was stopped. It runs once, after the settings are
  * committed. */
 void own_states_drop_removed_settings(struct own_table *table) {

@@ -47,6 +47,9 @@ json_t *own_states_describe_checks(const struct own_instance *instance);
 void own_states_resume(struct own_table *table, struct own_instance *instance);
 void own_states_release(struct own_table *table, const struct own_instance *instance);
 
+/* Holds the drain of a row that becomes inactive, until the instance returns. */
+void own_states_hold_drain(struct own_table *table, const struct own_instance *instance);
+
 /* Updates `state_text`, and with it `is_unsaved`. */
 void own_states_update(struct own_table *table, struct own_instance *instance);
 

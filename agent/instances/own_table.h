@@ -42,7 +42,7 @@ enum own_lifecycle {
     OWN_CURRENT,
     OWN_REPLACED,   /* by a new row with the same ID, which directly follows it in the table */
     OWN_REMOVED,    /* on request */
-    OWN_EVICTED,    /* it is a client's, and has lost a conflict: see own_rules.h */
+    OWN_EVICTED,    /* it is a registration, and has lost a conflict: see own_table_evict */
     OWN_WITHDRAWING /* a commit has ended it, but the node still has its entry or its record */
 };
 
@@ -70,7 +70,7 @@ struct own_instance {
     enum instance_origin origin;
     enum own_lifecycle lifecycle;
     bool is_new;      /* not committed yet */
-    bool is_inactive; /* a registration that could not be restored: it is stored, but not published */
+    bool is_inactive; /* a registration that is stored, but not published: not restored, or evicted by a setting */
     enum selkie_health health;
     char *drain; /* the reason; NULL: not drained */
     struct record_check *checks;
@@ -217,14 +217,21 @@ struct own_request {
     size_t check_count;
 };
 
-/* Adds an instance, or replaces the one with its ID, which passes on its health and its drain. Evicts the instances of
- * client sockets that conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
+/* Adds an instance, or replaces the one with its ID, which passes on its health and its drain. Evicts the instances that
+ * lose a conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error);
 
 /* Adds an inactive registration, unless the ID is registered. Returns the registration. */
 struct own_instance *own_table_put_inactive(struct own_table *table, const struct definition *definition);
 
 void own_table_remove(struct own_table *table, struct own_instance *instance);
+
+/* Ends a registration that has lost a conflict. If the instance outlasts that, the commit makes it inactive. */
+void own_table_evict(struct own_table *table, struct own_instance *instance);
+
+static inline bool own_instance_outlasts_eviction(const struct own_instance *instance) {
+    return instance->origin == ORIGIN_REGISTRATION && !instance->definition.is_attached;
+}
 
 /* The reason may be "". NULL ends the drain, and includes own_table_recheck: the server has probably been restarted. */
 void own_table_drain(struct own_table *table, struct own_instance *instance, const char *reason);
@@ -256,7 +263,7 @@ enum service_result own_table_commit_step(struct own_table *table, struct error 
 /* Drops the tentative changes. */
 void own_table_abort(struct own_table *table);
 
-/* A dry run follows a commit, and has only own_table_put and own_table_remove. Its end drops these changes. */
+/* A dry run follows a commit, and only puts, removes and evicts instances. Its end drops these changes. */
 void own_table_begin_dry_run(struct own_table *table);
 void own_table_end_dry_run(struct own_table *table);
 

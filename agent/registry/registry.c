@@ -196,12 +196,19 @@ static void on_committed(void *context) {
     }
 }
 
-/* The last line tells the client not to register again. */
 static void on_removed(void *context, struct own_instance *instance) {
-    if (instance->lifecycle == OWN_EVICTED) {
-        log_eviction(context, &instance->definition);
+    const struct registry *registry = context;
+    char id[INSTANCE_ID_SIZE];
+    if (instance->lifecycle == OWN_EVICTED && instance->origin == ORIGIN_CLIENT) {
+        log_eviction(registry, &instance->definition);
+    } else if (instance->lifecycle == OWN_EVICTED && instance->definition.is_attached) {
+        /* Its client tries to register again, as it does after a restart. */
+        log_write(registry->context->log, SELKIE_LOG_WARNING,
+                  "ending the registration %s of a running command: it conflicts with the settings",
+                  instance_id_format(own_id(instance), id));
+        end_stream(instance, NULL);
     }
-    end_stream(instance, "{\"event\": \"deregistered\"}");
+    end_stream(instance, "{\"event\": \"deregistered\"}"); /* this tells the client not to register again */
 }
 
 static void on_failed_too_long(void *context, struct own_instance *instance) {
@@ -360,23 +367,28 @@ void registry_restore(struct registry *registry) {
     schedule_expiry(registry, states_expire_ms(registry));
 }
 
-static void retry_inactive(struct registry *registry, const struct instance_id *id) {
+static void retry_inactive(struct registry *registry, const struct instance_id *id, struct origins *origins) {
     const struct own_instance *inactive = own_table_find_registration(table_of(registry), id);
     char text[INSTANCE_ID_SIZE];
-    struct error ignored; /* it was logged at the start */
+    struct error reason, warning;
     if (inactive == NULL || !inactive->is_inactive) {
         return;
     }
     const struct definition definition = inactive->definition;
-    if (offer_stored(registry, &definition, &ignored)) {
-        log_write(registry->context->log, SELKIE_LOG_INFO, "restored the registration %s",
-                  instance_id_format(id, text));
+    instance_id_format(id, text);
+    if (offer_stored(registry, &definition, &reason)) {
+        log_write(registry->context->log, SELKIE_LOG_INFO, "restored the registration %s", text);
         (void)start_ttl(registry, id);
+        return;
     }
+    error_set(&warning,
+              "the registration %s is not in use: %s. Each reload tries again, until `selkie deregister %s%s`", text,
+              reason.text, own_selector_prefix(id), text);
+    origins_add_notice(origins, SELKIE_LOG_WARNING, &warning);
 }
 
 /* A success frees the inactive row, and may evict others. So the IDs are copied first. */
-void registry_retry(struct registry *registry) {
+void registry_retry_inactive(struct registry *registry, struct origins *origins) {
     struct instance_id *ids = NULL;
     size_t count = 0, capacity = 0;
     OWN_ROWS_EACH (each, table_of(registry)) {
@@ -386,9 +398,16 @@ void registry_retry(struct registry *registry) {
         }
     }
     for (size_t i = 0; i < count; i++) {
-        retry_inactive(registry, &ids[i]);
+        retry_inactive(registry, &ids[i], origins);
     }
     free(ids);
+}
+
+void registry_retry(struct registry *registry) {
+    struct origins origins = {.count = 0};
+    registry_retry_inactive(registry, &origins);
+    origins_log_notices(&origins, registry->context->log);
+    origins_free(&origins);
 }
 
 static void on_closed(uv_handle_t *expiry) {

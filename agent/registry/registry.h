@@ -31,7 +31,11 @@ struct registry *registry_new(struct services *services, struct registry_host ho
  * starting. */
 void registry_restore(struct registry *registry);
 
-/* Registers the stored instances that could not be restored, if new settings or a new credential allow it. */
+/* Registers the inactive instances, if new settings or a new credential allow it. Adds a warning for each that stays
+ * inactive. */
+void registry_retry_inactive(struct registry *registry, struct origins *origins);
+
+/* The same, but logs the warnings. */
 void registry_retry(struct registry *registry);
 
 /* Adds, replaces or renews a registration. For an attached registration, success takes over `request` and answers it

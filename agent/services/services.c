@@ -52,8 +52,10 @@ static void commit_due_changes(void *context);
 
 void services_init(struct services *services, const struct agent_context *context) {
     *services = (struct services){.context = context, .options = context->options};
-    services->table = (struct own_table){
-        .node = context->member->node, .host = {services, has_election, on_removed, on_postponed}, .is_starting = true};
+    services->table =
+        (struct own_table){.node = context->member->node, .host = {services, has_election, on_removed, on_postponed}};
+    /* A start postpones the instances beyond a limit. Validation must refuse them, as a reload does. */
+    services->table.is_starting = !context->is_validating;
     (void)uv_timer_init(context->loop, &services->retry);
     services->retry.data = services;
     (void)uv_timer_init(context->loop, &services->next_commit);
@@ -177,41 +179,45 @@ static void name_setting(const struct services *services, const struct instance_
     }
 }
 
-struct check_counts {
-    size_t all, with_curl;
-};
-
-static void count_named_checks(struct check_counts *counts, const json_t *named) {
-    counts->all += json_array_size(named);
-    counts->with_curl += named_checks_count_curl(named);
+/* Adds a list of named checks to the counts, unless that would exceed a limit. */
+static bool count_named_checks(struct check_counts *counts, const json_t *named, struct error *error) {
+    const size_t all = counts->all + json_array_size(named);
+    const size_t with_curl = counts->with_curl + named_checks_count_curl(named);
+    if (!named_checks_are_within_limits(all, with_curl, error)) {
+        return false;
+    }
+    *counts = (struct check_counts){all, with_curl};
+    return true;
 }
 
-/* The files of --consul-config-dir share the limits with the registrations. */
-static bool admit_named_checks(const struct services *services, const struct agent_options *options,
-                               struct error *error) {
+static const json_t *named_checks_of(const struct definition *definition) {
+    return json_object_get(definition->spec.details, "checks");
+}
+
+/* The files of --consul-config-dir share the limits with the registrations. As at a start, the files come first, and
+ * then each registration that still fits, oldest first. */
+static bool admit_named_checks(struct services *services, const struct agent_options *options, struct error *error) {
     struct check_counts counts = {0, 0};
     struct instance_spec spec;
-    OWN_ROWS_OF_ORIGIN (each, &services->table, ORIGIN_REGISTRATION) {
-        if (own_instance_is_offered(each)) {
-            count_named_checks(&counts, json_object_get(each->definition.spec.details, "checks"));
-        }
-    }
     for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
-        const json_t *named = service_settings_named_checks(options, &spec.id);
-        count_named_checks(&counts, named);
-        if (named != NULL && !named_checks_are_within_limits(counts.all, counts.with_curl, error)) {
+        if (!count_named_checks(&counts, service_settings_named_checks(options, &spec.id), error)) {
             name_setting(services, &spec.id, error);
             return false;
         }
     }
+    OWN_INSTANCES_EACH (each, &services->table) {
+        struct error ignored; /* the attempt to restore the registration reports it */
+        if (each->origin == ORIGIN_REGISTRATION &&
+            !count_named_checks(&counts, named_checks_of(&each->definition), &ignored)) {
+            own_table_evict(&services->table, each);
+        }
+    }
+    services->admitted = counts;
     return true;
 }
 
 static bool put_settings(struct services *services, const struct agent_options *options, struct error *error) {
     struct definition setting = {.is_resumed = services->table.is_starting};
-    if (!admit_named_checks(services, options, error)) {
-        return false;
-    }
     for (size_t cursor = 0; service_settings_next_whole(options, &cursor, &setting.spec);) {
         const enum service_result result = own_checks_put_instance(services, &setting, true, error);
         instance_spec_free(&setting.spec);
@@ -220,7 +226,8 @@ static bool put_settings(struct services *services, const struct agent_options *
             return false;
         }
     }
-    return true;
+    /* This comes last, so that the checks of registrations that the settings have evicted do not count. */
+    return admit_named_checks(services, options, error);
 }
 
 static bool publish_settings(struct services *services, struct error *error) {
@@ -312,22 +319,28 @@ void services_use_tags(struct services *services) {
 
 /* ---- Registrations ---- */
 
-static bool admit_checks(const struct services *services, const struct definition *definition, struct error *error) {
+static bool admit_checks(const struct services *services, const struct definition *definition,
+                         struct check_counts *admitted, struct error *error) {
     const struct own_instance *old = own_table_find(&services->table, &definition->spec.id);
     const char *problem = instance_spec_uses_curl(&definition->spec) ? curl_check() : NULL;
     if (problem != NULL) {
         return error_set(error, "%s", problem);
     }
-    return checks_admit(&services->check_host, old != NULL ? own_checks_of(old) : NULL,
-                        json_object_get(definition->spec.details, "checks"), definition->client_socket[0] != '\0',
-                        error);
+    const bool is_client = definition->client_socket[0] != '\0';
+    if (services->table.is_starting && !is_client &&
+        !count_named_checks(admitted, named_checks_of(definition), error)) {
+        return false;
+    }
+    return checks_admit(&services->check_host, old != NULL ? own_checks_of(old) : NULL, named_checks_of(definition),
+                        is_client, error);
 }
 
 enum service_result services_register(struct services *services, const struct definition *definition,
                                       struct error *error) {
     struct own_table *table = &services->table;
     struct error ignored;
-    if (!admit_checks(services, definition, error)) {
+    struct check_counts admitted = services->admitted;
+    if (!admit_checks(services, definition, &admitted, error)) {
         return SERVICE_INVALID;
     }
     services_flush(services); /* an error of earlier changes must not refuse the registration */
@@ -337,6 +350,9 @@ enum service_result services_register(struct services *services, const struct de
         return result;
     }
     result = own_table_commit(table, error);
+    if (result == SERVICE_OK) {
+        services->admitted = admitted;
+    }
     if (result == SERVICE_OK && !table->is_starting) {
         own_checks_start(services, own_table_find(table, &definition->spec.id), 0);
     }

@@ -9,11 +9,17 @@
 #include "agent/instances/own_table.h"
 #include "agent/settings/options.h"
 
+/* Of named checks, whose number is limited. */
+struct check_counts {
+    size_t all, with_curl;
+};
+
 struct services {
     const struct agent_context *context;
     const struct agent_options *options; /* the agent's, or during a reload those that it applies */
     struct own_table table;
     struct check_host check_host;
+    struct check_counts admitted; /* read only during the start, when no check runs yet that `check_host` could count */
     uv_timer_t retry;
     uv_timer_t next_commit;      /* runs while results of checks wait for a commit */
     struct after_poll next_step; /* of a large change */

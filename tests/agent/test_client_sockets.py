@@ -296,7 +296,7 @@ class Conflicts(Case):
         agent = self.serve("--config", self.configure(), "--kv", "off")
         self.register(self.web, "web:1")
         request(agent, "POST", "drain", {"service": "web:1"})
-        self.configure("service web:1\nservice web:2\nservice zz:1")
+        self.configure("service web:1\nservice web:2\nservice web:127.0.0.1:2")
         self.register(agent, "zz:1")
         self.assertEqual(request(agent, "POST", "reload")[0], 400)
         self.assertEqual(request(agent, "PATCH", "tags", {"a": "x" * 450, "b": "x" * 450})[0], 200)

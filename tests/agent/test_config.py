@@ -44,17 +44,18 @@ class Sources(Files):
         self.assertIn("conf.d/empty.conf is empty", agent.text())
         self.assertRegex(agent.run("services")[1], r"(?s)db.*web")
 
-    def test_other_members_see_nothing_of_a_reload_that_conflicts_with_a_registration(self):
+    def test_other_members_see_nothing_of_a_reload_that_is_refused(self):
         self.write("conf.d/web.conf", "service old:80")
         agent = self.agents.start("--config", self.directory)
         other = self.agents.start(join=agent)
         self.assertEqual(agent.run("register", "taken:80")[0], 0)
         other.until_prints("taken", "services")
-        self.write("conf.d/web.conf", "service new:80", "service taken:80")
-        self.assertIn("this instance is registered", agent.run("reload")[2])
+        self.write("conf.d/web.conf", "service new:80", "service taken:80", "service new:127.0.0.1:80")
+        self.assertIn("exists already as new:80", agent.run("reload")[2])
         self.assertEqual(agent.run("register", "last:80")[0], 0)
         other.until_prints("last", "services")
         self.assertEqual(re.findall(r"service (?:old|new):80 \w+", other.text()), ["service old:80 passing"])
+        self.assertEqual(re.findall(r"service taken:80 \w+", other.text()), ["service taken:80 passing"])
 
     def test_a_drained_service_in_the_tags_never_passes_while_a_reload_removes_or_replaces_it(self):
         for lines in ["service w:80"], []:

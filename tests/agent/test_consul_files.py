@@ -181,7 +181,6 @@ class Files(_consul_api.Case):
             (service("a", checks=grpc_checks), ": service 1", "128 of them"),
             (service("web"), ": service 1", "a.json: service 1"),
             (service("own"), ": service 1", "the setting `service`"),
-            (service("registered"), ": service 1", "this instance is registered"),
             ({"check": orphan}, ": check 1", 'defines its service "nobody"'),
             ({"check": {**orphan, "service_id": "web", "ttl": "1ms"}}, ": check 1", '"TTL"'),
             ({"checks": [{"name": "memory", **TTL}, orphan]}, ": check 2", "defines its service"),

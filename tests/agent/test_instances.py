@@ -274,10 +274,6 @@ class Instances(unittest.TestCase):
             self.assertEqual(agent.run("register", instance)[0], 0)
         expected = {"web:80": "failing", "web:81": "passing", "api:1": "passing"}
         until(lambda: states(agent) == expected, agent)
-        for line, message in (("service web:81", "is registered"), ("tag service=api", "would have no effect")):
-            config.write_text(settings + line)
-            self.assertIn(message, agent.run("reload")[2])
-            self.assertEqual(states(agent), expected)
         config.write_text("tag service=db\n")
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertIn("would replace the service in this member's tags", agent.run("register", "db:1")[2])

@@ -1,0 +1,198 @@
+"""A reload ends like a start: the settings win over registrations. And it agrees with `selkie validate` at the limits."""
+
+import json
+import re
+import subprocess
+import unittest
+
+import _registration
+from _agents import _selkie, request, until
+from _registration import stop
+
+CURL_MAX, NAMED_MAX, RECORDS_MAX = 128, 1024, 4096
+GRPC = {"grpc": "127.0.0.1:1", "interval": "1h"}
+
+
+def offered(agent):
+    """The origin of each instance, by its ID."""
+    return {one["id"]: one["origin"] for one in request(agent, "GET", "services?stale=true")[1]["services"]}
+
+
+class Case(_registration.Case):
+    def setUp(self):
+        super().setUp()
+        self.config, self.directory = self.agents.folder / "agent.conf", self.agents.folder / "consul.d"
+        self.directory.mkdir()
+        self.flags = "--config", self.config, "--consul-config-dir", self.directory
+        self.write()
+
+    def write(self, *lines, services=()):
+        self.config.write_text("\n".join(["# the settings", *lines]))
+        (self.directory / "services.json").write_text(json.dumps({"services": services}))
+
+    def reload(self, agent):
+        """Returns the warnings."""
+        start = len(agent.text())
+        status, answer = request(agent, "POST", "reload", {})
+        self.assertEqual(status, 200, answer)
+        until(lambda: "reloaded the settings" in agent.text()[start:], agent)
+        return re.findall(r"warning +(the registration .*)", agent.text()[start:])
+
+    def until_offers(self, agent, expected):
+        until(lambda: offered(agent) == expected, agent)
+
+
+class Conflicts(Case):
+    def read_registrations(self):
+        contents = json.loads(self.file.read_text())
+        return contents["registrations"], contents["definitions"]
+
+    def assert_settings_win(self, agent, expected, unused):
+        """After a reload and after a restart. The registrations return with the empty settings."""
+        before, stored = offered(agent), self.read_registrations()
+        warnings = self.reload(agent)
+        self.assertEqual([warning.split()[2] for warning in warnings], unused, warnings)
+        self.until_offers(agent, expected)
+        stop(agent)
+        self.assertEqual(self.read_registrations(), stored)
+        agent = self.start(*self.flags)
+        self.until_offers(agent, expected)
+        self.write()
+        self.assertEqual(self.reload(agent), [])
+        self.until_offers(agent, before)
+
+    def test_by_the_id(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:1", id="web")
+        self.register(agent, "db:1")
+        self.register(agent, "other:1")
+        self.write("service db:1 weight=2", services=[{"name": "web", "port": 2}])
+        expected = {"web": "settings", "db:1": "settings", "other:1": "registration"}
+        self.assert_settings_win(agent, expected, ["web", "db:1"])
+
+    def test_by_another_spelling_of_the_server(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:127.0.0.1:1")
+        self.write("service web:1")
+        self.assert_settings_win(agent, {"web:1": "settings"}, ["web:127.0.0.1:1"])
+
+    def test_by_the_service_in_the_tags(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:1")
+        self.register(agent, "web:2")
+        self.write("tag service=web", "tag port=3")
+        self.assert_settings_win(agent, {"web:3": "settings"}, ["web:1", "web:2"])
+
+    def test_by_the_id_of_a_check(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "other:1", checks=[{"id": "service:web", "ttl_s": 3600}])
+        self.write(services=[{"name": "web", "check": {"ttl": "1h"}}])
+        self.assert_settings_win(agent, {"web": "settings"}, ["other:1"])
+
+    def test_by_the_limit_of_named_checks(self):
+        agent = self.start(*self.flags)
+        for number in range(1, NAMED_MAX // 128 + 1):
+            self.register(agent, f"many:{number}", checks=128 * [{"ttl_s": 3600}])
+        self.write(services=[{"name": "web", "check": {"ttl": "1h"}}])
+        expected = {"web": "settings", **{f"many:{number}": "registration" for number in range(1, 8)}}
+        self.assert_settings_win(agent, expected, ["many:8"])
+
+    def test_by_the_limit_of_https_and_grpc_checks(self):
+        """A stand-in for curl keeps the checks cheap."""
+        (self.agents.folder / "curl").symlink_to("/bin/false")
+        agent = self.start(*self.flags, environment={"PATH": str(self.agents.folder)})
+        for name, count in ("old", 1), ("large", CURL_MAX - 2), ("small", 1):
+            self.register(agent, f"{name}:1", checks=count * [{"grpc": "grpc://:1", "every_s": 3600}])
+        self.write(services=[{"name": "web", "checks": 2 * [GRPC]}])
+        self.assertRegex("".join(self.reload(agent)), "^the registration large:1 .*128 of them")
+        self.until_offers(agent, {"web": "settings", "old:1": "registration", "small:1": "registration"})
+
+    def test_a_refused_reload_leaves_the_registration_in_use(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:1", id="web", check_ttl_s=3600)
+        self.assertEqual(request(agent, "POST", "report", {"service": "web", "status": "passing"})[0], 200)
+        # The dry run finds the first mistake. Only the node finds the second, after the instances are published.
+        for lines in ["service a:1", "service a:127.0.0.1:1"], [f"tag t{n}={240 * 'x'}" for n in range(4)]:
+            self.write(*lines, "name " + 60 * "n", services=[{"name": "web", "port": 2}])
+            self.assertEqual(request(agent, "POST", "reload", {})[0], 400)
+            self.until_offers(agent, {"web": "registration"})
+            until(lambda: _registration.instances(agent) == {"web": "passing"}, agent)
+        self.assertTrue(self.register(agent, "web:1", id="web", check_ttl_s=3600)["renewed"])
+
+    def test_no_drain_is_lost(self):
+        for flags in ("--snapshot", self.snapshot), ():
+            self.write()
+            agent = self.agents.start(*flags, *self.flags)
+            self.register(agent, "web:1", id="web")
+            self.register(agent, "other:1", checks=[{"id": "shared", "ttl_s": 3600}])
+            for service in "web", "other":
+                self.assertEqual(request(agent, "POST", "drain", {"service": service})[0], 200)
+            self.write(services=[{"name": "web", "port": 2}, {"name": "db", "check": {"id": "shared", "ttl": "1h"}}])
+            self.reload(agent)
+            until(lambda: _registration.instances(agent).get("web") == "draining", agent)
+            self.assertEqual(set(offered(agent)), {"web", "db"})
+            if flags:
+                stop(agent)
+                agent = self.start(*self.flags)
+            self.write(services=[{"name": "web", "port": 2}])
+            self.reload(agent)
+            until(lambda: _registration.instances(agent) == {"web": "draining", "other:1": "draining"}, agent)
+
+    def test_an_unused_registration_ends_with_its_ttl_or_on_request(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "db:1")
+        self.write("service db:1", "service web:1")
+        self.register(agent, "web:1", ttl_s=1)
+        self.reload(agent)
+        until(lambda: self.stored() == ["db:1"], agent)
+        self.assertEqual(request(agent, "POST", "deregister", {"service": "db:1"})[1]["removed"], ["db:1"])
+        self.assertEqual((self.stored(), self.reload(agent)), ([], []))
+        self.assertEqual(offered(agent), {"db:1": "settings", "web:1": "settings"})
+
+    def test_a_running_command_registers_again_when_the_conflict_ends(self):
+        agent = self.start(*self.flags)
+        command = [_selkie.SELKIE, "register", "--socket", agent.socket, "web:1", "--", "cat"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL):
+            self.until_offers(agent, {"web:1": "registration"})
+            self.write("service web:1")
+            self.reload(agent)
+            self.until_offers(agent, {"web:1": "settings"})
+            self.assertIn("ending the registration web:1", agent.text())
+            self.write()
+            self.reload(agent)
+            self.until_offers(agent, {"web:1": "registration"})
+
+
+class Limits(Case):
+    def assert_agreement(self, make_lines, fitting, too_many, *flags):
+        for count in fitting, too_many:
+            self.write()
+            agent = self.agents.start(*self.flags, *flags)
+            self.write(*make_lines(count))
+            code, _, err = _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.flags, *flags)
+            status, answer = request(agent, "POST", "reload", {})
+            self.assertEqual((code == 0, status == 200), (count == fitting, count == fitting), (count, err, answer))
+            agent.process.kill()
+
+    def test_the_number_of_records(self):
+        def make_lines(count):
+            return [f"service web:{port} id={port}" for port in range(1, count + 1)]
+
+        self.assert_agreement(make_lines, RECORDS_MAX, RECORDS_MAX + 1)
+
+    @staticmethod
+    def make_large_lines(count):
+        return [f"service web:{port} meta=a={15000 * 'x'}" for port in range(1, count + 1)]
+
+    def test_the_size_of_all_records(self):
+        self.assert_agreement(self.make_large_lines, 130, 140)
+
+    def test_the_space_in_the_store(self):
+        self.assert_agreement(self.make_large_lines, 60, 80, "--kv-size", "1MiB")
+
+    def test_member_data_without_a_store(self):
+        self.assert_agreement(lambda count: [f"service s{n}:1" for n in range(count)], 50, 200, "--kv", "off")
+
+
+if __name__ == "__main__":
+    unittest.main()
