@@ -11,6 +11,9 @@
  * *bound*, which means encrypted so that only their receiver can decrypt them (payloads.h), or must travel inside the
  * answer to the receiver's challenge. Only handshakes, Who and Me are exempt.
  *
+ * A member with several networks sends from several addresses, and a session is proved at only one. So replies go to
+ * the address that the member advertises, and only Who and Me have to come from the proved address.
+ *
  * A source address can be forged, and a reply that is larger than its cause would *amplify* an attack on that address.
  * So senders pad short payloads to the size of a challenge, and we truncate the challenge to a short bound payload.
  *
@@ -24,8 +27,8 @@
 void handshake_init(selkie_node *node);
 
 /* Returns true if `opened` has a payload for the caller to handle: one that is no replay, and is meant for us. If the
- * datagram is a handshake, `opened` then points to the resent payload inside it. Returns false if nothing is left to
- * do. */
+ * datagram is a handshake, `opened` then points to the resent payload inside it. It also sets opened->sender.
+ * Returns false if nothing is left to do. */
 bool handshake_admit(selkie_node *node, const struct selkie_inet *from, struct opened *opened);
 
 /* Sends a challenge to the sender of a datagram, which also requests the payload again. */

@@ -2,6 +2,7 @@
 #include "node/fixture.h"
 
 #include "common/test.h"
+#include "node/core/state.h"
 
 enum { MEMBERS = 10, MOVED = 4 };
 
@@ -90,6 +91,24 @@ static void two_nodes_swap_their_addresses(void **state) {
     }
 }
 
+/* Rules: P31.22 */
+static void a_member_that_moves_starts_a_new_session(void **state) {
+    (void)state;
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    network_init(&network, MEMBERS, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    const uint64_t session = node_of(MOVED)->sent.session; /* the others tie it to the old address */
+    assert_int_equal(move("10.0.0.77:7946", 1), 0);
+    assert_int_not_equal(node_of(MOVED)->sent.session, session);
+    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(status_of("10.0.0.5:7946"), SELKIE_MEMBER_LEFT);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
+}
+
 static void unusable_addresses_are_refused(void **state) {
     (void)state;
     network_init(&network, MEMBERS, 1);
@@ -171,6 +190,7 @@ int main(void) {
         NETWORK_TEST(all_members_follow_a_move_without_reporting_a_failure),
         NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects),
         NETWORK_TEST(two_nodes_swap_their_addresses),
+        NETWORK_TEST(a_member_that_moves_starts_a_new_session),
         NETWORK_TEST(unusable_addresses_are_refused),
         NETWORK_TEST(a_node_without_a_key_stays_on_its_machine),
         NETWORK_TEST(a_node_that_moved_off_loopback_sends_no_plaintext),

@@ -29,6 +29,7 @@ struct handshake {
 /* The last datagram that the node sent. */
 static struct response {
     int kind;
+    struct selkie_inet to;
     struct nonce nonce;
     struct handshake handshake;
     unsigned char payload[DATAGRAM_MAX];
@@ -40,6 +41,7 @@ static bool read_response(struct network *where, struct datagram *datagram) {
     assert_true(
         keys_open(&node->keys, datagram->bytes, datagram->size, &datagram->to, &response.nonce, response.payload));
     response.kind = response.payload[0];
+    response.to = datagram->to;
     response.size = datagram->size - SEALED_OVERHEAD;
     struct selkie_reader reader = {response.payload + 1, response.size - 1, false};
     selkie_get_u8(&reader, &response.handshake.flags);
@@ -239,12 +241,43 @@ static void a_new_session_ends_the_previous_one_at_its_address(void **state) {
 }
 
 /* Rules: P31.22 */
-static void only_packets_of_the_engine_count_from_another_address(void **state) {
+static void only_a_contact_needs_a_proof_at_its_source_address(void **state) {
     (void)state;
     struct remote peer = known_peer(7, 1);
     selkie_inet_set_port(&peer.address, 2);
     assert_int_equal(send_who(&peer), PAYLOAD_HANDSHAKE);
     assert_true(send_gossip_to_node(&peer));
+    assert_int_equal(send_for(node_self(node), &peer, ask, sizeof ask), PAYLOAD_KNOWN);
+}
+
+/* Sends an Ask from this source port, and returns the port to which the reply goes. */
+static unsigned ask_from(struct remote *peer, uint16_t port) {
+    selkie_inet_set_port(&peer->address, port);
+    assert_int_equal(send_for(node_self(node), peer, ask, sizeof ask), PAYLOAD_KNOWN);
+    return selkie_inet_port(&response.to);
+}
+
+/* Sends a packet of the engine whose header names this port and generation as the sender. */
+static void speak_as(struct remote *peer, uint16_t port, uint64_t generation) {
+    selkie_inet_set_port(&peer->address, port);
+    selkie_inet_set_generation(&peer->address, generation);
+    assert_true(send_gossip_to_node(peer));
+}
+
+/* Rules: P31.22 */
+static void replies_go_to_the_member_and_never_to_an_unproved_source(void **state) {
+    (void)state;
+    enum { PROVED = 1, FORGED, ADVERTISED, MOVED_TO };
+    struct remote peer = known_peer(7, PROVED);
+    assert_int_equal(ask_from(&peer, FORGED), PROVED); /* no packet of the engine has named the member yet */
+    speak_as(&peer, ADVERTISED, 5);
+    assert_int_equal(ask_from(&peer, FORGED), ADVERTISED);
+    assert_int_equal(ask_from(&peer, PROVED), ADVERTISED);
+    assert_int_equal(send_who(&peer), PAYLOAD_ME); /* the asker need not be reachable where it advertises */
+    assert_int_equal(selkie_inet_port(&response.to), PROVED);
+    speak_as(&peer, MOVED_TO, 6);
+    speak_as(&peer, ADVERTISED, 5); /* a late packet from before the move */
+    assert_int_equal(ask_from(&peer, FORGED), MOVED_TO);
 }
 
 /* Rules: P31.23 */
@@ -382,7 +415,8 @@ int main(void) {
         WITH_NODE(a_counter_counts_once),
         WITH_NODE(datagrams_from_before_the_handshake_do_not_count),
         WITH_NODE(a_new_session_ends_the_previous_one_at_its_address),
-        WITH_NODE(only_packets_of_the_engine_count_from_another_address),
+        WITH_NODE(only_a_contact_needs_a_proof_at_its_source_address),
+        WITH_NODE(replies_go_to_the_member_and_never_to_an_unproved_source),
         WITH_NODE(a_bound_payload_counts_only_in_form_02),
         WITH_NODE(a_packet_for_another_member_draws_no_challenge),
         WITH_NODE(evicting_a_session_invalidates_recorded_answers),

@@ -119,10 +119,57 @@ static void members_that_send_from_a_second_address_take_part(void **state) {
     must_work();
 }
 
+/* ---- Members that advertise on two networks ---- */
+
+enum { CROWD = 60, SECOND_BYTE = 13 }; /* so many that most have exchanged no packet of the engine yet */
+
+/* Odd members advertise on another network than even ones. A datagram leaves from the sender's address on the network
+ * of its destination, which is a second address if the sender advertises on the other one. */
+static bool route_by_network(struct network *all, struct datagram *datagram) {
+    (void)all;
+    const bool is_to_second = datagram->to.ip[SECOND_BYTE] != 0;
+    const bool advertise_on_same_network = datagram->from.ip[15] % 2 == datagram->to.ip[15] % 2;
+    datagram->to.ip[SECOND_BYTE] = 0;
+    datagram->from.ip[SECOND_BYTE] = advertise_on_same_network == is_to_second;
+    return true;
+}
+
+static unsigned messages;
+
+static void count_message(struct member *member, const struct selkie_node_message *message) {
+    (void)member, (void)message;
+    messages++;
+}
+
+/* Rules: P31.22 */
+static void members_on_two_networks_exchange_messages_without_delay(void **state) {
+    (void)state;
+    const struct selkie_node_message message = {.struct_size = sizeof message, .name = "hello"};
+    network_init(&network, CROWD, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network.on_datagram = route_by_network;
+    network.on_message = count_message;
+    network_start_all(&network, "10.0.0.1");
+    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+    network_run(&network, SELKIE_S(2)); /* for the member data */
+    for (unsigned round = 0; round < 10; round++) {
+        messages = 0;
+        for (unsigned from = 0; from < CROWD; from++) {
+            const struct selkie_inet *to = &network.members[CROWD - 1 - from].address; /* on the other network */
+            assert_int_equal(selkie_node_send(node_of(from), to, &message), 0);
+        }
+        /* The first messages may need a handshake and a retransmission. */
+        network_run(&network, round == 0 ? SELKIE_S(2) : SELKIE_MS(100));
+        assert_int_equal(messages, CROWD);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_member_behind_nat_takes_part_when_its_mapping_changes),
         NETWORK_TEST(members_that_send_from_a_second_address_take_part),
+        NETWORK_TEST(members_on_two_networks_exchange_messages_without_delay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
