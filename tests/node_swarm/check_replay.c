@@ -33,12 +33,13 @@ void replay_receive_and_record(struct process *receiver, const struct datagram *
     struct world *world = receiver->world;
     struct recording *slot = draw_slot(world);
     uint64_t drops = slot != NULL ? count_drops(receiver) : 0;
-    const struct selkie_inet from = network_inet(world, datagram->from);
+    const struct selkie_inet from = network_source(world, datagram->from, datagram->is_from_second);
     selkie_node_receive(receiver->node, &from, datagram->bytes, datagram->size);
     process_after_call(receiver);
     if (slot != NULL && receiver->node != NULL && count_drops(receiver) == drops) {
         slot->receiver = receiver;
         slot->from = datagram->from;
+        slot->is_from_second = datagram->is_from_second;
         slot->at_us = world->now_us;
         slot->size = datagram->size;
         memcpy(slot->bytes, datagram->bytes, datagram->size);
@@ -66,7 +67,7 @@ static uint64_t hash_visible_state(const struct process *process) {
 
 static void replay_to(struct process *target, unsigned from_address, const struct recording *recording) {
     struct world *world = target->world;
-    const struct selkie_inet from = network_inet(world, from_address);
+    const struct selkie_inet from = network_source(world, from_address, recording->is_from_second);
     uint64_t state = hash_visible_state(target), datagrams = target->datagrams_sent, bytes = target->bytes_sent;
     trace(world, TOPIC_REPLAY, target, "gets from %s a copy of the %zu bytes that %s got from %s at %.6f",
           network_name(world, from_address), recording->size, recording->receiver->name,

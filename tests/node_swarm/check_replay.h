@@ -13,6 +13,7 @@
 struct recording {
     const struct process *receiver; /* NULL: the slot is unused */
     unsigned from;
+    bool is_from_second;
     uint64_t at_us;
     size_t size;
     unsigned char bytes[DATAGRAM_SIZE_MAX];

@@ -128,6 +128,7 @@ enum invariant {
     X(LIVE_MEMBER_FAILED, "live-member-failed")                                                                        \
     X(MEMBER_IMPAIRED, "member-impaired")                                                                              \
     X(REPLAY_TO_OTHER_PROCESS, "replay-to-other-process")                                                              \
+    X(SECOND_SOURCE_ADDRESS, "second-source-address")                                                                  \
     X(ALLOCATION_FAILED, "allocation-failed")                                                                          \
     X(DATAGRAM_OVER_MTU, "datagram-over-mtu")                                                                          \
     X(KV_FULL, "kv-full")                                                                                              \

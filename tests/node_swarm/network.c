@@ -27,6 +27,27 @@ struct selkie_inet network_inet(const struct world *world, unsigned address) {
     return inet;
 }
 
+/* A machine's second address differs from the one that it advertises in this byte, which network_address ignores. */
+enum { SECOND_ADDRESS_BYTE = 14 };
+
+struct selkie_inet network_source(const struct world *world, unsigned address, bool is_second) {
+    struct selkie_inet inet = network_inet(world, address);
+    inet.ip[SECOND_ADDRESS_BYTE] = is_second;
+    return inet;
+}
+
+/* All machines are on two networks, and each advertises its address on one of them. As on a real machine, a datagram
+ * leaves from the sender's address on the network of its destination. Hostile machines have one address. */
+static bool leaves_from_second_address(const struct world *world, unsigned from, unsigned to, bool is_to_second) {
+    const unsigned sender = world->network.machine_at[from]->index, receiver = world->network.machine_at[to]->index;
+    if (sender == HOSTILE_INDEX || receiver == HOSTILE_INDEX) {
+        return false;
+    }
+    const uint64_t machines = world->plan->machines_on_second_network;
+    const bool advertise_on_same_network = ((machines & bit(sender)) != 0) == ((machines & bit(receiver)) != 0);
+    return advertise_on_same_network == is_to_second;
+}
+
 unsigned network_address(const struct selkie_inet *inet) {
     return (inet->ip[15] - 1u) % ADDRESSES_MAX;
 }
@@ -172,7 +193,8 @@ void network_inject(struct world *world, unsigned from, unsigned to, const void 
 void network_send(struct process *sender, const struct selkie_inet *to_inet, const void *bytes, size_t size) {
     struct world *world = sender->world;
     unsigned from = sender->machine->address, to = network_address(to_inet);
-    const struct selkie_inet known = network_inet(world, to);
+    const bool is_to_second = to_inet->ip[SECOND_ADDRESS_BYTE] != 0 && world->plan->machines_on_second_network != 0;
+    const struct selkie_inet known = network_source(world, to, is_to_second);
     count_check(world, NODE_CONTRACT);
     if (size == 0 || size > world->plan->max_datagram_size || to >= world->network.address_count ||
         !selkie_inet_same_address(to_inet, &known)) {
@@ -188,11 +210,16 @@ void network_send(struct process *sender, const struct selkie_inet *to_inet, con
     if (dropped) {
         return;
     }
+    const bool is_from_second = leaves_from_second_address(world, from, to, is_to_second);
+    if (is_from_second) {
+        count_situation(world, SECOND_SOURCE_ADDRESS);
+    }
     struct datagram *datagram = transmit(world, from, to, bytes, size, NEVER);
+    datagram->is_from_second = is_from_second;
     datagram->sender = sender;
     datagram->revocations = sender->revocations.held;
     outsider_overhear(world, datagram);
     if (draw_chance(&world->network.draw, impairment(world, from, to, LINK_DUPLICATES))) {
-        (void)transmit(world, from, to, bytes, size, NEVER);
+        transmit(world, from, to, bytes, size, NEVER)->is_from_second = is_from_second;
     }
 }

@@ -10,6 +10,7 @@ enum { DATAGRAM_SIZE_MAX = 1400, HOSTILE_INDEX = MACHINES_MAX /* of all hostile 
 
 struct datagram {
     unsigned from, to;            /* addresses */
+    bool is_from_second;          /* see network_source */
     const struct process *sender; /* NULL: it is hostile */
     uint64_t revocations;         /* the set that its sender had */
     size_t size;
@@ -46,6 +47,9 @@ void network_assign_address(struct world *world, struct machine *machine);
 struct selkie_inet network_inet(const struct world *world, unsigned address);
 unsigned network_address(const struct selkie_inet *inet);
 const char *network_name(const struct world *world, unsigned address);
+
+/* Returns the source of a datagram: the numbered address, or the second address of the machine that has it. */
+struct selkie_inet network_source(const struct world *world, unsigned address, bool is_second);
 
 /* Returns the process that listens on an address now, or NULL. */
 struct process *network_process_at(const struct world *world, unsigned address);

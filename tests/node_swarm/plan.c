@@ -105,6 +105,14 @@ static enum focus draw_focus(struct draw *draw) {
     return percentile < 25 ? FOCUS_ELECTIONS : percentile < 50 ? FOCUS_STORE : FOCUS_MESSAGES;
 }
 
+/* Members that advertise on different networks send to each other from their second addresses. */
+static void draw_networks(struct plan *plan) {
+    struct draw draw = draw_stream(plan->seed, STREAM_SECOND_NETWORK);
+    if (guest == NULL && draw_chance(&draw, 30)) {
+        plan->machines_on_second_network = draw_number(&draw) % bit(MACHINES_MAX);
+    }
+}
+
 void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_credentials) {
     struct draw draw = draw_stream(seed, STREAM_PLAN);
     *plan = (struct plan){.seed = seed, .credentials.is_on = has_credentials};
@@ -120,6 +128,7 @@ void plan_draw(struct plan *plan, uint64_t seed, bool only_store, bool has_crede
     } else if (plan->focus == FOCUS_STORE) {
         stress_store(plan, &draw);
     }
+    draw_networks(plan);
     elections_draw(plan);
     serving_draw(plan);
     if (has_credentials) {
@@ -158,6 +167,9 @@ void plan_print(const struct plan *plan) {
            seconds(plan->latency_us));
     for (unsigned i = 0; i < plan->machine_count; i++) {
         print_machine(&plan->machines[i], i);
+        if ((plan->machines_on_second_network & bit(i)) != 0) {
+            puts("     it advertises its address on the second network");
+        }
         if (plan_failed_after_us(plan, i) != plan->failed_after_us) {
             printf("     its own failed_after is %.0f s\n", seconds(plan_failed_after_us(plan, i)));
         }

@@ -28,7 +28,8 @@ enum stream {
     STREAM_OUTSIDER,
     STREAM_BREAKAGE,
     STREAM_GUEST_PLAN,
-    STREAM_GUEST
+    STREAM_GUEST,
+    STREAM_SECOND_NETWORK
 };
 
 /* What a run stresses. The store also takes part in some of the runs that stress messages. */
@@ -63,6 +64,7 @@ struct plan {
     struct kv_plan kv;
     struct credentials_plan credentials;
     bool is_encrypted, is_ipv6;
+    uint64_t machines_on_second_network; /* a bit for each machine that advertises its address there */
     uint32_t max_datagram_size;
     uint64_t max_outgoing_bytes, max_incoming_bytes;
     uint64_t failed_after_us;
