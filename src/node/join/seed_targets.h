@@ -30,13 +30,13 @@ void targets_add(selkie_node *node, uint32_t seed, const struct selkie_inet *add
 /* Keeps the order of the other targets. */
 void targets_remove(struct seeds *seeds, uint32_t index);
 
-/* Returns one address of the seed: IPv4 if possible, because not all machines have IPv6. */
-struct selkie_inet targets_preferred_address(const struct seeds *seeds, uint32_t seed);
+bool targets_has(const struct seeds *seeds, uint32_t seed, const struct selkie_inet *address);
+
+/* Returns one address of the seed. One that a member advertises comes first, because it is on the cluster's network.
+ * IPv4 comes next, because not all machines have IPv6. */
+struct selkie_inet targets_preferred_address(const selkie_node *node, uint32_t seed);
 
 bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *address);
-
-/* Returns true if the address is that of an active member, or of this node. */
-bool targets_is_active_member(const selkie_node *node, const struct selkie_inet *address);
 
 bool target_is_missing(const selkie_node *node, const struct target *target);
 

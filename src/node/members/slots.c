@@ -114,6 +114,9 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
         return;
     }
     struct member_history *history = &state->history;
+    if (history->known_since == 0 && (member->flags & SELKIE_LEFT) != 0) {
+        return; /* P31.59: no identity at this address has been a member here */
+    }
     history->since_us = node->now;
     history->earlier_us = 0;
     history->freshness = SNAPSHOT_CURRENT; /* the status no longer comes from a snapshot that may be outdated */
