@@ -3,6 +3,7 @@
 #include "fuzz/input.h"
 #include "node/join/seed_text.h"
 #include "uv/address.h"
+#include "uv/local_address.h"
 #include "uv/srv.h"
 
 enum { DEFAULT_PORT = 7946 };
@@ -51,6 +52,14 @@ static void read_address(const char *text) {
     FUZZ_MUST(selkie_inet_same_address(&address, &again));
 }
 
+static void read_filter(const char *text) {
+    struct address_filter filter;
+    if (address_filter_read(&filter, text)) {
+        FUZZ_MUST(address_filter_is_meant(text) && address_filter_is_set(&filter));
+        FUZZ_MUST(filter.range_bits <= ADDRESS_BITS);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct input input = {bytes, size};
     char *text = input_text(&input);
@@ -58,6 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     read_program_output(text);
     read_seeds(text);
     read_address(text);
+    read_filter(text);
     free(text);
     return 0;
 }

@@ -911,6 +911,9 @@ def seed_sources() -> Seeds:
     yield "srv", whole
     yield "srv-truncated", whole[:-3]
     yield "srv-none", srv_answer()
+    filters = ("interface:wg0", "10.0.0.0/8", "fd00::/8", "10.0.0.0:1/8", "10.0.0.0/", "1" * 80 + "/8")
+    for number, text in enumerate(filters):
+        yield f"filter-{number}", text.encode()
     yield "hosts", b'[ "db-1", "10.0.0.5:7000" ] # a comment\n[::1]:80 [::1] fe80::1 db-2:0 db-3:x :80 ' + b"x" * 300
     yield "many-hosts", " ".join(f"h{number}" for number in range(200)).encode()
     yield "seeds", b"lan, srv:_a._udp.b find:x srv:7946 db:80 db:123456 10.0.0.300 0.0.0.0 2001:db8::1 [2001:db8::1]:1"

@@ -34,6 +34,7 @@ struct selkie_uv_inner {
     uint64_t wake_at; /* when selkie_node_wake is due, or NEVER */
     struct lookups *lookups;
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */
+    void (*ping_reply)(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us); /* likewise */
     struct snapshot_file snapshot;
     struct kv_storage kv;
     struct list merges; /* of selkie_uv_kv_start_merge; the first is in progress */

@@ -26,7 +26,7 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
         if (size < 0) {
             return;
         }
-        if (!inner->advertised.is_missing &&
+        if (!advertise_is_waiting(&inner->advertised) &&
             selkie_inet_from_sockaddr(&from, (struct sockaddr *)&address, address_size) &&
             !address_is_link_local(&from)) {
             selkie_node_receive(inner->handle->node, &from, bytes, (size_t)size);
@@ -130,7 +130,7 @@ static bool is_usable(const struct selkie_uv_inner *inner, const uv_interface_ad
     selkie_inet_set_port(&local.address, 1); /* a valid address needs a port */
     bool is_bound = selkie_inet_is_unspecified(&inner->bound) ||
                     memcmp(local.address.ip, inner->bound.ip, sizeof local.address.ip) == 0;
-    return is_bound && address_rating(&local.address) > 0 && interfaces_is_last_resort(&local) == is_last_resort;
+    return is_bound && address_rating(&local.address) > 0 && local_address_is_last_resort(&local) == is_last_resort;
 }
 
 /* Sends one IPv6 request per interface. This relies on an interface's IPv6 addresses being adjacent in `all`. */

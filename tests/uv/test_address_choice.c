@@ -1,0 +1,397 @@
+/* The choice of the advertised address, as a table. Each case is a series of steps, and each step changes the facts
+ * about one machine and says what the choice has to be then. */
+#include "uv/address_choice.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/test.h"
+#include "uv/address.h"
+
+/* Lists are separated by spaces. A route is DESTINATION<SOURCE. In a step, NULL leaves a fact as it was. */
+struct step {
+    unsigned at_ms;
+    const char *interfaces; /* NAME=ADDRESS/BITS */
+    const char *default_source;
+    const char *seeds;    /* routes. After `lan=` it is that seed, after `many=` a name with several addresses, after
+                            `member=` an advertised address. `resolving` is a name without addresses yet */
+    const char *members;  /* routes to the active members. "failed": there are only failed ones */
+    const char *who, *me; /* a route to a contact, in this step only */
+
+    const char *address; /* the choice; "": none */
+    bool is_ignored, is_guess, pings;
+    const char *other_network; /* the member that the warning names */
+};
+
+enum { STEPS_MAX = 7, INTERFACES_MAX = 8, LIST_SIZE = 200 };
+
+struct choice_case {
+    const char *name;
+    const char *advertise, *snapshot;
+    bool has_no_ipv6;
+    struct step steps[STEPS_MAX];
+};
+
+/* A machine with a public address, which has the default route, and a private one. */
+#define PUBLIC "198.51.100.2"
+#define PRIVATE "10.0.0.2"
+#define ETH0 "eth0=" PUBLIC "/24"
+#define ETH1 "eth1=" PRIVATE "/24"
+#define TWO_NETWORKS .interfaces = ETH0 " " ETH1, .default_source = PUBLIC
+#define TO_PUBLIC "198.51.100.1<" PUBLIC
+#define TO_PRIVATE "10.0.0.1<" PRIVATE
+#define PRIVATE_BY_PUBLIC "10.0.0.1<" PUBLIC
+#define DUAL_STACK .interfaces = "eth0=10.0.0.2/24 eth0=2001:db8::2/64", .default_source = PRIVATE
+#define TO_IPV6 "2001:db8::1<2001:db8::2"
+
+/* clang-format off */
+static const struct choice_case cases[] = {
+    /* ---- Guesses ---- */
+    {"a machine without an address waits for one", .steps = {
+        {.interfaces = "", .address = ""},
+        {.interfaces = ETH1, .address = PRIVATE}}},
+    {"the default route is a guess if there are several networks", .steps = {
+        {TWO_NETWORKS, .address = PUBLIC, .is_guess = true}}},
+    {"two families and a local bridge are one network", .steps = {
+        {.interfaces = "docker0=172.17.0.1/16 eth0=2001:db8::2/64 " "eth0=" PRIVATE "/24", .address = PRIVATE}}},
+    {"the route to the seeds precedes the default route", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .address = PRIVATE}}},
+    {"a guess follows a tunnel that comes late", .steps = {
+        {.interfaces = ETH0, .default_source = PUBLIC, .seeds = PRIVATE_BY_PUBLIC, .address = PUBLIC},
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .address = PRIVATE}}},
+    {"a local bridge gives way to a real network", .steps = {
+        {.interfaces = "docker0=172.17.0.1/16", .address = "172.17.0.1"},
+        {.interfaces = "docker0=172.17.0.1/16 " ETH1, .address = PRIVATE}}},
+    {"a further address changes nothing", .steps = {
+        {.interfaces = ETH1, .address = PRIVATE},
+        {.interfaces = ETH1 " eth1=203.0.113.9/32", .address = PRIVATE, .is_guess = true}}},
+    {"an address on lo needs a route", .steps = {
+        {.interfaces = "lo=10.9.0.2/32 eth0=169.254.2.1/31", .address = "169.254.2.1"},
+        {.default_source = "10.9.0.2", .address = "10.9.0.2"}}},
+    {"a socket without IPv6 takes no such address", .has_no_ipv6 = true, .steps = {
+        {.interfaces = "eth0=2001:db8::2/64", .seeds = TO_IPV6, .address = ""}}},
+    {"a lone node that has lost its address guesses again", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.at_ms = 5000, .address = PRIVATE},
+        {.interfaces = ETH0, .address = PUBLIC}}},
+
+    /* ---- The seeds ---- */
+    {"of several routes to seeds, the present network wins", .steps = {
+        {TWO_NETWORKS, .address = PUBLIC, .is_guess = true},
+        {.seeds = TO_PRIVATE " " TO_PUBLIC, .address = PUBLIC}}},
+    {"otherwise the first seed wins", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE " " TO_PUBLIC, .address = PRIVATE}}},
+    {"lan names no network", .steps = {
+        {TWO_NETWORKS, .seeds = "lan=" TO_PRIVATE, .address = PUBLIC, .is_guess = true}}},
+    {"a seed on loopback or a local bridge names no network", .steps = {
+        {.interfaces = ETH0 " docker0=172.17.0.1/16", .default_source = PUBLIC,
+         .seeds = "127.0.1.1<127.0.0.1 172.17.0.2<172.17.0.1", .address = PUBLIC}}},
+    {"a seed that is our own address names its network", .steps = {
+        {TWO_NETWORKS, .seeds = PRIVATE "<" PRIVATE, .address = PRIVATE}}},
+    {"but not if it may be floating", .steps = {
+        {.interfaces = ETH0 " " ETH1 " eth1=10.0.0.100/32", .default_source = PUBLIC,
+         .seeds = "10.0.0.100<10.0.0.100", .who = TO_PRIVATE, .address = PRIVATE}}},
+    {"the seeds precede a contact", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .who = TO_PUBLIC, .address = PRIVATE},
+        {.me = TO_PUBLIC, .address = PRIVATE}}},
+
+    /* ---- Contacts ---- */
+    {"a node without seeds follows its first contact", .steps = {
+        {TWO_NETWORKS, .address = PUBLIC, .is_guess = true},
+        {.who = TO_PRIVATE, .address = PRIVATE},
+        {.members = TO_PRIVATE, .who = TO_PUBLIC, .address = PRIVATE}}},
+    {"a request from this machine or from a container is no contact", .steps = {
+        {.interfaces = ETH0 " " ETH1 " docker0=172.17.0.1/16", .default_source = PUBLIC,
+         .who = PRIVATE "<" PRIVATE, .address = PUBLIC, .is_guess = true},
+        {.who = "172.17.0.2<172.17.0.1", .address = PUBLIC, .is_guess = true}}},
+    {"a program follows the agent on its machine", .steps = {
+        {TWO_NETWORKS, .me = PRIVATE "<" PRIVATE, .address = PRIVATE}}},
+    {"a member on this machine does not hold the guess", .steps = {
+        {TWO_NETWORKS, .address = PUBLIC, .is_guess = true},
+        {.members = PUBLIC "<" PUBLIC " " PRIVATE "<" PRIVATE, .address = PUBLIC, .is_guess = true},
+        {.who = TO_PRIVATE, .address = PRIVATE}}},
+    {"IPv4 gets a head start of one second", .steps = {
+        {DUAL_STACK, .address = PRIVATE},
+        {.at_ms = 1000, .who = TO_IPV6, .address = PRIVATE, .is_ignored = true},
+        {.at_ms = 1999, .who = TO_IPV6, .address = PRIVATE, .is_ignored = true},
+        {.at_ms = 2000, .who = TO_IPV6, .address = "2001:db8::2"}}},
+    {"a later newcomer has to wait too, and a slow one only once", .steps = {
+        {DUAL_STACK, .address = PRIVATE},
+        {.at_ms = 1000, .who = TO_IPV6, .address = PRIVATE, .is_ignored = true},
+        {.at_ms = 60000, .who = TO_IPV6, .address = PRIVATE, .is_ignored = true},
+        {.at_ms = 69000, .who = TO_IPV6, .address = "2001:db8::2"}}},
+    {"a reply does not wait", .steps = {
+        {DUAL_STACK, .address = PRIVATE},
+        {.me = TO_IPV6, .address = "2001:db8::2"}}},
+    {"with lan, the present network gets a head start", .steps = {
+        {TWO_NETWORKS, .seeds = "lan=0.0.0.0<0.0.0.0", .address = PUBLIC, .is_guess = true},
+        {.who = TO_PRIVATE, .address = PUBLIC, .is_guess = true, .is_ignored = true},
+        {.who = TO_PUBLIC, .address = PUBLIC}}},
+
+    /* ---- An address in use ---- */
+    {"the route to a seed keeps an address in use", .steps = {
+        {TWO_NETWORKS, .seeds = "member=" TO_PRIVATE, .me = TO_PUBLIC, .address = PRIVATE},
+        {.members = TO_PUBLIC, .address = PRIVATE}}},
+    {"a route that prefers another address of the subnet is no reason to move", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = "eth1=10.0.0.100/24 " ETH1, .members = "10.0.0.1<10.0.0.100", .address = PRIVATE},
+        {.at_ms = 60000, .me = "10.0.0.1<10.0.0.100", .address = PRIVATE}}},
+    {"an address is held for 30 s after its last use, and then moving needs a contact", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.members = TO_PRIVATE, .address = PRIVATE},
+        {.at_ms = 10000, .members = PRIVATE_BY_PUBLIC, .address = PRIVATE},
+        {.at_ms = 39999, .me = PRIVATE_BY_PUBLIC, .address = PRIVATE},
+        {.at_ms = 40000, .address = PRIVATE, .pings = true},
+        {.at_ms = 40001, .me = PRIVATE_BY_PUBLIC, .address = PUBLIC}}},
+    {"a member keeps its address while its tunnel restarts", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .me = TO_PRIVATE, .address = PRIVATE},
+        {.members = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = ETH0, .seeds = PRIVATE_BY_PUBLIC, .members = PRIVATE_BY_PUBLIC, .address = PRIVATE,
+         .pings = true},
+        {.at_ms = 600000, .members = "failed", .address = PRIVATE}}},
+    {"a lost address is not held if the members answer elsewhere", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.members = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = ETH0, .members = PRIVATE_BY_PUBLIC, .me = PRIVATE_BY_PUBLIC, .address = PUBLIC}}},
+    {"a new lease replaces the address without a contact", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = ETH0 " eth1=2001:db8::2/64 eth1=169.254.0.7/16", .members = "failed", .address = PRIVATE},
+        {.interfaces = ETH0 " eth1=2001:db8::2/64 eth1=10.0.0.22/24", .address = "10.0.0.22"}}},
+    {"the replacement is the source of the routes, and not a floating address", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = "eth1=203.0.113.9/32 eth1=10.0.0.22/24", .members = "10.0.0.1<10.0.0.22",
+         .address = "10.0.0.22"},
+        {.interfaces = "eth1=203.0.113.9/32 eth1=10.0.0.23/24", .members = "failed", .seeds = "10.0.0.1<10.0.0.23",
+         .address = "10.0.0.23"}}},
+
+    /* ---- The snapshot ---- */
+    {"the snapshot precedes the first contact, and is held", .snapshot = PRIVATE, .steps = {
+        {TWO_NETWORKS, .address = PRIVATE},
+        {.at_ms = 100000, .who = TO_PUBLIC, .address = PRIVATE},
+        {.at_ms = 129999, .who = TO_PUBLIC, .address = PRIVATE},
+        {.at_ms = 130000, .who = TO_PUBLIC, .address = PUBLIC}}},
+    {"the snapshot's address may come late", .snapshot = PRIVATE, .steps = {
+        {.interfaces = ETH0, .default_source = PUBLIC, .address = PUBLIC},
+        {TWO_NETWORKS, .address = PRIVATE}}},
+    {"but not after the first contact", .snapshot = PRIVATE, .steps = {
+        {.interfaces = ETH0, .default_source = PUBLIC, .who = TO_PUBLIC, .address = PUBLIC},
+        {TWO_NETWORKS, .address = PUBLIC}}},
+    {"seeds on another network override the snapshot", .snapshot = PUBLIC, .steps = {
+        {TWO_NETWORKS, .address = PUBLIC},
+        {.seeds = TO_PRIVATE, .address = PRIVATE}}},
+    {"also if members answer before the seeds' names are resolved", .snapshot = PUBLIC, .steps = {
+        {TWO_NETWORKS, .seeds = "resolving", .me = TO_PUBLIC, .members = TO_PUBLIC, .address = PUBLIC},
+        {.seeds = "member=" TO_PRIVATE, .address = PRIVATE}}},
+    {"but not once the node has started", .snapshot = PRIVATE, .steps = {
+        {TWO_NETWORKS, .seeds = "member=" TO_PRIVATE, .members = TO_PRIVATE, .address = PRIVATE},
+        {.seeds = "member=" TO_PUBLIC, .address = PRIVATE}}},
+    {"a route that comes late restores the snapshot's address", .snapshot = PRIVATE, .steps = {
+        {TWO_NETWORKS, .seeds = "10.7.0.1<" PUBLIC, .address = PUBLIC},
+        {.seeds = "10.7.0.1<" PRIVATE " " TO_PUBLIC, .address = PRIVATE}}},
+    {"one seed on the snapshot's network keeps it", .snapshot = PUBLIC, .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE " " TO_PUBLIC, .address = PUBLIC}}},
+    {"so does a name with several addresses", .snapshot = PUBLIC, .steps = {
+        {TWO_NETWORKS, .seeds = "many=" TO_PRIVATE, .address = PUBLIC}}},
+    {"so does lan", .snapshot = PUBLIC, .steps = {
+        {TWO_NETWORKS, .seeds = "lan=" TO_PRIVATE " " TO_PRIVATE, .address = PUBLIC}}},
+    {"a seed's own address without a subnet stays if the members know it", .snapshot = "10.0.0.100", .steps = {
+        {.interfaces = ETH1 " eth1=10.0.0.100/32", .seeds = "member=10.0.0.100<10.0.0.100", .members = TO_PRIVATE,
+         .address = "10.0.0.100"},
+        {.at_ms = 60000, .me = TO_PRIVATE, .address = "10.0.0.100"}}},
+    {"a route over br-lan does not displace the snapshot's address", .snapshot = PUBLIC, .steps = {
+        {.interfaces = ETH0 " br-lan=" PRIVATE "/24", .seeds = TO_PRIVATE, .members = TO_PRIVATE, .address = PUBLIC},
+        {.at_ms = 60000, .me = TO_PRIVATE, .address = PUBLIC}}},
+    {"nor does a route from lo", .snapshot = PUBLIC, .steps = {
+        {.interfaces = ETH0 " lo=" PRIVATE "/32", .seeds = TO_PRIVATE, .members = TO_PRIVATE, .address = PUBLIC},
+        {.at_ms = 60000, .me = TO_PRIVATE, .address = PUBLIC}}},
+
+    /* ---- advertise ---- */
+    {"an interface restricts every rule", .advertise = "interface:eth1", .snapshot = PUBLIC, .steps = {
+        {.interfaces = ETH0, .default_source = PUBLIC, .seeds = TO_PUBLIC, .address = ""},
+        {TWO_NETWORKS, .address = PRIVATE},
+        {.at_ms = 60000, .members = TO_PUBLIC, .me = TO_PUBLIC, .address = PRIVATE}}},
+    {"within a range, the routes decide", .advertise = "10.0.0.0/8", .steps = {
+        {.interfaces = ETH0 " eth2=10.7.0.2/24 " ETH1, .address = "10.7.0.2", .is_guess = true},
+        {.seeds = TO_PUBLIC " " TO_PRIVATE, .address = PRIVATE}}},
+    {"a range selects an address on lo", .advertise = "10.9.0.0/16", .steps = {
+        {.interfaces = ETH0 " lo=10.9.0.2/32", .default_source = PUBLIC, .address = "10.9.0.2"}}},
+    {"a range lets routes over a local bridge count", .advertise = "172.16.0.0/12", .steps = {
+        {.interfaces = "eth0=172.20.0.2/24 docker0=172.17.0.1/16", .seeds = "172.17.0.2<172.17.0.1",
+         .address = "172.17.0.1"}}},
+
+    /* ---- The warning ---- */
+    {"a newcomer that names its seed on another network stays, and warns", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PUBLIC, .me = TO_PRIVATE, .address = PUBLIC},
+        {.members = TO_PRIVATE, .address = PUBLIC, .other_network = "10.0.0.1"},
+        {.members = "198.51.100.4<" PUBLIC " " TO_PRIVATE " 10.0.0.3<" PRIVATE, .address = PUBLIC,
+         .other_network = "10.0.0.1"}}},
+    {"a single member on another network is no cause", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .me = TO_PUBLIC, .address = PRIVATE},
+        {.members = TO_PUBLIC " 10.0.0.3<" PRIVATE, .address = PRIVATE}}},
+};
+/* clang-format on */
+
+/* ---- From text to facts ---- */
+
+struct machine {
+    struct address_facts facts;
+    struct local_address interfaces[INTERFACES_MAX];
+};
+
+static struct selkie_inet read_ip(const char *text) {
+    struct selkie_inet address = {.port = {0, 1}};
+    if (!address_read(&address, text)) {
+        fail_msg("%s is no address", text);
+    }
+    return address;
+}
+
+/* Ends the text at the separator, and returns what follows. Returns the whole text if there is no separator. */
+static char *cut(char *text, char separator) {
+    char *at = strchr(text, separator);
+    if (at == NULL) {
+        return text;
+    }
+    *at = '\0';
+    return at + 1;
+}
+
+static struct route read_route(const char *text) {
+    char to[LIST_SIZE];
+    snprintf(to, sizeof to, "%s", text);
+    const char *source = cut(to, '<');
+    return (struct route){.to = read_ip(to), .source = read_ip(source)};
+}
+
+static void add_interface(struct machine *machine, char *name) {
+    struct local_address *local = &machine->interfaces[machine->facts.interface_count++];
+    char *ip = cut(name, '=');
+    const unsigned bits = (unsigned)strtoul(cut(ip, '/'), NULL, 10);
+    *local = (struct local_address){.address = read_ip(ip), .is_on_loopback_interface = strcmp(name, "lo") == 0};
+    local->prefix_bits = selkie_inet_is_v4(&local->address) ? IPV4_PREFIX_BITS + bits : bits;
+    snprintf(local->interface_name, sizeof local->interface_name, "%s", name);
+}
+
+static void add_seed(struct machine *machine, char *kind) {
+    struct seed_facts *seed = &machine->facts.seeds[machine->facts.seed_count++];
+    if (strcmp(kind, "resolving") == 0) {
+        *seed = (struct seed_facts){.is_resolving = true};
+        return;
+    }
+    *seed = (struct seed_facts){.route = read_route(cut(kind, '='))};
+    seed->address_count = strcmp(kind, "many") == 0 ? 2 : 1;
+    seed->is_lan = strcmp(kind, "lan") == 0;
+    seed->is_advertised = strcmp(kind, "member") == 0;
+}
+
+static void add_member(struct machine *machine, char *text) {
+    machine->facts.knows_members = true;
+    if (strcmp(text, "failed") != 0) {
+        machine->facts.members[machine->facts.member_count++] = read_route(text);
+    }
+}
+
+static void replace_list(struct machine *machine, const char *list, size_t *count,
+                         void (*add)(struct machine *, char *)) {
+    char copy[LIST_SIZE];
+    if (list == NULL) {
+        return;
+    }
+    *count = 0;
+    snprintf(copy, sizeof copy, "%s", list);
+    for (char *item = strtok(copy, " "); item != NULL; item = strtok(NULL, " ")) {
+        add(machine, item);
+    }
+}
+
+static void apply(struct machine *machine, const struct step *step) {
+    struct address_facts *facts = &machine->facts;
+    if (step->at_ms != 0) {
+        facts->now_ms = step->at_ms;
+    }
+    replace_list(machine, step->interfaces, &facts->interface_count, add_interface);
+    replace_list(machine, step->seeds, &facts->seed_count, add_seed);
+    replace_list(machine, step->members, &facts->member_count, add_member);
+    if (step->default_source != NULL) {
+        facts->default_routes[0].source = read_ip(step->default_source);
+    }
+    facts->contact_kind = CONTACT_NONE;
+    if (step->who != NULL || step->me != NULL) {
+        facts->contact_kind = step->who != NULL ? CONTACT_REQUEST : CONTACT_REPLY;
+        facts->contact = read_route(step->who != NULL ? step->who : step->me);
+    }
+}
+
+/* ---- Running a case ---- */
+
+static bool is_ip(const struct selkie_inet *address, const char *expected) {
+    if (address == NULL || expected == NULL) {
+        return address == NULL && expected == NULL;
+    }
+    const struct selkie_inet read = read_ip(expected);
+    return memcmp(address->ip, read.ip, sizeof read.ip) == 0;
+}
+
+static bool pings_any(const struct address_choice *choice, const struct address_facts *facts) {
+    for (size_t i = 0; i < facts->member_count; i++) {
+        if (address_needs_contact(choice, facts, &facts->members[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the name of the field that is wrong, or NULL. */
+static const char *compare(const struct step *step, const struct address_choice *choice,
+                           const struct address_facts *facts) {
+    const struct selkie_inet *chosen = choice->reason != ADDRESS_NONE ? &choice->local.address : NULL;
+    if (!is_ip(chosen, step->address[0] != '\0' ? step->address : NULL)) {
+        return "address";
+    }
+    if (choice->ignores_contact != step->is_ignored) {
+        return "is_ignored";
+    }
+    if (address_is_guess(choice, facts) != step->is_guess) {
+        return "is_guess";
+    }
+    if (pings_any(choice, facts) != step->pings) {
+        return "pings";
+    }
+    return is_ip(address_find_other_network(choice, facts), step->other_network) ? NULL : "other_network";
+}
+
+static void run_case(void **state) {
+    const struct choice_case *test = *state;
+    struct machine machine = {.facts.now_ms = 1};
+    struct selkie_inet former;
+    machine.facts.interfaces = machine.interfaces;
+    if (test->advertise != NULL) {
+        assert_true(address_filter_read(&machine.facts.filter, test->advertise));
+    }
+    machine.facts.filter.needs_ipv4 = test->has_no_ipv6;
+    if (test->snapshot != NULL) {
+        former = read_ip(test->snapshot);
+        machine.facts.former = &former;
+    }
+    struct address_choice choice = {.reason = ADDRESS_NONE};
+    for (unsigned i = 0; i < STEPS_MAX && test->steps[i].address != NULL; i++) {
+        char text[SELKIE_INET_TEXT_SIZE];
+        apply(&machine, &test->steps[i]);
+        choice = address_choose(&choice, &machine.facts);
+        const char *wrong = compare(&test->steps[i], &choice, &machine.facts);
+        if (wrong != NULL) {
+            fail_msg("step %u: %s is wrong; the choice is %s", i + 1, wrong,
+                     selkie_inet_format(&choice.local.address, text));
+        }
+    }
+}
+
+int main(void) {
+    struct CMUnitTest tests[sizeof cases / sizeof *cases];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        tests[i] =
+            (struct CMUnitTest){.name = cases[i].name, .test_func = run_case, .initial_state = (void *)&cases[i]};
+    }
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
