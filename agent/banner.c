@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { SEED_TEXT_SIZE = UV_MAXHOSTNAMESIZE + sizeof ":65535" };
+
 /* Print a flag with its value, quoted for the shell if necessary. */
 static void print_flag(FILE *out, const char *name, const char *value) {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_[]";
@@ -67,14 +69,27 @@ static void queue_for_stdout(const char *text) {
     line_queue_add(&queue, text);
 }
 
+/* Other machines may be unable to reach a guessed address, so this offers the host name instead. */
+static void format_seed(const struct agent *agent, const struct selkie_inet *address, char text[SEED_TEXT_SIZE]) {
+    char host[UV_MAXHOSTNAMESIZE];
+    size_t size = sizeof host;
+    if (selkie_uv_address_is_guess(&agent->member) && uv_os_gethostname(host, &size) == 0) {
+        char *printable = printable_copy(host);
+        snprintf(text, SEED_TEXT_SIZE, "%s:%u", printable, selkie_inet_port(address));
+        free(printable);
+    } else {
+        selkie_inet_format(address, text);
+    }
+}
+
 void banner_print(const struct agent *agent) {
     const struct agent_options *options = &agent->options;
     struct selkie_node_member self = own_member(agent->member.node);
-    char address[SELKIE_INET_TEXT_SIZE];
+    char address[SEED_TEXT_SIZE];
     if (selkie_inet_is_placeholder(&self.address)) {
         return; /* nobody can join it yet, and the log says so */
     }
-    selkie_inet_format(&self.address, address);
+    format_seed(agent, &self.address, address);
     log_write(&options->log, SELKIE_LOG_INFO, "%s runs at %s", self.name, address);
     if (options->log.format != LOG_TEXT) {
         return;

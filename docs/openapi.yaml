@@ -1060,6 +1060,7 @@ components:
         failed_after_s, propagation, uptime_s, version, http, http_addresses, dns, seeds]
       properties:
         tags: {$ref: '#/components/schemas/Strings'}
+        address_reason: {type: string}
         bound: {type: string}
         cluster: {type: string}
         encrypted: {type: boolean}

@@ -175,6 +175,7 @@ void get_agent(struct agent *agent, struct http_request *request) {
     json_t *object = json_object();
     json_put(object, "name", json_text(self.name));
     json_put(object, "address", describe_address(&self.address));
+    json_put(object, "address_reason", json_string(selkie_uv_address_reason(&agent->member)));
     json_put(object, "bound", describe_address(&bound));
     json_put(object, "tags", describe_tags(self.tags));
     json_put(object, "cluster", json_text(agent->options.cluster));

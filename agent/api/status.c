@@ -3,6 +3,7 @@
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
 #include "agent/http/slices.h"
+#include "agent/status/address.h"
 #include "agent/status/counters.h"
 #include "agent/status/elections.h"
 #include "agent/status/jobs.h"
@@ -96,6 +97,7 @@ static void report_all(struct status_request *status, struct findings *findings)
     status_report_jobs(&agent->jobs, &status->jobs, findings);
     status_report_own_state(agent, findings);
     status_report_counters(agent, lacks_members, status->request->is_restricted, findings);
+    status_report_address(agent, findings);
     if (!findings_have_problem(findings)) {
         member_tally_report_health(&status->members, findings);
     }

@@ -8,9 +8,10 @@
 #include <string.h>
 
 #define DIGITS "0123456789"
+#define INTERFACE_MARK "interface:"
 #define SEPARATORS ", \t\r\n"
 
-enum { PORT_MAX = 65535, HOST_MAX = 253, TEXT_SIZE = 100 };
+enum { PORT_MAX = 65535, HOST_MAX = 253, INTERFACE_NAME_MAX = 63, TEXT_SIZE = 100 };
 
 const char *address_text_port(const char *address) {
     const char *bracket = strrchr(address, ']'), *colon = strrchr(bracket != NULL ? bracket : address, ':');
@@ -52,6 +53,40 @@ bool address_text_read(const char *given, unsigned port, struct selkie_inet *add
     }
     return error_set(error, "\"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:%u or [2001:db8::5]:%u",
                      given, port, port);
+}
+
+bool address_text_is_filter(const char *text) {
+    return strncmp(text, INTERFACE_MARK, strlen(INTERFACE_MARK)) == 0 || strchr(text, '/') != NULL;
+}
+
+static bool is_range(const char *text) {
+    char ip[TEXT_SIZE];
+    struct selkie_inet address;
+    struct error ignored;
+    const char *slash = strchr(text, '/');
+    snprintf(ip, sizeof ip, "%.*s", (int)(slash - text), text);
+    if (address_text_port(ip) != NULL || !address_text_read(ip, 1, &address, &ignored)) {
+        return false;
+    }
+    const size_t digit_count = strspn(slash + 1, DIGITS);
+    if (digit_count == 0 || digit_count > strlen("128") || slash[1 + digit_count] != '\0') {
+        return false;
+    }
+    return strtoul(slash + 1, NULL, 10) <= (strchr(ip, ':') == NULL ? 32 : 128);
+}
+
+bool address_text_check_filter(const char *text, struct error *error) {
+    if (strncmp(text, INTERFACE_MARK, strlen(INTERFACE_MARK)) == 0) {
+        const size_t length = strlen(text) - strlen(INTERFACE_MARK);
+        if (length == 0 || length > INTERFACE_NAME_MAX) {
+            return error_set(error, "\"%s\" names no interface: expected one such as interface:wg0", text);
+        }
+        return true;
+    }
+    if (!is_range(text)) {
+        return error_set(error, "\"%s\" is not a range: expected one such as 10.0.0.0/8 or fd00::/8", text);
+    }
+    return true;
 }
 
 const char *address_text_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {

@@ -23,6 +23,7 @@ static const struct {
     [FINDING_AGENT_LEAVING] = {"agent-leaving", "Start it again to rejoin."},
     [FINDING_AGENT_STARTING] = {"agent-starting", "Ask again in a few seconds."},
     [FINDING_DISK_FULL] = {"disk-full", "Free some space. " SEE_FULL_DISK},
+    [FINDING_ADDRESS] = {"address", "See docs/configuration.md#the-advertised-address"},
     [FINDING_SENDS_FAIL] = {"sends-fail", "Check this machine's firewall, routes and network link."},
     [FINDING_PEERS_REFUSED] = {"peers-refused", SEE "a-peer-is-refused"},
     [FINDING_FOREIGN_PACKETS] = {"foreign-packets", "Compare `selkie info` and the key files on both machines."},
