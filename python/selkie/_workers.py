@@ -35,7 +35,7 @@ class Workers:
     has yet to leave, and a handler that hangs would keep the process alive. Use it on the event loop."""
 
     def __init__(self, max_threads: int) -> None:
-        self._max_threads = max_threads
+        self.max_threads = max_threads
         self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
         self._idle: list[None] = []  # one entry per idle thread: a counter that needs no lock
         self._threads = 0
@@ -43,7 +43,7 @@ class Workers:
     def submit(self, job: Callable[[], None]) -> None:
         if self._idle:
             self._idle.pop()
-        elif self._threads < self._max_threads:
+        elif self._threads < self.max_threads:
             threading.Thread(target=self._work, name="selkie-handler", daemon=True).start()
             self._threads += 1
         self._jobs.put(job)
@@ -106,9 +106,9 @@ class ThreadRunner(Runner):
 
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = self._is_closed = True
+        # The last notifications, such as Lost, still reach their handlers, unless they would have to wait for a thread.
+        has_backlog = len(self._calls) > self._workers.max_threads
         for call in self._calls.copy():
-            if isinstance(call.notification, Incoming):
+            if has_backlog or isinstance(call.notification, Incoming):
                 self._forget(call)
-        # The handlers of the last notifications, such as Lost, can still begin while the member stops.
-        asyncio.get_running_loop().call_soon(self._calls.clear)
         return []

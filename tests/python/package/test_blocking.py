@@ -206,6 +206,19 @@ class Requests(Case):
             wait_until(lambda: all(t in threads or t.name != "selkie-handler" for t in threading.enumerate()))
         self.assertEqual((self.begun, log.call_args_list), (["hangs"], []))
 
+    def test_a_message_that_is_lost_at_the_stop_reaches_its_handler(self):
+        (client, server), lost = self.start_two(leave_timeout=SECONDS), []
+        server.on(selkie.Lost)(lost.append)
+
+        @client.on_message()
+        def reject_late(message):
+            wait_until(lambda: server.state == selkie.State.LEAVING)
+            message.reject()
+
+        server.send(address_of(client), "")
+        self.assertFalse(server.stop())
+        wait_until(lambda: lost)
+
     def test_stopping_ends_an_open_request(self):
         client, server = self.start_two(leave_timeout=0.4)
         client.on_request()(self.hang)
