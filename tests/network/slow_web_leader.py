@@ -55,19 +55,19 @@ class Scheduler(unittest.TestCase):
         self.assertEqual(commands, _manual.block("python/README.md", "gunicorn -w 2").commands)
         self.python = _install.install(_install.find_python("gunicorn"), _install.copy_tree(), _install.PREBUILT)
         self.network = self.enterContext(_network.Network())
-        folder, agents = self.network.agents.folder, self.network.members
-        (folder / "selkie.conf").write_text(_manual.block("python/web-servers.md", "election scheduler") + "\n")
-        (folder / "scheduler.py").write_text(SCHEDULER)
-        (folder / "runs").touch()
+        directory, agents = self.network.agents.folder, self.network.members
+        (directory / "selkie.conf").write_text(_manual.block("python/web-servers.md", "election scheduler") + "\n")
+        (directory / "scheduler.py").write_text(SCHEDULER)
+        (directory / "runs").touch()
         for number in range(1, 4):
             host = self.network.add_host(f"10.0.0.{number}/24")
-            self.network.start_member(host, "--config", folder / "selkie.conf", "--join", "10.0.0.1")
+            self.network.start_member(host, "--config", directory / "selkie.conf", "--join", "10.0.0.1")
         servers = [self.start(agent, commands[0]) for agent in agents]
         for agent in agents:
             self.start(agent, commands[1])
 
         def runs():
-            return (folder / "runs").read_text().split()
+            return (directory / "runs").read_text().split()
 
         def reload(observer, count):
             old = self.workers(observer)

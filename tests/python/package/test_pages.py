@@ -51,7 +51,7 @@ class Pages(Case):
         return await selkie.Cluster(None, key_file=None, **options).__aenter__()
 
     def test_each_block_is_run_by_a_test(self):
-        runners = [path for folder in ("python", "examples", "network") for path in SOURCE.glob(f"tests/{folder}/*.py")]
+        runners = [path for name in ("python", "examples", "network") for path in SOURCE.glob(f"tests/{name}/*.py")]
         tests = "".join(path.read_text() for path in runners)
         for path, code in BLOCKS:
             if path:

@@ -13,22 +13,24 @@ CACHES = {"tags": {"role": "cache"}, "owns_among": "role=cache"}
 KEYS = 100  # more than a member reads in one turn of its event loop, and than it has threads
 QUEUED_SECONDS = 7
 
-# A cache whose handlers hang until a line arrives on standard input. It keeps each value twice: with the tenure of the
-# request, as the manual says, and with the tenure at the time of the handler, which is wrong.
+# A cache whose handlers hang until a line arrives on standard input. It also tells whether the write of a key was
+# handled after its tenure had ended.
 HELD_CACHE = """
 import asyncio, concurrent.futures, json, sys, threading, selkie
 style = getattr(selkie, sys.argv[1])
 cluster = style(sys.argv[2], bind="127.0.0.1:0", name=sys.argv[1], tags={"role": "cache"}, owns_among="role=cache")
-right, wrong, may_go_on = {}, {}, threading.Event()
+entries, late, may_go_on = {}, set(), threading.Event()
 
 @cluster.on_request("put")
 def put(request):
     may_go_on.wait()
-    right[request.key, request.tenure] = wrong[request.key, cluster.tenure(request.key)] = request.payload.decode()
+    entries[request.key, request.tenure] = request.payload.decode()
+    if request.tenure != cluster.tenure(request.key):
+        late.add(request.key)
 
 @cluster.on_request("get")
 def get(request):
-    return json.dumps([cache.get((request.key, request.tenure)) for cache in (right, wrong)])
+    return json.dumps([entries.get((request.key, request.tenure)), request.key in late])
 
 def control():
     while sys.stdin.readline().strip() == "count":
@@ -80,8 +82,9 @@ class Tenures(Case):
     async def test_an_empty_filter_means_all_members_and_a_copy_keeps_the_tenure(self):
         cluster, requests = await self.start(owns_among=""), []
         cluster.on_request()(requests.append)
-        await cluster.request_owner("key", "", timeout=SECONDS)
-        self.assertEqual(pickle.loads(pickle.dumps(requests[0])).tenure, cluster.tenure(b"key"))
+        for key in ("key", b""):
+            await cluster.request_owner(key, "", timeout=SECONDS)
+            self.assertEqual(pickle.loads(pickle.dumps(requests.pop())).tenure, cluster.tenure(key))
 
     async def start_held_cache(self, style, seed):
         command = sys.executable, "-c", HELD_CACHE, style, str(address_of(seed))
@@ -97,33 +100,34 @@ class Tenures(Case):
             calls = (other.request_owner(key, name, payload, among="role=cache", timeout=SECONDS) for key in keys)
             return asyncio.gather(*calls)
 
+        async def count_received():
+            process.stdin.write(b"count\n")
+            return int(await process.stdout.readline())
+
         def are_at(address):
             return all(other.owners(key, among="role=cache") == [address] for key in keys)
 
         other = await self.start(**CACHES)
         other.on_request("put")(lambda request: None)
-        other.on_request("get")(lambda request: json.dumps(["elsewhere"] * 2))
+        other.on_request("get")(lambda request: json.dumps(["new", False]))
         process = await self.start_held_cache(style, other)
         held = other.find_member(style).address
         keys = [key for key in map(str, range(10 * KEYS)) if other.owners(key, among="role=cache") == [held]][:KEYS]
 
         await ask_all("get")  # the member admits requests
-        old_writes, received = ask_all("put", "old"), 0
-        while received < 2 * KEYS:
+        expected, old_writes = await count_received() + KEYS, ask_all("put", "old")
+        while await count_received() < expected:
             await asyncio.sleep(0.01)
-            process.stdin.write(b"count\n")
-            received = int(await process.stdout.readline())
         process.send_signal(signal.SIGSTOP)
         await asyncio.gather(asyncio.sleep(QUEUED_SECONDS), old_writes)  # they go to the next owner after the failure
         await ask_all("put", "new")
 
         process.send_signal(signal.SIGCONT)
         await until(lambda: are_at(other.find_member(style).address))
-        await asyncio.sleep(1)  # the other member's notice renews the tenures once more
         process.stdin.write(b"go on\n")
-        right, wrong = zip(*map(json.loads, await ask_all("get")))
-        self.assertEqual(set(right), {None})
-        self.assertIn("old", wrong, "no write has waited in the queue")
+        values, were_late = zip(*map(json.loads, await ask_all("get")))
+        self.assertNotIn("old", values)
+        self.assertIn(True, were_late)
 
     async def test_writes_that_waited_while_their_member_was_failed_leave_no_old_value(self):
         await asyncio.gather(*map(self.check_queued_requests, ("Cluster", "BlockingCluster")))
