@@ -1,5 +1,5 @@
-"""Runs the handlers of BlockingCluster in threads. The thread of a handler also sends the outcome, because each switch
-to another thread costs more than the request itself."""
+"""Runs the handlers of BlockingCluster in threads. The thread of a handler also sends the outcome, which saves a
+switch back to the event loop."""
 
 from __future__ import annotations
 
