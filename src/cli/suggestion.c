@@ -8,30 +8,35 @@
 
 #define NAME_LENGTH_MAX 48u
 
-/* Returns the Levenshtein distance. Both names must be at most NAME_LENGTH_MAX bytes long. */
+/* Swapped neighbours are the likelier slip, since all letters are right: "stauts" is nearer to "status" than to
+ * "stats". */
+enum { SWAP_COST = 2, EDIT_COST = 3 };
+
+/* Returns the optimal string alignment distance. Both names must be at most NAME_LENGTH_MAX bytes long. */
 static unsigned edit_distance(const char *a, const char *b) {
-    unsigned row[NAME_LENGTH_MAX + 1];
-    size_t width = strlen(b);
+    unsigned costs[NAME_LENGTH_MAX + 1][NAME_LENGTH_MAX + 1]; /* from the first i bytes of a to the first j of b */
+    const size_t height = strlen(a), width = strlen(b);
     for (unsigned j = 0; j <= width; j++) {
-        row[j] = j;
+        costs[0][j] = j * EDIT_COST;
     }
-    for (unsigned i = 1; a[i - 1] != '\0'; i++) {
-        unsigned diagonal = row[0];
-        row[0] = i;
+    for (unsigned i = 1; i <= height; i++) {
+        costs[i][0] = i * EDIT_COST;
         for (unsigned j = 1; j <= width; j++) {
-            unsigned above = row[j];
-            unsigned substitution = diagonal + (a[i - 1] != b[j - 1]);
-            unsigned insertion_or_deletion = min_u32(row[j - 1], above) + 1;
-            row[j] = min_u32(substitution, insertion_or_deletion);
-            diagonal = above;
+            const unsigned substitution = costs[i - 1][j - 1] + (a[i - 1] != b[j - 1] ? EDIT_COST : 0);
+            const unsigned insertion_or_deletion = min_u32(costs[i][j - 1], costs[i - 1][j]) + EDIT_COST;
+            costs[i][j] = min_u32(substitution, insertion_or_deletion);
+            const bool is_swap = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+            if (is_swap) {
+                costs[i][j] = min_u32(costs[i][j], costs[i - 2][j - 2] + SWAP_COST);
+            }
         }
     }
-    return row[width];
+    return costs[height][width];
 }
 
 struct suggestion suggestion_for(const char *written) {
-    size_t length = strlen(written);
-    return (struct suggestion){.written = written, .distance = length < 4 ? 1 : 1 + (unsigned)length / 4};
+    const unsigned most_edits = 1 + (unsigned)strlen(written) / 4;
+    return (struct suggestion){.written = written, .distance = most_edits * EDIT_COST};
 }
 
 void suggestion_add(struct suggestion *suggestion, const char *name) {

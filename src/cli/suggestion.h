@@ -7,7 +7,7 @@
 struct suggestion {
     const char *written; /* what the user typed */
     const char *nearest; /* the closest name so far, or NULL if none is close */
-    unsigned distance;   /* maximum edit distance for a better match */
+    unsigned distance;   /* maximum cost of the edits for a better match */
 };
 
 /* Start with the misspelt name, then add every known name. The strings must outlive the suggestion. */
