@@ -1,4 +1,7 @@
 /* `selkie info`: the agent itself. */
+#include "agent/programs/invocation.h"
+#include "agent/settings/handler.h"
+#include "agent/settings/seed_commands.h"
 #include "cli/memory.h"
 #include "cli/table.h"
 #include "commands/commands.h"
@@ -62,6 +65,22 @@ static const char *describe_found(const json_t *seed, char text[100]) {
     return text;
 }
 
+/* Returns a setting without the arguments of its program, which can be secrets: people paste this output into bug
+ * reports. `program` points into the setting, or is NULL. The caller frees the result. */
+static char *hide_arguments(const char *setting, const char *program) {
+    if (program == NULL) {
+        return memory_copy(setting);
+    }
+    struct invocation invocation = invocation_make(program, false);
+    char *text = memory_copy_part(setting, (size_t)(program - setting));
+    memory_append(&text, "", invocation.name);
+    if (strcmp(invocation.name, program) != 0) {
+        memory_append(&text, " ", "...");
+    }
+    invocation_free(&invocation);
+    return text;
+}
+
 /* The title is printed in the first of several rows. */
 static void add_lists(struct table *table, const json_t *agent) {
     size_t i;
@@ -71,11 +90,14 @@ static void add_lists(struct table *table, const json_t *agent) {
         add(table, i == 0 ? "DNS at" : "", json_string_value(address));
     }
     json_array_foreach(json_object_get(agent, "handlers"), i, handler) {
-        add(table, i == 0 ? "handlers" : "", json_string_value(handler));
+        const char *setting = json_is_string(handler) ? json_string_value(handler) : "";
+        char *row = hide_arguments(setting, handler_program(setting));
+        add(table, i == 0 ? "handlers" : "", row);
+        free(row);
     }
     json_array_foreach(json_object_get(agent, "seeds"), i, seed) {
         const char *name = json_text_of(seed, "seed"), *state = describe_seed(seed, text);
-        char *row = memory_copy(name);
+        char *row = hide_arguments(name, seed_command_of(name));
         memory_append(&row, ": ", state);
         memory_append(&row, "", describe_found(seed, found));
         add(table, i == 0 ? "seeds" : "", row);
@@ -212,6 +234,7 @@ const struct command info_command = {
     .description =
         "Shows the state of the local agent, with its handlers and seeds. Agents that show the same view have the\n"
         "same member list. An impaired agent has lost most of its packets, was cut off or kept pausing in the last\n"
-        "minute, so other members take over its services and keys. Its log has the reason.\n",
+        "minute, so other members take over its services and keys. Its log has the reason.\n\n"
+        "Only --json shows the arguments of handlers and of exec: seeds, because they can be secrets.\n",
     .options = &(struct client_options){.json = false},
     .run = show_info};

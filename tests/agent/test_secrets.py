@@ -66,6 +66,16 @@ class Secrets(unittest.TestCase):
         self.assertEqual(re.findall(r'seed="(.*)"', get(agent, "/metrics")), names)
         self.assertEqual([seed["seed"] for seed in agent.json("info")["seeds"]], seeds)
 
+    def test_info_shows_arguments_only_as_json(self):
+        programs = f"{self.usage} --token {SECRET}", f"'{self.usage} {SECRET}'", f"TOKEN={SECRET} {self.usage}"
+        flags = [f"--on=member-left:role=db={program}" for program in programs]
+        agent = self.start(*flags, *(f"--join=exec:{program}" for program in programs))
+        text = agent.run("info")[1]
+        self.assertNotIn(SECRET, text)
+        self.assertIn(f"member-left:role=db={self.usage} ...\n", text)
+        self.assertIn(f"exec:{self.usage} ...: ", text)
+        self.assertEqual(agent.run("info", "--json")[1].count(SECRET), 2 * len(programs))
+
     def test_an_argument_that_is_printed_as_a_host_is_masked(self):
         digits = "918273645546"  # refused without a DNS query
         agent = self.start("--join", f"exec:echo {digits}")

@@ -36,7 +36,7 @@ class SeedCommands(unittest.TestCase):
         self.expect_join(agent)
         self.assertEqual([self.seed(agent)[field] for field in ("seed", "addresses", "error")], [seed, 2, None])
         self.assertIn("exec:cat: found 127.0.0.1:", agent.text())
-        self.assertIn(f"{seed}: ", agent.run("info")[1])
+        self.assertIn("exec:cat ...: ", agent.run("info")[1])
 
     def test_it_runs_again_until_it_works(self):
         agent = self.start("--join", f"exec:cat {self.hosts}")
