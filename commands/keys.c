@@ -212,7 +212,7 @@ static json_t *key_members_query(const struct client_options *options, const cha
     }
     json_decref(members);
     if (*code == EXIT_FAILURE && has_only_credential(options)) {
-        error_prefix(error, "this agent has a credential, and no shared key to rotate; ");
+        error_set(error, "this agent has a credential, and no shared key to rotate: see `selkie credentials`");
     }
     return NULL;
 }

@@ -178,13 +178,14 @@ class Refusals(Case):
         for words, message in (
             (("run", "--one", "backup", "touch", mark), "backup does not run: .* lacks the right job:backup"),
             (("register", "db:5432", "--", "touch", mark), "lacks the right service:db"),
-            (("keys",), "no shared key to rotate; .*lacks the right event:selkie:keys"),
+            (("keys",), "no shared key to rotate"),
         ):
             with self.subTest(words[0]):
                 code, _, err = web.run(*words)
                 self.assertEqual((code, mark.exists()), (1, False), err)
                 self.assertRegex(err, message)
-        self.assertIn("no shared key", voter.run("keys")[2])
+        for action in ((), ("use", "5d1f"), ("remove", "5d1f")):
+            self.assertEqual(voter.run("keys", *action)[2].count("no shared key"), 1, action)
 
 
 if __name__ == "__main__":
