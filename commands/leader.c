@@ -208,6 +208,9 @@ static json_t *raise_term(const struct leader_options *options, int *code, struc
 
 /* `selkie leader --transfer db` is easily typed for `selkie leader db --transfer`. */
 static bool is_successor_an_election(const struct leader_options *options) {
+    if (options->successor == NULL || options->successor[0] == '\0') {
+        return false;
+    }
     const struct leader_options swapped = {.common = options->common, .election = options->successor};
     struct error ignored;
     int code;
@@ -290,6 +293,32 @@ static json_t *transfer(const struct leader_options *options, int *code, struct 
 
 /* ---- The command ---- */
 
+/* Without ELECTION the command means the unnamed election, which most clusters do not have. "There is no leader" would
+ * then be a false alarm, so this replaces the error. */
+static void explain_missing_name(const struct leader_options *options, struct error *error) {
+    struct client_options quick = options->common;
+    struct error ignored;
+    int code;
+    size_t i;
+    const json_t *election;
+    quick.wait_s = 1; /* the first request may have timed out */
+    json_t *response = client_request(&quick, "GET", "/v1/elections", NULL, &code, &ignored);
+    char *names = memory_copy("");
+    bool has_unnamed = false;
+    json_array_foreach(json_object_get(response, "elections"), i, election) {
+        const char *name = json_text_of(election, "name");
+        if (name[0] == '\0') {
+            has_unnamed = true;
+        }
+        memory_append(&names, ", ", name);
+    }
+    if (!has_unnamed && names[0] != '\0') {
+        error_set(error, "name an election, or use --all: the cluster has %s", names);
+    }
+    free(names);
+    json_decref(response);
+}
+
 static int show_leader(const struct leader_options *options, struct error *error) {
     int code;
     json_t *election;
@@ -328,8 +357,14 @@ static int run(void *values, const struct arguments *arguments, struct error *er
     if (has_name && !election_name_check(options->election, strlen(options->election), error)) {
         return EXIT_USAGE;
     }
-    return options->all ? client_show(&options->common, "GET", "/v1/elections", print_elections, error)
-                        : show_leader(options, error);
+    if (options->all) {
+        return client_show(&options->common, "GET", "/v1/elections", print_elections, error);
+    }
+    const int code = show_leader(options, error);
+    if (code == EXIT_FAILURE && !has_name && !is_successor_an_election(options)) {
+        explain_missing_name(options, error);
+    }
+    return code;
 }
 
 const struct command leader_command = {
