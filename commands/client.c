@@ -42,6 +42,11 @@ static const struct setting *settings_of(const struct command *command) {
 /* ---- The command ---- */
 
 static const char *command_name = "";
+static client_completer *completer;
+
+void client_set_completer(client_completer *function) {
+    completer = function;
+}
 
 static bool use_environment(struct client_options *options, struct error *error) {
     const char *socket = getenv("SELKIE_SOCKET");
@@ -79,6 +84,9 @@ int client_main(const struct command *command, int argc, char **argv) {
     int code = EXIT_USAGE;
     command_name = command->name;
     json_set_alloc_funcs(allocate_or_exit, free);
+    if (completer != NULL) {
+        return completer(command, &settings, argc, argv);
+    }
     if (command->options != NULL) {
         signal(SIGPIPE, SIG_DFL); /* `selkie members | head -1` exits silently, as other tools do */
     }

@@ -22,6 +22,11 @@ struct client_options {
  * returns the exit status. If `run` sets an error, it is printed. */
 int client_main(const struct command *command, int argc, char **argv);
 
+/* Makes client_main pass the command line and all flags of the command to this function, instead of running it. */
+typedef int client_completer(const struct command *command, const struct setting_groups *settings, int argc,
+                             char **argv);
+void client_set_completer(client_completer *function);
+
 /* Sends a request to the agent. `body` may be NULL, and is freed. Returns the response, which the caller frees. On
  * error, it returns NULL and sets *code to the exit status. */
 json_t *client_request(const struct client_options *options, const char *method, const char *target, json_t *body,

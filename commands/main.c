@@ -4,10 +4,14 @@
 #include "agent/settings/options.h"
 #include "agent/supervisor/guard.h"
 #include "agent/supervisor/signals.h"
+#include "cli/completion.h"
+#include "commands/client.h"
+#include "commands/complete.h"
 #endif
 #include "cli/engine_config.h"
 #include "cli/error.h"
 #include "cli/help.h"
+#include "cli/manual.h"
 #include "cli/other_program.h"
 #include "cli/standard_streams.h"
 #include "cli/suggestion.h"
@@ -26,20 +30,65 @@ static int start_simulator(const struct command *command, int argc, char **argv)
 static const struct command sim_command = {
     .name = "sim", .summary = "run a simulated cluster, and report the results", .main = start_simulator};
 
-/* In the order of `selkie help`. */
-static const struct command *const commands[] = {
+enum task { TASK_INSPECT, TASK_SERVICES, TASK_AGENT, TASK_COORDINATE, TASK_DIAGNOSE, TASK_SECURE, TASK_TRY };
+
+static const char *const task_titles[] = {
+    [TASK_INSPECT] = "Inspect the cluster",      [TASK_SERVICES] = "Manage the services of this machine",
+    [TASK_AGENT] = "Run and configure an agent", [TASK_COORDINATE] = "Share data and work between members",
+    [TASK_DIAGNOSE] = "Diagnose failures",       [TASK_SECURE] = "Manage keys and credentials",
+    [TASK_TRY] = "Try selkie on one machine",
+};
+
+/* In the order of `selkie help`: the common tasks first, and the common commands first within each task. */
+static const struct {
+    enum task task;
+    const struct command *command;
+} commands[] = {
 #ifdef SELKIE_AGENT
-    &agent_command,    &status_command,    &members_command,      &info_command,        &join_command,
-    &leave_command,    &reload_command,    &validate_command,     &force_leave_command, &tags_command,
-    &services_command, &register_command,  &deregister_command,   &drain_command,       &undrain_command,
-    &report_command,   &event_command,     &query_command,        &kv_command,          &monitor_command,
-    &why_command,      &owner_command,     &leader_command,       &run_command,         &jobs_command,
-    &rtt_command,      &wait_command,      &reachability_command, &stats_command,       &keys_command,
-    &keygen_command,   &authority_command, &credential_command,   &credentials_command, &revoke_command,
-    &demo_command,
+    {TASK_INSPECT, &status_command},
+    {TASK_INSPECT, &members_command},
+    {TASK_INSPECT, &services_command},
+    {TASK_INSPECT, &leader_command},
+    {TASK_INSPECT, &info_command},
+    {TASK_INSPECT, &monitor_command},
+    {TASK_SERVICES, &drain_command},
+    {TASK_SERVICES, &undrain_command},
+    {TASK_SERVICES, &register_command},
+    {TASK_SERVICES, &deregister_command},
+    {TASK_SERVICES, &report_command},
+    {TASK_AGENT, &agent_command},
+    {TASK_AGENT, &join_command},
+    {TASK_AGENT, &wait_command},
+    {TASK_AGENT, &leave_command},
+    {TASK_AGENT, &force_leave_command},
+    {TASK_AGENT, &reload_command},
+    {TASK_AGENT, &validate_command},
+    {TASK_AGENT, &tags_command},
+    {TASK_COORDINATE, &kv_command},
+    {TASK_COORDINATE, &run_command},
+    {TASK_COORDINATE, &jobs_command},
+    {TASK_COORDINATE, &event_command},
+    {TASK_COORDINATE, &query_command},
+    {TASK_COORDINATE, &owner_command},
+    {TASK_DIAGNOSE, &why_command},
+    {TASK_DIAGNOSE, &rtt_command},
+    {TASK_DIAGNOSE, &reachability_command},
+    {TASK_DIAGNOSE, &stats_command},
+    {TASK_SECURE, &keygen_command},
+    {TASK_SECURE, &keys_command},
+    {TASK_SECURE, &authority_command},
+    {TASK_SECURE, &credential_command},
+    {TASK_SECURE, &credentials_command},
+    {TASK_SECURE, &revoke_command},
+    {TASK_TRY, &demo_command},
 #endif
-    &sim_command};
+    {TASK_TRY, &sim_command}};
 enum { COMMAND_COUNT = sizeof commands / sizeof *commands };
+
+#define HELP_SUMMARY "explain a command or topic"
+#define VERSION_SUMMARY "print the version"
+#define SETTINGS_SUMMARY "the settings of the agent, as lines of its configuration file"
+#define ENGINE_SUMMARY "the settings of the SWIM protocol, for `selkie sim --set`"
 
 /* ---- Help ---- */
 
@@ -48,24 +97,29 @@ static void print_row(FILE *out, const char *name, const char *text) {
 }
 
 static void print_commands(FILE *out) {
-    fprintf(out, "usage: selkie COMMAND [...]\n\n");
+    fprintf(out, "usage: selkie COMMAND [...]\n");
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        print_row(out, commands[i]->name, commands[i]->summary);
+        if (i == 0 || commands[i].task != commands[i - 1].task) {
+            fprintf(out, "\n%s\n", task_titles[commands[i].task]);
+        }
+        print_row(out, commands[i].command->name, commands[i].command->summary);
     }
-    print_row(out, "help [TOPIC]", "explain a command or topic");
-    print_row(out, "version", "print the version");
-    fprintf(out, "\nTopics besides the commands:\n\n");
+    fprintf(out, "\nGet help\n");
+    print_row(out, "help [TOPIC]", HELP_SUMMARY);
+    print_row(out, "version", VERSION_SUMMARY);
+    fprintf(out, "\nTopics besides the commands\n");
 #ifdef SELKIE_AGENT
-    print_row(out, "settings", "the settings of the agent, as lines of its configuration file");
+    print_row(out, "settings", SETTINGS_SUMMARY);
 #endif
-    print_row(out, "engine", "the settings of the SWIM protocol, for `selkie sim --set`");
+    print_row(out, "engine", ENGINE_SUMMARY);
+    fprintf(out, "\nThe manual begins at %s/docs/README.md\n", manual_directory());
 }
 
 /* NULL: there is none. */
 static const struct command *find(const char *name) {
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        if (strcmp(commands[i]->name, name) == 0) {
-            return commands[i];
+        if (strcmp(commands[i].command->name, name) == 0) {
+            return commands[i].command;
         }
     }
     return NULL;
@@ -76,7 +130,7 @@ static int refuse(const char *name, const char *kind, const char *const *others)
     struct error error;
     struct suggestion suggestion = suggestion_for(name);
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        suggestion_add(&suggestion, commands[i]->name);
+        suggestion_add(&suggestion, commands[i].command->name);
     }
     for (; *others != NULL; others++) {
         suggestion_add(&suggestion, *others);
@@ -115,6 +169,46 @@ static int help(int argc, char **argv) {
                            : refuse(argv[1], "topic", topics);
 }
 
+/* ---- Completion ---- */
+
+#ifdef SELKIE_AGENT
+static void offer_commands(const struct completion *completion) {
+    for (size_t i = 0; i < COMMAND_COUNT; i++) {
+        completion_offer(completion, commands[i].command->name, commands[i].command->summary);
+    }
+}
+
+/* The arguments are "--complete WORD...". */
+static int complete(int argc, char **argv) {
+    const struct completion last = {.word = argv[argc - 1], .typed = argv[argc - 1]};
+    if (argc == 2) {
+        offer_commands(&last);
+        completion_offer(&last, "help", HELP_SUMMARY);
+        completion_offer(&last, "version", VERSION_SUMMARY);
+        return EXIT_SUCCESS;
+    }
+    if (argc == 3 && strcmp(argv[1], "help") == 0) {
+        offer_commands(&last);
+        completion_offer(&last, "settings", SETTINGS_SUMMARY);
+        completion_offer(&last, "engine", ENGINE_SUMMARY);
+        return EXIT_SUCCESS;
+    }
+    const struct command *command = find(argv[1]);
+    if (command == NULL) {
+        return EXIT_SUCCESS;
+    }
+    /* Only a command's `main` knows all its flags. It takes "NAME --complete WORD...". */
+    char *flag = argv[0];
+    argv[0] = argv[1];
+    argv[1] = flag;
+    if (command == &agent_command || command == &validate_command) {
+        return complete_command(command, &agent_settings, argc, argv);
+    }
+    client_set_completer(complete_command);
+    return command->main(command, argc, argv);
+}
+#endif
+
 /* ---- The command line ---- */
 
 static int version(int argc, char **argv) {
@@ -132,6 +226,11 @@ static int run(int argc, char **argv) {
         print_commands(stderr);
         return EXIT_USAGE;
     }
+#ifdef SELKIE_AGENT
+    if (completion_is_requested(argc, argv)) {
+        return complete(argc - 1, argv + 1);
+    }
+#endif
     const char *name = argv[1];
     if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0) {
         return help(argc - 1, argv + 1);

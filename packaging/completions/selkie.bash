@@ -1,16 +1,59 @@
-# Completes commands and flags of selkie for bash, as `selkie help` lists them.
-_selkie() {
-    local word=${COMP_WORDS[COMP_CWORD]} command=${COMP_WORDS[1]} choices
-    if [ "$COMP_CWORD" -eq 1 ]; then
-        choices=$(selkie help | sed -n '/^Topics/q; s/^  \([a-z-]*\) .*/\1/p')
-    elif [ "$COMP_CWORD" -eq 2 ] && [ "$command" = help ]; then
-        choices=$(selkie help | sed -n 's/^  \([a-z-]*\) .*/\1/p')
-    elif [ "${word#-}" != "$word" ]; then
-        choices=$(selkie help "$command" 2>/dev/null | sed -n 's/^  \(--[a-z-]*\).*/\1/p')
-    elif [ "$COMP_CWORD" -eq 2 ] && [[ $command =~ ^(tags|keys|kv|authority|credential)$ ]]; then
-        choices=$(selkie help "$command" | sed -n 's/^  \([a-z]*\) .*/\1/p')
-    fi
-    # shellcheck disable=SC2207 # no choice has spaces
-    COMPREPLY=($(compgen -W "$choices" -- "$word"))
+# Completes the arguments of selkie for bash. `selkie --complete WORD...` prints the choices.
+#
+# Other members choose the names, so a choice is never expanded: no `compgen -W`, and no `eval`.
+
+# Splits a command line into `words`, without their quotes. Sets `quote` to the quote that is open at the end, and
+# `redirects` if the line has < or >. COMP_WORDS would keep the quotes, and split "--name=web" and "web:80".
+_selkie_split() {
+    local line=$1 word='' in_word='' character i
+    words=() quote='' redirects=''
+    for ((i = 0; i < ${#line}; i++)); do
+        character=${line:i:1}
+        case $quote$character in
+        [[:space:]])
+            [[ $in_word ]] && words+=("$word")
+            word='' in_word=''
+            continue
+            ;;
+        \< | \>) redirects=yes ;;
+        \' | \") quote=$character ;;
+        \'\' | \"\") quote='' ;;
+        \\) word+=${line:(++i):1} ;;
+        \"\\)
+            [[ ${line:i+1:1} == [\"\\\$\`] ]] && character=${line:(++i):1}
+            word+=$character
+            ;;
+        *) word+=$character ;;
+        esac
+        in_word=yes
+    done
+    words+=("$word")
 }
-complete -o default -F _selkie selkie
+
+_selkie() {
+    local line=${COMP_LINE:0:COMP_POINT} words quote redirects choices choice kept
+    COMPREPLY=()
+    _selkie_split "$line"
+    if [[ $redirects ]] || ! choices=$(command selkie --complete "${words[@]:1}" 2>/dev/null); then
+        compopt -o default
+        return
+    fi
+
+    # Readline replaces only $2: what follows the last `=`, `:` or open quote.
+    _selkie_split "${line%"$2"}"
+    kept=${words[${#words[@]} - 1]}
+    while IFS=$'\t' read -r choice _; do
+        [[ $choice ]] || continue
+        [[ $choice == */ ]] && compopt -o nospace
+        choice=${choice:${#kept}}
+        # Readline adds and removes quotes at the ends of a choice, so inside quotes nothing can be escaped safely.
+        case $quote in
+        \') [[ $choice == *\'* ]] && continue ;;
+        \") [[ $choice == *[\"\\\$\`!]* ]] && continue ;;
+        *) [[ $choice ]] && printf -v choice %q "$choice" ;;
+        esac
+        COMPREPLY+=("$choice")
+    done <<<"$choices"
+}
+
+complete -F _selkie selkie

@@ -1,90 +1,221 @@
-"""Shells complete the commands and flags that there are."""
+"""Shells complete commands, flags, and the names that the agent knows. network/slow_completions has 1,000 members."""
 
+import contextlib
 import os
-import pty
-import select
-import shutil
+import re
 import signal
-import subprocess
-import tempfile
+import time
 import unittest
 
-from _agents import DEADLINE, _selkie
+import _agents
+from _agents import _selkie, request, until
+from _shells import Shell
 
-FILES = _selkie.SOURCE / "packaging/completions"
-ENVIRONMENT = {**os.environ, "PATH": f"{_selkie.BUILD}:{os.environ['PATH']}", "TERM": "dumb"}
-ENVIRONMENT["ASAN_OPTIONS"] = "detect_leaks=0"  # LeakSanitizer sometimes hangs below a zsh that completes
-
-# What is typed, what has to be among the choices, and what must not.
-CASES = [
-    ("selkie ", ["agent", "members", "sim"], ["settings"]),
-    ("selkie me", ["members"], ["agent"]),
-    ("selkie help se", ["settings"], ["members"]),
-    ("selkie help force", ["force-leave"], ["members"]),
-    ("selkie tags ", ["list", "get", "set", "delete"], ["members", "agent"]),
-    ("selkie keys ", ["list", "install", "use", "remove"], ["members", "agent"]),
-    ("selkie kv ", ["set", "get", "delete", "list", "watch", "export", "import", "merge"], ["members", "agent"]),
-    ("selkie authority ", ["new", "public"], ["members", "install"]),
-    ("selkie credential ", ["new", "install"], ["members", "public"]),
-    ("selkie revoke --", ["--keep", "--import"], ["--allow"]),
-    ("selkie force", ["force-leave"], ["members"]),
-    ("selkie members --", ["--watch", "--json", "--status"], ["--bind"]),
-    ("selkie agent --adv", ["--advertise"], ["--bind"]),
+FILES = "a file name"
+MEMBER = "it's $(touch ran)"
+AWKWARD = [
+    "two words",
+    "it's",
+    'say "yes"',
+    "'';touch ran;'",
+    "$(touch ran)",
+    "`touch ran`",
+    "; touch ran",
+    ">ran",
+    "$HOME",
+    "~",
+    "*",
+    "!!",
+    "{a,b}",
+    "back\\slash",
+    "a:b=c@d",
+    "#größe",
 ]
+KEYS = ["flags/checkout", "flags/search/on", "motd", "-dash", *(f"{i:02}{key}" for i, key in enumerate(AWKWARD))]
+KEYS += [f"only{i:02}/{key}" for i, key in enumerate(AWKWARD)] + ["$(touch ran)"]
 
 
-def run(*command):
-    return subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, timeout=DEADLINE).stdout
+def setUpModule():
+    global agents, agent
+    agents = unittest.enterModuleContext(_agents.Agents())
+    flags = "--profile", "local", "--election", "db quorum=1", "--election", "cron quorum=1"
+    agent = agents.start(*flags, "--name", "web-1", "--service", "web:80", "--service", "web:81")
+    agents.start("--profile", "local", "--name", MEMBER, "--service", "cache:6379", join=agent)
+    gone = agents.start("--profile", "local", "--name", "gone", join=agent)
+    until(lambda: {member["name"] for member in agent.json("members")["members"]} == {"web-1", MEMBER, "gone"}, agent)
+    gone.signal(signal.SIGKILL)
+    until(lambda: sorted(agent.members().values()) == ["alive", "alive", "failed"], agent)
+    for key in KEYS:
+        assert request(agent, "POST", "kv/set", {"key": key, "value": "secret"})[0] == 200, key
+    agent.run("run", "--one", "backup", "--service", "web", "true")
+    until(lambda: request(agent, "GET", "jobs")[1]["jobs"], agent)
 
 
-class Completions(unittest.TestCase):
-    def setUp(self):
-        ENVIRONMENT["HOME"] = self.enterContext(tempfile.TemporaryDirectory())  # shells write there
+def choices(line, socket=None):
+    """For a line without quotes."""
+    environment = {**os.environ, "SELKIE_SOCKET": str(socket or agent.socket)}
+    code, out, err = _selkie.run("--complete", *line.split(" "), env=environment)
+    assert code in (0, 1) and not err, (line, code, err)
+    return FILES if code == 1 else {choice.split("\t")[0] for choice in out.splitlines()}
 
-    def check(self, complete):
-        for typed, wanted, others in CASES:
-            choices = complete(typed)
-            self.assertEqual([choice for choice in wanted if choice not in choices], [], typed)
-            self.assertEqual([choice for choice in others if choice in choices], [], typed)
 
-    def test_bash(self):
-        def complete(typed):
-            words = typed.split(" ")
-            script = f"source {FILES}/selkie.bash; COMP_WORDS=({' '.join(word or repr('') for word in words)}); "
-            return run("bash", "-c", f'{script}COMP_CWORD={len(words) - 1}; _selkie; echo "${{COMPREPLY[@]}}"').split()
+class Choices(unittest.TestCase):
+    def check(self, cases):
+        for line, wanted in cases:
+            with self.subTest(line):
+                if wanted and wanted != FILES:  # a busy machine can exceed the half second
+                    until(lambda: choices(line), agent)
+                self.assertEqual(choices(line), wanted or set())
 
-        self.check(complete)
+    def test_commands_and_their_flags_are_those_of_the_help(self):
+        commands, _, topics = _selkie.run("help")[1].partition("\nTopics")
+        commands, topics = (set(re.findall(r"(?m)^  ([a-z-]+)", text)) for text in (commands, topics))
+        self.assertEqual(choices(""), commands)
+        commands -= {"help", "version"}
+        self.assertEqual(choices("help "), commands | topics)
+        for command in commands:
+            flags = set(re.findall(r"(?m)^  (--[a-z-]+)", _selkie.run("help", command)[1]))
+            self.assertEqual(choices(f"{command} --"), flags, command)
 
-    @unittest.skipUnless(shutil.which("fish"), "there is no fish")
-    def test_fish(self):
-        def complete(typed):
-            lines = run("fish", "--no-config", "-c", f"source {FILES}/selkie.fish; complete -C '{typed}'").splitlines()
-            return [line.split("\t")[0] for line in lines]
+    def test_actions_and_fixed_values(self):
+        self.check([
+            ("tags ", {"list", "get", "set", "delete"}),
+            ("keys --force ", {"list", "install", "use", "remove"}),
+            ("kv e", {"export", "endorse"}),
+            ("authority ", {"new", "public"}),
+            ("credential ", {"new", "install"}),
+            ("jobs ", {"forget"}),
+            ("agent --profile ", {"lan", "wan", "local"}),
+            ("validate --log-format=", {"--log-format=text", "--log-format=json"}),
+            ("members --stat f", {"failed"}),
+            ("register web:80 --check-verify-tls ", {"yes", "no"}),
+            ("report web ", {"passing", "warning", "failing"}),
+            ("sim --preset wa", {"wan", "wan-plain"}),
+            ("monitor log member-f", {"member-failed", "member-forgotten"}),
+        ])
 
-        self.check(complete)
+    def test_fixed_values_are_accepted_by_their_commands(self):
+        for line in ("members --status", "services --state", "monitor --last 1", "validate --kv"):
+            self.assertTrue(choices(f"{line} "), line)
+            for choice in choices(f"{line} "):
+                code, _, err = agent.run(*line.split(), choice)
+                self.assertEqual(code, 0, err)
 
-    @unittest.skipUnless(shutil.which("zsh"), "there is no zsh")
-    def test_zsh(self):
-        """It completes only on a terminal, and once it has printed its prompt."""
-        process, terminal = pty.fork()
-        if process == 0:
-            os.execvpe("zsh", ["zsh", "-f"], {**ENVIRONMENT, "PS1": "ready> "})
-        self.addCleanup(os.close, terminal)
-        self.addCleanup(os.waitpid, process, 0)
-        self.addCleanup(os.kill, process, signal.SIGKILL)
+    def test_names_come_from_the_agent(self):
+        live, services = {"web-1", MEMBER}, {"web", "cache"}
+        self.check([
+            *((line, live | {"gone"}) for line in ("why ", "members --name ", "services --member ", "wait --name ")),
+            *((line, live) for line in ("rtt web-1 ", "rtt --from ", "leader db --transfer ", "query --name ")),
+            ("revoke g", {"gone"}),
+            ("force-leave g", {"gone"}),
+            ("force-leave w", None),
+            *((line, services) for line in ("services --name ", "deregister ", "wait --service ")),
+            *((line, services) for line in ("run --service ", "owner --service ")),
+            *((line, {"web"}) for line in ("drain ", "undrain --timeout 1s ", "report ")),
+            *((line, {"db", "cron"}) for line in ("leader ", "run --leader ")),
+            *((line, {"backup"}) for line in ("jobs forget ", "run --one ", "owner --job ")),
+            ("why web-1 ", None),
+            ("why --nonsense ", None),
+            ("nonsense ", None),
+        ])
 
-        def read_until(mark):
-            text = ""
-            while mark not in text:
-                self.assertTrue(select.select([terminal], [], [], DEADLINE)[0], f"no {mark!r} in {text!r}")
-                text += os.read(terminal, 65536).decode(errors="replace")
-            return text
+    def test_keys_are_completed_up_to_a_slash_and_values_never(self):
+        self.check([
+            *((f"kv {action} f", {"flags/"}) for action in ("set", "get", "delete", "list", "watch", "export")),
+            ("kv get flags/", {"flags/checkout", "flags/search/"}),
+            ("kv set motd ", None),
+            ("kv set motd s", None),
+            ("kv get motd ", None),
+        ])
 
-        read_until("ready> ")
-        os.write(terminal, f"fpath=({FILES} $fpath); autoload -U compinit; compinit -u -D; PS1='do''ne> '\n".encode())
-        read_until("done> ")
-        os.write(terminal, b"selkie memb\t; echo en''d\n")
-        self.assertIn("selkie members", read_until("end"))
+    def test_a_name_that_would_be_a_flag_is_offered_only_after_two_dashes(self):
+        self.assertNotIn("-dash", until(lambda: choices("kv get "), agent))
+        self.check([("kv get -- -", {"-dash"})])
+
+    def test_a_name_with_control_characters_is_not_offered(self):
+        self.assertEqual(request(agent, "POST", "kv/set", {"key": "mo\u202ereversed", "value": ""})[0], 200)
+        self.check([("kv get mo", {"motd"})])
+
+    def test_paths_are_left_to_the_shell(self):
+        lines = "agent --key ", "validate ", "keys install ", "kv import --replace p ", "revoke --import ", "sim "
+        self.check([(line, FILES) for line in (*lines, "why --socket ", "run --one backup ./program --", "register ")])
+
+    def test_the_socket_of_the_command_line_comes_before_that_of_the_environment(self):
+        line = f"why --socket {agent.socket} w"
+        self.assertEqual(until(lambda: choices(line, socket="/nowhere"), agent), {"web-1"})
+
+
+class InBash(unittest.TestCase):
+    SHELL = "bash"
+
+    def start(self, socket):
+        self.folder = agents.folder / self.id()
+        self.folder.mkdir()
+        (self.folder / "web.key").touch()
+        self.shell = self.enterContext(contextlib.closing(Shell(self.SHELL, self.folder, socket)))
+
+    def check(self, keys, *wanted):
+        """Tries again, because a busy machine can exceed the half second."""
+        with self.subTest(keys):
+            for _ in range(5):
+                found = self.shell.arguments_after(keys)
+                if found == list(wanted):
+                    break
+            self.assertEqual(found, list(wanted), self.shell.output)
+
+    def test_tab_completes_commands_flags_names_and_files(self):
+        self.start(agent.socket)
+        self.check("memb\t--stat\tfa\t", "members", "--status", "failed")
+        self.check("members --status=fa\t", "members", "--status=failed")
+        self.check("why we\t", "why", "web-1")
+        self.check("kv ge\tfl\tse\t\t", "kv", "get", "flags/search/on")
+        self.check("kv set motd we\t", "kv", "set", "motd", "we")
+        self.check("agent --key we\t", "agent", "--key", "web.key")
+        self.check("agent --key=we\t", "agent", "--key=web.key")
+        self.check("kv set motd - <we\t", "kv", "set", "motd", "-")
+
+    def test_awkward_names_stay_text(self):
+        self.start(agent.socket)
+        self.check("why it\t", "why", MEMBER)
+        self.check("members --name=it\t", "members", f"--name={MEMBER}")
+        self.check("kv get \\$\t", "kv", "get", "$(touch ran)")
+        for i, key in enumerate(AWKWARD):
+            self.check(f"kv get {i:02}\t", "kv", "get", f"{i:02}{key}")
+            self.check(f"kv get only{i:02}/\t", "kv", "get", f"only{i:02}/{key}")
+        self.assertFalse((self.folder / "ran").exists())
+
+    def test_what_was_typed_may_have_quotes(self):
+        self.start(agent.socket)
+        self.check("kv get 00two\\ w\t", "kv", "get", "00two words")
+        self.check("kv get '00two w\t", "kv", "get", "00two words")
+        self.check('kv get "01it\t', "kv", "get", "01it's")
+        self.check("kv 'get' '04$(t\t", "kv", "get", "04$(touch ran)")
+        self.check("kv get 14a:b=\t", "kv", "get", "14a:b=c@d")
+        self.check("kv get 14a:b=c@\t", "kv", "get", "14a:b=c@d")
+        self.assertFalse((self.folder / "ran").exists())
+
+    def test_without_an_agent_nothing_is_completed_or_printed(self):
+        self.start(agents.folder / "none.sock")
+        self.check("why we\t", "why", "we")
+        self.assertNotIn("agent", self.shell.output)
+        self.check("members --status fa\t", "members", "--status", "failed")
+
+    def test_a_stopped_agent_does_not_block_the_shell(self):
+        stopped = self.enterContext(_agents.Agents()).start()
+        stopped.signal(signal.SIGSTOP)
+        self.start(stopped.socket)
+        began = time.monotonic()
+        self.check("why we\t", "why", "we")
+        self.assertLess(time.monotonic() - began, 10)  # a command waits for 15 s
+        self.assertNotRegex(self.shell.output, "(?i)alarm|respond")
+
+
+class InZsh(InBash):
+    SHELL = "zsh"
+
+
+class InFish(InBash):
+    SHELL = "fish"
 
 
 if __name__ == "__main__":
