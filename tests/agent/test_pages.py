@@ -13,14 +13,28 @@ MANUAL = [_selkie.SOURCE / "README.md", *sorted(_selkie.SOURCE.glob("docs/*.md")
 
 
 class Pages(unittest.TestCase):
-    def test_each_command_has_a_manual_page_with_its_flags(self):
+    def test_each_command_has_a_manual_page_with_its_flags_and_an_example(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run([_selkie.SOURCE / "scripts/manual-pages", "--without-sim", _selkie.SELKIE, folder], check=True)
         for command in set(COMMANDS) - {"sim", "help", "version"}:
             self.assertIn(f".Xr selkie-{command} 1", (folder / "selkie.1").read_text())
             page = (folder / f"selkie-{command}.1").read_text()
+            examples = page.partition(".Sh EXAMPLES\n")[2].partition("\n.Sh ")[0]
+            self.assertIn(f"selkie {command}", examples, "network/slow_man_pages runs the examples")
             for flag in re.findall(r"^  -(-[a-z-]+)", _selkie.run("help", command)[1], re.M):
                 self.assertRegex(page, rf"(?m)^\.It Fl {flag}( |$)", command)
+
+    def test_the_help_lists_each_command_once_in_short_groups_and_begins_with_status(self):
+        groups = _selkie.run("help")[1].partition("\nTopics")[0].split("\n\n")[1:]
+        for group in groups:
+            self.assertRegex(group.rstrip("\n"), r"\A[A-Z].*(\n  [a-z].*){2,8}\Z")
+        self.assertEqual((COMMANDS[0], len(COMMANDS)), ("status", len(set(COMMANDS))))
+
+    def test_a_command_with_two_letters_swapped_is_suggested(self):
+        for command in ("status", "stats", "credential", "credentials", "drain", "keys", "join", "run"):
+            for i in range(len(command) - 1):
+                typed = command[:i] + command[i + 1] + command[i] + command[i + 2 :]
+                self.assertIn(f"did you mean {command}?", _selkie.run(typed)[2])
 
     def test_the_page_of_settings_is_current(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
