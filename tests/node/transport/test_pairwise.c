@@ -297,6 +297,21 @@ static void a_seed_can_have_another_address(void **state) {
     assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
 }
 
+/* A member whose routes have changed pings others, to learn whether they answer it there.
+ * Rules: P40.12 */
+static void a_member_that_sends_from_another_address_is_answered_at_its_own(void **state) {
+    const struct selkie_inet other_source = network_address("192.0.2.1:7946");
+    (void)state;
+    assert_int_equal(ping(A, B), 1);
+    dropped_kind = IN_SESSION;
+    assert_int_equal(ping(A, B), 0);
+    dropped_kind = 0;
+    const struct datagram who = seen[A][IN_SESSION].last;
+    inject(&other_source, B, who.bytes, who.size);
+    assert_int_equal(run_and_count(A, SELKIE_MS(50)), 1);
+    assert_int_equal(seen[B][GATED_RESET].count, 0);
+}
+
 /* Rules: P40.17 */
 static void a_packet_that_names_another_source_is_dropped(void **state) {
     unsigned char packet[PAYLOAD_MAX];
@@ -465,6 +480,7 @@ int main(void) {
         WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
         WITH_MEMBERS(silence_renews_a_session),
         WITH_MEMBERS(a_seed_can_have_another_address),
+        WITH_MEMBERS(a_member_that_sends_from_another_address_is_answered_at_its_own),
         WITH_MEMBERS(a_packet_that_names_another_source_is_dropped),
         WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
         WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),

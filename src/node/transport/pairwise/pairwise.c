@@ -348,11 +348,16 @@ static bool open_in_session(selkie_node *node, const struct selkie_inet *from, c
     selkie_get_u32(&(struct selkie_reader){opened->buffer, PAIRWISE_DIGEST_SIZE, false}, &opened->digest);
     opened->payload = opened->buffer + PAIRWISE_DIGEST_SIZE;
     opened->size = size - PAIRWISE_OVERHEAD;
-    if (opened->size > 0 && opened->payload[0] == PAYLOAD_WHO && !pairwise_session_has_source(session, from)) {
-        send_reset(node, from, head.id, head.counter, size); /* our Me needs a session at this new source address */
+    if (opened->size == 0) {
         return false;
     }
-    return opened->size > 0 && admit_payload(node, session, opened);
+    /* Our Me goes to the session's address. Unless the peer advertises that, a NAT may have given it up. */
+    const bool may_be_unreachable = !session->is_direct && !pairwise_session_has_source(session, from);
+    if (opened->payload[0] == PAYLOAD_WHO && may_be_unreachable) {
+        send_reset(node, from, head.id, head.counter, size);
+        return false;
+    }
+    return admit_payload(node, session, opened);
 }
 
 bool pairwise_open(selkie_node *node, const struct selkie_inet *from, const unsigned char *datagram, size_t size,
