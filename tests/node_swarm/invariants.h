@@ -51,6 +51,8 @@
     X(OWNERS_STABLE, "owners-stable", TOPIC_MEMBERS | TOPIC_TAGS)                                                      \
     X(OWNERS_IMPAIRED, "owners-impaired", TOPIC_MEMBERS | TOPIC_TAGS)                                                  \
     X(OWNERS_JOBS, "owners-jobs", TOPIC_MEMBERS | TOPIC_TAGS)                                                          \
+    X(TENURE_OWNER, "tenure-owner", TOPIC_MEMBERS | TOPIC_TAGS)                                                        \
+    X(TENURE_FAILED, "tenure-failed", TOPIC_MEMBERS | TOPIC_LOG)                                                       \
     X(KV_INTACT, "kv-intact", TOPIC_KV)                                                                                \
     X(KV_FINAL, "kv-final", TOPIC_KV)                                                                                  \
     X(KV_ORDER, "kv-order", TOPIC_KV)                                                                                  \

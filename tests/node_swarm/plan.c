@@ -170,6 +170,9 @@ void plan_print(const struct plan *plan) {
         if ((plan->machines_on_second_network & bit(i)) != 0) {
             puts("     it advertises its address on the second network");
         }
+        if (serving_owns_among(plan, i) != NULL) {
+            printf("     its owns_among is \"%s\"\n", serving_owns_among(plan, i));
+        }
         if (plan_failed_after_us(plan, i) != plan->failed_after_us) {
             printf("     its own failed_after is %.0f s\n", seconds(plan_failed_after_us(plan, i)));
         }

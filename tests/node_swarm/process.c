@@ -172,6 +172,7 @@ static void on_request(void *ctx, const struct selkie_node_message *request) {
     struct process *process = ctx;
     process->notifications++;
     if (!rights_on_message(process, request) && requests_on_request(process, request)) {
+        tenure_on_request(process, request);
         serving_handle_request(process, request);
     }
 }
@@ -189,6 +190,10 @@ static void on_cancelled(void *ctx, uint64_t request) {
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     messages_on_state(ctx, state);
+}
+
+static void on_owners_changed(void *ctx) {
+    tenure_check_process(ctx);
 }
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
@@ -235,6 +240,7 @@ static void on_left(void *ctx, bool heard) {
 
 static struct selkie_host host_of(struct process *process) {
     const struct machine_plan *plan = process->machine->plan;
+    const bool keeps_state = serving_owns_among(process->world->plan, process->machine->index) != NULL;
     return (struct selkie_host){.struct_size = sizeof(struct selkie_host),
                                 .ctx = process,
                                 .now = read_clock,
@@ -257,6 +263,7 @@ static struct selkie_host host_of(struct process *process) {
                                 .response = on_response,
                                 .cancelled = on_cancelled,
                                 .state_changed = on_state_changed,
+                                .owners_changed = keeps_state ? on_owners_changed : NULL,
                                 .left = on_left,
                                 .query = rights_on_query,
                                 .replied = rights_on_reply,
@@ -311,6 +318,7 @@ static int create_node(struct process *process) {
         .message_timeout_us = plan->message_timeout_us,
         .max_deliveries = plan->max_deliveries,
         .runs_jobs = machine->plan->role == ROLE_AGENT,
+        .owns_among = serving_owns_among(plan, machine->index),
         .kv_size = machine->plan->kv_size,
         .credential = operator_credential(machine, credential),
         .revocations = machine->trust.authorities != 0 ? revocations_file(process->world, machine) : NULL};

@@ -8,6 +8,7 @@
 #include "check_memory.h"
 #include "check_messages.h"
 #include "check_replay.h"
+#include "check_tenure.h"
 #include "node_swarm/credentials/check_revocations.h"
 #include "node_swarm/credentials/check_rights.h"
 #include "node_swarm/kv/check_store.h"
@@ -40,6 +41,7 @@ struct process {
     struct leader_view leader;
     struct member_view members;
     struct message_view messages;
+    struct tenure_view tenure;
     struct kv_view kv;
     struct revocation_view revocations;
     struct rights_view rights;

@@ -52,6 +52,12 @@ static void sample_nodes(struct world *world, const struct action *action) {
         FOR_EACH_PROCESS(world, process) {
             leader_check_idle_process(process);
         }
+        FOR_EACH_PROCESS(world, process) {
+            if (process_is_responsive(process)) {
+                tenure_check_process(process);
+                process_after_call(process);
+            }
+        }
         owners_check(world);
         requests_check_deadlines(world);
         events_sample_isolation(world, SAMPLE_EVERY_US);
@@ -77,6 +83,7 @@ static bool has_settled(struct world *world) {
     leader_check_settled(world);
     messages_check_settled(world);
     requests_check_settled(world);
+    tenure_check_settled(world);
     events_check_settled(world);
     kv_check_settled(world);
     revocations_check_settled(world);

@@ -22,6 +22,11 @@ void serving_draw(struct plan *plan) {
     serving->reject_percent = draw_of_four(&draw, 0, 0, 10, 70);
     serving->stall_percent = draw_of_four(&draw, 0, 0, 2, 6);
     serving->owner_ids = draw_of_four(&draw, 0, 0, MACHINES_MAX, 3);
+    serving->filter = draw_below(&draw, WORKLOAD_FILTERS);
+    const unsigned percent = serving->request_every_us != 0 ? draw_of_four(&draw, 0, 60, 80, 100) : 0;
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        serving->keeping_state |= draw_chance(&draw, percent) ? bit(i) : 0;
+    }
 }
 
 void serving_print(const struct plan *plan) {
@@ -29,6 +34,14 @@ void serving_print(const struct plan *plan) {
     printf("requests every %.3f s, answered within %.3f s; %u%% rejections, %u%% stalls, %u owner IDs\n",
            seconds(serving->request_every_us), seconds(serving->respond_within_us), serving->reject_percent,
            serving->stall_percent, serving->owner_ids);
+}
+
+const char *serving_owns_among(const struct plan *plan, unsigned machine) {
+    if ((plan->serving.keeping_state & bit(machine)) == 0 || plan->machines[machine].role != ROLE_RECEIVER) {
+        return NULL;
+    }
+    const char *among = workload_among(plan->serving.filter);
+    return among != NULL ? among : "";
 }
 
 const char *serving_owner_id(const struct world *world, const struct machine *machine) {
@@ -88,6 +101,9 @@ static struct request draw_request(struct world *world, uint32_t size_max) {
     struct draw *draw = &world->serving_draw;
     struct request request = {.is_for_owner = draw_chance(draw, 60)};
     request.key = draw_below(draw, KEY_COUNT);
+    while (world->plan->serving.keeping_state != 0 && request.key % WORKLOAD_FILTERS != world->plan->serving.filter) {
+        request.key = draw_below(draw, KEY_COUNT);
+    }
     request.address = world->machines[draw_below(draw, world->plan->machine_count)].address;
     request.size = draw_below(draw, draw_chance(draw, 5) ? size_max : 17);
     request.response_size = draw_below(draw, draw_chance(draw, 5) ? size_max + 1 : 17);

@@ -13,6 +13,8 @@ struct serving_plan {
     unsigned reject_percent; /* of messages and requests */
     unsigned stall_percent;  /* of the turns to make a request */
     unsigned owner_ids;      /* how many there are; with fewer than machines, some share one. 0: none */
+    uint64_t keeping_state;  /* the set of machines whose programs set owns_among, if they take requests */
+    uint32_t filter;         /* if there are any, all requests for keys have the filter of this key */
 };
 
 void serving_draw(struct plan *plan);
@@ -20,6 +22,9 @@ void serving_print(const struct plan *plan);
 
 /* Returns the value of a machine's tag `owner-id`, or NULL. */
 const char *serving_owner_id(const struct world *world, const struct machine *machine);
+
+/* Returns a machine's option owns_among, or NULL. */
+const char *serving_owns_among(const struct plan *plan, unsigned machine);
 
 /* Schedules the requests and the stalls, which end with the faults. */
 void serving_start(struct world *world);

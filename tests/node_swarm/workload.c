@@ -13,7 +13,7 @@
 enum { FLOOD_MESSAGES_MAX = 8000, FLOOD_BYTES_MAX = 3 << 20, FLOOD_EVENTS_MAX = 400 };
 
 const char *workload_among(uint32_t key) {
-    static const char *const among[] = {NULL, "role=cache", "service=web"};
+    static const char *const among[WORKLOAD_FILTERS] = {NULL, "role=cache", "service=web"};
     return among[key % COUNT_OF(among)];
 }
 

@@ -26,6 +26,8 @@ bool workload_flood_events(struct process *sender);
 /* Sends a message to the owner of a key that crashes every process that handles it. */
 bool workload_send_poison(struct process *sender);
 
+enum { WORKLOAD_FILTERS = 3 };
+
 /* Returns the argument `among` that goes with a key. */
 const char *workload_among(uint32_t key);
 
