@@ -9,6 +9,7 @@ FRAME, RECEIPT, ASK, RESPOND, CANCEL, SEND, STALL, RUN = range(8)
 MESSAGE, REQUEST, CANCELLATION, RESPONSE = range(4)
 IN_ANSWERS, WITH_OPEN_ID = 4, 8
 SECOND_NODE = 8
+NOTICE, LEAVING = 2, 3  # the numbers of a control frame and of a response
 
 
 def frame(kind: int, body: bytes, number: int = 0) -> bytes:
@@ -31,6 +32,13 @@ def frames() -> Iterator[tuple[str, bytes]]:
     yield "invalid-requests", invalid + frame(REQUEST, b"n" * 30 + b"\0") + frame(CANCELLATION, b"n" * 9 + b"\0")
     forged = RESPONSE + IN_ANSWERS + WITH_OPEN_ID
     yield "responses", b"".join(ask + frame(forged, bytes(9) + b"text", status) for status in range(8)) + run
+    controls = (frame(CANCELLATION, bytes(9), kind) for kind in (0, NOTICE, 3, 255))
+    to_second = b"".join(bytes([FRAME + SECOND_NODE]) + control[1:] for control in controls)
+    owners = b"".join(bytes([ASK, key, 0]) for key in (1, 3, 5, 7))
+    yield "control-frames", frame(CANCELLATION, bytes(9), NOTICE) + to_second + owners + run + wait + responses
+    refusals = (b"\xff", b"\xff" + struct.pack("<Q", 1), b"\xff" + struct.pack("<Q", 5 * 10**6) + b"role=\n\xff")
+    answers = [frame(forged, bytes(9) + refusal, LEAVING) for refusal in refusals]
+    yield "refusals", b"".join(bytes([ASK, key, 0]) + b"".join(answers) for key in range(1, 16, 2)) + wait
     yield "wrong-channel", frame(RESPONSE, bytes(9)) + frame(REQUEST + IN_ANSWERS, bytes(30))
     receipts = b"".join(bytes([RECEIPT, seen]) for seen in (0, 1, 2, 200))
     yield "rejections", frame(MESSAGE, b"m\0", 1) * 2 + receipts + bytes([SEND, 1, SEND, 2]) + run

@@ -1,5 +1,6 @@
 /* Fuzzes requests, responses and rejections. A malicious member sends arbitrary frames and receipts in valid segments,
- * while two nodes serve each other. Each of their requests still ends exactly once. */
+ * while two nodes serve each other. Each of their requests still ends exactly once. The second node has the option
+ * owns_among. */
 #include <string.h>
 
 #include "fuzz/input.h"
@@ -149,13 +150,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     struct input input = {bytes, size};
     const struct selkie_node_options options = {
         .struct_size = sizeof options, .trusted_network = true, .max_incoming_bytes = 1, .max_outgoing_bytes = 1};
+    struct selkie_node_options with_admission = options;
+    with_admission.owns_among = "";
     memset(&world, 0, sizeof world);
     for (unsigned i = 0; i < WIRE_NODES; i++) {
         world.wire.hosts[i].received = reject_odd;
         world.wire.hosts[i].requested = hold_request;
         world.wire.hosts[i].responded = note_response;
     }
-    wire_begin(&world.wire, &options);
+    wire_begin_unlike(&world.wire, &options, &with_admission);
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);
     }

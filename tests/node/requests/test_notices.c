@@ -1,0 +1,172 @@
+/* How a member learns that others have considered it failed, and have served its keys. */
+#include "node/keeper.h"
+
+#include "common/test.h"
+#include "node/call.h"
+#include "node/core/state.h"
+#include "node/messages/messages.h"
+#include "node/requests/frames.h"
+#include "node/transport/payloads.h"
+
+enum { RETURNER = 2 };
+
+static uint32_t key; /* of the returner */
+
+static bool drop_segments(struct network *network, struct datagram *datagram) {
+    (void)network;
+    return !ledger_is_payload(datagram, PAYLOAD_SEGMENT);
+}
+
+/* The returner has the option "", and the two others have this option. */
+static void form(const char *among_of_others) {
+    ledger.network.options.owns_among = "";
+    network_start(&ledger.network, RETURNER, "10.0.0.1");
+    ledger.network.options.owns_among = among_of_others;
+    ledger_start();
+    key = ledger_key("2");
+}
+
+/* The returner is cut off until the others consider it failed. It then returns, but gets no segments. */
+static void cut_off_and_return(uint64_t duration_us) {
+    ledger.network.partition = RETURNER;
+    ledger_run(duration_us);
+    assert_int_not_equal(network_status(&ledger.network, 0, RETURNER), SELKIE_MEMBER_ALIVE);
+    ledger.network.on_datagram = drop_segments;
+    ledger.network.partition = 0;
+    assert_true(network_until_agreed(&ledger.network, SELKIE_S(150)) <= SELKIE_S(150));
+    ledger_run(SELKIE_S(3));
+}
+
+/* Lets segments pass, and returns true if the returner then has a break. */
+static bool gets_notice(void) {
+    const uint64_t tenure = keeper_tenure(RETURNER, key);
+    const unsigned changes = keeper_owner_changes[RETURNER];
+    ledger.network.on_datagram = NULL;
+    ledger_run(SELKIE_S(10));
+    const bool has_changed = keeper_tenure(RETURNER, key) != tenure;
+    assert_int_equal(keeper_owner_changes[RETURNER] > changes, has_changed);
+    return has_changed;
+}
+
+/* Rules: P38.15, P38.16 */
+static void a_failed_member_that_returns_gets_notices_once(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    cut_off_and_return(SELKIE_S(20));
+    assert_true(gets_notice());
+    keeper_set_tag(RETURNER, "version", "2");
+    assert_false(gets_notice());
+}
+
+/* Rules: P38.11, P38.16 */
+static void members_without_the_option_and_those_that_never_were_candidates_send_no_notice(void **state) {
+    static const char *const filters[] = {NULL, "role=other"};
+    (void)state;
+    for (size_t i = 0; i < sizeof filters / sizeof *filters; i++) {
+        keeper_init(3, NULL);
+        form(filters[i]);
+        cut_off_and_return(SELKIE_S(20));
+        assert_false(gets_notice());
+        ledger_free();
+    }
+}
+
+/* Rules: P38.16 */
+static void a_notice_is_sent_again_when_its_channel_gives_up(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    ledger.network.options.message_timeout_us = SELKIE_S(5);
+    form("");
+    cut_off_and_return(SELKIE_S(20));
+    ledger_run(SELKIE_S(30));
+    assert_true(gets_notice());
+}
+
+/* Rules: P38.16 */
+static void a_member_that_was_forgotten_gets_a_notice(void **state) {
+    struct selkie_config config;
+    (void)state;
+    selkie_config_lan(&config, 1);
+    config.remove_down_after_us = SELKIE_S(30);
+    keeper_init(3, NULL);
+    ledger.network.options.config = &config;
+    form("");
+    ledger.network.partition = RETURNER;
+    ledger_run(SELKIE_S(100));
+    assert_int_equal(network_status(&ledger.network, 0, RETURNER), -1);
+    cut_off_and_return(0);
+    assert_true(gets_notice());
+}
+
+/* Rules: P38.16 */
+static void a_restarted_member_gets_no_notice(void **state) {
+    (void)state;
+    keeper_form(3);
+    key = ledger_key("2");
+    network_crash(&ledger.network, RETURNER);
+    ledger_run(SELKIE_S(20));
+    ledger.network.on_datagram = drop_segments;
+    exchange_restart(RETURNER);
+    ledger_run(SELKIE_S(3));
+    assert_false(gets_notice()); /* which would void the state that is handed back to it */
+}
+
+/* Member 0 sends a cancellation with this number and ID to the returner. */
+static void send_cancellation(uint32_t number, uint64_t id) {
+    selkie_node *node = call_begin(ledger_node(0));
+    struct message *message = frames_new_cancel(node, id);
+    struct frame_header head = wire_get_frame(message->frame);
+    head.number = number;
+    wire_put_frame(message->frame, &head);
+    const int error = messages_send_frame(node, &ledger.network.members[RETURNER].address, message);
+    message_release(node, message);
+    assert_int_equal(call_end(node, error), 0);
+}
+
+/* Rules: P38.17 */
+static void only_the_control_frame_of_type_2_is_a_notice(void **state) {
+    (void)state;
+    keeper_form(3);
+    for (uint32_t type = 0; type < 5; type++) {
+        send_cancellation(type, 0);
+        assert_int_equal(gets_notice(), type == 2);
+    }
+    send_cancellation(2, 1);
+    assert_false(gets_notice());
+}
+
+/* Rules: P38.15 */
+static void a_member_that_was_declared_failed_is_told_also_without_the_option(void **state) {
+    static const char *const options[] = {NULL, ""};
+    (void)state;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        keeper_init(3, NULL);
+        ledger.network.options.failed_after_us = SELKIE_S(3600); /* it fails nobody, and its pause is no break */
+        ledger.network.options.owns_among = options[i];
+        network_start(&ledger.network, RETURNER, "10.0.0.1");
+        ledger.network.options.failed_after_us = 0;
+        ledger.network.options.owns_among = NULL;
+        ledger_start();
+        const uint64_t tenure = keeper_tenure(RETURNER, 0);
+        const unsigned changes = keeper_owner_changes[RETURNER];
+        ledger_pause(RETURNER, SELKIE_S(20));
+        ledger_run(SELKIE_S(30));
+        assert_true(keeper_owner_changes[RETURNER] > changes);
+        assert_int_not_equal(keeper_tenure(RETURNER, 0), tenure);
+        ledger_free();
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        LEDGER_TEST(a_failed_member_that_returns_gets_notices_once),
+        LEDGER_TEST(members_without_the_option_and_those_that_never_were_candidates_send_no_notice),
+        LEDGER_TEST(a_notice_is_sent_again_when_its_channel_gives_up),
+        LEDGER_TEST(a_member_that_was_forgotten_gets_a_notice),
+        LEDGER_TEST(a_restarted_member_gets_no_notice),
+        LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
+        LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
