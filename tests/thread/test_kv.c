@@ -31,6 +31,40 @@ static void copies_outlive_the_node(void **state) {
     selkie_kv_list_free(list);
 }
 
+static void a_standalone_member_is_synced_without_a_wait_and_can_be_joined(void **state) {
+    (void)state;
+    char seed[SELKIE_INET_TEXT_SIZE];
+    struct selkie_thread_options options = store_options(NULL, NULL);
+    options.kv_standalone = true;
+    selkie_thread *first = start_with(&options);
+    assert_int_equal(selkie_thread_kv_wait_synced(first, SELKIE_S(10)), 0); /* without the option, it takes 15 s */
+    set(first, "key", "value");
+    selkie_thread *second = start_store(address_of(first, seed), NULL);
+    assert_int_equal(selkie_thread_kv_wait_synced(second, DEADLINE), 0);
+    assert_value(second, "key", "value");
+    stop(second);
+    stop(first);
+}
+
+static void kv_standalone_needs_a_store_and_no_seeds(void **state) {
+    (void)state;
+    struct selkie_thread_options refused[] = {options_with(NULL), store_options("127.0.0.1:1", NULL)};
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        char message[SELKIE_ERRMSG_SIZE];
+        selkie_thread *thread;
+        refused[i].kv_standalone = true;
+        assert_int_equal(selkie_thread_new(&thread, &refused[i], message), SELKIE_NODE_E_INVALID);
+        assert_non_null(strstr(message, "kv_standalone"));
+    }
+}
+
+static void a_lone_member_that_waits_for_its_store_names_kv_standalone(void **state) {
+    (void)state;
+    selkie_thread *thread = start_store(NULL, NULL);
+    await_log(thread, "kv_standalone");
+    stop(thread);
+}
+
 static void errors_say_what_is_wrong(void **state) {
     (void)state;
     static char value[SELKIE_KV_VALUE_MAX + 2];
@@ -152,6 +186,9 @@ static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copies_outlive_the_node),
+        cmocka_unit_test(a_standalone_member_is_synced_without_a_wait_and_can_be_joined),
+        cmocka_unit_test(kv_standalone_needs_a_store_and_no_seeds),
+        cmocka_unit_test(a_lone_member_that_waits_for_its_store_names_kv_standalone),
         cmocka_unit_test(errors_say_what_is_wrong),
         cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
         cmocka_unit_test(a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait),

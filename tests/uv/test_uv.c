@@ -520,6 +520,32 @@ static void a_snapshot_that_cannot_be_written_is_logged_and_counted(void **state
     end_loop(&loop);
 }
 
+static bool is_synced(const struct member *member) {
+    return selkie_node_kv_is_synced(member->handle.node);
+}
+
+static void a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait(void **state) {
+    const struct selkie_node_options node = {.struct_size = sizeof node, .kv_size = SELKIE_KV_SIZE_DEFAULT};
+    struct selkie_uv_options options = {.struct_size = sizeof options,
+                                        .bind = "127.0.0.1:0",
+                                        .node = &node,
+                                        .seeds = "127.0.0.1:1",
+                                        .kv_standalone = true};
+    struct member member;
+    uv_loop_t loop;
+    (void)state;
+    uv_loop_init(&loop);
+    prepare(&member, &loop);
+    expect_complaint(&member, &options, UV_EINVAL, "kv_standalone: expected no seeds");
+    options.seeds = NULL;
+    assert_int_equal(selkie_uv_start(&member.handle, &options), 0);
+    const uint64_t begin = selkie_clock_us();
+    until(is_synced, &member, &loop);
+    assert_true(selkie_clock_us() - begin < SELKIE_S(10)); /* without the option, it takes 15 s */
+    end(&member, &loop);
+    end_loop(&loop);
+}
+
 static void the_options_take_a_key_file_and_seeds(void **state) {
     char path[] = "/tmp/selkie_key_XXXXXX", digits[2 * SELKIE_KEY_SIZE];
     struct member first, second;
@@ -603,6 +629,7 @@ int main(void) {
         cmocka_unit_test(a_restart_reads_the_snapshot_that_was_written),
         cmocka_unit_test(only_the_thread_of_the_loop_uses_the_allocator),
         cmocka_unit_test(a_snapshot_that_cannot_be_written_is_logged_and_counted),
+        cmocka_unit_test(a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait),
         cmocka_unit_test(the_options_take_a_key_file_and_seeds),
         cmocka_unit_test(a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out),
         cmocka_unit_test(a_handle_closes_without_a_node),
