@@ -26,6 +26,43 @@ static void assert_complains(const struct selkie_thread_options *options, const 
     assert_int_not_equal(selkie_thread_new(&thread, options, NULL), 0);
 }
 
+static bool warns_of_its_port(const char *bind, uint32_t quorum) {
+    const struct selkie_node_election_options election = {
+        .struct_size = sizeof election, .name = "db", .quorum = quorum};
+    struct selkie_thread_options options = options_with(NULL);
+    options.bind = bind;
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(selkie_thread_join_election(thread, &election), 0);
+    assert_int_equal(selkie_thread_interrupt(thread), 0); /* marks the end of the queue */
+    bool has_warned = false;
+    for (bool is_over = false; !is_over;) {
+        struct selkie_thread_notification *notification = selkie_thread_wait(thread, DEADLINE);
+        assert_non_null(notification);
+        if (notification->level == SELKIE_LOG_WARNING && strstr(notification->text, "free port") != NULL) {
+            has_warned = true;
+        }
+        is_over = notification->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
+        selkie_thread_notification_free(notification);
+    }
+    (void)selkie_thread_stop(thread, ENOUGH);
+    return has_warned;
+}
+
+static void a_voter_with_a_quorum_warns_if_it_is_on_a_free_port(void **state) {
+    char address[SELKIE_INET_TEXT_SIZE];
+    (void)state;
+    assert_true(warns_of_its_port("127.0.0.1:0", 2));
+    assert_true(warns_of_its_port(":0", 2));
+    assert_false(warns_of_its_port("127.0.0.1:0", 0));
+
+    /* The port is taken on 127.0.0.1, so no other test can get it for all addresses. */
+    selkie_thread *holder = start(NULL);
+    const struct selkie_inet held = inet_of(holder);
+    snprintf(address, sizeof address, "127.0.91.1:%u", (unsigned)selkie_inet_port(&held));
+    assert_false(warns_of_its_port(address, 2));
+    (void)selkie_thread_stop(holder, ENOUGH);
+}
+
 static void errors_name_the_option(void **state) {
     struct selkie_node_options node = {.struct_size = sizeof node, .failed_after_us = 1};
     struct selkie_thread_options options = options_with(NULL);
@@ -143,6 +180,7 @@ static int remove_folder(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_voter_with_a_quorum_warns_if_it_is_on_a_free_port),
         cmocka_unit_test(errors_name_the_option),
         cmocka_unit_test(errors_in_key_files_name_the_line),
         cmocka_unit_test(nodes_with_the_same_key_file_meet),
