@@ -80,7 +80,7 @@ log-format json
 trusted-network no
 """
     elections = ["DB quorum=2 priority=9 service=db supervised", "a\nelection A", "-", "a x", "a quorum", "a quorum=0"]
-    elections += ["a supervised", "a priority=1 priority=2", "\nelection ".join("abcdefghi")]
+    elections += ["a supervised", "a quorum=2 witness", "a priority=1 priority=2", "\nelection ".join("abcdefghi")]
     elections += ["a service=db\nservice db:1,db:2", "a\non leader:a,leader:*,leader=/tmp", "a\non leader:-=/tmp"]
     yield "config-elections", b"c" + RESTART.join(f"election {text}" for text in elections).encode()
     yield "config", b"c" + config.encode()

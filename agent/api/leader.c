@@ -182,8 +182,8 @@ static void explain_refused_successor(struct change *change, const struct selkie
         error_set(&change->error, "%s is not a live candidate: it is in maintenance", name);
     } else {
         error_set(&change->error,
-                  "%s is not a live candidate: it does not vote, or is unhealthy, draining, backing off or "
-                  "unsupervised; `selkie leader --all` on %s shows which",
+                  "%s is not a live candidate: it does not vote, is a witness, or is unhealthy, draining, backing "
+                  "off or unsupervised; `selkie leader --all` on %s shows which",
                   name, name);
     }
 }

@@ -225,6 +225,9 @@ static const char *suspension_of(const struct elections *elections, const struct
     if (is_in_maintenance(elections)) {
         return "maintenance";
     }
+    if (election->is_witness) {
+        return "witness";
+    }
     bool is_connected = supervision_is_connected(&election->supervision, selkie_clock_with_sleep_us(NULL));
     return election->is_supervised && !is_connected ? "unsupervised" : NULL;
 }
@@ -428,6 +431,7 @@ static int join_election(struct elections *elections, const struct election_sett
         struct election *election = find_or_add(elections, setting->name);
         election->is_voter = true;
         election->is_supervised = setting->is_supervised;
+        election->is_witness = setting->is_witness;
     }
     return failed;
 }
@@ -438,7 +442,7 @@ void elections_leave_removed(struct elections *elections, const struct agent_opt
                                                : election_settings_find(&options->elections, election->name) != NULL;
         if (election->is_voter && !stays &&
             selkie_node_leave_election(elections->context->member->node, election->name) == 0) {
-            election->is_voter = election->is_supervised = election->is_suspended = false;
+            election->is_voter = election->is_supervised = election->is_witness = election->is_suspended = false;
         }
     }
 }

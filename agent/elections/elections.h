@@ -54,7 +54,7 @@ struct election {
     struct list_link link;
     char name[ELECTION_NAME_SIZE];
     struct agent_leader notified; /* the last leader that was delivered; term 0: none */
-    bool is_voter, is_supervised;
+    bool is_voter, is_supervised, is_witness;
     bool is_suspended;               /* what the node was told */
     enum selkie_candidacy candidacy; /* when it was last logged */
     uint64_t stopping_term;          /* this member's work of that term is being stopped; 0: none */

@@ -1,6 +1,7 @@
 """Named elections: their settings, handlers, health, handovers, and how they are shown."""
 
 import json
+import signal
 import unittest
 
 import _agents
@@ -59,6 +60,32 @@ class Case(unittest.TestCase):
         code, out, err = member.run("leader", *words)
         self.assertEqual((code, out, err.count("\n")), (status, "", 1), err)
         self.assertIn(complaint, err)
+
+
+class Witness(Case):
+    def test_a_witness_gives_its_vote_and_never_leads(self):
+        witness = self.start("w", "election db quorum=2 priority=255 witness")
+        first = self.start("m1", "election db quorum=2")
+        self.wait_for("m1 db start")
+        second = self.start("m2", "election db quorum=2")
+        self.wait_for_candidates(2, witness, first, second)
+        self.assertEqual([self.election(witness)[field] for field in ("state", "voters")], ["witness", 3])
+        until(lambda: witness.run("status")[0] == 0, witness)
+        self.refused(second, ("db", "--transfer", "w"), "is a witness")
+
+        first.signal(signal.SIGKILL)
+        self.wait_for("m2 db start")
+
+        # Two witnesses are a quorum, but have nobody to elect.
+        self.configure("m2", "election db quorum=2 witness")
+        self.assertEqual(second.run("reload"), (0, "", ""))
+        self.wait_for("m2 db stop")
+        self.wait_for_candidates(0, witness, second)
+        self.assertNotIn("w db start", self.runs())
+
+        self.configure("w", "election db quorum=2")
+        self.assertEqual(witness.run("reload"), (0, "", ""))
+        self.wait_for("w db start")
 
 
 class Names(Case):
