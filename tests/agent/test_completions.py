@@ -61,11 +61,10 @@ def choices(line, socket=None):
 
 class Choices(unittest.TestCase):
     def check(self, cases):
+        """Waits for choices that are expected, because a busy machine can exceed the half second."""
         for line, wanted in cases:
-            with self.subTest(line):
-                if wanted and wanted != FILES:  # a busy machine can exceed the half second
-                    until(lambda: choices(line), agent)
-                self.assertEqual(choices(line), wanted or set())
+            found = until(lambda line=line: choices(line), agent) if wanted else choices(line)
+            self.assertEqual(found, wanted or set(), line)
 
     def test_commands_and_their_flags_are_those_of_the_help(self):
         commands, _, topics = _selkie.run("help")[1].partition("\nTopics")
@@ -156,12 +155,11 @@ class InBash(unittest.TestCase):
 
     def check(self, keys, *wanted):
         """Tries again, because a busy machine can exceed the half second."""
-        with self.subTest(keys):
-            for _ in range(5):
-                found = self.shell.arguments_after(keys)
-                if found == list(wanted):
-                    break
-            self.assertEqual(found, list(wanted), self.shell.output)
+        deadline = time.monotonic() + _agents.DEADLINE
+        found = self.shell.arguments_after(keys)
+        while found != list(wanted) and time.monotonic() < deadline:
+            found = self.shell.arguments_after(keys)
+        self.assertEqual(found, list(wanted), self.shell.output)
 
     def test_tab_completes_commands_flags_names_and_files(self):
         self.start(agent.socket)
@@ -192,6 +190,16 @@ class InBash(unittest.TestCase):
         self.check("kv 'get' '04$(t\t", "kv", "get", "04$(touch ran)")
         self.check("kv get 14a:b=\t", "kv", "get", "14a:b=c@d")
         self.check("kv get 14a:b=c@\t", "kv", "get", "14a:b=c@d")
+        self.assertFalse((self.folder / "ran").exists())
+
+    def test_a_name_cannot_end_the_quote_that_was_typed(self):
+        self.start(agent.socket)
+        for quote, key in (("'", "'';touch ran;'"), ('"', "$(touch ran)"), ('"', "`touch ran`"), ('"', 'say "yes"')):
+            prefix = f"only{AWKWARD.index(key):02}/"
+            if self.SHELL == "bash":  # it offers no such name, and so leaves the quote open
+                self.check(f"kv get {quote}{prefix}\t{quote}", "kv", "get", prefix)
+            else:
+                self.check(f"kv get {quote}{prefix}\t", "kv", "get", prefix + key)
         self.assertFalse((self.folder / "ran").exists())
 
     def test_without_an_agent_nothing_is_completed_or_printed(self):
