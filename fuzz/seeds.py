@@ -793,6 +793,27 @@ def tags() -> Seeds:
     yield "invalid", b"\4\1a\5\1a\6\1a\7\1a\0\1\n\0\2\xc3("
 
 
+# ---- problem: member data of another member, or steps of three bytes that change our own ----
+
+
+def problem() -> Seeds:
+    agent = b"\1web-1\0\0\x8b\0"
+    yield "code", agent + b"\x08\1\0\x19"
+    yield "longer", agent + b"\x08\3\0\xffab"
+    yield "empty", agent + b"\x08\0\0"
+    yield "truncated", agent + b"\x08\2\0\1"
+    yield "voter", agent + b"\2\x12\0db\0\0" + bytes(14) + b"\x08\1\0\1"
+    set_problem, set_tag, set_instance, remove, maintenance, records = range(6)
+
+    def steps(*pairs: tuple[int, int]) -> bytes:
+        return b"".join(bytes([step]) + number.to_bytes(2, "big") for step, number in pairs)
+
+    sizes = [(set_tag, size) for size in (*range(950, 990), 0)]
+    yield "tags", steps((set_problem, 1), *sizes, (records, 4), *sizes, (set_problem, 0))
+    instances = [(set_instance, port) for port in range(1, 120)]
+    yield "instances", steps((set_problem, 2), *instances, (maintenance, 99), (maintenance, 0), (remove, 0))
+
+
 # ---- payloads: two members whose payloads are changed on their way; first a byte with options ----
 
 ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION = 1, 2, 4, 8, 16
@@ -941,6 +962,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("kv_signed", kv_seeds.signed_records),
         ("snapshot", snapshot),
         ("tags", tags),
+        ("problem", problem),
         ("signed_data", signed_data),
         ("payloads", payloads),
         ("seed_sources", seed_sources),

@@ -127,6 +127,12 @@ enum availability tags_read_availability(const void *data, size_t size) {
     return value <= AVAILABILITY_IMPAIRED ? (enum availability)value : AVAILABILITY_LEAVING;
 }
 
+uint8_t tags_read_problem(const void *data, size_t size) {
+    struct selkie_reader section = tags_read_section(data, size, SECTION_PROBLEM);
+    uint8_t code;
+    return selkie_get_u8(&section, &code) ? code : 0;
+}
+
 bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & ACCEPTS_MESSAGES) != 0;
 }
@@ -164,7 +170,7 @@ struct data_tail {
 };
 
 /* Returns the tail of our current data, as the starting point for a new version. The certificate comes from the current
- * credential. The signature and the impairment are left out, because each version gets them anew. */
+ * credential. The signature, the impairment and the problem are left out, because each version gets them anew. */
 static struct data_tail current_tail(const selkie_node *node) {
     const struct tags *tags = &node->tags;
     struct data_tail tail = {.services = tags_read(tags->data, tags->size).services,
@@ -174,6 +180,7 @@ static struct data_tail current_tail(const selkie_node *node) {
         tail.sections[kind] = tags_read_section(tags->data, tags->size, (enum data_section)kind);
     }
     tail.sections[SECTION_SIGNATURE].left = 0; /* each version gets a new signature */
+    tail.sections[SECTION_PROBLEM].left = 0;   /* append_with_problem adds it */
     if (tags->availability == AVAILABILITY_IMPAIRED) {
         tail.sections[SECTION_AVAILABILITY].left = 0; /* complete_with_impairment adds it */
     }
@@ -278,11 +285,32 @@ static bool append_tail_within_limit(const selkie_node *node, struct tags *draft
     return append_tail(draft, tail) && draft->size <= selkie_data_limit(node->engine);
 }
 
+/* Returns false if the tail does not fit. The problem only takes space that is left over, even that of the reserve, so
+ * it never changes the result (P31.60). */
+static bool append_with_problem(const selkie_node *node, struct tags *draft, const struct data_tail *tail) {
+    const size_t size_before = draft->size;
+    if (!append_tail_within_limit(node, draft, tail)) {
+        return false;
+    }
+    if (draft->problem == 0) {
+        return true;
+    }
+    struct tags longer = *draft;
+    struct data_tail longer_tail = *tail;
+    longer.size = size_before;
+    longer_tail.sections[SECTION_PROBLEM] = (struct selkie_reader){&draft->problem, sizeof draft->problem, false};
+    longer_tail.reserve = 0;
+    if (append_tail_within_limit(node, &longer, &longer_tail)) {
+        *draft = longer;
+    }
+    return true;
+}
+
 /* Returns false if the tail does not fit. The state of the records is optional (P31.57), because tags that fitted in
  * release 0.5 must still fit. */
 static bool append_tail_that_fits(const selkie_node *node, struct tags *draft, const struct data_tail *tail) {
     const size_t size_before = draft->size;
-    if (append_tail_within_limit(node, draft, tail)) {
+    if (append_with_problem(node, draft, tail)) {
         return true;
     }
     if (tail->needs_record_state) {
@@ -291,7 +319,7 @@ static bool append_tail_that_fits(const selkie_node *node, struct tags *draft, c
     struct data_tail shorter = *tail;
     shorter.sections[SECTION_RECORD_STATE].left = 0;
     draft->size = size_before;
-    return append_tail_within_limit(node, draft, &shorter);
+    return append_with_problem(node, draft, &shorter);
 }
 
 /* Appends the tail to the name and tags, and checks that the result fits, and that our certificate allows it. Returns
@@ -401,6 +429,7 @@ static bool copy_with_tag(const struct tags *current, const struct data_tail *ta
     draft->flags = current->flags;
     draft->candidacy = current->candidacy;
     draft->is_impaired = current->is_impaired;
+    draft->problem = current->problem;
     if (!append(draft, current->data, 1) || !append(draft, name, strlen(name) + 1)) { /* the version, and the name */
         return false;
     }
@@ -485,7 +514,8 @@ int tags_set_services(selkie_node *node, const char *list, uint32_t record_state
 }
 
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size) {
-    SELKIE_ASSERT(kind != SECTION_INSTANCES && kind != SECTION_SIGNATURE && kind < SECTION_KIND_COUNT);
+    SELKIE_ASSERT(kind != SECTION_INSTANCES && kind != SECTION_SIGNATURE && kind != SECTION_PROBLEM);
+    SELKIE_ASSERT(kind < SECTION_KIND_COUNT);
     struct data_tail tail = current_tail(node);
     tail.sections[kind] = (struct selkie_reader){(const unsigned char *)bytes, size, false};
     return publish_tail(node, &tail);
@@ -498,6 +528,16 @@ int tags_set_impaired(selkie_node *node, bool is_impaired) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     draft.is_impaired = is_impaired;
+    return publish(node, &draft, &tail);
+}
+
+int tags_set_problem(selkie_node *node, uint8_t code) {
+    struct tags draft;
+    const struct data_tail tail = current_tail(node);
+    if (!copy_name_and_tags(node, &tail, &draft)) {
+        return SELKIE_NODE_E_TOO_LARGE;
+    }
+    draft.problem = code;
     return publish(node, &draft, &tail);
 }
 

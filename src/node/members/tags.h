@@ -37,6 +37,7 @@ struct tags {
     unsigned flags;                              /* what this node can do; fixed when it is created */
     struct candidacy candidacy;
     bool is_impaired;               /* see tags_set_impaired */
+    uint8_t problem;                /* see tags_set_problem */
     enum availability availability; /* what the data says */
     uint64_t revision;              /* counts the changes of the data */
 };
@@ -54,6 +55,9 @@ struct candidacy tags_read_candidacy(const void *data, size_t size);
 
 /* A member whose data is not known is available. */
 enum availability tags_read_availability(const void *data, size_t size);
+
+/* Returns the code of the member's local problem, or 0. */
+uint8_t tags_read_problem(const void *data, size_t size);
 
 /* Returns the contents of a section. They are empty if the data has no such section. */
 struct selkie_reader tags_read_section(const void *data, size_t size, enum data_section kind);
@@ -86,13 +90,17 @@ int tags_set(selkie_node *node, const char *key, const char *value);
  * TOO_LARGE or NO_MEMORY. */
 int tags_set_services(selkie_node *node, const char *list, uint32_t record_state, size_t reserve);
 
-/* Replaces a section other than SECTION_INSTANCES and SECTION_SIGNATURE. Size 0 removes it. Returns 0, TOO_LARGE or
+/* Replaces a section other than those of the instances, the signature and the problem. Size 0 removes it. Returns 0, TOO_LARGE or
  * NO_MEMORY. */
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
 
 /* Sets whether this node is impaired. While it is, our data says AVAILABILITY_IMPAIRED, unless we are stalled or
  * leaving, or the data has no room for that. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_impaired(selkie_node *node, bool is_impaired);
+
+/* Sets the code of our local problem, or 0. Each version of our data has it, unless there is no space. Returns 0,
+ * TOO_LARGE or NO_MEMORY. */
+int tags_set_problem(selkie_node *node, uint8_t code);
 
 /* Replaces the candidacy. Returns 0, TOO_LARGE or NO_MEMORY. */
 int tags_set_candidacy(selkie_node *node, bool can_lead, uint64_t term);

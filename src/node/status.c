@@ -1,0 +1,76 @@
+/* What `selkie status` needs from member data: the local problems of agents, and what a departed agent leaves behind.
+ * This spans the members and the elections, so it is in neither module. */
+#include "node/call.h"
+#include "node/core/state.h"
+#include "node/leader/wire.h"
+#include "selkie/services.h"
+
+/* ---- Local problems ---- */
+
+static int publish_problem(selkie_node *node, uint8_t code) {
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    const uint8_t before = selkie_node_problem(node, node_self(node));
+    const int error = tags_set_problem(node, code);
+    if (selkie_node_problem(node, node_self(node)) != before) {
+        node_check(node, selkie_gossip(node->engine));
+    }
+    return error;
+}
+
+int selkie_node_set_problem(selkie_node *node, uint8_t code) {
+    return call_end(node, publish_problem(call_begin(node), code));
+}
+
+/* A member that is down has no summary, so its code is ignored (P31.61). */
+uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address) {
+    if (selkie_inet_same_address(address, node_self(node))) {
+        return tags_read_problem(node->tags.data, node->tags.size);
+    }
+    struct selkie_member member;
+    if (!selkie_find(node->engine, address, &member)) {
+        return 0;
+    }
+    const struct data_summary *summary = summary_of(node, member.slot);
+    return summary != NULL ? summary->problem : 0;
+}
+
+/* ---- Departures ---- */
+
+/* The leave of a member that was suspect or failed already is an operator's force-leave. */
+static bool has_left_by_itself(const selkie_node *node, const struct selkie_member *member) {
+    if (member->state != SELKIE_DOWN || signed_data_is_revoked(node, member->slot)) {
+        return false;
+    }
+    const struct member_history *history = history_find(node, member->slot);
+    return history != NULL && !history->failed && history->silent_since == history->since_us;
+}
+
+static const char *find_election_without_voters(const selkie_node *node, const void *data, size_t size) {
+    struct selkie_reader section = tags_read_section(data, size, SECTION_ELECTIONS);
+    struct selkie_node_election election;
+    for (struct voter_entry entry; entry_next(&section, &entry);) {
+        if (entry.name[0] != '\0' && !selkie_node_election(node, entry.name, &election)) {
+            return entry.name;
+        }
+    }
+    return NULL;
+}
+
+bool selkie_node_is_expected_back(const selkie_node *node, const struct selkie_inet *address, const char **election) {
+    struct selkie_member member;
+    if (!selkie_find(node->engine, address, &member) || !has_left_by_itself(node, &member)) {
+        return false;
+    }
+    size_t size = 0;
+    const void *data = history_data(node, &member, &size);
+    const bool is_agent = tags_run_jobs(data, size);
+    if (!is_agent || instance_list_maintenance(tags_read(data, size).services) != NULL) {
+        return false;
+    }
+    if (election != NULL) {
+        *election = find_election_without_voters(node, data, size);
+    }
+    return true;
+}
