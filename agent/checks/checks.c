@@ -1,6 +1,7 @@
 #include "agent/checks/checks.h"
 
 #include "agent/checks/attempt.h"
+#include "agent/checks/check_id.h"
 #include "agent/checks/curl.h"
 #include "agent/programs/invocation.h"
 #include "agent/programs/program.h"
@@ -39,6 +40,7 @@ struct check {
     struct target *resolved; /* the target of the current run, or NULL */
     enum check_phase phase;
     struct health health;
+    struct health_falls falls;
     uv_timer_t timer;
     struct attempt *attempt; /* the current run; NULL: there is none */
     uint64_t began_ms;       /* when the last run, or the TTL, started */
@@ -54,6 +56,16 @@ struct check {
 
 static bool is_reported(const struct check *check) {
     return check_kind_is_reported(check->target.kind);
+}
+
+struct label {
+    char text[INSTANCE_ID_SIZE];
+};
+
+static struct label label_of(const struct checks *checks) {
+    struct label label;
+    checks->host->label(checks->context, label.text);
+    return label;
 }
 
 /* ---- Results ---- */
@@ -98,7 +110,6 @@ static void log_change(const struct check *check) {
     struct checks *checks = check->checks;
     const bool is_cause = check->health.state == STATUS_CRITICAL;
     const char *reason = is_cause && check->reason != NULL ? check->reason : find_reason(checks);
-    char label[INSTANCE_ID_SIZE];
     if (checks_state(checks) != STATUS_CRITICAL || reason == NULL) {
         checks->logged_reason = 0;
         return;
@@ -106,9 +117,20 @@ static void log_change(const struct check *check) {
     const uint64_t hash = fnv64_add(FNV64_INIT, reason, strlen(reason));
     if (is_cause || hash != checks->logged_reason) {
         checks->logged_reason = hash;
-        checks->host->label(checks->context, label);
-        log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label,
+        log_write(checks->host->log, SELKIE_LOG_WARNING, "the service %s is %sfailing: %s", label_of(checks).text,
                   is_cause ? "" : "still ", reason);
+    }
+}
+
+static void note_fall(struct check *check) {
+    const struct checks *checks = check->checks;
+    const unsigned count = health_add_fall(&check->falls, check->failing_ms);
+    if (count >= HEALTH_FLAP_FALLS) {
+        checks->host->flaps++;
+    }
+    if (count == HEALTH_FLAP_FALLS) {
+        log_write(checks->host->log, SELKIE_LOG_WARNING, "a check flaps: the service %s keeps failing and recovering",
+                  label_of(checks).text);
     }
 }
 
@@ -116,6 +138,9 @@ static void note_change(struct check *check) {
     check->checks->version++;
     check->failing_ms = uv_now(check->checks->host->loop);
     log_change(check);
+    if (check->health.state == STATUS_CRITICAL) {
+        note_fall(check);
+    }
 }
 
 /* Sets a state that no run has found. */
@@ -128,20 +153,16 @@ static void set_state(struct check *check, enum check_status state) {
 
 static void log_hindrance(const struct check *check, const char *failure) {
     const struct checks *checks = check->checks;
-    char label[INSTANCE_ID_SIZE];
-    checks->host->label(checks->context, label);
     log_write(checks->host->log, SELKIE_LOG_ERROR, "cannot check the service %s, which keeps its state for now: %s",
-              label, failure);
+              label_of(checks).text, failure);
 }
 
 static void warn_once(struct check *check, const char *warning) {
     const struct checks *checks = check->checks;
-    char label[INSTANCE_ID_SIZE];
     if (!check->has_warned) {
         check->has_warned = true;
-        checks->host->label(checks->context, label);
         log_write(checks->host->log, SELKIE_LOG_WARNING, "the check %s of the service %s passes, but %s", check->id,
-                  label, warning);
+                  label_of(checks).text, warning);
     }
 }
 
@@ -174,6 +195,9 @@ static void record_result(struct check *check, enum health_result result, const 
         log_hindrance(check, failure);
     }
     check->is_hindered = result == RESULT_NONE;
+    if (check->is_hindered) {
+        checks->host->hindered_runs++;
+    }
     if (result == RESULT_FAILED || result == RESULT_LATE) {
         checks->host->failed_runs++;
         note_failure(check, failure);
@@ -239,9 +263,17 @@ static enum health_result classify_failure(const struct check *check) {
     return taken_ms > timeout_ms(check) + LATE_MS ? RESULT_LATE : RESULT_FAILED;
 }
 
+/* Processes that start together compete for the CPU, and time out. */
+static uint64_t next_run_ms(const struct check *check) {
+    if (check->target.program != NULL || target_uses_curl(&check->target)) {
+        return health_spread_ms(&check->health, check->id, check->began_ms, pause_ms(check));
+    }
+    return check->began_ms + pause_ms(check);
+}
+
 static void schedule_next_run(struct check *check) {
     uint64_t now_ms = uv_now(check->checks->host->loop);
-    uint64_t next_ms = min_u64(check->began_ms + pause_ms(check), removal_ms(check));
+    uint64_t next_ms = min_u64(next_run_ms(check), removal_ms(check));
     free(check->resolved);
     check->resolved = NULL;
     enter_phase(check, CHECK_WAITING, next_ms > now_ms ? next_ms - now_ms : 0);
@@ -379,6 +411,7 @@ static void abort_run(const struct check *check) {
 
 void checks_restart(struct checks *checks, uint64_t delay_ms) {
     LIST_EACH (check, &checks->list, struct check, link) {
+        check->falls.count = 0; /* a deployment is no flap */
         if (is_reported(check)) {
             continue;
         }
@@ -405,11 +438,9 @@ static void warn_of_program(const struct check *check) {
     const struct checks *checks = check->checks;
     struct invocation invocation = target_invocation(&check->target);
     const char *failure = target_problem(&check->target);
-    char label[INSTANCE_ID_SIZE];
     if (failure != NULL) {
-        checks->host->label(checks->context, label);
         log_write(checks->host->log, SELKIE_LOG_ERROR, "the check %s of the service %s will fail: %s", invocation.name,
-                  label, failure);
+                  label_of(checks).text, failure);
     }
     invocation_free(&invocation);
 }
@@ -427,6 +458,7 @@ static void read_target(struct check *check, const struct check_set *set) {
  * a TTL. */
 static void inherit_state(struct check *check, struct check *old) {
     check->health = old->health;
+    check->falls = old->falls;
     check->began_ms = old->began_ms;
     check->starting_ms = old->starting_ms;
     check->failing_ms = old->failing_ms;
@@ -487,27 +519,11 @@ struct replacement {
     size_t number; /* the last in a default ID; SIZE_MAX: there is only one check, which needs none */
 };
 
-static bool is_given_id(const json_t *named, const char *id) {
-    for (size_t i = 0; i < json_array_size(named); i++) {
-        if (strcmp(json_text_of(json_array_get(named, i), "id"), id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static char *make_id(struct replacement *replacement, const char *given) {
-    char id[CHECK_ID_MAX + 1];
     if (given[0] != '\0') {
         return memory_copy(given);
     }
-    do {
-        int length = snprintf(id, sizeof id, "service:%.270s", replacement->set->instance_id);
-        if (replacement->number != SIZE_MAX) {
-            snprintf(id + length, sizeof id - (size_t)length, ":%zu", ++replacement->number);
-        }
-    } while (is_given_id(replacement->set->named, id));
-    return memory_copy(id);
+    return check_id_make(replacement->set->instance_id, replacement->set->named, &replacement->number);
 }
 
 static bool is_named_curl(const struct check *check) {

@@ -25,6 +25,7 @@ struct check_host {
     void (*failed_too_long)(void *context);
     size_t named_count, named_curl_count; /* of the operator's instances */
     uint64_t failed_runs;                 /* for metrics */
+    uint64_t hindered_runs, flaps;        /* for `selkie status` */
 };
 
 struct checks {

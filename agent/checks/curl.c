@@ -223,6 +223,7 @@ struct program_run *curl_start_grpc(uv_loop_t *loop, const struct target *target
     add_argument(curl, "--silent");
     add_argument(curl, "--globoff");
     add_argument(curl, "--http2-prior-knowledge");
+    add_argument(curl, "--ignore-content-length"); /* or curl before 8.9 does not wait for the trailers */
     if (skips_verification(target)) {
         add_argument(curl, "--insecure");
     }

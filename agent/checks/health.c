@@ -1,8 +1,17 @@
 #include "agent/checks/health.h"
 
+#include "base/fnv.h"
 #include "base/minmax.h"
 
-enum { FAILURES_DEFAULT = 2, PAUSE_AFTER_FAILURE_MS = 2000, TIMEOUT_MIN_MS = 1000, TIMEOUT_MAX_MS = 5000 };
+#include <string.h>
+
+enum {
+    FAILURES_DEFAULT = 2,
+    PAUSE_AFTER_FAILURE_MS = 2000,
+    TIMEOUT_MIN_MS = 1000,
+    TIMEOUT_MAX_MS = 5000,
+    FLAP_MS = 120000
+};
 
 /* The first result after a pause is ignored. If all results are late, the machine is too slow to wait for a better
  * one. */
@@ -42,6 +51,24 @@ uint64_t health_pause_ms(const struct health *health, uint64_t every_ms) {
     uint64_t half_ms = every_ms / 2;
     uint64_t soon_ms = min_u64(half_ms, PAUSE_AFTER_FAILURE_MS);
     return health->is_urgent ? soon_ms : every_ms;
+}
+
+uint64_t health_spread_ms(const struct health *health, const char *id, uint64_t began_ms, uint64_t pause_ms) {
+    /* Consecutive runs that decide a change of the state must not be closer together than the operator has set. */
+    const bool is_failing_soon = health->state != STATUS_CRITICAL && health->failures > 0;
+    if (is_failing_soon || health->successes > 0 || health->state == STATUS_STARTING || pause_ms == 0) {
+        return began_ms + pause_ms;
+    }
+    const uint64_t offset_ms = fnv64_add(FNV64_INIT, id, strlen(id)) % pause_ms;
+    return began_ms + pause_ms - (began_ms + offset_ms) % pause_ms;
+}
+
+unsigned health_add_fall(struct health_falls *falls, uint64_t now_ms) {
+    if (now_ms - falls->latest_ms >= FLAP_MS) {
+        falls->count = 0;
+    }
+    falls->latest_ms = now_ms;
+    return ++falls->count;
 }
 
 uint64_t health_timeout_ms(uint64_t every_ms) {

@@ -2,7 +2,9 @@
 
 import concurrent.futures
 import shutil
+import socketserver
 import threading
+import time
 import unittest
 
 try:
@@ -13,6 +15,41 @@ except ImportError:
 SECRET = "hunter2"
 SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"
 needed = unittest.skipUnless(grpc and shutil.which("curl"), "needs python3-grpcio and curl")
+
+
+def frame(kind, flags, stream, payload=b""):
+    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+
+def fields(**values):
+    names = {":status" if name == "status" else name.replace("_", "-"): value for name, value in values.items()}
+    return "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in names.items()).encode()
+
+
+class WithContentLength(socketserver.StreamRequestHandler):
+    """Answers SERVING in HTTP/2 with a Content-Length, which the real library never sends."""
+
+    DATA, HEADERS, SETTINGS = 0, 1, 4
+    END_STREAM = ACK = 1
+    END_HEADERS = 4
+
+    def handle(self):
+        self.rfile.read(24)  # the client's preface
+        self.wfile.write(frame(self.SETTINGS, 0, 0))
+        while len(head := self.rfile.read(9)) == 9:
+            self.rfile.read(int.from_bytes(head[:3], "big"))
+            kind, flags, stream = head[3], head[4], int.from_bytes(head[5:], "big")
+            if kind == self.SETTINGS and not flags & self.ACK:
+                self.wfile.write(frame(self.SETTINGS, self.ACK, 0))
+            if kind == self.DATA and flags & self.END_STREAM:
+                self.answer(stream)
+
+    def answer(self, stream):
+        headers = fields(status="200", content_type="application/grpc", content_length="7")
+        self.wfile.write(frame(self.HEADERS, self.END_HEADERS, stream, headers))
+        self.wfile.write(frame(self.DATA, 0, stream, b"\0\0\0\0\2" + SERVING))
+        time.sleep(1)  # the trailers must come in another packet, also on a busy machine
+        self.wfile.write(frame(self.HEADERS, self.END_HEADERS | self.END_STREAM, stream, fields(grpc_status="0")))
 
 
 class Server:

@@ -4,9 +4,11 @@ import http.server
 import os
 import shutil
 import socket
+import socketserver
 import ssl
 import subprocess
 import threading
+import time
 import unittest
 
 import _consul_api
@@ -78,6 +80,27 @@ class Grpc(_consul_api.Case):
         ]
         self.expect(self.start("m0", *_consul_api.EVERYTHING), cases)
         self.assertIn(longest, server.names)
+
+    def serve_tcp(self, handler):
+        server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), handler))
+        server.daemon_threads, server.handle_error = True, lambda *_: None
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return f"127.0.0.1:{server.server_address[1]}"
+
+    def test_a_server_that_sends_a_content_length_passes(self):
+        address = self.serve_tcp(_grpc.WithContentLength)
+        self.expect(self.start("m0", *_consul_api.EVERYTHING), [({"GRPC": address}, None)])
+
+    def test_checks_that_start_together_are_spread_over_their_interval(self):
+        count, every_s, arrivals = 12, 8, []
+        address = self.serve_tcp(lambda *_: arrivals.append(time.monotonic()))
+        agent = self.start("m0", *_consul_api.EVERYTHING)
+        checks = count * [{"GRPC": address, "Interval": f"{every_s}s"}]
+        self.put(agent, "agent/service/register", {"Name": "web", "Checks": checks})
+        until(lambda: len(arrivals) >= 2 * count, agent)
+        gaps = [later - earlier for earlier, later in zip(arrivals, arrivals[1:])]
+        self.assertLess(max(gaps), 0.6 * every_s)  # between two bursts, the gap is nearly the interval
 
     @needs_openssl
     def test_tls_verifies_the_certificate_unless_that_is_turned_off(self):

@@ -80,6 +80,33 @@ static void a_check_takes_no_longer_than_makes_sense(void **state) {
     assert_int_equal(health_timeout_ms(10000), 5000);
 }
 
+static void checks_with_different_ids_are_spread_over_their_interval(void **state) {
+    (void)state;
+    enum { EVERY_MS = 10000, BEGAN_MS = 123456, CHECKS = 100, LATE_MS = 7 };
+    const struct health passing = {.state = STATUS_PASSING};
+    unsigned per_second[EVERY_MS / 1000] = {0};
+    for (unsigned i = 0; i < CHECKS; i++) {
+        char id[30];
+        snprintf(id, sizeof id, "service:web:%u", 8000 + i);
+        const uint64_t due_ms = health_spread_ms(&passing, id, BEGAN_MS, EVERY_MS);
+        assert_in_range(due_ms, BEGAN_MS + 1, BEGAN_MS + EVERY_MS);
+        assert_in_range(++per_second[(due_ms - BEGAN_MS - 1) / 1000], 1, CHECKS / 4);
+        /* From then on a check keeps its place, also if a run begins late. */
+        assert_int_equal(health_spread_ms(&passing, id, due_ms, EVERY_MS), due_ms + EVERY_MS);
+        assert_int_equal(health_spread_ms(&passing, id, due_ms + LATE_MS, EVERY_MS), due_ms + EVERY_MS);
+    }
+}
+
+static void runs_that_decide_a_change_of_the_state_keep_their_distance(void **state) {
+    (void)state;
+    static const struct health changing[] = {{.state = STATUS_STARTING},
+                                             {.state = STATUS_PASSING, .failures = 1},
+                                             {.state = STATUS_CRITICAL, .successes = 1}};
+    for (size_t i = 0; i < sizeof changing / sizeof *changing; i++) {
+        assert_int_equal(health_spread_ms(&changing[i], "service:web", 123456, 10000), 133456);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(two_failures_in_a_row_make_a_service_fail),
@@ -87,6 +114,8 @@ int main(void) {
         cmocka_unit_test(a_flapping_service_stays_out_of_rotation),
         cmocka_unit_test(after_a_failure_the_next_check_comes_soon),
         cmocka_unit_test(a_check_takes_no_longer_than_makes_sense),
+        cmocka_unit_test(checks_with_different_ids_are_spread_over_their_interval),
+        cmocka_unit_test(runs_that_decide_a_change_of_the_state_keep_their_distance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
