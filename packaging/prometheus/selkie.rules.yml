@@ -180,8 +180,9 @@ groups:
             Run `selkie jobs` to see its last run, and `selkie owner --job` to find the machine whose crontab must have
             it. If the job no longer exists, run `selkie jobs forget`.
 
+      # An agent that was cut off once counts each of its peers, so the median of all agents decides.
       - alert: SelkieMembersFlap
-        expr: max by (job) (increase(selkie_members_flapped_total[1h])) > 3
+        expr: quantile by (job) (0.5, increase(selkie_members_flapped_total[1h])) > 3
         labels: {severity: warning}
         annotations:
           summary: members are flapping

@@ -365,6 +365,20 @@ tests:
           - {labels: '{alertname="SelkieSnapshotFails"}', value: 1}
           - {labels: '{alertname="SelkieForeignPackets"}', value: 1}
 
+  - name: one pulled cable is no flapping, but a member that all others see fail again and again is
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members_flapped_total{job="selkie-cable", instance="pulled"}', values: 0x5 9x25}
+      - {series: 'selkie_members_flapped_total{job="selkie-cable", instance="a"}', values: 0x5 1x25}
+      - {series: 'selkie_members_flapped_total{job="selkie-cable", instance="b"}', values: 0x5 1x25}
+      - {series: 'selkie_members_flapped_total{job="selkie-crashes", instance="crashing"}', values: 0x30}
+      - {series: 'selkie_members_flapped_total{job="selkie-crashes", instance="a"}', values: 0x5 1+1x3 4x21}
+      - {series: 'selkie_members_flapped_total{job="selkie-crashes", instance="b"}', values: 0x5 1+1x3 4x21}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="SelkieMembersFlap", alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{job="selkie-crashes"}', value: 1}]
+
   - name: the others name an impaired member, also if it fails now and then; one outage is fine
     interval: 1m
     input_series:
