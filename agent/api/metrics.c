@@ -9,6 +9,7 @@
 #include "agent/http/slices.h"
 #include "agent/jobs/job_store.h"
 #include "agent/runtime/agent_state.h"
+#include "agent/status/findings.h"
 #include "base/fnv.h"
 #include "cli/json.h"
 #include "cli/memory.h"
@@ -56,6 +57,7 @@ static void print_label(FILE *out, const char *before, const char *text) {
 struct cluster_metrics {
     json_t *passing;  /* the number of passing instances per service, whose name is in lower case */
     json_t *impaired; /* the names of those members, by address */
+    json_t *problems; /* the name and the kind of problem of the members that report one, by address */
     uint32_t members_hash;
 };
 
@@ -76,6 +78,14 @@ static void cluster_metrics_add(struct cluster_metrics *metrics, const struct ag
     if (member->is_impaired != 0) {
         char address[SELKIE_INET_TEXT_SIZE];
         json_put(metrics->impaired, selkie_inet_format(&member->address, address), json_text(member->name));
+    }
+    const uint8_t code = selkie_node_problem(agent->member.node, &member->address);
+    if (code != 0) {
+        char address[SELKIE_INET_TEXT_SIZE];
+        json_t *problem = json_object();
+        json_put(problem, "name", json_text(member->name));
+        json_put(problem, "kind", json_string(findings_name_of_code(code)));
+        json_put(metrics->problems, selkie_inet_format(&member->address, address), problem);
     }
     if (known != NULL) {
         view_count_passing(metrics->passing, known);
@@ -105,6 +115,18 @@ static void print_impaired(FILE *out, json_t *impaired) {
     }
 }
 
+static void print_problems(FILE *out, json_t *problems) {
+    const char *address;
+    json_t *problem;
+    print_header(out, "member_problem", "gauge", "1 for each member that reports a local problem");
+    json_object_foreach(problems, address, problem) {
+        print_label(out, "selkie_member_problem{name", json_text_of(problem, "name"));
+        print_label(out, ",address", address);
+        print_label(out, ",kind", json_text_of(problem, "kind"));
+        fputs("} 1\n", out);
+    }
+}
+
 static void cluster_metrics_print(FILE *out, const struct agent *agent, struct cluster_metrics *metrics) {
     json_t *lost = lost_count(&agent->lost), *unused;
     const char *service;
@@ -119,6 +141,7 @@ static void cluster_metrics_print(FILE *out, const struct agent *agent, struct c
                  lost);
     json_decref(lost);
     print_impaired(out, metrics->impaired);
+    print_problems(out, metrics->problems);
     print_header(out, "members_hash", "gauge",
                  "a hash of the addresses of the live members, equal on agents that agree");
     fprintf(out, "selkie_members_hash %" PRIu32 "\n", metrics->members_hash);
@@ -129,6 +152,7 @@ static void cluster_metrics_print(FILE *out, const struct agent *agent, struct c
 static void cluster_metrics_free(struct cluster_metrics *metrics) {
     json_decref(metrics->passing);
     json_decref(metrics->impaired);
+    json_decref(metrics->problems);
 }
 
 /* ---- Named elections ---- */
@@ -511,6 +535,7 @@ void get_metrics(struct agent *agent, struct http_request *request) {
     scrape->agent = agent;
     scrape->cluster.passing = json_object();
     scrape->cluster.impaired = json_object();
+    scrape->cluster.problems = json_object();
     http_respond_in_slices(request, "text/plain; version=0.0.4; charset=utf-8",
                            (struct http_producer){.step = continue_scrape, .release = free_scrape, .context = scrape});
 }

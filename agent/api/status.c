@@ -86,15 +86,16 @@ static void free_status(void *context) {
 
 static void report_all(struct status_request *status, struct findings *findings) {
     struct agent *agent = status->agent;
-    const bool lacks_members = status->members.failed.count > 0 || catalog_is_searching(agent->catalog);
-    member_tally_report(&status->members, findings);
+    const bool lacks_members = member_tally_lacks_members(&status->members) || catalog_is_searching(agent->catalog);
+    /* A clock that explains an overdue job matters more than what the members say about clocks, so the jobs are first. */
+    status_report_jobs(&agent->jobs, &status->jobs, agent->started_at, findings);
+    member_tally_report(&status->members, status_unanswered_ms(agent), findings);
     service_tally_report(&status->services, findings);
     if (status_has_just_resumed(agent)) {
         status->elections.unsupervised = (struct names){0}; /* the silence was the agent's own */
     }
     election_tally_report(&status->elections, status->members.present_count,
                           member_tally_describe_left(&status->members).text, findings);
-    status_report_jobs(&agent->jobs, &status->jobs, findings);
     status_report_own_state(agent, findings);
     status_report_counters(agent, lacks_members, status->request->is_restricted, findings);
     status_report_address(agent, findings);
@@ -140,8 +141,7 @@ void get_status(struct agent *agent, struct http_request *request) {
     status->members.catalog = agent->catalog;
     status->members.accused = &agent->accused;
     status->services.catalog = agent->catalog;
-    disk_check_start(&agent->snapshot_disk, &agent->loop, agent->options.snapshot);
-    disk_check_start(&agent->kv_disk, &agent->loop, kv_is_on(&agent->kv) ? agent->options.kv.file : "");
+    status_check_disks(agent);
     const struct http_producer producer = {
         .step = continue_status, .release = free_status, .respond = respond_with_findings, .context = status};
     http_respond_in_slices(request, "application/json", producer);

@@ -33,16 +33,33 @@ static void add_member_rights(struct job_rights *rights, const selkie_node *node
     add_job_names(rights->names, info.rights);
 }
 
-struct job_rights job_rights_read(const selkie_node *node) {
+static bool is_absent(const selkie_node *node, const struct selkie_node_member *member) {
+    return member->status == SELKIE_MEMBER_FAILED || selkie_node_is_expected_back(node, &member->address, NULL);
+}
+
+enum counted_members { LIVE_MEMBERS, LIVE_AND_ABSENT_MEMBERS };
+
+static struct job_rights read_rights(const selkie_node *node, enum counted_members counted) {
     struct job_rights rights = {.names = json_object()};
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     while (!rights.allows_all && selkie_node_next(node, &cursor, &member)) {
+        if (counted == LIVE_AND_ABSENT_MEMBERS && is_absent(node, &member)) {
+            member.status = SELKIE_MEMBER_ALIVE;
+        }
         if (could_own_jobs(node, &member)) {
             add_member_rights(&rights, node, &member.address);
         }
     }
     return rights;
+}
+
+struct job_rights job_rights_read(const selkie_node *node) {
+    return read_rights(node, LIVE_MEMBERS);
+}
+
+struct job_rights job_rights_read_with_absent(const selkie_node *node) {
+    return read_rights(node, LIVE_AND_ABSENT_MEMBERS);
 }
 
 bool job_rights_allow(const struct job_rights *rights, const char *name) {

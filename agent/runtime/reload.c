@@ -12,6 +12,7 @@
 #include "agent/settings/consul_files.h"
 #include "agent/settings/credential.h"
 #include "agent/settings/programs.h"
+#include "cli/manual.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -32,7 +33,8 @@ static bool check_first_key(const struct agent *agent, const struct cluster_keys
     bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
     return !is_first || is_alone || plaintext == SELKIE_PLAINTEXT_SEND ||
            error_set(error,
-                     "--key: the other members have no key: add --unencrypted send, as docs/key-rotation.md says");
+                     "--key: the other members have no key: add --unencrypted send, as %s/docs/key-rotation.md says",
+                     manual_directory());
 }
 
 static bool check_stays_encrypted(const struct agent *agent, const struct secrets *secrets, struct error *error) {
@@ -310,7 +312,7 @@ static json_t *apply_settings(struct agent *agent, struct agent_options *options
     dns_close_others(agent->dns);
     services_use_settings(&agent->services); /* also after an error, to complete the rollback */
     if (waiting != NULL) {
-        registry_retry(agent->registry);
+        registry_retry_inactive(agent->registry, origins);
     }
     secret_wipe(&secrets, sizeof secrets);
     return waiting;
@@ -343,7 +345,9 @@ json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *fa
     json_t *result = waiting != NULL ? describe_result(waiting, &origins) : NULL;
     agent_options_free(options);
     free(options);
+    agent->has_rejected_settings = result == NULL;
     if (result != NULL) {
+        agent->has_rejected_consul_files = false;
         origins_log_notices(&origins, &agent->options.log);
         log_write(&agent->options.log, SELKIE_LOG_INFO, "reloaded the settings");
     } else {
@@ -363,7 +367,8 @@ void reload_all(struct agent *agent) {
 /* ---- Reloading only Consul's files ---- */
 
 /* On success, `options` gets the previous instances. */
-static bool apply_services(struct agent *agent, struct agent_options *options, struct error *error) {
+static bool apply_services(struct agent *agent, struct agent_options *options, struct origins *origins,
+                           struct error *error) {
     if (!services_check_change(&agent->services, options, error)) {
         return false;
     }
@@ -377,7 +382,7 @@ static bool apply_services(struct agent *agent, struct agent_options *options, s
     }
     services_use_settings(&agent->services);
     if (good) {
-        registry_retry(agent->registry);
+        registry_retry_inactive(agent->registry, origins);
     }
     return good;
 }
@@ -396,9 +401,10 @@ bool reload_consul_files(struct agent *agent, struct error *error) {
     const bool good = agent_options_read_consul_files(options, running, &origins, error) &&
                       programs_check(options, running, &origins, error) &&
                       credential_setting_apply(options, &agent->credential.info, error) &&
-                      apply_services(agent, options, error);
+                      apply_services(agent, options, &origins, error);
     service_settings_free(&options->services);
     free(options);
+    agent->has_rejected_consul_files = !good;
     if (good) {
         origins_log_notices(&origins, &running->log);
         log_write(&running->log, SELKIE_LOG_INFO, "reloaded the files of %s", running->consul_config_dir);

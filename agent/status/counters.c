@@ -1,6 +1,7 @@
 #include "agent/status/counters.h"
 
 #include "agent/runtime/agent_state.h"
+#include "agent/status/own_problem.h"
 #include "agent/status/phrases.h"
 #include "cli/memory.h"
 
@@ -12,6 +13,9 @@
 
 enum { SAMPLE_MS = 5000, PAST_MS = 30000, MINUTE = 60, HOUR = 3600 };
 
+/* Fewer unanswered probes, or a shorter silence, also happen when some other members crash. */
+enum { CUT_OFF_PROBES = 3, CUT_OFF_MS = 10000 };
+
 /* An *episode* of a counter begins with a rise, and ends when it has not risen for a while. */
 struct rule {
     const char *before, *noun, *after; /* the sentence, around "3 packets" */
@@ -20,7 +24,8 @@ struct rule {
     uint32_t problem_count, problem_s; /* an episode with both this increase and this duration is a problem */
     bool is_critical;
     bool explains_absence;    /* it is also a problem while members are missing */
-    bool has_private_log;     /* the line names a handler, which only the control socket may reveal */
+    bool merges_bursts;       /* rises within the time of a sample have one cause, and count as 1 */
+    bool has_private_log;     /* the line names a program, which only the control socket may reveal */
     const char *log_lines[3]; /* the latest line that starts like one of these is quoted. None may have a key */
 };
 
@@ -28,6 +33,11 @@ struct rule {
 static const struct rule rules[FINDING_KINDS] = {
     [FINDING_SENDS_FAIL] = {"The system has refused to send", "packet", "", .quiet_s = 30, .notice_count = 3,
                             .problem_count = NEVER, .explains_absence = true, .log_lines = {"cannot send to"}},
+    [FINDING_CHECKS_CANNOT_RUN] = {"This agent could not run", "health check", ", so their instances keep their state",
+                                   .quiet_s = 2 * MINUTE, .problem_count = 3, .problem_s = 10, .has_private_log = true,
+                                   .log_lines = {"cannot check the service"}},
+    [FINDING_CHECKS_FLAP] = {"Health checks of this agent have flapped", "time", "", .quiet_s = 2 * MINUTE,
+                             .log_lines = {"a check flaps"}},
     [FINDING_PEERS_REFUSED] = {"This agent has refused", "handshake", " for a revoked or invalid credential",
                                .quiet_s = 15 * MINUTE, .log_lines = {"refused a handshake"}},
     [FINDING_FOREIGN_PACKETS] = {"This agent cannot decrypt", "packet",
@@ -65,7 +75,7 @@ static const struct rule rules[FINDING_KINDS] = {
     [FINDING_INDIRECT_PROBES] = {"A network path is broken or slow:", "probe", " got only an indirect ack",
                                  .quiet_s = 30, .notice_count = 3, .problem_count = 10, .problem_s = 20},
     [FINDING_MEMBERS_FLAP] = {"Members have failed and returned", "time", "", .quiet_s = 15 * MINUTE, .notice_count = 4,
-                              .problem_s = 2 * MINUTE},
+                              .problem_s = 2 * MINUTE, .merges_bursts = true},
     [FINDING_EVENTS_SLOW] = {"Propagation has taken over 2.5 s in", "sample", "", .quiet_s = 3 * MINUTE,
                              .notice_count = 3, .problem_count = 10, .problem_s = 10 * MINUTE},
     [FINDING_ERRORS_LOGGED] = {"This agent has logged", "error", "", .quiet_s = 5 * MINUTE, .problem_count = NEVER},
@@ -81,6 +91,11 @@ struct status_counters {
     uv_timer_t timer;
     struct episode episodes[FINDING_KINDS];
     struct episode pauses, retransmissions;
+    struct {
+        uint64_t answer_count, answered_ms;   /* of the sample that had the latest answer */
+        uint64_t failed_before, failed_since; /* the probes that have failed before and since that sample */
+    } probes;
+    struct own_problem problem;
 };
 
 /* ---- Sampling ---- */
@@ -111,6 +126,8 @@ static void read_counters(const struct agent *agent, uint64_t values[FINDING_KIN
     selkie_node_get_stats(agent->member.node, &node);
     selkie_get_stats(selkie_node_engine(agent->member.node), &engine);
     values[FINDING_SENDS_FAIL] = node.sends_failed;
+    values[FINDING_CHECKS_CANNOT_RUN] = agent->services.check_host.hindered_runs;
+    values[FINDING_CHECKS_FLAP] = agent->services.check_host.flaps;
     values[FINDING_PEERS_REFUSED] = node.peers_refused;
     values[FINDING_FOREIGN_PACKETS] = node.ignored_no_key;
     values[FINDING_PLAINTEXT_PACKETS] = node.ignored_clear;
@@ -146,6 +163,26 @@ static void update_episode(struct episode *episode, uint32_t quiet_s, uint64_t v
     episode->value = value;
 }
 
+/* After a pulled cable, all other members return to this one together. Skips all but the first rise of a burst. */
+static void merge_burst(struct episode *episode, uint64_t value, uint64_t now_ms) {
+    if (value > episode->value) {
+        const bool is_same_burst = episode->increase > 0 && now_ms - episode->last_ms <= SAMPLE_MS;
+        episode->value = is_same_burst ? value : value - 1;
+    }
+}
+
+static void sample_probes(struct status_counters *counters, const selkie_node *node, uint64_t now_ms) {
+    struct selkie_stats engine;
+    selkie_get_stats(selkie_node_engine(node), &engine);
+    const uint64_t answer_count = engine.probes_acked + engine.probes_forwarded;
+    if (answer_count != counters->probes.answer_count || selkie_active_count(selkie_node_engine(node)) == 0) {
+        counters->probes.answer_count = answer_count;
+        counters->probes.answered_ms = now_ms;
+        counters->probes.failed_before = engine.probes_failed;
+    }
+    counters->probes.failed_since = engine.probes_failed - counters->probes.failed_before;
+}
+
 /* These counters are no findings, but help to judge others. */
 static void sample_circumstances(struct agent *agent) {
     struct status_counters *counters = agent->status_counters;
@@ -153,6 +190,7 @@ static void sample_circumstances(struct agent *agent) {
     selkie_node_get_stats(agent->member.node, &node);
     update_episode(&counters->pauses, 1, node.pauses, uv_now(&agent->loop));
     update_episode(&counters->retransmissions, 20, node.message_parts_repeated, uv_now(&agent->loop));
+    sample_probes(counters, agent->member.node, uv_now(&agent->loop));
 }
 
 /* The member that misses the data usually closes a link first, so its neighbours rarely count a timeout. But they keep
@@ -161,15 +199,32 @@ static bool seems_to_continue(const struct status_counters *counters, size_t kin
     return kind == FINDING_STORE_LINK && counters->retransmissions.increase > 0;
 }
 
-static void sample_counters(uv_timer_t *timer) {
-    struct agent *agent = timer->data;
+static void sample_counters(struct agent *agent) {
+    const uint64_t now_ms = uv_now(&agent->loop);
     uint64_t values[FINDING_KINDS] = {0};
     read_counters(agent, values);
     sample_circumstances(agent);
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
+        struct episode *episode = &agent->status_counters->episodes[kind];
+        if (values[kind] == episode->value && episode->increase == 0) {
+            continue; /* nearly always, and this keeps an idle agent cheap */
+        }
+        if (rules[kind].merges_bursts) {
+            merge_burst(episode, values[kind], now_ms);
+        }
         const uint32_t quiet_s = seems_to_continue(agent->status_counters, kind) ? 15 * MINUTE : rules[kind].quiet_s;
-        update_episode(&agent->status_counters->episodes[kind], quiet_s, values[kind], uv_now(&agent->loop));
+        update_episode(episode, quiet_s, values[kind], now_ms);
     }
+}
+
+/* What only the absence of members makes a problem is not local: all agents see that absence. */
+static void on_sample_due(uv_timer_t *timer) {
+    struct agent *agent = timer->data;
+    struct findings findings = {0};
+    const bool lacks_members = false, is_restricted = true;
+    status_report_counters(agent, lacks_members, is_restricted, &findings);
+    own_problem_sample(&agent->status_counters->problem, agent, &findings);
+    findings_free(&findings);
 }
 
 void status_counters_start(struct agent *agent) {
@@ -177,7 +232,8 @@ void status_counters_start(struct agent *agent) {
     uv_timer_t *timer = &agent->status_counters->timer;
     (void)uv_timer_init(&agent->loop, timer);
     timer->data = agent;
-    (void)uv_timer_start(timer, sample_counters, SAMPLE_MS, SAMPLE_MS);
+    agent->status_counters->probes.answered_ms = uv_now(&agent->loop);
+    (void)uv_timer_start(timer, on_sample_due, SAMPLE_MS, SAMPLE_MS);
 }
 
 static void free_counters(uv_handle_t *timer) {
@@ -197,6 +253,16 @@ bool status_has_just_resumed(struct agent *agent) {
     }
     sample_circumstances(agent);
     return agent->status_counters->pauses.increase > 0;
+}
+
+uint64_t status_unanswered_ms(struct agent *agent) {
+    struct status_counters *counters = agent->status_counters;
+    if (counters == NULL) {
+        return 0;
+    }
+    sample_circumstances(agent);
+    const uint64_t silence_ms = uv_now(&agent->loop) - counters->probes.answered_ms;
+    return counters->probes.failed_since >= CUT_OFF_PROBES && silence_ms >= CUT_OFF_MS ? silence_ms : 0;
 }
 
 /* ---- Findings ---- */
@@ -235,7 +301,7 @@ void status_report_counters(struct agent *agent, bool lacks_members, bool is_res
     if (agent->status_counters == NULL) {
         return;
     }
-    sample_counters(&agent->status_counters->timer);
+    sample_counters(agent);
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
         const struct episode *episode = &agent->status_counters->episodes[kind];
         const struct rule *rule = &rules[kind];

@@ -1,4 +1,5 @@
-/* Findings about counters that have risen recently. An alert gets that from increase(), and the agent samples them. */
+/* Findings about counters that have risen recently. An alert gets that from increase(), and the agent samples them.
+ * Each sample also drives own_problem.h. */
 #ifndef SELKIE_AGENT_STATUS_COUNTERS_H
 #define SELKIE_AGENT_STATUS_COUNTERS_H
 
@@ -13,7 +14,10 @@ void status_counters_stop(struct agent *agent);
 /* Returns true for a few seconds after the process was paused. */
 bool status_has_just_resumed(struct agent *agent);
 
-/* `lacks_members`: one has failed, or the agent has not joined. Ignored packets are then a likely cause.
+/* Returns for how long no member has answered a probe, or 0 if that may be chance. */
+uint64_t status_unanswered_ms(struct agent *agent);
+
+/* `lacks_members`: one has failed or is expected back, or the agent has not joined. Ignored packets are then a likely cause.
  * `is_restricted`: as in struct http_request. */
 void status_report_counters(struct agent *agent, bool lacks_members, bool is_restricted, struct findings *findings);
 

@@ -1,5 +1,6 @@
 #include "agent/status/findings.h"
 
+#include "cli/manual.h"
 #include "cli/printable.h"
 
 #include <stdarg.h>
@@ -24,6 +25,7 @@ static const struct {
     [FINDING_AGENT_STARTING] = {"agent-starting", "Ask again in a few seconds."},
     [FINDING_DISK_FULL] = {"disk-full", "Free some space. " SEE_FULL_DISK},
     [FINDING_ADDRESS] = {"address", "See docs/configuration.md#the-advertised-address"},
+    [FINDING_CHECKS_CANNOT_RUN] = {"checks-cannot-run", "Check the agent's limits. " SEE "a-health-check-cannot-run"},
     [FINDING_SENDS_FAIL] = {"sends-fail", "Check this machine's firewall, routes and network link."},
     [FINDING_PEERS_REFUSED] = {"peers-refused", SEE "a-peer-is-refused"},
     [FINDING_FOREIGN_PACKETS] = {"foreign-packets", "Compare `selkie info` and the key files on both machines."},
@@ -41,12 +43,17 @@ static const struct {
     [FINDING_INDIRECT_PROBES] = {"indirect-probes", "`selkie reachability --all` names the broken paths."},
     [FINDING_UNSUPERVISED] = {"unsupervised", "Start `selkie run --leader` on this machine. See docs/failover.md"},
     [FINDING_SERVICE_DOWN] = {"service-down", "`selkie services` has the reasons. " SEE "a-service-is-down"},
+    [FINDING_NO_INSTANCES] = {"no-instances", "Start that agent again, unless the service is retired. " SEE
+                                              "a-service-or-an-election-has-left-with-its-agent"},
     [FINDING_NO_LEADER] = {"no-leader",
                            "Run `selkie leader --all` on the voters. " SEE "there-is-no-leader-or-there-are-two"},
+    [FINDING_NO_VOTERS] = {"no-voters", "Start the voters again, unless the election is retired. " SEE
+                                        "a-service-or-an-election-has-left-with-its-agent"},
     [FINDING_MEMBER_IMPAIRED] = {"member-impaired",
                                  "`journalctl -u selkie -p warning` there has the reason. " SEE "a-member-is-impaired"},
     [FINDING_INSTANCES_LOST] = {"instances-lost", "`selkie services --state lost` has the causes."},
     [FINDING_INSTANCES_FAILING] = {"instances-failing", "`selkie services --state failing` has the reasons."},
+    [FINDING_CHECKS_FLAP] = {"checks-flap", "`selkie monitor --last 100 log:warning` has the reasons."},
     [FINDING_LEADER_FAILS] = {"leader-fails", "`selkie monitor --last 100 log:warning` has the reason."},
     [FINDING_NO_FAILOVER] = {"no-failover",
                              "Run `selkie leader --all` on the other voters. " SEE "an-election-cannot-fail-over"},
@@ -55,7 +62,9 @@ static const struct {
                                                     "`selkie jobs forget`. " SEE "a-right-is-missing"},
     [FINDING_JOB_REFUSED] = {"job-refused", "`selkie credentials` lists the rights. " SEE "a-right-is-missing"},
     [FINDING_JOB_FAILED] = {"job-failed", "`selkie jobs` has the machine and the exit status."},
-    [FINDING_JOB_OVERDUE] = {"job-overdue", "Check the crontab on the machine that `selkie owner --job NAME` prints."},
+    [FINDING_JOB_OVERDUE] =
+        {"job-overdue",
+         "Check the crontab on the machine that `selkie owner --job NAME` prints, and compare `date` there and here."},
     [FINDING_SNAPSHOT_FAILS] = {"snapshot-fails", CHECK_FILE},
     [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
     [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},
@@ -79,6 +88,8 @@ static const struct {
     [FINDING_HANDLERS_TOO_SLOW] = {"handlers-too-slow", SEE "a-handler-fails-or-is-too-slow"},
     [FINDING_HANDLERS_FAIL] = {"handlers-fail", "`selkie monitor --last 100 log:warning` has more. " SEE
                                                 "a-handler-fails-or-is-too-slow"},
+    [FINDING_RELOAD_FAILED] = {"reload-failed", "Run `selkie reload` for the reason, and again after the correction."},
+    [FINDING_MEMBER_PROBLEM] = {"member-problem", "Run `selkie status` there."},
     [FINDING_DUPLICATE_NAMES] = {"duplicate-names", "`selkie members` lists them. " SEE "two-members-have-one-name"},
     [FINDING_MEMBERS_FLAP] = {"members-flap",
                               "`selkie monitor --last 100 member-failed` names them. " SEE "members-are-flapping"},
@@ -90,10 +101,47 @@ static const struct {
                             "Compare `date` on the machines. " SEE "a-write-has-no-effect-or-a-ttl-is-wrong"},
     [FINDING_MAINTENANCE] = {"maintenance", "`selkie undrain --all` there ends it."},
     [FINDING_DRAINING] = {"draining", "`selkie undrain` there ends it."},
+    [FINDING_DEFINITIONS_SKIPPED] = {"definitions-skipped",
+                                     "`selkie validate` has the reasons. See docs/from-consul.md"},
     [FINDING_KEY_TRUSTED] = {"key-trusted", "See docs/credentials.md#migrate-from-a-shared-key"},
     [FINDING_MEMBER_REVOKED] = {"member-revoked", "`selkie credentials` lists the revocations."},
     [FINDING_ERRORS_LOGGED] = {"errors-logged", "`selkie monitor --last 100 log:error` shows them."},
 };
+
+/* The kinds that other members cannot see for themselves, by their code in member data (P31.60). The codes are a format:
+ * append new ones, and never reuse one. */
+static const enum finding_kind local_kinds[] = {
+    [1] = FINDING_DISK_FULL,
+    [2] = FINDING_CHECKS_CANNOT_RUN,
+    [3] = FINDING_PEERS_REFUSED,
+    [4] = FINDING_FOREIGN_PACKETS,
+    [5] = FINDING_DUPLICATE_ADDRESS,
+    [6] = FINDING_INDIRECT_PROBES,
+    [7] = FINDING_UNSUPERVISED,
+    [8] = FINDING_CHECKS_FLAP,
+    [9] = FINDING_LEADER_FAILS,
+    [10] = FINDING_SNAPSHOT_FAILS,
+    [11] = FINDING_STORE_FILE_FAILS,
+    [12] = FINDING_REVOCATIONS_NOT_STORED,
+    [13] = FINDING_STORE_FILE_ASIDE,
+    [14] = FINDING_STORE_FILE_DAMAGED,
+    [15] = FINDING_STORE_LIMITS_DIFFER,
+    [16] = FINDING_STORE_STALLED,
+    [17] = FINDING_STORE_LINK,
+    [18] = FINDING_STORE_NOT_SYNCED,
+    [19] = FINDING_STORE_INCOMPLETE,
+    [20] = FINDING_STORE_DELETES_FORGOTTEN,
+    [21] = FINDING_STORE_REFUSES_RECORDS,
+    [22] = FINDING_CATALOG_INCOMPLETE,
+    [23] = FINDING_ACTIONS_REFUSED,
+    [24] = FINDING_HANDLERS_TOO_SLOW,
+    [25] = FINDING_HANDLERS_FAIL,
+    [26] = FINDING_RELOAD_FAILED,
+    [27] = FINDING_SEED_SILENT,
+    [28] = FINDING_QUORUM_TOO_SMALL,
+};
+
+enum { CODE_COUNT = sizeof local_kinds / sizeof *local_kinds };
 
 void findings_add(struct findings *findings, enum finding_kind kind, enum severity severity, const char *format, ...) {
     if (findings_have(findings, kind)) {
@@ -143,6 +191,38 @@ static enum rank rank_of(const struct finding *finding) {
     return finding->is_past ? PAST_PROBLEM : PRESENT_PROBLEM;
 }
 
+static bool is_listed_before(const struct findings *findings, enum finding_kind kind, enum finding_kind other) {
+    const enum rank rank = rank_of(&findings->items[kind]), other_rank = rank_of(&findings->items[other]);
+    return rank != other_rank ? rank < other_rank : kind < other;
+}
+
+uint8_t findings_local_code(const struct findings *findings) {
+    unsigned first = 0;
+    for (unsigned code = 1; code < CODE_COUNT; code++) {
+        if (!is_problem(&findings->items[local_kinds[code]])) {
+            continue;
+        }
+        if (first == 0 || is_listed_before(findings, local_kinds[code], local_kinds[first])) {
+            first = code;
+        }
+    }
+    return (uint8_t)first;
+}
+
+const char *findings_name_of_code(uint8_t code) {
+    return code != 0 && code < CODE_COUNT ? kinds[local_kinds[code]].name : "unknown";
+}
+
+static json_t *describe_advice(const char *advice) {
+    if (advice == NULL) {
+        return json_null();
+    }
+    char *located = manual_locate(advice);
+    json_t *text = json_text(located);
+    free(located);
+    return text;
+}
+
 static void list_findings(json_t *list, const struct findings *findings, enum rank rank) {
     static const char *const severities[] = {"ok", "notice", "warning", "critical"};
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
@@ -154,7 +234,7 @@ static void list_findings(json_t *list, const struct findings *findings, enum ra
         json_put(object, "kind", json_string(kinds[kind].name));
         json_put(object, "severity", json_string(severities[finding->severity]));
         json_put(object, "text", json_text(finding->text));
-        json_put(object, "advice", json_text_or_null(kinds[kind].advice));
+        json_put(object, "advice", describe_advice(kinds[kind].advice));
         json_put(object, "brief", json_text_or_null(finding->brief));
         json_append(list, object);
     }
@@ -172,8 +252,11 @@ json_t *findings_describe(const struct findings *findings) {
 
 void findings_free(struct findings *findings) {
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
-        free(findings->items[kind].text);
-        free(findings->items[kind].brief);
+        struct finding *finding = &findings->items[kind];
+        if (finding->text != NULL || finding->brief != NULL) { /* an idle agent frees empty findings all day */
+            free(finding->text);
+            free(finding->brief);
+            *finding = (struct finding){0};
+        }
     }
-    *findings = (struct findings){0};
 }

@@ -18,6 +18,7 @@ enum finding_kind {
     FINDING_AGENT_STARTING,
     FINDING_DISK_FULL,
     FINDING_ADDRESS,
+    FINDING_CHECKS_CANNOT_RUN,
     FINDING_SENDS_FAIL,
     FINDING_PEERS_REFUSED,
     FINDING_FOREIGN_PACKETS,
@@ -31,16 +32,20 @@ enum finding_kind {
     FINDING_INDIRECT_PROBES,
     FINDING_UNSUPERVISED,
     FINDING_SERVICE_DOWN,
+    FINDING_NO_INSTANCES,
     FINDING_NO_LEADER,
+    FINDING_NO_VOTERS,
     FINDING_MEMBER_IMPAIRED,
     FINDING_INSTANCES_LOST,
     FINDING_INSTANCES_FAILING,
+    FINDING_CHECKS_FLAP,
     FINDING_LEADER_FAILS,
     FINDING_NO_FAILOVER,
     FINDING_QUORUM_TOO_SMALL,
     FINDING_JOB_NOT_ALLOWED,
     FINDING_JOB_REFUSED,
     FINDING_JOB_FAILED,
+    FINDING_CLOCK_SKEW,
     FINDING_JOB_OVERDUE,
     FINDING_SNAPSHOT_FAILS,
     FINDING_STORE_FILE_FAILS,
@@ -61,15 +66,17 @@ enum finding_kind {
     FINDING_ACTIONS_REFUSED,
     FINDING_HANDLERS_TOO_SLOW,
     FINDING_HANDLERS_FAIL,
+    FINDING_RELOAD_FAILED,
+    FINDING_MEMBER_PROBLEM,
     FINDING_DUPLICATE_NAMES,
     FINDING_MEMBERS_FLAP,
     FINDING_EVENTS_SLOW,
     FINDING_SEED_SILENT,
     FINDING_MEMBER_SUSPECT,
     FINDING_MISSING_ACKS,
-    FINDING_CLOCK_SKEW,
     FINDING_MAINTENANCE,
     FINDING_DRAINING,
+    FINDING_DEFINITIONS_SKIPPED,
     FINDING_KEY_TRUSTED,
     FINDING_MEMBER_REVOKED,
     FINDING_ERRORS_LOGGED,
@@ -96,6 +103,12 @@ void findings_set_brief(struct findings *findings, enum finding_kind kind, const
 
 bool findings_have(const struct findings *findings, enum finding_kind kind);
 bool findings_have_problem(const struct findings *findings);
+
+/* Returns the code of the first problem that other members cannot see for themselves, or 0. */
+uint8_t findings_local_code(const struct findings *findings);
+
+/* Returns the name of the kind that has this code, or "unknown" for a code of a later version. */
+const char *findings_name_of_code(uint8_t code);
 
 /* Returns the response of GET /v1/status. */
 json_t *findings_describe(const struct findings *findings);

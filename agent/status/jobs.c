@@ -4,8 +4,9 @@
 #include "agent/jobs/job_rights.h"
 #include "agent/jobs/jobs.h"
 #include "agent/status/phrases.h"
+#include "base/minmax.h"
 
-enum { REFUSAL_SHOWN_MS = 15 * 60000 };
+enum { REFUSAL_SHOWN_MS = 15 * 60000, CLOCK_TOLERANCE_MS = 60000 };
 
 /* "The job backup has failed." */
 static void report_jobs(struct findings *findings, enum finding_kind kind, const struct names *jobs, const char *verb,
@@ -30,21 +31,45 @@ static void report_refusal(const struct jobs *jobs, const struct job_rights *rig
                  runs_elsewhere ? "" : ", and so do all others");
 }
 
-void status_report_jobs(const struct jobs *jobs, const struct job_list *list, struct findings *findings) {
+/* `steady_ms` is what the wall clock would show if it had not been set since the start. A clock that was wrong at the
+ * start and has been corrected explains nothing, and then the job's records are in its future. */
+static bool is_overdue_by_clock(const struct job *job, uint64_t steady_ms, uint64_t now_ms) {
+    const bool has_jumped = now_ms > steady_ms + CLOCK_TOLERANCE_MS;
+    const bool was_plausible = max_u64(job->first_seen_ms, job->latest_start_ms) <= steady_ms + CLOCK_TOLERANCE_MS;
+    return has_jumped && was_plausible && !job_is_overdue(job, steady_ms);
+}
+
+static void report_overdue(const struct jobs *jobs, const struct job_list *list, uint64_t started_at,
+                           struct findings *findings) {
+    const uint64_t now_ms = job_clock_ms();
+    const uint64_t steady_ms = 1000 * started_at + (uv_now(jobs->context->loop) - jobs->context->start_ms);
+    struct names overdue = {0};
+    for (size_t i = 0; i < list->count; i++) {
+        if (!job_is_overdue(&list->jobs[i], now_ms)) {
+            continue;
+        }
+        names_add(&overdue, list->jobs[i].name);
+        if (is_overdue_by_clock(&list->jobs[i], steady_ms, now_ms)) {
+            findings_add(findings, FINDING_CLOCK_SKEW, SEVERITY_WARNING,
+                         "This machine's clock has jumped %s ahead since the agent's start, so jobs seem overdue.",
+                         phrase_duration(now_ms - steady_ms).text);
+        }
+    }
+    report_jobs(findings, FINDING_JOB_OVERDUE, &overdue, by_number(overdue.count, "is", "are"), "overdue");
+}
+
+void status_report_jobs(const struct jobs *jobs, const struct job_list *list, uint64_t started_at,
+                        struct findings *findings) {
     const bool has_refused = jobs->refused_name[0] != '\0';
     if (list->count == 0 && !has_refused) {
         return;
     }
-    struct job_rights rights = job_rights_read(jobs->context->member->node);
-    struct names failed = {0}, overdue = {0}, missing_rights = {0};
-    const uint64_t now_ms = job_clock_ms();
+    struct job_rights rights = job_rights_read_with_absent(jobs->context->member->node);
+    struct names failed = {0}, missing_rights = {0};
     for (size_t i = 0; i < list->count; i++) {
         const struct job *job = &list->jobs[i];
         if (job_is_failing(job) && !job->is_unrecorded) {
             names_add(&failed, job->name);
-        }
-        if (job_is_overdue(job, now_ms)) {
-            names_add(&overdue, job->name);
         }
         if (!job_rights_allow(&rights, job->name)) {
             names_add(&missing_rights, phrase_format("job:%s", job->name).text);
@@ -55,7 +80,7 @@ void status_report_jobs(const struct jobs *jobs, const struct job_list *list, st
     }
     job_rights_free(&rights);
     report_jobs(findings, FINDING_JOB_FAILED, &failed, by_number(failed.count, "has", "have"), "failed");
-    report_jobs(findings, FINDING_JOB_OVERDUE, &overdue, by_number(overdue.count, "is", "are"), "overdue");
+    report_overdue(jobs, list, started_at, findings);
     if (missing_rights.count > 0) {
         findings_add(findings, FINDING_JOB_NOT_ALLOWED, SEVERITY_WARNING, "No live member has the %s %s, so %s.",
                      by_number(missing_rights.count, "right", "rights"), names_join(&missing_rights).text,

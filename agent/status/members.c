@@ -58,6 +58,11 @@ static void count_live_member(struct member_tally *tally, const struct selkie_no
     if (member->is_impaired != 0) {
         group_add(&tally->impaired, member);
     }
+    const uint8_t code = member->is_self ? 0 : selkie_node_problem(tally->node, &member->address);
+    if (code != 0) {
+        names_add(&tally->with_problem,
+                  phrase_format("%.54s (%s)", name_of(member).text, findings_name_of_code(code)).text);
+    }
     if (known != NULL && known->maintenance != NULL) {
         group_add(&tally->in_maintenance, member);
     }
@@ -66,6 +71,14 @@ static void count_live_member(struct member_tally *tally, const struct selkie_no
         selkie_inet_format(&member->address, address);
         names_add(&tally->duplicates, phrase_format("%s (%s)", member->name, address).text);
     }
+}
+
+static void count_left_member(struct member_tally *tally, const struct selkie_node_member *member) {
+    if (catalog_find_name(tally->catalog, member->name).count > 0) {
+        return; /* it is back at another address */
+    }
+    group_add(&tally->left, member);
+    departure_tally_add(&tally->departures, tally->node, tally->catalog, member);
 }
 
 bool member_tally_continue(struct member_tally *tally) {
@@ -82,7 +95,7 @@ bool member_tally_continue(struct member_tally *tally) {
             count_credential(tally, &member);
         }
         if (member.status == SELKIE_MEMBER_LEFT) {
-            group_add(&tally->left, &member);
+            count_left_member(tally, &member);
             continue;
         }
         tally->present_count++;
@@ -94,6 +107,10 @@ bool member_tally_continue(struct member_tally *tally) {
         }
     }
     return true;
+}
+
+bool member_tally_lacks_members(const struct member_tally *tally) {
+    return tally->failed.count > 0 || tally->departures.expects_return;
 }
 
 void member_tally_free(struct member_tally *tally) {
@@ -273,6 +290,13 @@ static void report_failures(const struct member_tally *tally, struct findings *f
     }
 }
 
+/* An agent that is cut off needs minutes to consider all members failed, because it probes ever more slowly. Until then
+ * the member list is misleading. One unreachable member says nothing about this agent. */
+static bool seems_cut_off(const struct member_tally *tally, uint64_t unanswered_ms) {
+    const bool have_all_failed = tally->failed.count + 1 == tally->present_count;
+    return unanswered_ms > 0 && tally->failed.count + tally->suspect.count >= 2 && !have_all_failed;
+}
+
 /* ---- The other states ---- */
 
 static void report_maintenance(const struct member_tally *tally, struct findings *findings) {
@@ -306,8 +330,12 @@ static void report_groups(const struct member_tally *tally, struct findings *fin
     }
 }
 
-void member_tally_report(struct member_tally *tally, struct findings *findings) {
-    if (tally->failed.count > 0) {
+void member_tally_report(struct member_tally *tally, uint64_t unanswered_ms, struct findings *findings) {
+    if (seems_cut_off(tally, unanswered_ms)) {
+        findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
+                     "No member has answered a probe for %s: this agent is probably cut off from the network.",
+                     phrase_duration(unanswered_ms).text);
+    } else if (tally->failed.count > 0) {
         qsort(tally->failed.items, tally->failed.count, sizeof *tally->failed.items, compare_latest_first);
         report_failures(tally, findings);
     }
@@ -315,6 +343,11 @@ void member_tally_report(struct member_tally *tally, struct findings *findings) 
         qsort(tally->left.items, tally->left.count, sizeof *tally->left.items, compare_latest_first);
     }
     report_groups(tally, findings);
+    departure_tally_report(&tally->departures, findings);
+    if (tally->with_problem.count > 0) {
+        findings_add(findings, FINDING_MEMBER_PROBLEM, SEVERITY_WARNING, "%s %s a local problem.",
+                     names_join(&tally->with_problem).text, by_number(tally->with_problem.count, "reports", "report"));
+    }
     if (tally->duplicates.count > 0) {
         findings_add(findings, FINDING_DUPLICATE_NAMES, SEVERITY_WARNING, "Members have duplicate names: %s.",
                      names_join(&tally->duplicates).text);
@@ -339,6 +372,20 @@ struct phrase member_tally_describe_left(const struct member_tally *tally) {
                          by_number(tally->left.count, "has", "have"));
 }
 
+/* "; a and b left, most recently 41 s ago", or "". The members that have left are sorted. */
+static struct phrase describe_recent_departures(const struct member_tally *tally) {
+    struct member_group recent = {.items = tally->left.items};
+    while (recent.count < tally->left.count && departure_is_recent(tally->node, recent.items[recent.count].since_us)) {
+        recent.count++;
+    }
+    if (recent.count == 0) {
+        return (struct phrase){""};
+    }
+    return phrase_format(
+        "; %s left%s", join_names(tally, recent).text,
+        describe_time(tally, by_number(recent.count, "", ", most recently"), recent.items[0].since_us).text);
+}
+
 void member_tally_report_health(const struct member_tally *tally, struct findings *findings) {
     if (tally->present_count <= 1 && tally->left.count > 0) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member, since %s.",
@@ -346,10 +393,10 @@ void member_tally_report_health(const struct member_tally *tally, struct finding
     } else if (tally->present_count <= 1) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member.");
     } else if (tally->suspect.count > 0) {
-        findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: none of the %zu members has failed.",
-                     tally->present_count);
+        findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: none of the %zu members has failed%s.",
+                     tally->present_count, describe_recent_departures(tally).text);
     } else {
-        findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: all %zu members are alive.",
-                     tally->present_count);
+        findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: all %zu members are alive%s.",
+                     tally->present_count, describe_recent_departures(tally).text);
     }
 }

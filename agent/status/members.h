@@ -4,6 +4,7 @@
 
 #include "agent/catalog/catalog.h"
 #include "agent/events/accusers.h"
+#include "agent/status/departures.h"
 #include "agent/status/findings.h"
 #include "agent/status/phrases.h"
 
@@ -24,14 +25,19 @@ struct member_tally {
     struct selkie_cursor cursor;
     size_t present_count; /* the members that have not left */
     struct member_group failed, suspect, impaired, in_maintenance, trusting_key, left;
-    struct names duplicates, revoked, ahead;
+    struct names duplicates, revoked, ahead, with_problem;
+    struct departure_tally departures;
     uint64_t most_ahead_ms;
 };
 
 /* Reads a few more members. Returns false after the last. */
 bool member_tally_continue(struct member_tally *tally);
 
-void member_tally_report(struct member_tally *tally, struct findings *findings);
+/* Returns true if a member has failed, or has left recently and is expected back. */
+bool member_tally_lacks_members(const struct member_tally *tally);
+
+/* `unanswered_ms` is the result of status_unanswered_ms. */
+void member_tally_report(struct member_tally *tally, uint64_t unanswered_ms, struct findings *findings);
 
 /* "a and b have left", the latest first, or "". Call it after member_tally_report. */
 struct phrase member_tally_describe_left(const struct member_tally *tally);

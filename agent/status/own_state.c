@@ -107,6 +107,23 @@ static void report_membership(const struct agent *agent, struct findings *findin
     }
 }
 
+/* ---- Settings ---- */
+
+static void report_settings(const struct agent *agent, struct findings *findings) {
+    if (agent->has_rejected_settings || agent->has_rejected_consul_files) {
+        findings_add(findings, FINDING_RELOAD_FAILED, SEVERITY_WARNING,
+                     "This agent has rejected %s at the latest reload, and may not start again.",
+                     agent->has_rejected_settings ? "its settings" : "the files in Consul's directory");
+    }
+    const struct service_settings *services = &agent->options.services;
+    if (services->skipped_count > 0) {
+        findings_add(findings, FINDING_DEFINITIONS_SKIPPED, SEVERITY_NOTICE,
+                     "This agent skips %s of Consul's directory, %s %s.",
+                     phrase_count(services->skipped_count, "definition").text,
+                     by_number(services->skipped_count, "in", "the first in"), services->first_skipped);
+    }
+}
+
 /* ---- Files ---- */
 
 const char *status_snapshot_error(const struct agent *agent) {
@@ -121,6 +138,11 @@ const char *status_snapshot_error(const struct agent *agent) {
         return "the file is not a snapshot";
     }
     return status < 0 ? uv_strerror(status) : NULL;
+}
+
+void status_check_disks(struct agent *agent) {
+    disk_check_start(&agent->snapshot_disk, &agent->loop, agent->options.snapshot);
+    disk_check_start(&agent->kv_disk, &agent->loop, kv_is_on(&agent->kv) ? agent->options.kv.file : "");
 }
 
 static void report_files(const struct agent *agent, struct findings *findings) {
@@ -164,6 +186,9 @@ static void report_store_space(const struct selkie_kv_status *store, struct find
 
 /* The store becomes synced even if no member has the lost entries. The copy outlasts a restart of the agent. */
 static void report_damage(const struct agent *agent, struct findings *findings) {
+    if (uv_now(&agent->loop) - agent->context.start_ms >= UINT64_C(1000) * DAMAGE_SHOWN_S) {
+        return; /* only a start finds damage, so there is no need to look at the disk any more */
+    }
     const time_t found_at = kv_latest_damage(&agent->kv);
     const time_t now = time(NULL);
     const uint64_t age_s = now > found_at ? (uint64_t)(now - found_at) : 0;
@@ -198,6 +223,7 @@ static void report_store(const struct agent *agent, struct findings *findings) {
 
 void status_report_own_state(const struct agent *agent, struct findings *findings) {
     report_membership(agent, findings);
+    report_settings(agent, findings);
     report_files(agent, findings);
     if (kv_is_on(&agent->kv)) {
         report_store(agent, findings);

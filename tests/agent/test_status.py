@@ -11,6 +11,8 @@ import time
 import unittest
 
 import _agents
+import _clock
+import _consul_api
 import _jobs
 import _manual
 import _prometheus
@@ -39,6 +41,13 @@ class Alerts(unittest.TestCase):
         self.assertGreaterEqual(len(compared), 9)
         for alert, counter in compared:
             self.assertIn(f"increase(selkie_{counter}_total", rules[alert])
+
+    def test_the_codes_of_local_problems_are_those_of_the_protocol(self):
+        names = dict(re.findall(r'\[FINDING_(\w+)\] =\s+\{\s*"([a-z-]+)"', KINDS))
+        codes = {code: names[kind] for code, kind in re.findall(r"\[(\d+)\] = FINDING_(\w+)", KINDS)}
+        section = (_selkie.SOURCE / "docs/protocol/node.md").read_text().partition("### Local problems")[2]
+        self.assertGreaterEqual(len(codes), 28)
+        self.assertEqual(codes, dict(re.findall(r"\| (\d+) \| `([a-z-]+)` ", section.partition("\n## ")[0])))
 
     def test_the_advice_names_sections_that_exist(self):
         text = re.sub(r'"\s+"', "", re.sub(r'\bSEE\s+"', '"docs/troubleshooting.md#', KINDS))
@@ -248,7 +257,107 @@ class Status(unittest.TestCase):
         self.stop(voters[0])
         until_finding(observer, "SelkieNoLeader", "1 voter, quorum 2.", "db-1 has left")
         self.stop(voters[1])
-        until_finding(observer, "healthy", "the only member, since db-2 and db-1 have left", among=findings)
+        until_finding(observer, "no-voters", "db (db-1)", "db (db-2)")
+        self.start("db-3", "--election", "db quorum=1", join=observer)
+        until_finding(observer, "healthy", "all 2 members are alive; db-2 and db-1 left", among=findings)
+
+    def test_a_service_that_leaves_with_its_agent_is_a_problem_unless_it_was_drained(self):
+        observer = self.start("web-1", "--service", "web:80")
+        services = "--service", "web:80,db:5432,db:5433,cache:6379"
+        stopped = self.start("db-1", *services, join=observer)
+        retired = self.start("old-1", "--service", "old:80", join=observer)
+        observer.until_prints("(?s)db-1.*old-1", "services")
+        self.assertEqual(stopped.run("drain", "cache")[0], 0)
+        self.assertEqual(retired.run("drain", "--all")[0], 0)
+        self.stop(retired)
+        self.stop(stopped)
+        until_finding(observer, "no-instances", "has left: db (db-1).")
+        self.start("db-1", "--service", "web:80", join=observer)  # at another address, and without the service
+        until_healthy(observer)
+
+    def test_ignored_packets_are_a_problem_while_an_agent_is_expected_back(self):
+        seed = self.start("seed")
+        agent = self.start("web-1", join=seed)
+        seed.until_prints("web-1", "members")
+        self.stop(agent)
+        until_healthy(seed)
+        self.start("web-1", "--cluster", "mistyped", join=seed)
+        until_finding(seed, "other-cluster")
+
+    def test_a_rejected_reload_is_a_problem_on_all_machines_until_a_reload_succeeds(self):
+        settings = self.agents.folder / "agent.conf"
+        settings.write_text("tag zone=a\n")
+        observer = self.start("web-1")
+        agent = self.start("web-2", "--config", settings, join=observer)
+        settings.write_text("servce web:80\n")
+        agent.signal(signal.SIGHUP)
+        until_finding(observer, "member-problem", "web-2 (reload-failed) reports")
+        self.assertEqual(list(problems(agent)), ["reload-failed"])
+        series = f'selkie_member_problem{{name="web-2",address="{agent.address}",kind="reload-failed"}} 1'
+        self.assertIn(series, observer.run("stats", "--prometheus")[1].splitlines())
+        settings.write_text("tag zone=b\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertEqual(problems(agent), {})
+
+    def test_consuls_directory_has_findings_for_skipped_and_for_rejected_files(self):
+        folder = self.agents.folder / "consul.d"
+        folder.mkdir()
+        (folder / "web.hcl").write_text('service { name = "web" }\n')
+        api = "--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING
+        agent = self.start("web-1", "--consul-config-dir", folder, *api)
+        until_notice(agent, "definitions-skipped", "web.hcl")
+        (folder / "web.hcl").rename(folder / "web.json")
+        _consul_api.ask(agent, "agent/reload", "PUT")
+        self.assertEqual(list(problems(agent)), ["reload-failed"])
+        (folder / "web.json").write_text('{"service": {"name": "web"}}')
+        _consul_api.ask(agent, "agent/reload", "PUT")
+        self.assertEqual({"reload-failed", "definitions-skipped"} & set(findings(agent)), set())
+
+    def test_the_right_of_a_failed_machine_is_not_missing(self):
+        authority = Authority(self.agents.folder)
+        observer = self.start("ops-1", "--profile", "local", "--credential", authority.issue("ops-1", "store-read"))
+        flags = "--profile", "local", "--credential", authority.issue("db-1", "job:backup")
+        runner = self.start("db-1", *flags, join=observer)
+        until(lambda: runner.run("run", "--one", "backup", "--", "true") and "backup" in observer.run("jobs")[1], runner)
+        runner.signal(signal.SIGKILL)
+        until_finding(observer, "member-failed", "db-1")
+        self.assertNotIn("job-not-allowed", findings(observer))
+        observer.run("force-leave", "db-1")
+        until_finding(observer, "job-not-allowed", "job:backup")
+
+    def test_a_clock_that_jumps_ahead_comes_before_the_jobs_that_seem_overdue(self):
+        clock = _clock.Clock(self.agents.folder / "clock")
+        agent = self.start("web-1", environment=clock.environment)
+        _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=60)
+        clock.set_error(3 * _clock.HOUR)
+        until_finding(agent, "clock-skew", "jumped 3 h ahead")
+        self.assertEqual(list(problems(agent)), ["clock-skew", "job-overdue"])
+
+    def test_a_clock_that_was_corrected_does_not_excuse_an_overdue_job(self):
+        clock = _clock.Clock(self.agents.folder / "clock")
+        clock.set_error(-_clock.YEAR)
+        agent = self.start("web-1", environment=clock.environment)
+        clock.set_error(0)
+        _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
+        until_finding(agent, "job-overdue")
+        self.assertEqual(list(problems(agent)), ["job-overdue"])
+
+    def test_a_check_that_flaps_is_a_problem_while_it_passes_but_deployments_are_not(self):
+        agent = self.start("web-1", "--service", "web:80 check-ttl=1h")
+
+        def fail_and_recover():
+            for status in "failing", "passing":
+                self.assertEqual(agent.run("report", "web", status)[0], 0)
+
+        for _ in range(3):
+            agent.run("drain", "web")
+            fail_and_recover()
+            self.assertEqual(agent.run("undrain", "web")[0], 0)
+        for _ in range(2):
+            fail_and_recover()
+        self.assertEqual(problems(agent), {})
+        fail_and_recover()
+        until_finding(agent, "checks-flap", "the service web")
 
     def test_jobs(self):
         agent = self.start("web-1")
@@ -321,6 +430,7 @@ class Status(unittest.TestCase):
         until_finding(ops, "SelkieStoreOrphans")
         self.start("old-1", "--credential", credentials["old-1"], "--revocations-file", key.with_name("none"), join=ops)
         until_finding(ops, "SelkiePeersRefused", "old-1 is revoked")
+        ops.run("drain", "--all")  # or it would be expected back
         ops.run("leave")
         until_finding(web, "job-not-allowed", "job:backup")
         until_finding(web, "job-refused", "job:backup, and so do all others")

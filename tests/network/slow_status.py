@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import http.client
 import re
+import resource
 import signal
 import threading
 import time
@@ -78,16 +79,28 @@ class Faults(Case):
         disk.mkdir()
         _network.run("mount", "-t", "tmpfs", "-o", "size=64k", "none", disk)
         self.addCleanup(_network.run, "umount", "--lazy", disk)
-        agent = self.start(1, "--kv-file", disk / "kv")
-        until_healthy(agent)
+        agent, observer = self.start(1, "--kv-file", disk / "kv"), self.start(2)
+        until_healthy(agent, observer)
         with contextlib.suppress(OSError):
             (disk / "large").write_bytes(bytes(1 << 17))
+        until_finding(observer, "member-problem", "host1 (disk-full)")  # although nobody has asked host1
         until_finding(agent, "disk-full", str(disk))
         agent.run("kv", "set", "large", 9000 * "x")
         until_finding(agent, "SelkieStoreFileFails")
         self.show(agent)
         (disk / "large").unlink()
-        until_healthy(agent)
+        until_healthy(agent, observer)
+
+    def test_checks_that_cannot_run_are_named_on_another_machine(self):
+        observer = self.start(1)
+        agent = self.start(2, "--service", "web:80", "--check", "web=every=1s true")
+        observer.until_prints("web.*passing", "services")
+        limits = resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, (8, limits[1]))
+        until_finding(observer, "member-problem", "host2 (checks-cannot-run)")
+        self.assertRegex(observer.run("services")[1], "web.*passing")
+        resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, limits)
+        until_finding(agent, "checks-cannot-run", "the service web")
 
     def test_the_local_firewall_refuses_packets(self):
         *_, agent = self.start_cluster()

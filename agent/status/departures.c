@@ -1,0 +1,68 @@
+#include "agent/status/departures.h"
+
+#include <strings.h>
+
+#define RECENT_US SELKIE_S(900) /* longer than a reboot takes. After that, the leave was probably intended */
+
+bool departure_is_recent(const selkie_node *node, uint64_t since_us) {
+    return since_us != 0 && selkie_node_now(node) - since_us < RECENT_US;
+}
+
+/* ---- Reading ---- */
+
+static void add_subject(struct names *names, const char *subject, const struct selkie_node_member *member) {
+    names_add(names, phrase_format("%.40s (%.36s)", subject, member->name).text);
+}
+
+/* Member data lists the instances of one service together, so each service is named once. */
+static void add_services(struct names *names, const struct catalog *catalog, const struct selkie_node_member *member) {
+    struct selkie_node_instance instance;
+    const char *named = "";
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
+        if (instance.state == SELKIE_SERVICE_DRAINING || strcasecmp(instance.service, named) == 0) {
+            continue;
+        }
+        if (catalog_find_service(catalog, instance.service) == NULL) {
+            add_subject(names, instance.service, member);
+            named = instance.service;
+        }
+    }
+}
+
+void departure_tally_add(struct departure_tally *tally, const selkie_node *node, const struct catalog *catalog,
+                         const struct selkie_node_member *member) {
+    const char *election;
+    if (!selkie_node_is_expected_back(node, &member->address, &election)) {
+        return;
+    }
+    struct left_behind *left = &tally->earlier;
+    if (departure_is_recent(node, member->since_us)) {
+        tally->expects_return = true;
+        left = &tally->recent;
+    }
+    add_services(&left->services, catalog, member);
+    if (election != NULL) {
+        add_subject(&left->elections, election, member);
+    }
+}
+
+/* ---- Findings ---- */
+
+static void report_left_behind(const struct left_behind *left, enum severity severity, struct findings *findings) {
+    if (left->services.count > 0) {
+        findings_add(findings, FINDING_NO_INSTANCES, severity,
+                     "A service has no instance, because its last agent has left: %s.",
+                     names_join(&left->services).text);
+    }
+    if (left->elections.count > 0) {
+        findings_add(findings, FINDING_NO_VOTERS, severity,
+                     "An election has no voter, because its last agent has left: %s.",
+                     names_join(&left->elections).text);
+    }
+}
+
+/* A second finding of a kind is ignored, so the warnings win. */
+void departure_tally_report(const struct departure_tally *tally, struct findings *findings) {
+    report_left_behind(&tally->recent, SEVERITY_WARNING, findings);
+    report_left_behind(&tally->earlier, SEVERITY_NOTICE, findings);
+}

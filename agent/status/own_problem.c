@@ -1,0 +1,50 @@
+#include "agent/status/own_problem.h"
+
+#include "agent/runtime/agent_state.h"
+#include "agent/status/elections.h"
+#include "agent/status/own_state.h"
+
+enum {
+    CHANGE_EVERY_MS = 30000,    /* each change reaches all members, so this limits the traffic of the whole cluster */
+    DISK_CHECK_EVERY_MS = 14000 /* every third sample: a check starts threads, which an idle agent would notice */
+};
+
+static void report_own_elections(const struct agent *agent, struct findings *findings) {
+    if (list_is_empty(&agent->elections.list)) {
+        return;
+    }
+    struct election_tally tally = {0};
+    struct selkie_node_election state;
+    LIST_EACH (election, &agent->elections.list, const struct election, link) {
+        if (selkie_node_election(agent->member.node, election->name, &state) &&
+            state.candidacy != SELKIE_CANDIDACY_NOT_VOTER) {
+            election_tally_add(&tally, &agent->elections, &state, 0);
+        }
+    }
+    election_tally_report(&tally, 0, "", findings);
+}
+
+/* A code that only one sample has, as just after a start or a pause, is not worth a message to all members. */
+static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t code, uint64_t now_ms) {
+    const bool is_steady = code == problem->sampled_code;
+    problem->sampled_code = code;
+    if (!is_steady || code == problem->published_code || now_ms < problem->next_change_ms) {
+        return;
+    }
+    if (selkie_node_set_problem(node, code) != 0) {
+        return; /* the next sample tries again */
+    }
+    problem->published_code = code;
+    problem->next_change_ms = now_ms + CHANGE_EVERY_MS;
+}
+
+void own_problem_sample(struct own_problem *problem, struct agent *agent, struct findings *findings) {
+    const uint64_t now_ms = uv_now(&agent->loop);
+    status_report_own_state(agent, findings);
+    report_own_elections(agent, findings);
+    publish_code(problem, agent->member.node, findings_local_code(findings), now_ms);
+    if (now_ms >= problem->next_disk_check_ms) {
+        problem->next_disk_check_ms = now_ms + DISK_CHECK_EVERY_MS;
+        status_check_disks(agent);
+    }
+}
