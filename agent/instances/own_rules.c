@@ -291,8 +291,8 @@ static struct own_instance *find_check_holder(const struct own_table *table, con
 }
 
 /* Makes sure that no other instance has a check with the same ID as a requested check, because an application names
- * only that ID when it reports a status. If the operator wants an ID that the instance of a client has, or a setting one
- * that a registration has, that instance is evicted. Any other duplicate is refused. */
+ * only that ID when it reports a status. If the operator wants an ID that the instance of a client has, or a setting
+ * one that a registration has, that instance is evicted. Any other duplicate is refused. */
 static bool claim_check_ids(struct own_table *table, const struct own_request *request, const struct own_instance *old,
                             bool is_client, struct error *error) {
     char id[INSTANCE_ID_SIZE];

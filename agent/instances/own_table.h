@@ -217,8 +217,8 @@ struct own_request {
     size_t check_count;
 };
 
-/* Adds an instance, or replaces the one with its ID, which passes on its health and its drain. Evicts the instances that
- * lose a conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
+/* Adds an instance, or replaces the one with its ID, which passes on its health and its drain. Evicts the instances
+ * that lose a conflict with it (own_rules.h). Copies the request. After an error, call own_table_abort. */
 enum service_result own_table_put(struct own_table *table, const struct own_request *request, struct error *error);
 
 /* Adds an inactive registration, unless the ID is registered. Returns the registration. */

@@ -1,4 +1,4 @@
-"""A reload ends like a start: the settings win over registrations. And it agrees with `selkie validate` at the limits."""
+"""A reload ends like a start: the settings win over registrations. It agrees with `selkie validate` at the limits."""
 
 import json
 import re
