@@ -329,9 +329,12 @@ static json_t *replace_and_reload(struct installation *install, struct error *er
     if (failed != 0) {
         error_set(error, "cannot restore %s (%s) after the reload failed: %s", install->path, strerror(failed),
                   refusal.text);
-    } else {
-        error_set(error, "nothing was installed, because the reload failed: %s", refusal.text);
+        return NULL;
     }
+    /* Until a reload succeeds, `selkie status` reports the refused one as a problem. */
+    struct error ignored;
+    json_decref(client_request(install->options, "POST", "/v1/reload", NULL, &code, &ignored));
+    error_set(error, "nothing was installed, because the reload failed: %s", refusal.text);
     return NULL;
 }
 

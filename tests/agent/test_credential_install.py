@@ -7,6 +7,7 @@ import signal
 import subprocess
 import unittest
 
+import _status
 from _agents import DEADLINE, _selkie, until
 from _certified import Authority, CertifiedCase, install, until_joined, write_secret
 
@@ -113,6 +114,7 @@ class Install(CertifiedCase):
         self.path.chmod(0o644)
         self.refuse(install(agent, self.authority.text("db-1", "service:web")), "service:db")
         self.assertEqual((self.path.read_text(), self.path.stat().st_mode & 0o777), (before, 0o644))
+        self.assertNotIn("reload-failed", _status.findings(agent))
 
     def test_a_hangup_does_not_leave_a_refused_file(self):
         config = self.folder / "agent.conf"
@@ -125,7 +127,10 @@ class Install(CertifiedCase):
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
             until(lambda: self.path.read_text() != before)
             process.send_signal(signal.SIGHUP)
-            config.write_text("service db:5432\n")
+            with config.open("w") as pipe:
+                config.unlink()
+                config.write_text("service db:5432\n")  # for the reload of the restored file
+                pipe.write("service db:5432\n")
             process.wait(DEADLINE)
         self.assertEqual(self.path.read_text(), before)
 
