@@ -26,6 +26,7 @@ import _install
 
 BUILD = pathlib.Path(os.environ["SELKIE_BUILD_DIR"])
 EXAMPLES = BUILD / "examples"
+PYTHON_EXAMPLES = pathlib.Path(_install.EXAMPLES)
 
 # Seconds.
 SHORT = 1  # nobody notices a pause of this length
@@ -127,7 +128,7 @@ def python():
 
 
 def python_example(name):
-    return [python(), "-B", f"{_install.EXAMPLES}/{name}"]
+    return [python(), "-B", PYTHON_EXAMPLES / name]
 
 
 class Machine:

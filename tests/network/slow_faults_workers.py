@@ -10,7 +10,6 @@ import time
 import unittest
 
 import _faults
-import _install
 import _network
 import _selkie
 
@@ -37,7 +36,7 @@ class WebApplication(_faults.Application):
     def launch(self, machine, seeds):
         variables = {"SEEDS": ",".join(seed.address for seed in seeds), "KEY_FILE": str(self.key)}
         server = (_faults.python(), "-B", "-m", "gunicorn", "-b", self.address(machine), *self.arguments)
-        return machine.spawn(*server, cwd=_install.EXAMPLES, env={**os.environ, **variables})
+        return machine.spawn(*server, cwd=_faults.PYTHON_EXAMPLES, env={**os.environ, **variables})
 
     def get(self, machine, key):
         """Returns the status and the text. Without a response, the status is None."""
@@ -89,7 +88,7 @@ class RateLimiter(WebApplication):
     normal_statuses = {200, 429}
     interval = 0.1
     LIMIT, WINDOW_SECONDS = 5, 60
-    FACTORS = {  # of the limit, as the manual gives them
+    FACTORS = {  # of the limit: each worker that can own a user during the fault has its own counter
         _faults.short_pause: 1,
         _faults.restart: 3,
         _faults.rolling_restart: 8,
