@@ -403,13 +403,6 @@ void registry_retry_inactive(struct registry *registry, struct origins *origins)
     free(ids);
 }
 
-void registry_retry(struct registry *registry) {
-    struct origins origins = {.count = 0};
-    registry_retry_inactive(registry, &origins);
-    origins_log_notices(&origins, registry->context->log);
-    origins_free(&origins);
-}
-
 static void on_closed(uv_handle_t *expiry) {
     free(expiry->data);
 }

@@ -35,9 +35,6 @@ void registry_restore(struct registry *registry);
  * inactive. */
 void registry_retry_inactive(struct registry *registry, struct origins *origins);
 
-/* The same, but logs the warnings. */
-void registry_retry(struct registry *registry);
-
 /* Adds, replaces or renews a registration. For an attached registration, success takes over `request` and answers it
  * with a stream; otherwise `request` is not used. *is_renewal: the same definition was registered already. */
 enum service_result registry_add(struct registry *registry, const struct definition *definition,

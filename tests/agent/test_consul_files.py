@@ -302,6 +302,17 @@ class Files(_consul_api.Case):
         self.put(self.agent, "agent/reload")
         until(lambda: "cannot run" in self.agent.text(), self.agent)
 
+    def test_consul_reload_lets_a_file_win_over_a_registration(self):
+        self.start_with_files()
+        self.put(self.agent, "agent/service/register", {"Name": "web", "Port": 1})
+        self.write("web.json", service("web"))
+        self.put(self.agent, "agent/reload")
+        self.assertEqual(self.state()[0]["web"]["Port"], 80)
+        until(lambda: "the registration web is not in use" in self.agent.text(), self.agent)
+        (self.directory / "web.json").unlink()
+        self.put(self.agent, "agent/reload")
+        self.assertEqual(self.state()[0]["web"]["Port"], 1)
+
     def test_a_script_that_is_not_installed_yet_fails_only_its_check(self):
         program = self.agents.folder / "check-new"
         self.write("old.json", service("old"))

@@ -1,7 +1,6 @@
 """A reload ends like a start: the settings win over registrations. It agrees with `selkie validate` at the limits."""
 
 import json
-import re
 import subprocess
 import unittest
 
@@ -32,11 +31,9 @@ class Case(_registration.Case):
 
     def reload(self, agent):
         """Returns the warnings."""
-        start = len(agent.text())
         status, answer = request(agent, "POST", "reload", {})
         self.assertEqual(status, 200, answer)
-        until(lambda: "reloaded the settings" in agent.text()[start:], agent)
-        return re.findall(r"warning +(the registration .*)", agent.text()[start:])
+        return answer.get("warnings", [])
 
     def until_offers(self, agent, expected):
         until(lambda: offered(agent) == expected, agent)
