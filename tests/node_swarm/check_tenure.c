@@ -47,7 +47,7 @@ void tenure_check_process(struct process *process) {
     }
 }
 
-static bool considers_failed(const struct process *observer, const struct process *other) {
+bool tenure_considers_failed(const struct process *observer, const struct process *other) {
     const struct selkie_inet *identity = selkie_identity(selkie_node_engine(other->node));
     struct selkie_node_member member;
     return selkie_node_find(observer->node, identity, &member) && member.status == SELKIE_MEMBER_FAILED &&
@@ -66,7 +66,7 @@ void tenure_on_request(struct process *receiver, const struct selkie_node_messag
                 key);
     }
     FOR_EACH_PROCESS(world, other) {
-        if (among_of(other) != NULL && considers_failed(receiver, other)) {
+        if (among_of(other) != NULL && tenure_considers_failed(receiver, other)) {
             trace(world, TOPIC_MEMBERS, receiver, "serves key %u, and considers %s failed", key, other->name);
             count_check(world, TENURE_FAILED);
             other->tenure.keys[key].served_by |= bit(receiver->index);

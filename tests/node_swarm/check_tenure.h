@@ -20,6 +20,9 @@ struct tenure_view {
 /* Reads the tenures and owners of all keys. The process must be responsive. */
 void tenure_check_process(struct process *process);
 
+/* Returns true if the observer lists the current identity of the other process as failed. */
+bool tenure_considers_failed(const struct process *observer, const struct process *other);
+
 void tenure_on_request(struct process *receiver, const struct selkie_node_message *request);
 void tenure_check_settled(struct world *world);
 

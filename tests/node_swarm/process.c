@@ -194,6 +194,7 @@ static void on_state_changed(void *ctx, enum selkie_node_state state) {
 
 static void on_owners_changed(void *ctx) {
     tenure_check_process(ctx);
+    serving_on_owners_changed(ctx);
 }
 
 static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {

@@ -148,6 +148,23 @@ static void ask_at_random(struct world *world, struct process *process) {
     }
 }
 
+static void ask_owner_once(struct world *world, const struct action *action) {
+    if (process_can_call(action->process) && world->phase != PHASE_CALM) {
+        struct request request = draw_request(world, world->plan->max_message_size);
+        request.is_for_owner = true;
+        (void)ask(action->process, request);
+    }
+}
+
+void serving_on_owners_changed(struct process *process) {
+    struct world *world = process->world;
+    FOR_EACH_PROCESS(world, other) {
+        if (process->node != NULL && tenure_considers_failed(other, process)) {
+            world_schedule(world, world->now_us, (struct action){.run = ask_owner_once, .process = other});
+        }
+    }
+}
+
 /* ---- Stalls ---- */
 
 static int set_available(struct process *process, bool is_available) {

@@ -32,6 +32,10 @@ void serving_start(struct world *world);
 /* In the settled cluster: every process asks a member and an owner. */
 void serving_call_calmly(struct world *world);
 
+/* A process with the option owns_among may just have had a break. Those that still consider it failed then make a
+ * request, because only a notice can tell it of that. */
+void serving_on_owners_changed(struct process *process);
+
 /* The program's handler: it responds now or later. */
 void serving_handle_request(struct process *process, const struct selkie_node_message *request);
 
