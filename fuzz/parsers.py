@@ -181,6 +181,7 @@ EXEMPT = {
     "src/node/leader/turn.c": "a hash that it has computed",
     "src/node/leader/table.c": "entries that wire.c has parsed",
     "src/node/leader/settings.c": "our own member data",
+    "src/node/status.c": "entries that leader/wire.c has parsed",
     "commands/unit_user.c": "what systemd says of our unit, which only root can change",
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
