@@ -7,9 +7,9 @@
 
 #define REFUSE_AFTER_BREAK_US SELKIE_MS(500)
 
-enum { RIVALS_INITIAL = 8, RIVALS_MAX = 1024 };
+enum { FORMERS_INITIAL = 8, FORMERS_MAX = 1024 };
 
-struct rival {
+struct former_candidate {
     struct candidate candidate;
     uint64_t *words; /* of the candidate's input */
     uint64_t tenure; /* that began when the candidate went */
@@ -24,11 +24,11 @@ struct tenure {
     uint64_t view_digest, invalidations;
     enum { LIST_NOT_MADE, LIST_MADE, LIST_LACKS_MEMORY } list_state;
 
-    struct rival *rivals; /* oldest first */
-    uint32_t rival_count, rival_capacity;
-    uint64_t base; /* the tenure of the keys for which no rival outranks us */
+    struct former_candidate *formers; /* oldest first */
+    uint32_t former_count, former_capacity;
+    uint64_t base; /* the tenure of the keys for which no former candidate outranks us */
 
-    /* This node's highest rank since the last break, with which the rivals are compared. Weight 0: it has none. */
+    /* This node's highest rank since the last break, to compare with former candidates. Weight 0: it has none. */
     struct candidate own;
     uint64_t own_words[SCORE_WORDS_MAX];
 
@@ -63,51 +63,51 @@ static int compare_ranks(const void *one, const void *other) {
     return first->input.weight - second->input.weight;
 }
 
-/* ---- Rivals ---- */
+/* ---- Former candidates ---- */
 
-static void remove_rival(const selkie_node *node, struct tenure *tenure, uint32_t index) {
-    struct rival *rival = &tenure->rivals[index];
-    node_release(node, rival->words, words_size(&rival->candidate));
-    tenure->rival_count--;
-    memmove(rival, rival + 1, (tenure->rival_count - index) * sizeof *rival);
+static void remove_former(const selkie_node *node, struct tenure *tenure, uint32_t index) {
+    struct former_candidate *former = &tenure->formers[index];
+    node_release(node, former->words, words_size(&former->candidate));
+    tenure->former_count--;
+    memmove(former, former + 1, (tenure->former_count - index) * sizeof *former);
 }
 
-static void remove_all_rivals(const selkie_node *node, struct tenure *tenure) {
-    while (tenure->rival_count > 0) {
-        remove_rival(node, tenure, tenure->rival_count - 1);
+static void remove_all_formers(const selkie_node *node, struct tenure *tenure) {
+    while (tenure->former_count > 0) {
+        remove_former(node, tenure, tenure->former_count - 1);
     }
 }
 
-/* An earlier rival with the same rank is replaced, so members that keep restarting do not fill the array. */
-static void make_room_for_rival(const selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
-    for (uint32_t i = 0; i < tenure->rival_count; i++) {
-        if (compare_ranks(&tenure->rivals[i].candidate, candidate) == 0) {
-            remove_rival(node, tenure, i);
+/* An earlier entry with the same rank is replaced, so members that keep restarting do not fill the array. */
+static void make_room_for_former(const selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
+    for (uint32_t i = 0; i < tenure->former_count; i++) {
+        if (compare_ranks(&tenure->formers[i].candidate, candidate) == 0) {
+            remove_former(node, tenure, i);
             return;
         }
     }
-    if (tenure->rival_count == RIVALS_MAX) { /* the oldest rival then counts as having outranked us for every key */
-        tenure->base = tenure->rivals[0].tenure;
-        remove_rival(node, tenure, 0);
+    if (tenure->former_count == FORMERS_MAX) { /* the oldest then counts as having outranked us for every key */
+        tenure->base = tenure->formers[0].tenure;
+        remove_former(node, tenure, 0);
     }
 }
 
 /* Returns false if out of memory. */
-static bool add_rival(selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
-    make_room_for_rival(node, tenure, candidate);
-    struct rival *rivals = node_grow_array(node, tenure->rivals, &tenure->rival_capacity, sizeof *rivals,
-                                           tenure->rival_count, RIVALS_INITIAL);
-    if (rivals == NULL) {
+static bool add_former(selkie_node *node, struct tenure *tenure, const struct candidate *candidate) {
+    make_room_for_former(node, tenure, candidate);
+    struct former_candidate *formers = node_grow_array(node, tenure->formers, &tenure->former_capacity, sizeof *formers,
+                                                       tenure->former_count, FORMERS_INITIAL);
+    if (formers == NULL) {
         return false;
     }
-    tenure->rivals = rivals;
+    tenure->formers = formers;
     uint64_t *words = node_allocate(node, words_size(candidate));
     if (words == NULL) {
         return false;
     }
-    struct rival *rival = &rivals[tenure->rival_count++];
-    *rival = (struct rival){*candidate, words, new_tenure(node)};
-    rival->candidate.input.words = memcpy(words, candidate->input.words, words_size(candidate));
+    struct former_candidate *former = &formers[tenure->former_count++];
+    *former = (struct former_candidate){*candidate, words, new_tenure(node)};
+    former->candidate.input.words = memcpy(words, candidate->input.words, words_size(candidate));
     return true;
 }
 
@@ -120,7 +120,7 @@ void tenure_break(selkie_node *node) {
     if (tenure == NULL) {
         return;
     }
-    remove_all_rivals(node, tenure);
+    remove_all_formers(node, tenure);
     tenure->base = new_tenure(node);
     tenure->admits_from = node->now + REFUSE_AFTER_BREAK_US;
     owner_changes_force(node);
@@ -157,8 +157,8 @@ static bool has_same_rank_in(const struct candidate_list *list, const struct can
            bsearch(candidate, list->candidates, list->count, sizeof *candidate, compare_ranks) != NULL;
 }
 
-/* Makes rivals of the candidates that have gone or changed. Returns false if only a break can account for them. */
-static bool add_rivals(selkie_node *node, struct tenure *tenure, const struct candidate_list *current) {
+/* Remembers the candidates that have gone or changed. Returns false if only a break can account for them. */
+static bool add_formers(selkie_node *node, struct tenure *tenure, const struct candidate_list *current) {
     const struct candidate *own = find_own_candidate(node, current);
     const bool is_lowered = own == NULL || tenure->own.input.weight == 0 || compare_ranks(own, &tenure->own) != 0;
     for (uint32_t i = 0; i < tenure->candidates.count; i++) {
@@ -169,7 +169,7 @@ static bool add_rivals(selkie_node *node, struct tenure *tenure, const struct ca
         if (is_lowered) { /* it may have outranked us for more keys than a comparison with tenure->own shows */
             return false;
         }
-        if (former->tier >= own->tier && !add_rival(node, tenure, former)) { /* P38.14 */
+        if (former->tier >= own->tier && !add_former(node, tenure, former)) { /* P38.14 */
             return false;
         }
     }
@@ -208,7 +208,7 @@ static void follow_candidates(selkie_node *node, struct tenure *tenure) {
     if (own != NULL) {
         notices_enable(node);
     }
-    if (has_risen(find_own_candidate(node, &tenure->candidates), own) || !add_rivals(node, tenure, &current)) {
+    if (has_risen(find_own_candidate(node, &tenure->candidates), own) || !add_formers(node, tenure, &current)) {
         tenure_break(node);
         set_own_rank(tenure, own);
     }
@@ -266,15 +266,15 @@ uint64_t tenure_of(selkie_node *node, const void *key, size_t key_size) {
     if (tenure == NULL || tenure->list_state != LIST_MADE) { /* P38.11: no state can be trusted */
         return new_tenure(node);
     }
-    if (tenure->rival_count == 0) {
+    if (tenure->former_count == 0) {
         return tenure->base;
     }
     const struct score_key hashed = score_key_of(key, key_size);
     const uint64_t own_score = score_of(&hashed, &tenure->own.input);
-    for (uint32_t i = tenure->rival_count; i > 0; i--) {
-        const struct rival *rival = &tenure->rivals[i - 1];
-        if (rival->candidate.tier > tenure->own.tier || score_of(&hashed, &rival->candidate.input) >= own_score) {
-            return rival->tenure;
+    for (uint32_t i = tenure->former_count; i > 0; i--) {
+        const struct former_candidate *former = &tenure->formers[i - 1];
+        if (former->candidate.tier > tenure->own.tier || score_of(&hashed, &former->candidate.input) >= own_score) {
+            return former->tenure;
         }
     }
     return tenure->base;
@@ -330,8 +330,8 @@ void tenure_free(selkie_node *node) {
     if (tenure == NULL) {
         return;
     }
-    remove_all_rivals(node, tenure);
-    node_release(node, tenure->rivals, tenure->rival_capacity * sizeof *tenure->rivals);
+    remove_all_formers(node, tenure);
+    node_release(node, tenure->formers, tenure->former_capacity * sizeof *tenure->formers);
     candidate_list_free(node, &tenure->candidates);
     node_release(node, tenure, sizeof *tenure + strlen(tenure->among) + 1);
 }

@@ -2,9 +2,9 @@
  * docs/protocol/messages.md has the rules.
  *
  * Nothing is kept per key. A key can only come back to this node if the node's own rank rises, or if a candidate that
- * outranked it goes. The first is a *break*, which starts a new tenure of all keys. The second makes that candidate a
- * *rival*, and starts a new tenure of the keys for which it outranks this node. So a key's tenure is that of the latest
- * rival that outranks us, or else that of the latest break. */
+ * outranked it goes. The first is a *break*, which starts a new tenure of all keys. The second starts a new tenure of
+ * the keys for which that candidate outranked this node. So a key's tenure is that of the latest former candidate that
+ * outranks us, or else that of the latest break. */
 #ifndef SELKIE_NODE_REQUESTS_TENURE_H
 #define SELKIE_NODE_REQUESTS_TENURE_H
 

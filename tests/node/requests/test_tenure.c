@@ -6,7 +6,7 @@
 
 #include "common/test.h"
 
-enum { KEYS = 60, RIVALS_REMEMBERED = 1024 };
+enum { KEYS = 60, FORMER_CANDIDATES_MAX = 1024 };
 
 /* What member 0 has seen of each key. */
 static struct {
@@ -147,7 +147,7 @@ static void a_candidate_that_is_superseded_by_a_lighter_one_counts_as_gone(void 
     expect_only_returned_keys_to_change();
 }
 
-static void change_rival(const char *tag, unsigned value) {
+static void change_other_member(const char *tag, unsigned value) {
     char text[12];
     snprintf(text, sizeof text, "%u", value);
     keeper_set_tag(1, tag, text);
@@ -158,8 +158,8 @@ static void former_candidates_are_forgotten_without_a_break(void **state) {
     (void)state;
     keeper_form(2);
     look();
-    for (unsigned id = 0; id < RIVALS_REMEMBERED + 20; id++) {
-        change_rival("owner-id", id);
+    for (unsigned id = 0; id < FORMER_CANDIDATES_MAX + 20; id++) {
+        change_other_member("owner-id", id);
         follow_keys();
         assert_true(kept > 0);
     }
@@ -171,8 +171,8 @@ static void a_candidate_that_keeps_returning_never_changes_the_other_keys(void *
     keeper_form(2);
     const uint32_t key = ledger_key("0");
     const uint64_t tenure = keeper_tenure(0, key);
-    for (unsigned step = 0; step < 2 * (RIVALS_REMEMBERED + 20); step++) {
-        change_rival("weight", step % 2);
+    for (unsigned step = 0; step < 2 * (FORMER_CANDIDATES_MAX + 20); step++) {
+        change_other_member("weight", step % 2);
     }
     assert_int_equal(keeper_tenure(0, key), tenure);
 }
