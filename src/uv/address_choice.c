@@ -279,6 +279,7 @@ static void accept_contact(struct address_choice *choice, const struct address_f
         choice->ignores_contact = true;
         return;
     }
+    choice->first_ignored_ms = 0; /* this network has won, and the join may take more than one request */
     take_network(choice, facts, to_contact, ADDRESS_TO_MEMBERS);
 }
 

@@ -70,7 +70,7 @@ struct address_choice {
     bool has_started; /* there has been a contact or a member, so the snapshot no longer decides */
     bool is_in_use;
     uint64_t held_until_ms;
-    uint64_t first_ignored_ms; /* when we began to ignore requests from another network; 0: never */
+    uint64_t first_ignored_ms; /* when we began to ignore requests from another network; 0: we do not */
     bool ignores_contact;      /* the request in the facts is to get no reply */
 };
 

@@ -128,6 +128,11 @@ static const struct choice_case cases[] = {
         {TWO_NETWORKS, .seeds = "lan=0.0.0.0<0.0.0.0", .address = PUBLIC, .is_guess = true},
         {.who = TO_PRIVATE, .address = PUBLIC, .is_guess = true, .is_ignored = true},
         {.who = TO_PUBLIC, .address = PUBLIC}}},
+    {"and gets it again while a slow join keeps asking on both", .steps = {
+        {TWO_NETWORKS, .seeds = "lan=0.0.0.0<0.0.0.0", .address = PUBLIC, .is_guess = true},
+        {.who = TO_PRIVATE, .address = PUBLIC, .is_guess = true, .is_ignored = true},
+        {.who = TO_PUBLIC, .address = PUBLIC},
+        {.at_ms = 2000, .who = TO_PRIVATE, .address = PUBLIC, .is_ignored = true}}},
 
     /* ---- An address in use ---- */
     {"the route to a seed keeps an address in use", .steps = {
