@@ -37,7 +37,7 @@ set(large agent/slow_recipes_authority agent/slow_recipes_machines
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
     agent/slow_consul_hostile agent/slow_memory_returns agent/test_consul_connections node/impairment/test_faults
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery
-    small_packets/all_sizes_.*)
+    small_packets/all_sizes_.* sim_node/test_large_caches)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
@@ -93,7 +93,7 @@ endforeach()
 set(optimised
     agent/test_kv_bulk agent/test_locked_memory cluster/test_codecs convergence/.*
     examples/test_guide examples/test_poll40 examples/test_tuning examples/test_udp_agent
-    lab/test_manual node/messages/test_speed node/.*test_owner_changes sim_node/test_nodes
+    lab/test_manual node/messages/test_speed node/.*test_owner_changes sim_node/test_nodes sim_node/test_caches
     small_packets/boundaries)
 foreach(test IN LISTS optimised)
     selkie_test_set(test 900 release/${test})
