@@ -77,7 +77,7 @@ class Machine:
 
     def change_to(self, version):
         """An upgrade or a rollback, as upgrading.md says."""
-        (commands,) = documented_commands("From 0.5 to 0.6")
+        (commands,) = documented_commands("Upgrading")
         self.version = version
         self.run(*commands)
 
