@@ -5,14 +5,11 @@
 #include "agent/status/own_state.h"
 
 enum {
-    CHANGE_EVERY_MS = 30000,    /* each change reaches all members, so this limits the traffic of the whole cluster */
-    DISK_CHECK_EVERY_MS = 14000 /* every third sample: a check starts threads, which an idle agent would notice */
+    CHANGE_EVERY_MS = 30000,     /* each change reaches all members, so this limits the traffic of the whole cluster */
+    FULL_SAMPLE_EVERY_MS = 29000 /* every sixth sample, also if the timer is not exact */
 };
 
 static void report_own_elections(const struct agent *agent, struct findings *findings) {
-    if (list_is_empty(&agent->elections.list)) {
-        return;
-    }
     struct election_tally tally = {0};
     struct selkie_node_election state;
     LIST_EACH (election, &agent->elections.list, const struct election, link) {
@@ -38,13 +35,16 @@ static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t
     problem->next_change_ms = now_ms + CHANGE_EVERY_MS;
 }
 
+/* Reading the elections takes a pass over the members, and checking a disk starts a thread. That would add much to the
+ * work of an idle agent, so an agent without a problem leaves both out of most samples. */
 void own_problem_sample(struct own_problem *problem, struct agent *agent, struct findings *findings) {
     const uint64_t now_ms = uv_now(&agent->loop);
+    const bool has_problem = problem->sampled_code != 0 || problem->published_code != 0;
     status_report_own_state(agent, findings);
-    report_own_elections(agent, findings);
-    publish_code(problem, agent->member.node, findings_local_code(findings), now_ms);
-    if (now_ms >= problem->next_disk_check_ms) {
-        problem->next_disk_check_ms = now_ms + DISK_CHECK_EVERY_MS;
-        status_check_disks(agent);
+    if (has_problem || now_ms >= problem->next_full_sample_ms) {
+        problem->next_full_sample_ms = now_ms + FULL_SAMPLE_EVERY_MS;
+        report_own_elections(agent, findings);
+        status_check_disks(agent); /* for the next sample */
     }
+    publish_code(problem, agent->member.node, findings_local_code(findings), now_ms);
 }

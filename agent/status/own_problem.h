@@ -10,7 +10,7 @@ struct agent;
 struct own_problem {
     uint8_t sampled_code, published_code;
     uint64_t next_change_ms; /* in loop time: until then, the published code stays */
-    uint64_t next_disk_check_ms;
+    uint64_t next_full_sample_ms;
 };
 
 /* Call it every few seconds, with the findings about counters. It adds the other findings about this agent. */

@@ -140,9 +140,18 @@ const char *status_snapshot_error(const struct agent *agent) {
     return status < 0 ? uv_strerror(status) : NULL;
 }
 
+static bool are_in_same_directory(const char *path, const char *other) {
+    const char *slash = strrchr(path, '/');
+    const size_t length = slash != NULL ? (size_t)(slash - path) + 1 : 0;
+    return strncmp(path, other, length) == 0 && strchr(other + length, '/') == NULL;
+}
+
 void status_check_disks(struct agent *agent) {
-    disk_check_start(&agent->snapshot_disk, &agent->loop, agent->options.snapshot);
-    disk_check_start(&agent->kv_disk, &agent->loop, kv_is_on(&agent->kv) ? agent->options.kv.file : "");
+    const char *kv_file = kv_is_on(&agent->kv) ? agent->options.kv.file : "";
+    disk_check_start(&agent->kv_disk, &agent->loop, kv_file);
+    if (kv_file[0] == '\0' || !are_in_same_directory(kv_file, agent->options.snapshot)) {
+        disk_check_start(&agent->snapshot_disk, &agent->loop, agent->options.snapshot);
+    }
 }
 
 static void report_files(const struct agent *agent, struct findings *findings) {
