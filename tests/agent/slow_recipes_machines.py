@@ -7,6 +7,7 @@ import unittest
 from _agents import until
 from _credential_site import CHANGE_RIGHTS, CHECK, HOSTS, ISSUE, NEW_AUTHORITY, PASSES, REMOVE_AUTHORITY, REVOKE
 from _credential_site import REVOKE_GROUP, ROLL_BACK, TRUST, Site
+from _status import findings
 from _workstation import split_commands
 
 
@@ -98,6 +99,7 @@ class OneReloadIsRefused(Site):
         self.add_workers()
         before = [self.files(host)["credential"] for host in HOSTS]
         self.assert_fails(ROLL_BACK, "does not have the key", "stopped at ops-1")
+        self.assertNotIn("reload-failed", findings(self.running["ops-1"]))  # the recipe has restored the file
         self.assertEqual([self.files(host)["credential"] for host in HOSTS], before)
         self.assert_rejoins("ops-1")
 
