@@ -87,7 +87,7 @@ static void free_status(void *context) {
 static void report_all(struct status_request *status, struct findings *findings) {
     struct agent *agent = status->agent;
     const bool lacks_members = member_tally_lacks_members(&status->members) || catalog_is_searching(agent->catalog);
-    /* A clock that explains an overdue job matters more than what the members say about clocks, so the jobs are first. */
+    /* The jobs are first, because their warning about this clock replaces a notice about the members' clocks. */
     status_report_jobs(&agent->jobs, &status->jobs, agent->started_at, findings);
     member_tally_report(&status->members, status_unanswered_ms(agent), findings);
     service_tally_report(&status->services, findings);

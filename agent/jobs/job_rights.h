@@ -14,7 +14,8 @@ struct job_rights {
 /* Counts the live members that run jobs, also those in maintenance or with weight=0. */
 struct job_rights job_rights_read(const selkie_node *node);
 
-/* Also counts the members that have failed or are expected back. For advice: an outage is no reason to change a right. */
+/* Also counts the members that have failed or are expected back. For advice: an outage is no reason to change a
+ * right. */
 struct job_rights job_rights_read_with_absent(const selkie_node *node);
 
 /* Returns false if no counted member has the right `job:NAME`, so that the job runs nowhere. */

@@ -17,8 +17,8 @@ bool status_has_just_resumed(struct agent *agent);
 /* Returns for how long no member has answered a probe, or 0 if that may be chance. */
 uint64_t status_unanswered_ms(struct agent *agent);
 
-/* `lacks_members`: one has failed or is expected back, or the agent has not joined. Ignored packets are then a likely cause.
- * `is_restricted`: as in struct http_request. */
+/* `lacks_members`: one has failed or is expected back, or the agent has not joined. Ignored packets are then a likely
+ * cause. `is_restricted`: as in struct http_request. */
 void status_report_counters(struct agent *agent, bool lacks_members, bool is_restricted, struct findings *findings);
 
 #endif

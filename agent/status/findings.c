@@ -108,8 +108,8 @@ static const struct {
     [FINDING_ERRORS_LOGGED] = {"errors-logged", "`selkie monitor --last 100 log:error` shows them."},
 };
 
-/* The kinds that other members cannot see for themselves, by their code in member data (P31.60). The codes are a format:
- * append new ones, and never reuse one. */
+/* The kinds that other members cannot see for themselves, by their code in member data (P31.60). The codes are a
+ * format: append new ones, and never reuse one. */
 static const enum finding_kind local_kinds[] = {
     [1] = FINDING_DISK_FULL,
     [2] = FINDING_CHECKS_CANNOT_RUN,

@@ -90,8 +90,8 @@ int tags_set(selkie_node *node, const char *key, const char *value);
  * TOO_LARGE or NO_MEMORY. */
 int tags_set_services(selkie_node *node, const char *list, uint32_t record_state, size_t reserve);
 
-/* Replaces a section other than those of the instances, the signature and the problem. Size 0 removes it. Returns 0, TOO_LARGE or
- * NO_MEMORY. */
+/* Replaces a section other than those of the instances, the signature and the problem. Size 0 removes it. Returns 0,
+ * TOO_LARGE or NO_MEMORY. */
 int tags_set_section(selkie_node *node, enum data_section kind, const void *bytes, size_t size);
 
 /* Sets whether this node is impaired. While it is, our data says AVAILABILITY_IMPAIRED, unless we are stalled or
