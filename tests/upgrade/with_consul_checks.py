@@ -20,7 +20,7 @@ class Checks(Case):
             machine.change_to(version)
             _agents.until(lambda: instances(machine.agent) == {"web1": "failing"}, machine.agent)
 
-    def test_a_rollback_drops_only_the_registrations_with_grpc_checks(self):
+    def test_registrations_with_each_kind_of_check_outlast_a_rollback(self):
         machine, other = self.add_machine(), self.add_machine()
         machine.version = NEW
         machine.start()
@@ -29,13 +29,13 @@ class Checks(Case):
         (machine.state / "all.json").write_text(json.dumps({"services": services}))
         machine.run("selkie register a:1", "selkie register b:1 --check grpc", "selkie register c:1 --check tcp")
         machine.run("selkie register ./all.json", "selkie drain a")
-        _agents.until(lambda: set(instances(other.agent)) == {"a:1", "b:1", "c:1", "grpc", "ttl"}, other.agent)
-        for version in (OLD, OLD, NEW):
+        registered = {"a:1", "b:1", "c:1", "grpc", "ttl"}
+        _agents.until(lambda: set(instances(other.agent)) == registered, other.agent)
+        for version in (OLD, NEW):
             machine.change_to(version)
             found = instances(machine.agent)
-            self.assertEqual((set(found), found["a:1"]), ({"a:1", "c:1", "ttl"}, "draining"))
-        self.assertEqual(machine.agent.text().count("is damaged"), 1)
-        self.assertIn("grpc://", (machine.state / "snapshot.registrations.damaged-1").read_text())
+            self.assertEqual((set(found), found["a:1"]), (registered, "draining"))
+        self.assertNotIn("is damaged", machine.agent.text())
 
 
 if __name__ == "__main__":

@@ -90,7 +90,6 @@ class Rollout(Site):
             self.observe(f"{name}: {reader.name} restarts in the cut", WAIT)
         self.cut()
         self.observe(f"{name}: the cut ends", 30)
-        self.run(60)  # the previous release impairs members for a minute after an outage
         self.cut(self.servers[1])  # a dead machine sends no ICMP errors
         self.crash(self.servers[1])
         self.observe(f"{name}: a server crashes", 15)
@@ -137,8 +136,7 @@ class AbsentMembers(unittest.TestCase):
         site.form()
         site.stop(reader)
         event(site)
-        # Version 0.5 does not keep a member whose failure is still being gossiped when it starts, whoever gossips it.
-        site.run(25 if asker == NEW else 45)
+        site.run(25)
         site.start(reader)
         return site.watch(reader, "web", WAIT), reader.members("failed")
 
@@ -167,8 +165,6 @@ class AbsentMembers(unittest.TestCase):
             self.assertEqual((answers[-1], failed), (Answers(3, 3), {"m5", "m6", "m7"}))
 
     def test_members_that_failed_with_other_data_never_count_as_left(self):
-        """Only this version can say so, and only it can understand that."""
-
         def retire_and_crash(site):
             for server in site.servers:
                 server.flags = ()
@@ -178,8 +174,7 @@ class AbsentMembers(unittest.TestCase):
 
         for asker, others in (NEW, OLD), (OLD, NEW), (NEW, NEW):
             answers, failed = self.ask(asker, others, retire_and_crash)
-            expected = NOTHING if asker == others else Answers(3, 3)
-            self.assertEqual((answers[-1], failed), (expected, {"m5", "m6", "m7"}))
+            self.assertEqual((answers[-1], failed), (NOTHING, {"m5", "m6", "m7"}))
 
 
 if __name__ == "__main__":
