@@ -43,6 +43,9 @@ class MixedCluster(unittest.TestCase):
     def test_requests_get_their_responses_and_rejections(self):
         self.run_seeds("mixed_requests", range(1, 11))
 
+    def test_requests_to_owners_get_their_responses_under_faults(self):
+        self.run_seeds("mixed_owner_requests", range(1, 21))
+
     def test_the_store_survives_an_upgrade_and_a_rollback_with_faults(self):
         self.run_seeds("mixed_store", range(1, 101))
 

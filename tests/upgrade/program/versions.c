@@ -39,6 +39,10 @@
       (selkie_node * node, const struct selkie_inet *to, const struct selkie_node_message *request,                    \
        uint64_t timeout_us, uint64_t *id),                                                                             \
       (node, to, request, timeout_us, id))                                                                             \
+    X(int, request_owner,                                                                                              \
+      (selkie_node * node, const void *key, size_t size, const char *among, const struct selkie_node_message *request, \
+       uint64_t timeout_us, uint64_t *id),                                                                             \
+      (node, key, size, among, request, timeout_us, id))                                                               \
     X(int, respond, (selkie_node * node, uint64_t request, int error, const void *payload, size_t size),               \
       (node, request, error, payload, size))                                                                           \
     X(int, kv_set, (selkie_node * node, const struct selkie_kv_entry *entry), (node, entry))                           \
