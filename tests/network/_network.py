@@ -24,16 +24,20 @@ if os.geteuid() != 0:
     OWN.append("--map-root-user")
 
 
+def skip_without_namespaces():
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    for command in (["ip", "-V"], ["nft", "-v"], [*OWN, "mount", "-t", "tmpfs", "none", "/run"]):
+        try:
+            subprocess.run(command, check=True, capture_output=True, text=True)
+        except (OSError, subprocess.CalledProcessError) as error:
+            print(f"skipped: {' '.join(command)}: {getattr(error, 'stderr', None) or error}")
+            sys.exit(SKIPPED)
+
+
 def main():
     """Run the tests of the program, with a network of their own."""
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
     if "SELKIE_TEST_NETWORK" not in os.environ:
-        for command in (["ip", "-V"], ["nft", "-v"], [*OWN, "mount", "-t", "tmpfs", "none", "/run"]):
-            try:
-                subprocess.run(command, check=True, capture_output=True, text=True)
-            except (OSError, subprocess.CalledProcessError) as error:
-                print(f"skipped: {' '.join(command)}: {getattr(error, 'stderr', None) or error}")
-                sys.exit(SKIPPED)
+        skip_without_namespaces()
         os.environ["SELKIE_TEST_NETWORK"] = str(os.getpid())  # names carry it
         os.execvp(OWN[0], [*OWN, sys.executable, *sys.orig_argv[1:]])
     run("mount", "-t", "tmpfs", "none", "/run")  # where `ip netns` keeps its names

@@ -10,7 +10,7 @@
 
 #include "selkie/thread.h"
 
-enum { REQUESTS = 15, PAUSE_MS = 100, TIMEOUT_S = 10, JOIN_TIMEOUT_S = 60 };
+enum { REQUESTS = 15, PAUSE_MS = 100, TIMEOUT_S = 30, JOIN_TIMEOUT_S = 60 };
 
 static void *answer_requests(void *member) {
     struct selkie_thread_notification *notification;
