@@ -54,8 +54,7 @@ static void print_command(FILE *out, const struct agent_options *options, char *
         fprintf(out, " --trusted-network");
     }
     shorten(address);
-    print_flag(out, "join",
-               !is_local && address_text_find(options->seeds, "lan", strlen("lan")) != NULL ? "lan" : address);
+    print_flag(out, "join", address); /* not `lan`: with only that seed, an agent cannot tell that it has not joined */
     fprintf(out, "\n\n");
 }
 

@@ -22,7 +22,7 @@ class Lan(unittest.TestCase):
 
     def test_members_of_one_network(self):
         first = self.start("10.0.0.1/24", flags=("--log-format", "text"))
-        _agents.until(lambda: "--join lan\n" in first.text(), first)
+        _agents.until(lambda: "--join 10.0.0.1\n" in first.text(), first)
         for number in range(2, 6):
             self.start(f"10.0.0.{number}/24")
         self.network.agree("joined by broadcast", within=60)
