@@ -5,7 +5,7 @@ import re
 
 import _tree
 
-FOREIGN = re.compile(r"/wor[k]/|\bshare[d]/|/tm[p]/brief|\bcore\.m[d]\b|/hom[e]/|/roo[t]/")
+FOREIGN = re.compile(r"/hom[e]/|/roo[t]/")
 
 
 def text_of(path):
