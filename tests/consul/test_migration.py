@@ -1,4 +1,4 @@
-"""The migration from Consul and back, and the README's Traefik, as the manual has them. Clients that cannot move."""
+"""The migration from Consul and back, and Traefik, as the manual has them. Clients that cannot move."""
 
 import json
 import os
@@ -35,10 +35,10 @@ class FromConsul(unittest.TestCase):
     setUp, hosts = slow_manual.Manual.setUp, slow_manual.Manual.hosts
 
     @_lab.needs("traefik")
-    def test_traefik_of_the_readme_follows_health(self):
+    def test_traefik_of_the_manual_follows_health(self):
         first, second = self.hosts("host1", "host2")
-        readme = _manual.block("README.md", "selkie agent --key cluster.key --cluster demo --consul-api")
-        agent, traefik, register, curl = readme.commands
+        (recipe,) = _manual.section("docs/discovery.md", "Traefik")
+        agent, traefik, register, curl = recipe.commands
         first.start(agent)
         second.start_agent("join host1\ncluster demo")
         first.start(f"{traefik} {TRAEFIK_OFFLINE}")

@@ -1,4 +1,4 @@
-"""The figures that the README repeats are those of the pages that measure them."""
+"""The figures that the README repeats are those of the pages that measure them. Tables of figures name the version."""
 
 import re
 
@@ -8,7 +8,9 @@ import _tree
 FIGURES = [
     (r"(\d+) KB of code on a Cortex-M4", "docs/engine.md", r"\| Cortex-M4 \| (\d+) KB"),
     (r"(\d+) KB of memory for 32 members", "docs/engine.md", r"\| Cortex-M4 \|[^|]*\|[^|]*\| (\d+) KB"),
-    (r"after a pause of (\d+) s", "docs/dev/performance.md", r"after a pause of (\d+) s"),
+    (r"(\d,\d+) simulated members\]", "docs/dev/performance.md", r"was tested has (\S+) simulated members"),
+    (r"(\d+) real agents", "docs/dev/performance.md", r"cluster of real agents has \[(\d+)"),
+    (r"by up to (\d+) points", "docs/comparison.md", r"lost by (\d+) points"),
     (r"crashed machine in \|[^|]*\|[^|]*\| (\d+) s", "docs/comparison.md", r"left the answers after \|[^|]*\| (\d+)\."),
 ]
 
@@ -22,4 +24,11 @@ for in_readme, page, in_page in FIGURES:
     repeated, measured = find(in_readme, "README.md"), find(in_page, page)
     if not measured or repeated != measured:
         complaints.append(f"{in_readme}: the README has {sorted(repeated)}, and {page} has {sorted(measured)}")
+
+WITHOUT_MEASUREMENTS = ("| question |", "| limit | parts |", "| operation | what it does |")
+paragraphs = (_tree.SOURCE / "docs/dev/performance.md").read_text().split("\n\n")
+for table, caption in zip(paragraphs, paragraphs[1:]):
+    is_measured = table.startswith("|") and not table.startswith(WITHOUT_MEASUREMENTS)
+    if is_measured and not re.fullmatch(r"\*.* version \d.*\*", caption):
+        complaints.append(f"docs/dev/performance.md: no version follows the table {table.splitlines()[0]}")
 _tree.finish(complaints, len(FIGURES), "figures")
