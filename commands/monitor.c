@@ -13,7 +13,7 @@ enum { EVENTS_MAX = 64, LAST_MAX = 2000 /* events and lines of the log */ };
 struct monitor_options {
     struct client_options common;
     uint64_t last; /* NOT_GIVEN: only live events */
-    bool follow;
+    bool follow, brief;
     bool has_lost; /* the agent said that this command read too slowly */
 };
 
@@ -24,6 +24,8 @@ static const struct setting monitor_settings[] = {
      SETTING_FIELD(struct monitor_options, last, SETTING_COUNT, 0, LAST_MAX)},
     {"follow", NULL, "with --last, continue with new events instead of exiting",
      SETTING_FIELD(struct monitor_options, follow, SETTING_SWITCH, 0, 1)},
+    {"brief", NULL, "with --json, omit member.services from service events",
+     SETTING_FIELD(struct monitor_options, brief, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 
 /* "2026-01-31T12:00:00.123Z event deploy: v42, from web-1 10.0.0.5:7946", or "... service-failing http, of web-1 ..." */
@@ -85,6 +87,28 @@ static json_t *describe_request(const struct monitor_options *options, const str
     return body;
 }
 
+/* Only the JSON output shows the instances of a member. */
+static bool is_brief(const struct monitor_options *options) {
+    return options->brief || !options->common.json;
+}
+
+/* Takes ownership of the body. An agent of version 0.6 or earlier refuses the field "brief", and is asked again. */
+static bool request_lines(const struct monitor_options *options, json_t *body, client_on_line *receive, void *context,
+                          int *code, struct error *error) {
+    if (is_brief(options)) {
+        json_t *brief = json_deep_copy(body);
+        json_put(brief, "brief", json_true());
+        const bool good =
+            client_request_lines(&options->common, "POST", "/v1/monitor", brief, receive, context, code, error);
+        if (good || strstr(error->text, "\"brief\"") == NULL) {
+            json_decref(body);
+            return good;
+        }
+        error->text[0] = '\0';
+    }
+    return client_request_lines(&options->common, "POST", "/v1/monitor", body, receive, context, code, error);
+}
+
 static bool collect_line(void *lines, const json_t *line) {
     json_append(lines, json_deep_copy(line));
     return true;
@@ -94,7 +118,7 @@ static bool collect_line(void *lines, const json_t *line) {
 static int print_history(struct monitor_options *options, json_t *body, struct error *error) {
     json_t *lines = json_array();
     int code = EXIT_FAILURE;
-    bool good = client_request_lines(&options->common, "POST", "/v1/monitor", body, collect_line, lines, &code, error);
+    bool good = request_lines(options, body, collect_line, lines, &code, error);
     for (size_t i = 0; i < json_array_size(lines) && on_line(options, json_array_get(lines, i)); i++) {
     }
     json_decref(lines);
@@ -108,6 +132,15 @@ static bool is_agent_running(const struct client_options *options) {
     return answer != NULL;
 }
 
+static void explain_end(const struct monitor_options *options, struct error *error) {
+    if (!options->has_lost && !is_agent_running(&options->common)) {
+        error_set(error, "the agent exited");
+        return;
+    }
+    const char *hint = is_brief(options) ? "" : ". With --brief, service events are much smaller";
+    error_set(error, "fell behind: events were lost%s", hint);
+}
+
 static int monitor(void *values, const struct arguments *arguments, struct error *error) {
     struct monitor_options *options = values;
     json_t *body = describe_request(options, arguments, error);
@@ -118,12 +151,11 @@ static int monitor(void *values, const struct arguments *arguments, struct error
     if (options->last != NOT_GIVEN && !options->follow) {
         return print_history(options, body, error);
     }
-    if (!client_request_lines(&options->common, "POST", "/v1/monitor", body, on_line, options, &code, error)) {
+    if (!request_lines(options, body, on_line, options, &code, error)) {
         return code;
     }
     if (!standard_output_has_failed()) {
-        bool has_lost = options->has_lost || is_agent_running(&options->common);
-        error_set(error, "%s", has_lost ? "fell behind: events were lost" : "the agent exited");
+        explain_end(options, error);
     }
     return code;
 }
@@ -138,7 +170,7 @@ const struct command monitor_command = {
     .description =
         "Streams events and log lines until Ctrl-C. EVENT filters them: `log`, `log:warning`, or any event type of\n"
         "`selkie agent --on`, such as member-failed, member-join:role=web or event:deploy.\n",
-    .flags = {.title = "History", .settings = monitor_settings},
+    .flags = {.title = "Events", .settings = monitor_settings},
     .most_words = EVENTS_MAX,
     .options = &(struct monitor_options){.last = NOT_GIVEN},
     .run = monitor};

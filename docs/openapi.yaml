@@ -496,7 +496,11 @@ paths:
           application/json:
             schema:
               type: object
-              properties: {events: {type: array, items: {type: string}}, last: {type: integer}, follow: {type: boolean}}
+              properties:
+                events: {type: array, items: {type: string}}
+                last: {type: integer}
+                follow: {type: boolean}
+                brief: {type: boolean}
       responses:
         '200': {description: A stream, content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/Event'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -506,6 +510,7 @@ paths:
       parameters:
         - {name: event, in: query, schema: {type: array, items: {type: string}}}
         - {name: last, in: query, schema: {type: integer}}
+        - {name: brief, in: query, schema: {type: boolean}}
       responses:
         '200': {description: A stream, content: {text/event-stream: {schema: {$ref: '#/components/schemas/Event'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -865,11 +870,14 @@ components:
     Member:
       allOf: [{$ref: '#/components/schemas/MemberId'}]
       type: object
-      required: [status, tags, services, maintenance, impaired, self, rtt_s, suspected_by, confirmed_by, generation]
+      required: [status, tags, maintenance, impaired, self, rtt_s, suspected_by, confirmed_by, generation]
       properties:
         status: {$ref: '#/components/schemas/Status'}
         tags: {$ref: '#/components/schemas/Strings'}
-        services: {type: array, items: {$ref: '#/components/schemas/Service'}}
+        services:
+          description: Always present, except in the service events of a brief stream
+          type: array
+          items: {$ref: '#/components/schemas/Service'}
         maintenance: {type: [string, 'null']}
         impaired: {type: boolean}
         self: {type: boolean}

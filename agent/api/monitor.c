@@ -14,7 +14,8 @@ enum {
     MONITORS_MAX = 64, /* per kind, so that web UIs cannot lock out `selkie monitor` */
     FILTERS_SIZE = 16384,
     HEARTBEAT_MS = 10000,
-    PAST_PER_STEP = 32
+    PAST_PER_STEP = 32,
+    BURST_MAX = 32 << 20 /* unread bytes of all clients, up to which a brief stream may exceed its own limit */
 };
 
 #define NO_NUMBER UINT64_MAX
@@ -48,6 +49,7 @@ struct monitor {
     char events[FILTERS_SIZE]; /* its event filters, as a text list: `event:deploy=-` */
     int log_level;             /* the log level that it wants; -1: no log lines */
     bool is_stream;            /* server-sent events; otherwise one JSON object per line */
+    bool is_brief;             /* its service events omit `member.services` */
     struct backlog *backlog;   /* NULL: the stream has begun */
     bool is_over;              /* the stream has ended, but the client has not read all of it yet */
 };
@@ -114,6 +116,19 @@ static bool wants_line(const struct monitor *monitor, enum selkie_log_level leve
     return (int)level <= monitor->log_level;
 }
 
+/* One change can cause thousands of service events, and in full each of them repeats its member's instances. */
+static bool wants_briefly(const struct monitor *monitor, const struct agent_event *event) {
+    return monitor->is_brief && agent_event_is_about_service(event);
+}
+
+/* The caller frees the text. */
+static char *format_event(const struct monitor *monitor, const struct agent_event *event, const char *time) {
+    if (wants_briefly(monitor, event)) {
+        return agent_event_format_briefly(event, time);
+    }
+    return json_line(agent_event_describe(event, time));
+}
+
 static json_t *describe_line(const char *time, const char *level, const char *message) {
     json_t *object = json_object();
     json_put(object, "time", json_string(time));
@@ -138,6 +153,28 @@ static char *frame_line(const struct monitor *monitor, uint64_t number, bool is_
     return text;
 }
 
+static size_t count_unread_bytes(const struct agent *agent) {
+    size_t size = 0;
+    LIST_EACH (monitor, &agent->monitors, const struct monitor, link) {
+        size += http_unread_size(monitor->request);
+    }
+    return size;
+}
+
+/* Returns false if the client has fallen behind. The events of one change are all sent in one turn of the loop, faster
+ * than a client can read them. So brief streams share a further allowance. Full streams do not, because building that
+ * many full events would stall the loop. */
+static bool try_to_send(struct monitor *monitor, const char *text) {
+    if (http_send_line(monitor->request, text)) {
+        return true;
+    }
+    if (!monitor->is_brief || count_unread_bytes(monitor->agent) > BURST_MAX) {
+        return false;
+    }
+    http_queue_line(monitor->request, text);
+    return true;
+}
+
 /* A client that falls behind gets one final line instead of everything that it misses. */
 static void send_text(struct monitor *monitor, const char *text) {
     char time[LOG_TIME_SIZE];
@@ -145,7 +182,7 @@ static void send_text(struct monitor *monitor, const char *text) {
         add_line(&monitor->backlog->live, memory_copy(text));
         return;
     }
-    if (monitor->is_over || http_send_line(monitor->request, text)) {
+    if (monitor->is_over || try_to_send(monitor, text)) {
         return;
     }
     json_t *object = json_object();
@@ -165,27 +202,37 @@ static void publish(struct monitor *monitor, uint64_t number, const char *json) 
     free(text);
 }
 
+/* Each form of the line is built only when the first client wants it. */
 void api_publish_event(struct agent *agent, const struct agent_event *event) {
     char time[LOG_TIME_SIZE];
     uint64_t number = history_add_event(&agent->history, log_time(time), event);
-    char *line = !list_is_empty(&agent->monitors) ? json_line(agent_event_describe(event, time)) : NULL;
+    char *full = NULL, *brief = NULL;
     LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
-        if (wants_event(monitor, event)) {
-            publish(monitor, number, line);
+        if (monitor->is_over || !wants_event(monitor, event)) {
+            continue;
         }
+        char **line = wants_briefly(monitor, event) ? &brief : &full;
+        if (*line == NULL) {
+            *line = format_event(monitor, event, time);
+        }
+        publish(monitor, number, *line);
     }
-    free(line);
+    free(full);
+    free(brief);
 }
 
 void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message) {
     struct agent *agent = context;
     uint64_t number = history_add_line(&agent->history, time, level, message);
-    char *line =
-        !list_is_empty(&agent->monitors) ? json_line(describe_line(time, log_level_names[level], message)) : NULL;
+    char *line = NULL;
     LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
-        if (wants_line(monitor, level)) {
-            publish(monitor, number, line);
+        if (monitor->is_over || !wants_line(monitor, level)) {
+            continue;
         }
+        if (line == NULL) {
+            line = json_line(describe_line(time, log_level_names[level], message));
+        }
+        publish(monitor, number, line);
     }
     free(line);
 }
@@ -216,11 +263,11 @@ static bool wants(const struct monitor *monitor, const struct past *past) {
     return past->is_line ? wants_line(monitor, past->level) : wants_event(monitor, &past->event);
 }
 
-static json_t *describe_past(const struct past *past) {
+static char *format_past(const struct monitor *monitor, const struct past *past) {
     if (past->is_line) {
-        return describe_line(past->time, log_level_names[past->level], past->message);
+        return json_line(describe_line(past->time, log_level_names[past->level], past->message));
     }
-    return agent_event_describe(&past->event, past->time);
+    return format_event(monitor, &past->event, past->time);
 }
 
 static bool read_more_history(void *context, struct http_body *unused) {
@@ -235,7 +282,7 @@ static bool read_more_history(void *context, struct http_body *unused) {
             return false;
         }
         if (past->number < backlog->before && wants(monitor, past)) {
-            char *json = json_line(describe_past(past));
+            char *json = format_past(monitor, past);
             add_line(&backlog->past, frame_line(monitor, past->number, true, json));
             free(json);
             backlog->before = past->number;
@@ -403,8 +450,16 @@ static bool read_history_range(struct history_range *history_range, const json_t
     return true;
 }
 
+static bool read_brief_field(struct monitor *monitor, const json_t *brief, struct error *error) {
+    if (brief != NULL && !json_is_boolean(brief)) {
+        return error_set(error, "\"brief\" is not true or false");
+    }
+    monitor->is_brief = json_is_true(brief);
+    return true;
+}
+
 void post_monitor(struct agent *agent, struct http_request *request) {
-    static const char *const fields[] = {"events", "last", "follow", NULL};
+    static const char *const fields[] = {"events", "last", "follow", "brief", NULL};
     struct error error = {0};
     struct history_range history_range = {.last = 0};
     if (count_monitors(agent, false) == MONITORS_MAX) {
@@ -417,6 +472,7 @@ void post_monitor(struct agent *agent, struct http_request *request) {
     }
     struct monitor *monitor = new_monitor(agent, request, false);
     if (read_events(monitor, json_object_get(body, "events"), &error) &&
+        read_brief_field(monitor, json_object_get(body, "brief"), &error) &&
         read_history_range(&history_range, body, &error)) {
         start_monitor(monitor, &history_range);
     } else {
@@ -434,9 +490,17 @@ static bool read_number(const char *text, uint64_t *number, char end) {
     return after != text && text[0] != '-' && *after == end;
 }
 
-/* "last=200&event=member-failed&event=log:warning" */
+static bool read_brief_parameter(struct monitor *monitor, const char *value, struct error *error) {
+    if (strcmp(value, "true") != 0 && strcmp(value, "false") != 0) {
+        return error_set(error, "\"brief\" is not true or false");
+    }
+    monitor->is_brief = strcmp(value, "true") == 0;
+    return true;
+}
+
+/* "last=200&brief=true&event=member-failed&event=log:warning" */
 static bool read_query(struct monitor *monitor, char *query, struct history_range *history_range, struct error *error) {
-    static const char *const names[] = {"last", "event", NULL};
+    static const char *const names[] = {"last", "event", "brief", NULL};
     const char *name, *value;
     bool good = true, is_choice = false;
     while (good && http_target_next(&query, &name, &value)) {
@@ -447,6 +511,8 @@ static bool read_query(struct monitor *monitor, char *query, struct history_rang
         } else if (strcmp(name, "event") == 0) {
             is_choice = true;
             good = add_filter(monitor, value, error);
+        } else if (strcmp(name, "brief") == 0) {
+            good = read_brief_parameter(monitor, value, error);
         } else {
             good = suggestion_refuse("parameter", name, names, error);
         }

@@ -81,7 +81,8 @@ json_t *describe_maintenance(const struct selkie_node_member *member) {
     return json_text_or_null(reason);
 }
 
-json_t *describe_member(const struct selkie_node_member *member) {
+/* Takes ownership of `services`. NULL omits that field. */
+static json_t *describe_member_with(const struct selkie_node_member *member, json_t *services) {
     json_t *object = json_object();
     json_put(object, "name", json_text(member->name));
     if (member->certified_name != NULL) {
@@ -90,7 +91,9 @@ json_t *describe_member(const struct selkie_node_member *member) {
     json_put(object, "address", describe_address(&member->address));
     json_put(object, "status", json_string(selkie_member_status_name(member->status)));
     json_put(object, "tags", describe_tags(member->tags));
-    json_put(object, "services", describe_services(member));
+    if (services != NULL) {
+        json_put(object, "services", services);
+    }
     json_put(object, "maintenance", describe_maintenance(member));
     json_put(object, "impaired", json_boolean(member->is_impaired != 0));
     json_put(object, "self", json_boolean(member->is_self));
@@ -102,4 +105,12 @@ json_t *describe_member(const struct selkie_node_member *member) {
     }
     json_put(object, "generation", json_count(selkie_inet_generation(&member->address)));
     return object;
+}
+
+json_t *describe_member(const struct selkie_node_member *member) {
+    return describe_member_with(member, describe_services(member));
+}
+
+json_t *describe_member_briefly(const struct selkie_node_member *member) {
+    return describe_member_with(member, NULL);
 }

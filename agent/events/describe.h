@@ -12,7 +12,8 @@ json_t *describe_instance(const struct selkie_node_instance *instance);
 json_t *describe_services(const struct selkie_node_member *member);    /* a list of its instances */
 json_t *describe_maintenance(const struct selkie_node_member *member); /* the reason; null outside maintenance */
 json_t *describe_member(const struct selkie_node_member *member);
-json_t *describe_host_and_port(const char *host, uint16_t port); /* null without a port */
+json_t *describe_member_briefly(const struct selkie_node_member *member); /* without `services` */
+json_t *describe_host_and_port(const char *host, uint16_t port);          /* null without a port */
 
 /* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
 const char *instance_shown_state(const struct selkie_node_instance *instance);

@@ -4,7 +4,10 @@
 #include "agent/events/describe.h"
 #include "agent/instances/instance.h"
 #include "base/panic.h"
+#include "cli/memory.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -188,6 +191,7 @@ static const char *put_optional(char **buffer, const char *text) {
 
 struct agent_event agent_event_copy(const struct agent_event *event, char *buffer) {
     struct agent_event copy = *event;
+    copy.brief_member = NULL;
     buffer += selkie_node_copy_member(&copy.member, &event->member, buffer, SIZE_MAX);
     copy.certified_name = put_optional(&buffer, event->certified_name);
     if (agent_event_is_about_service(event)) {
@@ -228,7 +232,7 @@ static json_t *describe_event_instance(const struct agent_event *event) {
     return instance;
 }
 
-json_t *agent_event_describe(const struct agent_event *event, const char *time) {
+static json_t *describe_without_member(const struct agent_event *event, const char *time) {
     json_t *object = json_object();
     json_put(object, "time", json_string(time));
     json_put(object, "kind", json_string(event->kind));
@@ -248,8 +252,30 @@ json_t *agent_event_describe(const struct agent_event *event, const char *time) 
     if (event->is_about_leader) {
         json_put(object, "term", json_count(event->term));
     }
+    return object;
+}
+
+json_t *agent_event_describe(const struct agent_event *event, const char *time) {
+    json_t *object = describe_without_member(event, time);
     json_t *member = agent_event_has_member(event) ? view_member_with(&event->member, event->instances) : json_null();
     accusers_describe(event->accusers, member);
     json_put(object, "member", member);
     return object;
+}
+
+/* One change can cause thousands of events about one member. So the member, which is half of the work, is formatted
+ * only once, and spliced in as the last field. */
+char *agent_event_format_briefly(const struct agent_event *event, const char *time) {
+    char *unshared = NULL;
+    char **member = event->brief_member != NULL ? event->brief_member : &unshared;
+    if (*member == NULL) {
+        *member = json_line(describe_member_briefly(&event->member));
+    }
+    char *line = json_line(describe_without_member(event, time));
+    const size_t brace = strlen(line) - 1;
+    const size_t rest_size = sizeof ",\"member\":}" + strlen(*member);
+    line = memory_resize(line, brace + rest_size, 1);
+    snprintf(line + brace, rest_size, ",\"member\":%s}", *member);
+    free(unshared);
+    return line;
 }

@@ -58,9 +58,11 @@ struct agent_event {
     struct packed_instances instances;
     struct event_instance instance; /* of that member; see agent_event_is_about_service */
     bool is_only_record;            /* the instance is not in member data */
-    const char *name;               /* of a custom event or query; otherwise NULL */
-    const char *certified_name;     /* of its sender; NULL: it is not signed */
-    const void *payload;            /* any bytes, followed by a NUL */
+    /* Shared by the service events of one change, for agent_event_format_briefly. NULL in a copy. */
+    char **brief_member;
+    const char *name;           /* of a custom event or query; otherwise NULL */
+    const char *certified_name; /* of its sender; NULL: it is not signed */
+    const void *payload;        /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */
     uint64_t query; /* the number of a query */
@@ -108,5 +110,8 @@ struct agent_event agent_event_copy(const struct agent_event *event, char *buffe
 
 /* Returns the event as JSON, in the format of docs/api.md. */
 json_t *agent_event_describe(const struct agent_event *event, const char *time);
+
+/* Returns a service event as one line of that JSON, without `member.services`. The caller frees it. */
+char *agent_event_format_briefly(const struct agent_event *event, const char *time);
 
 #endif

@@ -80,12 +80,21 @@ void http_pace_lines(struct http_request *request, void (*drained)(void *context
     ((struct http_connection *)(void *)request)->drained = drained;
 }
 
+size_t http_unread_size(const struct http_request *request) {
+    const struct http_connection *connection = (const struct http_connection *)(const void *)request;
+    return uv_stream_get_write_queue_size(&connection->client.stream);
+}
+
+void http_queue_line(struct http_request *request, const char *line) {
+    write_line((struct http_connection *)(void *)request, line, "\n");
+}
+
 bool http_send_line(struct http_request *request, const char *line) {
-    struct http_connection *connection = (struct http_connection *)(void *)request;
-    if (uv_stream_get_write_queue_size(&connection->client.stream) > connection->unread_max) {
+    const struct http_connection *connection = (struct http_connection *)(void *)request;
+    if (http_unread_size(request) > connection->unread_max) {
         return false;
     }
-    write_line(connection, line, "\n");
+    http_queue_line(request, line);
     return true;
 }
 

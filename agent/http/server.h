@@ -121,7 +121,13 @@ void http_pace_lines(struct http_request *request, void (*drained)(void *context
 /* Sends a line and a newline. It may call `ended`. Returns false if the client has too much unread data. */
 bool http_send_line(struct http_request *request, const char *line);
 
-/* Sends a final line regardless of that limit; NULL: none. `ended` is called when the client has read everything. */
+/* The same regardless of that limit, for a caller that has a limit of its own. */
+void http_queue_line(struct http_request *request, const char *line);
+
+/* Returns the bytes of a stream that wait for the client to read. */
+size_t http_unread_size(const struct http_request *request);
+
+/* Sends a final line regardless of the limit; NULL: none. `ended` is called when the client has read everything. */
 void http_send_last_line(struct http_request *request, const char *line);
 
 /* Ends the stream, and releases the request. */

@@ -1,14 +1,18 @@
 """`selkie monitor`, which prints what happens."""
 
+import contextlib
+import http.server
 import json
 import signal
 import socket
+import socketserver
 import subprocess
 import threading
 import unittest
 
 import _agents
-from _agents import _selkie, until
+from _agents import _selkie, request, until
+from _bulk import cpu_ms
 
 
 def send_event(agent, name, payload):
@@ -77,7 +81,7 @@ class Monitor(unittest.TestCase):
 
     def test_a_monitor_that_does_not_read_does_not_matter(self):
         agent = self.agents.start()
-        monitor = self.monitor(agent, "event")
+        monitor = self.monitor(agent, "--json", "event")
         monitor.send_signal(signal.SIGSTOP)
         for _ in range(1500):  # more than 1 MiB, and what the system buffers
             send_event(agent, "flood", 1000 * "x")
@@ -85,8 +89,93 @@ class Monitor(unittest.TestCase):
         monitor.send_signal(signal.SIGCONT)
         monitor.stdout.read()
         self.assertEqual(monitor.wait(_agents.DEADLINE), 1)
-        self.assertEqual(monitor.stderr.read(), "selkie monitor: fell behind: events were lost\n")
+        self.assertRegex(monitor.stderr.read(), "^selkie monitor: fell behind: events were lost.*--brief.*\n$")
         self.assertEqual(agent.run("leave")[0], 0)
+
+    def start_with_instances(self, count, *flags):
+        config = self.agents.folder / "agent.conf"
+        config.write_text("".join(f"service web:{9000 + number}\n" for number in range(count)))
+        return self.agents.start("--config", config, "--log-level", "warning", *flags)
+
+    def test_every_event_of_a_large_drain_is_printed(self):
+        count = 3000  # more than 1 MiB of brief events
+        agent = self.start_with_instances(count)
+        monitor = self.monitor(agent, "service-draining")
+        monitor.send_signal(signal.SIGSTOP)  # it gets no CPU time until the agent has sent them all
+        self.assertEqual(request(agent, "POST", "maintenance", {"enabled": True})[0], 200)
+        monitor.send_signal(signal.SIGCONT)
+        printed = {self.next(monitor).split()[2] for _ in range(count)}
+        self.assertEqual(printed, {f"web:{9000 + number}," for number in range(count)})
+        self.assertIsNone(monitor.poll())
+
+    def test_brief_streams_that_do_not_read_are_cut_too(self):
+        agent = self.start_with_instances(1000)
+        monitors = [self.monitor(agent, "service") for _ in range(8)]
+        for monitor in monitors:
+            monitor.send_signal(signal.SIGSTOP)
+        for number in range(12):  # 6 MB for each, so only together they exceed 32 MiB
+            request(agent, "POST", "maintenance", {"enabled": number % 2 == 0})
+        monitors[0].send_signal(signal.SIGCONT)
+        self.assertEqual(
+            monitors[0].communicate(timeout=_agents.DEADLINE)[1], "selkie monitor: fell behind: events were lost\n"
+        )
+
+    def test_events_that_nobody_wants_cost_nothing(self):
+        agent = self.start_with_instances(1000)
+
+        def measure_drain():
+            before = cpu_ms(agent)
+            for is_enabled in True, False:
+                request(agent, "POST", "maintenance", {"enabled": is_enabled})
+            return cpu_ms(agent) - before
+
+        alone = measure_drain()
+        self.monitor(agent, "--json", "event")
+        self.assertLess(measure_drain(), 5 * alone + 100)  # building them would take fifty times as long
+
+    def test_brief_omits_only_the_instances_of_the_member_in_service_events(self):
+        agent = self.start_with_instances(2)
+        live = [self.monitor(agent, "--json", *flags, "service", "event:end") for flags in ([], ["--brief"])]
+        agent.run("drain", "web:9000")
+        agent.run("event", "end")
+        (drain, end), brief = ([json.loads(self.next(monitor)) for _ in range(2)] for monitor in live)
+        self.assertEqual(json.loads(agent.run("monitor", "--json", "--last", "1", "service")[1]), drain)
+        self.assertEqual((len(drain["member"].pop("services")), len(end["member"]["services"])), (2, 2))
+        self.assertEqual(brief, [drain, end])
+        self.assertEqual(json.loads(agent.run("monitor", "--json", "--brief", "--last", "1", "service")[1]), drain)
+
+        for value, has_services in ("true", False), ("false", True):
+            with contextlib.closing(_agents.Connection(agent)) as connection:
+                connection.request("GET", f"/v1/events?last=1&event=service&brief={value}")
+                line = next(line for line in connection.getresponse() if line.startswith(b"data: "))
+            self.assertEqual("services" in json.loads(line[6:])["member"], has_services)
+        refusal = 400, {"error": '"brief" is not true or false'}
+        self.assertEqual(request(agent, "GET", "events?brief=1"), refusal)
+        self.assertEqual(request(agent, "POST", "monitor", {"brief": "true"}), refusal)
+
+    def test_an_agent_that_does_not_know_brief_is_asked_again(self):
+        bodies = []
+
+        class OlderAgent(http.server.BaseHTTPRequestHandler):
+            def answer(self, status, body):
+                self.wfile.write(b"HTTP/1.1 %d X\r\n\r\n%s\n" % (status, json.dumps(body).encode()))
+
+            def do_GET(self):
+                self.answer(200, {"version": "0.6.0"})
+
+            def do_POST(self):
+                bodies.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                if "brief" in bodies[-1]:
+                    self.answer(400, {"error": 'unknown field "brief"'})
+                else:
+                    self.answer(200, {"time": "now", "kind": "log", "level": "info", "message": "hello"})
+
+        path = str(self.agents.folder / "older.sock")
+        server = self.enterContext(socketserver.UnixStreamServer(path, OlderAgent))
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        self.addCleanup(server.shutdown)
+        self.assertEqual(_selkie.run("monitor", "--socket", path, "--last", "1"), (0, "now log info: hello\n", ""))
+        self.assertEqual(bodies, [{**bodies[1], "brief": True}, {"events": [], "last": 1, "follow": False}])
 
     def test_what_happened_before_is_printed(self):
         agent = self.agents.start("--name", "one", "--tag", "role=web")
