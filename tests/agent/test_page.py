@@ -163,7 +163,7 @@ class InBrowser(unittest.TestCase):
             "api has no instance in use: 1 lost.", "The job backup has failed.", "The job reports is overdue."
         )
         for line in agent.run("status")[1].splitlines():
-            self.assertIn(line.partition(": ")[2], " ".join(browser.text("#summary").split()))
+            self.assertIn(line.partition(": ")[2].replace("`", ""), " ".join(browser.text("#summary").split()))
         browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
         browser.wait_for_text("api on web-1 is removed", selector="#events")
         browser.check_widths("lost")
@@ -178,6 +178,23 @@ class InBrowser(unittest.TestCase):
         self.assertNotIn("weight=0", browser.value("document.body.innerText"))
         self.assertNotIn("weight=0", agent.run("members")[1])
         self.assertEqual(browser.errors, [])
+
+    def test_commands_are_formatted_in_advice_but_not_in_names(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        name = "`reboot`<b>"
+        agent = agents.start("--name", name, "--http", "127.0.0.1:0", "--service", "web:80")
+        agent.run("drain", "--all")
+        browser.resize(1440, 900)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text(name, "selkie undrain --all", selector="#summary")
+        texts = "[...document.querySelectorAll('#summary %s')].map((element) => element.textContent)"
+        commands = browser.value(texts % "code")
+        self.assertIn("selkie undrain --all", commands)
+        self.assertIn(commands[0], browser.text("#advice"))  # the headline's advice, too
+        self.assertNotIn("reboot", "".join(commands))
+        self.assertNotIn("`", "".join(browser.value(texts % ".advice")))
+        self.assertEqual((browser.value(texts % "b"), browser.errors), ([], []))
 
     def test_the_ui_shows_an_impaired_member(self):
         agents = self.enterContext(_agents.Agents())

@@ -1,6 +1,6 @@
 /* The UI's model of the cluster, built from the agent's member list and event stream. */
 
-const REFRESH_MS = 5000;    /* events deliver changes immediately; polling updates the RTTs */
+const REFRESH_MS = 5000;    /* events announce changes; polling updates the RTTs */
 const UNRESPONSIVE_MS = 1200;    /* by default, a suspect's instances then leave rotation, which causes no event */
 const MAX_EVENTS = 1000;
 const UNSIGNED = {revoked: undefined, trusts_key: undefined};    /* omitted without a certificate */
@@ -70,8 +70,7 @@ function recordEvent(event) {
   if (events.length > MAX_EVENTS) events.shift();
   if (event.past) return;    /* the member list is newer than past events */
   if (event.kind.startsWith('member-')) applyMemberEvent(event);
-  else if (event.service && members.has(event.member.address)) updateServices(event.member);
-  else if (event.kind === 'leader') refreshSoon();
+  else if (event.service || event.kind === 'leader') refreshSoon();
 }
 
 function applyMemberEvent({kind, member, time}) {
@@ -89,11 +88,6 @@ function keepRecords(update) {
   return services.some(({endpoint, left_out: isLeftOut}) => endpoint || isLeftOut) ? {...update, services} : update;
 }
 
-function updateServices({address, services, maintenance}) {
-  updateMember(keepRecords({address, services, maintenance}));
-  refreshSoon();
-}
-
 function hasStatus({address, status}) {
   return members.has(address) && members.get(address).status === status;
 }
@@ -105,10 +99,14 @@ async function pollVersions() {
   drawSoon();
 }
 
-/* A member list that was in flight during an event is already stale, so fetch the list again. */
+/* A member list that was in flight during an event is already stale, so fetch the list again. Further events do not
+ * postpone that, because only the list has the instances of members. */
 function refreshSoon() {
-  clearTimeout(link.timer);
-  link.timer = setTimeout(refresh, 1000);
+  if (link.timer) return;
+  link.timer = setTimeout(() => {
+    link.timer = null;
+    refresh();
+  }, 1000);
 }
 
 async function refresh() {

@@ -36,7 +36,8 @@ function subscribe(listener) {
 
 /* Calls `retry` some time after the stream has broken. Returns a function that closes the stream. */
 function openStream(listener, retry) {
-  const stream = new EventSource(`${BASE}v1/events?last=200&${KINDS.map((kind) => `event=${kind}`).join('&')}`);
+  const filters = KINDS.map((kind) => `event=${kind}`).join('&');
+  const stream = new EventSource(`${BASE}v1/events?last=200&brief=true&${filters}`);
   let retryTimer = null;
   let receivedAt = Date.now();
   const dispatch = ({type, lastEventId, data}) => {

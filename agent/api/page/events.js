@@ -66,8 +66,8 @@ function describeIncident({kind, events: batch}) {
 function describeService(batch) {
   const [{kind, service, member}] = batch, [state, word] = serviceEvents[kind], name = make('bdi', '', service.name);
   if (batch.length === 1) {
-    const {services} = members.get(member.address) || member;
-    const hasSiblings = (services || []).some((other) => other.name === service.name && other.id !== service.id);
+    const {services = []} = members.get(member.address) || {};
+    const hasSiblings = services.some((other) => other.name === service.name && other.id !== service.id);
     const subject = hasSiblings && service.id ? make('bdi', '', service.id) : name;
     return {state, title: [subject, ' on ', nameElement(member), ` is ${word}`], detail: []};
   }

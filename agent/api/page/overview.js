@@ -4,10 +4,11 @@ function drawOverview(all, diagnoses) {
   const [{state, sentence, advice}, ...others] = diagnoses;
   setClass($('summary'), `state ${state}`);
   setContent($('headline'), sentence);
-  setText($('advice'), advice || '');
+  setContent($('advice'), formatAdvice(advice || ''));
   reconcile($('findings'), others, ({topic}) => topic, () => make('li'), (item, finding) => {
     setClass(item, `state ${finding.state}`);
-    setContent(item, [...finding.sentence, ...finding.advice ? [' ', make('span', 'advice', finding.advice)] : []]);
+    const hint = finding.advice ? [' ', make('span', 'advice', ...formatAdvice(finding.advice))] : [];
+    setContent(item, [...finding.sentence, ...hint]);
   });
   ui.topic = diagnoses.map(({topic}) => topic).join();
   setClass(document.body, lostAt ? 'stale' : '');
@@ -23,6 +24,12 @@ function drawOverview(all, diagnoses) {
     ...trouble.map(({name, count}) => `${count} ${name}`)].join(', ');
   const health = state === 'alive' ? 'healthy' : 'degraded';
   document.title = `${lostAt || !refreshedAt ? 'disconnected' : summary || health} · selkie`;
+}
+
+/* Advice has commands and settings between backticks. Only advice is formatted, because it is constant. The text of a
+ * finding has names from the network, which must not look like a command to run. */
+function formatAdvice(advice) {
+  return advice.split(/`([^`]+)`/).map((part, index) => index % 2 === 1 ? make('code', '', part) : sanitize(part));
 }
 
 function drawConnection() {
