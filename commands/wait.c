@@ -14,6 +14,13 @@
 
 enum { POLL_MS = 200, BUSY_RETRY_US = 2000000 };
 
+/* An item is a member or an instance in the member list, and costs the agent about 20 us. */
+enum {
+    CHANGED_US_PER_ITEM = 500, /* between two lists if the cluster has changed */
+    CHANGED_MAX_US = 2000000,
+    UNCHANGED_FACTOR = 5 /* how much longer if it has not: instance records arrive without a visible change */
+};
+
 enum { ASKED_MAX = 16 /* members that are queried for their view */, PATTERN_SIZE = 256 };
 
 struct wait_options {
@@ -212,6 +219,46 @@ static bool check_synced(const struct wait_options *options, struct error *error
     return good;
 }
 
+/* ---- Sparing the agent ----
+ *
+ * The member list of a large cluster is expensive, but GET /v1/agent is cheap and shows most changes. So a list that
+ * lacked members or instances is fetched again mainly after a change, and the longer it was, the later. */
+
+struct last_list {
+    json_t *agent; /* the response to GET /v1/agent just before it; NULL: the list lacked nothing */
+    uint64_t fetched_us;
+    size_t item_count;
+};
+
+static void remember_list(struct last_list *last, json_t *agent, const json_t *members) {
+    size_t i;
+    const json_t *member;
+    *last = (struct last_list){.agent = json_incref(agent), .fetched_us = selkie_clock_us()};
+    json_array_foreach(members, i, member) {
+        last->item_count += 1 + json_array_size(json_object_get(member, "services"));
+    }
+}
+
+static void forget_list(struct last_list *last) {
+    json_decref(last->agent);
+    last->agent = NULL;
+}
+
+static bool has_same_field(const json_t *one, const json_t *other, const char *name) {
+    return json_equal(json_object_get(one, name), json_object_get(other, name)) != 0;
+}
+
+static bool is_list_due(const struct last_list *last, const json_t *agent) {
+    if (last->agent == NULL || agent == NULL) {
+        return true;
+    }
+    uint64_t interval_us = min_u64((uint64_t)last->item_count * CHANGED_US_PER_ITEM, CHANGED_MAX_US);
+    if (has_same_field(last->agent, agent, "view") && has_same_field(last->agent, agent, "members")) {
+        interval_us *= UNCHANGED_FACTOR;
+    }
+    return selkie_clock_us() - last->fetched_us >= interval_us;
+}
+
 /* ---- Waiting ---- */
 
 static void print_count(const struct wait_options *options, size_t count, size_t instances) {
@@ -229,15 +276,19 @@ static void print_count(const struct wait_options *options, size_t count, size_t
 }
 
 /* Polls once. Returns false, and says what is missing, if the condition does not hold yet. */
-static bool poll_once(const struct wait_options *options, struct error *error) {
+static bool poll_once(const struct wait_options *options, json_t *agent, struct last_list *last, struct error *error) {
+    forget_list(last);
     json_t *alive = list_alive(options, error);
     if (alive == NULL) {
         return false;
     }
     size_t count = count_chosen(options, alive);
     size_t instances = count_instances(options, alive);
-    bool good = check_instances(options, instances, error) && check_count(options, count, error) &&
-                check_agreement(options, alive, error) && check_synced(options, error);
+    const bool has_enough = check_instances(options, instances, error) && check_count(options, count, error);
+    if (!has_enough) {
+        remember_list(last, agent, alive);
+    }
+    bool good = has_enough && check_agreement(options, alive, error) && check_synced(options, error);
     if (good) {
         print_count(options, count, instances);
     }
@@ -246,46 +297,60 @@ static bool poll_once(const struct wait_options *options, struct error *error) {
 }
 
 /* Returns true if the agent has nobody to join. A seed that does not resolve or answer may be somebody. */
-static bool is_only_seed(const struct client_options *options) {
+static bool is_only_seed(const json_t *agent) {
     size_t i;
-    json_t *agent = client_try_agent_info(options), *seed;
-    bool is_only = agent != NULL;
+    const json_t *seed;
     json_array_foreach(json_object_get(agent, "seeds"), i, seed) {
-        is_only = is_only && json_flag_of(seed, "self");
+        if (!json_flag_of(seed, "self")) {
+            return false;
+        }
     }
-    json_decref(agent);
-    return is_only;
+    return agent != NULL;
 }
 
 /* Applies --joined anew each time, since the seeds resolve while the command waits. */
-static bool poll_with_seeds(const struct wait_options *options, struct error *error) {
+static bool poll_with_seeds(const struct wait_options *options, json_t *agent, struct last_list *last,
+                            struct error *error) {
     struct wait_options now = *options;
-    if (options->joined && options->members < 2 && !is_only_seed(&options->common)) {
+    if (options->joined && options->members < 2 && !is_only_seed(agent)) {
         now.members = 2;
     }
-    return poll_once(&now, error);
+    return poll_once(&now, agent, last, error);
 }
 
-/* Waiting does not help a revoked agent. */
-static bool check_not_revoked(const struct client_options *options, struct error *error) {
-    json_t *agent = client_try_agent_info(options);
-    const bool is_revoked = json_flag_of(json_object_get(agent, "credential"), "revoked");
-    json_decref(agent);
-    return !is_revoked || error_set(error, REVOKED_TEXT);
+static bool poll_until(const struct wait_options *options, uint64_t deadline_us, struct last_list *last,
+                       struct error *error) {
+    for (;;) {
+        json_t *agent = client_try_agent_info(&options->common);
+        const bool is_last_poll = selkie_clock_us() >= deadline_us;
+        const bool is_due = is_last_poll || is_list_due(last, agent);
+        const bool holds = is_due && poll_with_seeds(options, agent, last, error);
+        const bool is_revoked = json_flag_of(json_object_get(agent, "credential"), "revoked");
+        json_decref(agent);
+        if (holds) {
+            return true;
+        }
+        if (is_revoked) {
+            return error_set(error, REVOKED_TEXT); /* waiting does not help */
+        }
+        if (!client_pause_before(deadline_us, POLL_MS)) {
+            return false;
+        }
+    }
 }
 
 static int wait_for_members(void *values, const struct arguments *arguments, struct error *error) {
     struct wait_options *options = values;
-    uint64_t deadline_us = selkie_clock_us() + options->timeout_us;
+    struct last_list last = {.agent = NULL};
     (void)arguments;
     if (!check_service(options, error)) {
         return EXIT_USAGE;
     }
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
-    while (!poll_with_seeds(options, error)) {
-        if (!check_not_revoked(&options->common, error) || !client_pause_before(deadline_us, POLL_MS)) {
-            return EXIT_FAILURE;
-        }
+    const bool holds = poll_until(options, selkie_clock_us() + options->timeout_us, &last, error);
+    forget_list(&last);
+    if (!holds) {
+        return EXIT_FAILURE;
     }
     error->text[0] = '\0'; /* from an earlier poll */
     return EXIT_SUCCESS;

@@ -1,7 +1,11 @@
 """`selkie wait`: for scripts that go on when enough members are there."""
 
+import http.server
+import json
 import signal
+import socketserver
 import subprocess
+import threading
 import unittest
 
 import _agents
@@ -65,6 +69,26 @@ class Wait(unittest.TestCase):
         code, out, err = self.agents.start("--kv", "off").run("wait", "--joined", "--synced")
         self.assertEqual((code, out), (0, "1 member is alive\n"))
         self.assertIn("warning: the agent has no key-value store", err)
+
+    def test_a_long_member_list_is_fetched_again_after_a_change_and_otherwise_rarely(self):
+        paths, info = [], {"view": "1"}
+        members = {"members": [{"status": "alive", "services": [{"name": "web"}]}] * 2000}
+
+        class LargeCluster(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                body = json.dumps(members if self.path == "/v1/members" else info).encode()
+                paths.append(self.path)
+                self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+        server = self.enterContext(socketserver.UnixStreamServer(str(self.agents.folder / "agent0.sock"), LargeCluster))
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        self.addCleanup(server.shutdown)
+        self.addCleanup(self.enterContext(self.begin("--service", "db")).kill)
+        _agents.until(lambda: paths.count("/v1/agent") >= 4)
+        self.assertEqual(paths.count("/v1/members"), 1)
+        info["view"] = "2"
+        _agents.until(lambda: paths.count("/v1/members") == 2)
+        self.assertLess(len(paths), 25)  # 2 s of polls, and not the 10 s that apply without a change
 
     def test_without_an_agent(self):
         code, out, err = _selkie.run("wait", "--timeout", "0", "--socket", self.agents.folder / "missing.sock")
