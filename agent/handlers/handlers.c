@@ -285,6 +285,16 @@ static void warn_dropped(struct handlers *handlers, struct handler *handler) {
     }
 }
 
+static void warn_dropped_at_stop(const struct handlers *handlers, const struct handler *handler) {
+    const size_t count = list_length(&handler->queue.events) + list_length(&handler->queries.events);
+    if (count > 0) {
+        const char *program = handler_program(handler->text);
+        log_write(handlers->context->log, SELKIE_LOG_WARNING,
+                  "dropped %zu queued event%s for the handler %.*s: the agent is stopping", count,
+                  count == 1 ? "" : "s", redact_length(program), program);
+    }
+}
+
 static void drop(struct handlers *handlers, struct handler *handler) {
     handlers->counts.dropped++;
     handler->dropped++;
@@ -611,6 +621,8 @@ void handlers_stop(struct handlers *handlers) {
     handlers->has_stopped = true;
     kv_handlers_stop(handlers);
     LIST_EACH (handler, &handlers->list, struct handler, link) {
+        warn_dropped(handlers, handler);
+        warn_dropped_at_stop(handlers, handler);
         handler->is_active = false;
         clear(handlers, &handler->queue);
         clear(handlers, &handler->queries);

@@ -56,6 +56,17 @@ class Handlers(Case):
         self.assertIn("SELKIE_MEMBER_TAG_MY_ROLE=web", read(pathlib.Path(f"{keep}.env")).splitlines())
         self.assertFalse(pathlib.Path("x").exists())
 
+    def test_a_stop_says_how_many_queued_events_it_drops(self):
+        slow = self.program("slow", '#!/bin/sh\necho >"$0.runs"\nexec sleep 600\n')
+        agent = self.agents.start("--on", f"event:deploy={slow} secret", "--on", "event:other=true")
+        for version in "v1", "v2", "v3":
+            agent.run("event", "deploy", version)
+        until(lambda: read(pathlib.Path(f"{slow}.runs")), agent)
+        agent.signal(signal.SIGTERM)
+        agent.exit_code()
+        (warning,) = (line for line in agent.text().splitlines() if "dropped" in line)
+        self.assertIn(f" warning dropped 2 queued events for the handler {slow}: ", warning)
+
     def test_members_can_be_filtered_by_tag(self):
         keep = self.program("keep")
         first = self.agents.start("--profile", "local", "--on", f"member-failed,member-join:role=web={keep}")
