@@ -124,8 +124,9 @@ bool remembered_next_former(const selkie_node *node, size_t *offset, struct reme
     return false;
 }
 
-bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member) {
-    const struct former_members *former = &node->snapshot.former;
+/* Also finds a member that is forgotten. */
+static bool find_entry(const struct former_members *former, const struct selkie_inet *address,
+                       struct remembered *member) {
     if (former->count == 0) {
         return false;
     }
@@ -134,7 +135,21 @@ bool remembered_find_former(const selkie_node *node, const struct selkie_inet *a
         return false;
     }
     size_t offset = found->offset;
-    return read_former(former, &offset, member) && !is_forgotten(node, member);
+    return read_former(former, &offset, member);
+}
+
+bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member) {
+    return find_entry(&node->snapshot.former, address, member) && !is_forgotten(node, member);
+}
+
+bool remembered_has_expired(const selkie_node *node, const struct selkie_member *down) {
+    const struct member_history *history = history_find(node, down->slot);
+    if (history == NULL || history->known_since != node->created_at) {
+        return false;
+    }
+    struct remembered former;
+    return find_entry(&node->snapshot.former, down->identity, &former) &&
+           remembered_age_ms(node, &former) >= REMEMBERED_FOR_MS;
 }
 
 bool remembered_is_only_gossiped(const selkie_node *node, const struct remembered *former,
@@ -163,6 +178,12 @@ bool remembered_is_only_gossiped(const selkie_node *node, const struct remembere
 
 /* ---- The next run ---- */
 
+/* The next run must not expect an expired member back either. */
+static uint64_t find_age_to_store(const selkie_node *node, const struct selkie_member *down) {
+    const uint64_t age_us = history_status_age(history_find(node, down->slot), node->now);
+    return remembered_has_expired(node, down) ? max_u64(age_us, LONG_AGO_US) : age_us;
+}
+
 /* Fills in the entry that the next snapshot gets for a present member. Returns false if the member is not worth
  * storing: a member with the same name has replaced it, it was forced to leave after it had failed, or it left over 24
  * hours ago. */
@@ -170,7 +191,7 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
     const struct member_history *history = history_find(node, member->slot);
     const bool is_down = member->state == SELKIE_DOWN;
     const bool has_left = member_has_left(node, member);
-    const uint64_t age_ms = is_down ? history_status_age(history, node->now) / 1000 : 0;
+    const uint64_t age_ms = is_down ? find_age_to_store(node, member) / 1000 : 0;
     const uint64_t now_ms = node_wall_clock_ms(node);
     memcpy(&described->identity, member->identity, sizeof described->identity);
     described->status = SELKIE_MEMBER_ALIVE;

@@ -12,6 +12,7 @@
 #include "selkie/node.h"
 
 #define REMEMBERED_FOR_MS (UINT64_C(24) * 3600 * 1000)
+#define LONG_AGO_US SELKIE_S(15 * 60) /* an older failure is not a partition that will heal soon */
 
 struct remembered {
     struct selkie_inet identity;
@@ -43,6 +44,10 @@ bool remembered_next_former(const selkie_node *node, size_t *offset, struct reme
 
 /* Finds the member of the previous run at an address, of whatever generation. */
 bool remembered_find_former(const selkie_node *node, const struct selkie_inet *address, struct remembered *member);
+
+/* Returns true if all that we know of a member that is down comes from the snapshot, and is now 24 hours old (P33.14).
+ * That is judged anew each time, because the wall clock may be set long after the start. */
+bool remembered_has_expired(const selkie_node *node, const struct selkie_member *down);
 
 /* Returns true if the engine has a member of the previous run only from gossip, which has not brought its data. */
 bool remembered_is_only_gossiped(const selkie_node *node, const struct remembered *former,

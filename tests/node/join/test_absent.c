@@ -276,6 +276,31 @@ static void the_snapshot_follows_a_clock_that_is_set_later(void **state) {
     assert_in_range(failure_age(0), 0, SELKIE_S(1));
 }
 
+/* A machine without a battery boots with the time of its shutdown. The member was alive then, or had just failed. */
+/* Rules: P33.14 */
+static void the_memory_expires_when_the_clock_is_set_after_the_wait(void **state) {
+    (void)state;
+    for (unsigned had_failed = 0; had_failed <= 1; had_failed++) {
+        form_with_wall_clock(TODAY_US);
+        if (had_failed) {
+            network_crash(&network, ABSENT);
+            network_run(&network, SELKIE_S(30));
+        }
+        return_after(0);
+        assert_in_range(failure_age(0), 0, SELKIE_S(300));
+
+        clock_offset_us += HOURS(7 * 24);
+        assert_int_equal(failure_age(0), UINT64_MAX);
+
+        /* Nor does the next run take it for a recent failure. The second member has seen no more than the first. */
+        network_run(&network, SELKIE_S(15));
+        restart(0);
+        (void)ms_until_listed();
+        assert_in_range(failure_age(0), SELKIE_S(15 * 60), UINT64_MAX);
+        network_free(&network);
+    }
+}
+
 /* The clock of the host is younger than the failure, as it is after a reboot. */
 static void a_reboot_does_not_make_an_old_failure_recent(void **state) {
     (void)state;
@@ -433,6 +458,7 @@ int main(void) {
         NETWORK_TEST(the_wait_lasts_while_members_keep_returning_but_only_two_minutes),
         NETWORK_TEST(a_memory_of_over_a_day_is_listed_but_not_trusted),
         NETWORK_TEST(the_snapshot_follows_a_clock_that_is_set_later),
+        NETWORK_TEST(the_memory_expires_when_the_clock_is_set_after_the_wait),
         NETWORK_TEST(a_reboot_does_not_make_an_old_failure_recent),
         NETWORK_TEST(members_remember_a_leave_across_their_own_restart),
         NETWORK_TEST(a_leave_of_an_earlier_generation_is_no_answer),
