@@ -349,15 +349,22 @@ static void announce_records(struct own_table *table) {
     }
 }
 
-/* Removes one entry from member data, to make room for a tag or an election. It does so only if an instance of the
- * operator has overflowed already. Otherwise all of the operator's instances still have their entries, and none is
- * given up. Returns false if it has not made room. */
+bool own_table_displace_entry(struct own_table *table) {
+    const bool has_made_room = displace_newest_entry(table, false);
+    (void)own_records_announce(table);
+    return has_made_room;
+}
+
+/* While all of the operator's instances have their entries, members without a store see them all, so none is given up
+ * for a tag. In maintenance they are out of rotation anyway, and the tag weight=0 has to fit. */
 bool own_table_make_room(struct own_table *table) {
+    const struct selkie_node_member self = own_member(table->node);
+    if (selkie_node_maintenance(&self) != NULL) {
+        return own_table_displace_entry(table);
+    }
     OWN_INSTANCES_EACH (each, table) {
         if (has_overflowed(each) && each->origin != ORIGIN_CLIENT) {
-            const bool has_made_room = displace_newest_entry(table, false);
-            (void)own_records_announce(table);
-            return has_made_room;
+            return own_table_displace_entry(table);
         }
     }
     return false;

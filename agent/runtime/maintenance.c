@@ -24,7 +24,7 @@ static bool set_in_node(struct agent *agent, const char *reason, struct error *e
     int failed;
     do {
         failed = selkie_node_set_maintenance(agent->member.node, reason);
-    } while (failed == SELKIE_NODE_E_TOO_LARGE && own_table_make_room(&agent->services.table));
+    } while (failed == SELKIE_NODE_E_TOO_LARGE && own_table_displace_entry(&agent->services.table));
     if (failed == SELKIE_NODE_E_INVALID) {
         return error_set(error, "the reason must be one line of UTF-8 text, without control characters");
     }

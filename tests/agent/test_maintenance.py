@@ -145,6 +145,15 @@ class Maintenance(unittest.TestCase):
         self.assertEqual((code, instances(a)), (1, {"web:80": "failing"}))
         self.assertIn("does not pass its health checks yet", err)
 
+    def test_instances_make_room_for_the_reason(self):
+        for count in range(69, 73):  # member data has room for 71
+            a = self.start(f"{count % 10}", *(f"--service=service-{i}:{9000 + i}" for i in range(count)))
+            for reason in "", "kernel update", 100 * "x":
+                self.assertEqual(set_maintenance(a, True, reason=reason)[0], 200, (count, reason))
+                self.assertEqual(list(instances(a).values()), count * ["draining"])
+                set_maintenance(a, False)
+                self.assertEqual(list(instances(a).values()), count * ["passing"])
+
     def test_refusals_change_nothing(self):
         a = self.agents.start("--name", "a", "--tag", f"long={'x' * 900}")
         for body in ({}, {"enabled": 1}, {"enabled": False, "reason": "x"}, {"enabled": True, "reason": 1}):

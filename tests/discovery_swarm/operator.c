@@ -106,7 +106,7 @@ static void toggle_maintenance(struct process *process) {
     int error;
     do {
         error = selkie_node_set_maintenance(process->node, site->is_in_maintenance ? NULL : "kernel");
-    } while (error == SELKIE_NODE_E_TOO_LARGE && own_table_make_room(&process->guest->table));
+    } while (error == SELKIE_NODE_E_TOO_LARGE && own_table_displace_entry(&process->guest->table));
     if (error != 0) {
         return;
     }
