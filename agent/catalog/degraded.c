@@ -82,6 +82,7 @@ void degraded_count_instance(struct catalog *catalog, struct tracked_service *tr
     if (!is_degraded(instance) && !is_replacement(instance)) {
         return;
     }
+    SELKIE_ASSERT(is_degraded(instance) != is_replacement(instance)); /* or it would replace itself */
     count_if(&tracked->service.degraded_count, sign, is_degraded(instance));
     count_if(&tracked->replacement_count, sign, is_replacement(instance));
     catalog->tag_visit++; /* lets count_in_tag recognize a tag that this instance repeats */

@@ -22,6 +22,7 @@
 #include "agent/instances/own_index.h"
 #include "agent/instances/own_records.h"
 #include "agent/instances/own_rules.h"
+#include "base/panic.h"
 
 #include <strings.h>
 
@@ -68,6 +69,7 @@ static void make_pending(struct own_table *table, struct own_instance *instance,
 /* Writes the instance's record. A full store is no error while the agent starts, or if the row is pending already. In
  * these cases the row becomes or stays pending, and is retried later. */
 static int publish_record(struct own_table *table, struct own_instance *instance, struct error *error) {
+    SELKIE_ASSERT(own_instance_is_offered(instance));
     const int failed = own_records_write(table, instance, error);
     if (failed == SELKIE_NODE_E_KV_FULL && (instance->is_pending || table->is_starting)) {
         /* A full store must not keep the agent from starting, or its instances out of member data. */
@@ -143,6 +145,7 @@ static int publish_largest_entry(struct publication *publication, const struct o
 /* Notes an error of the node. A new row is refused, which ends the publication. Any other row becomes pending. */
 static void refuse_or_postpone(struct publication *publication, struct own_instance *instance, int failed,
                                const struct error *error) {
+    SELKIE_ASSERT(failed != 0);
     publication->failed = failed;
     *publication->error = *error;
     if (instance->is_new) {
@@ -212,6 +215,7 @@ static void publish_entry(struct publication *publication, const struct own_inst
  * failing instance in DNS. */
 static void publish_endpoint(struct publication *publication, const struct own_instance *row) {
     struct own_table *table = publication->table;
+    SELKIE_ASSERT(table->refused == NULL); /* a refusal ends the publication */
     publish_records(publication, row);
     if (table->refused == NULL && instance_id_suits_member_data(own_id(row))) {
         publish_entry(publication, row);
@@ -226,6 +230,7 @@ static void publish_endpoint(struct publication *publication, const struct own_i
             each->is_stale = false;
         }
     }
+    SELKIE_ASSERT(!row->is_stale);
 }
 
 /* ---- Removed and replaced rows ---- */
@@ -293,6 +298,7 @@ static void withdraw_endpoint(struct own_table *table, const struct own_instance
         }
         each->is_stale = false;
         if (failed == 0) {
+            SELKIE_ASSERT(!own_instance_is_offered(each));
             each->is_in_member_data = false;
             own_records_withdraw(table, each);
         }
@@ -401,5 +407,6 @@ enum service_result own_table_publish_up_to(struct own_table *table, size_t reco
     }
     withdraw_rows(&publication, true); /* the replaced rows too, now that their successors are published */
     announce_records(table);
+    SELKIE_ASSERT(!table->has_backlog || publication.records_left == 0);
     return service_result_of(publication.failed);
 }

@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "base/panic.h"
 #include "node/kv/store.h"
 
 enum { KV_LIMIT_PER_SIGNER = 4096, KV_UNTRUSTED_SIGNERS_MIN = 256, KV_VERIFICATIONS_PER_REVIEW = 32 };
@@ -154,6 +155,7 @@ struct kv_signer_totals kv_signers_total(const selkie_node *node) {
     uint64_t unsigned_digest = node->kv->entries.digest;
     LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
         add_to_totals(node, signer, signer->shared_count, signer->digest, &totals);
+        SELKIE_ASSERT(signer->shared_count <= unsigned_count);
         unsigned_count -= signer->shared_count;
         unsigned_digest -= signer->digest;
     }

@@ -68,7 +68,9 @@ void kv_space_refund(selkie_node *node, const struct kv_entry *entry) {
     }
     struct kv_space *space = space_of_entry(node, entry);
     struct kv_account *account = find_account(space, name);
-    account->size -= kv_cost(entry->key_size, entry->value_size);
+    const uint64_t cost = kv_cost(entry->key_size, entry->value_size);
+    SELKIE_ASSERT(account != NULL && account->size >= cost);
+    account->size -= cost;
     if (account->size == 0) {
         kv_tree_remove(&space->accounts, &account->by_name, name, order_accounts);
         node_release(node, account, sizeof *account);
@@ -95,6 +97,7 @@ void kv_space_count(selkie_node *node, const struct kv_entry *entry, uint64_t si
         space->restricted_hidden += change;
         find_account(space, name)->hidden_size += change;
     }
+    SELKIE_ASSERT(space->restricted_hidden <= space->restricted_size && space->restricted_size <= space->size);
 }
 
 static bool is_in_account(const struct kv_entry *entry, const char *name) {
@@ -198,6 +201,7 @@ static bool fits_own_shares(const selkie_node *node, const struct kv_entry *old,
     const char *name = trust_own(node)->name;
     const struct kv_space *space = space_of_update(node, update);
     const struct kv_account *account = find_account(space, name);
+    SELKIE_ASSERT(account == NULL || account->hidden_size <= account->size);
     const uint64_t size_of_name = account != NULL ? account->size - account->hidden_size : 0;
     const uint64_t size_of_all_restricted = space->restricted_size - space->restricted_hidden;
     const uint64_t cost = kv_cost(update->key_size, update->value_size);

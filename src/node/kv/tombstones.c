@@ -1,5 +1,6 @@
 #include "node/kv/tombstones.h"
 
+#include "base/panic.h"
 #include "node/kv/store.h"
 
 enum { KV_ENDS_PER_RUN = 1024, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
@@ -33,6 +34,7 @@ uint64_t kv_tombstones_proven_horizon(const selkie_node *node) {
 /* Replaces an expired value by its tombstone. If the expiry is an estimate, the neighbours get the tombstone, and one
  * that still has the value returns it (P39.6). Returns false if out of memory. */
 static bool expire_value(selkie_node *node, struct kv_entry *entry) {
+    SELKIE_ASSERT(!entry->is_tombstone && entry->expires_at <= node->now);
     const struct kv_update tombstone = kv_entry_to_update(node, entry);
     const uint64_t links = entry->is_estimated ? KV_ALL_LINKS : entry->due;
     const uint8_t provenance = entry->provenance; /* an early write can still lose after it has expired (P39.26) */
@@ -66,6 +68,7 @@ static void end_values(selkie_node *node) {
 /* ---- Tombstones ---- */
 
 static void collect_tombstone(selkie_node *node, struct kv_entry *entry) {
+    SELKIE_ASSERT(entry->is_tombstone); /* a value needs a tombstone in its place, or it could return */
     kv_replays_note_collected(node, entry);
     kv_entries_remove(node, entry);
 }
