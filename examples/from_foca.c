@@ -76,6 +76,10 @@ static void stop(struct member *self) {
     memset(self->versions, 0, sizeof self->versions);
 }
 
+static void send_to(const void *identity, const void *bytes, size_t size) {
+    selkie_handle_data(member_at(identity)->engine, bytes, size);
+}
+
 static void notify(const struct member *self, const struct selkie_notification *notification) {
     const void *identity = notification->member.identity;
     printf("%s: %s %s %d", self->name, selkie_notification_name(notification->kind), member_at(identity)->name,
@@ -85,17 +89,19 @@ static void notify(const struct member *self, const struct selkie_notification *
     printf("\n");
 }
 
+/* example: drain */
 static void drain(struct member *self) {
     const struct selkie_queue_item *item;
     while ((item = selkie_queue_next_due(self->queue, now_us)) != NULL) {
         if (item->kind == SELKIE_QUEUED_NOTIFICATION)
             notify(self, item->notification);
         else if (item->kind == SELKIE_QUEUED_SEND)
-            selkie_handle_data(member_at(item->identity)->engine, item->bytes, item->size);
+            send_to(item->identity, item->bytes, item->size);
         else
             selkie_handle_timer(self->engine, &item->timer);
     }
 }
+/* end: drain */
 
 static void run_for(uint64_t duration_us) {
     for (const uint64_t end_us = now_us + duration_us; now_us < end_us; now_us += SELKIE_MS(10))
