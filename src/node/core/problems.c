@@ -75,6 +75,10 @@ static bool write_line(selkie_node *node, enum problem problem, const struct sel
     return true;
 }
 
+void problem_postpone(selkie_node *node, enum problem problem, uint64_t duration_us) {
+    node->problems.lines[problem].quiet_until = node->now + duration_us;
+}
+
 void problem_allow_next(selkie_node *node, enum problem problem) {
     node->problems.lines[problem].quiet_until = 0;
     memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);

@@ -77,6 +77,9 @@ struct problems {
 /* Counts a problem, and logs it unless it is rate-limited. The address and the details may be NULL. */
 void problem_report(selkie_node *node, enum problem problem, const struct selkie_inet *address, const char *details);
 
+/* For this long, the problem is counted, but not logged. */
+void problem_postpone(selkie_node *node, enum problem problem, uint64_t duration_us);
+
 /* Exempts the next report of this problem from the rate limits. The caller must bound how often it does that. */
 void problem_allow_next(selkie_node *node, enum problem problem);
 

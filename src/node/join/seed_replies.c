@@ -6,6 +6,8 @@
 #include "node/join/seed_targets.h"
 #include "node/transport/who.h"
 
+#define SEND_ERROR_DELAY SELKIE_S(10) /* longer than the interval between two requests to a seed */
+
 static struct target *find_target(struct seeds *seeds, uint64_t token) {
     for (uint32_t i = 0; i < seeds->target_count; i++) {
         if (seeds->targets[i].token == token) {
@@ -36,8 +38,8 @@ static void report_failed_join(selkie_node *node, const struct target *target) {
                  theirs);
     } else if (!is_advertised_address_reached(target)) {
         snprintf(details, sizeof details,
-                 "it advertises %s, and does not answer there: set `advertise` on that machine. If it has the address "
-                 "%s on an interface, use `advertise interface:NAME`",
+                 "it advertises %s, and does not answer there: set `advertise` on that machine. If all members reach "
+                 "it at %s, and an interface has that address, use `advertise interface:NAME`",
                  theirs, selkie_inet_format(&target->address, asked));
     } else {
         snprintf(
@@ -53,9 +55,16 @@ static void report_failed_join(selkie_node *node, const struct target *target) {
  * few replies, and then rarely. */
 static void count_unjoined_answer(selkie_node *node, struct target *target) {
     const uint32_t earlier_count = target->unjoined_answers++;
+    if (earlier_count < ASKED_UNTIL_REPORT && !selkie_inet_same_address(&target->member, &target->address)) {
+        /* If we have no route to the member's address, that error would be the first warning, and name no cause. */
+        problem_postpone(node, PROBLEM_SEND, SEND_ERROR_DELAY);
+    }
     if (earlier_count == 0) {
         target->is_member_reached = false;
         return; /* every join begins with such a reply */
+    }
+    if (earlier_count == 1) {
+        seeds_reset_backoff(node); /* after a long silence of the seed, the report would otherwise take a minute */
     }
     if (!target->has_our_address && !is_advertised_address_reached(target)) {
         who_ask(node, &target->member, invert_token(target->token), NULL);

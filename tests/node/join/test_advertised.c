@@ -1,6 +1,7 @@
 /* A host that chooses the node's address, and the warnings when the address of a member is wrong. */
 #include "node/fixture.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "common/test.h"
@@ -205,6 +206,36 @@ static void a_seed_that_advertises_an_unreachable_address_is_named(void **state)
     assert_true(count_failed_joins(1) > before);
 }
 
+static int (*send_in_network)(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size);
+
+static int send_without_route_to_container(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
+    const struct selkie_inet container = network_address(CONTAINER);
+    return selkie_inet_same_address(to, &container) ? ENETUNREACH : send_in_network(ctx, to, bytes, size);
+}
+
+static void remove_route_to_container(struct member *member, struct selkie_host *host) {
+    (void)member;
+    send_in_network = host->send;
+    host->send = send_without_route_to_container;
+}
+
+/* Rules: P31.58 */
+static void the_cause_is_logged_soon_and_before_any_error_of_sending(void **state) {
+    (void)state;
+    init_with_key(2);
+    network.on_host = remove_route_to_container;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(600)); /* the joiner now asks only every 7 to 9 s */
+    start_in_container(0, "");
+    for (unsigned second = 0; network_logged(&network, 1, "set `advertise` on that machine") == 0; second++) {
+        assert_int_equal(network_logged(&network, 1, "cannot send"), 0);
+        assert_true(second < 22); /* two slow requests, and four fast ones */
+        network_run(&network, SELKIE_S(1));
+    }
+    network_run(&network, SELKIE_S(30));
+    assert_true(network_logged(&network, 1, "cannot send") > 0);
+}
+
 static bool drop_what_goes_to_the_container(struct network *where, struct datagram *datagram) {
     const struct selkie_inet container = network_address(CONTAINER);
     (void)where;
@@ -250,6 +281,7 @@ int main(void) {
         NETWORK_TEST(the_last_member_of_a_cluster_has_a_former_address_and_a_lone_one_has_none),
         NETWORK_TEST(of_the_addresses_of_a_name_an_advertised_one_is_preferred),
         NETWORK_TEST(a_seed_that_advertises_an_unreachable_address_is_named),
+        NETWORK_TEST(the_cause_is_logged_soon_and_before_any_error_of_sending),
         NETWORK_TEST(a_seed_that_answers_at_its_own_address_too_is_not_blamed),
         NETWORK_TEST(a_seed_with_our_own_address_is_not_taken_for_this_node),
     };
