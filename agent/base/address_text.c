@@ -11,7 +11,7 @@
 #define INTERFACE_MARK "interface:"
 #define SEPARATORS ", \t\r\n"
 
-enum { PORT_MAX = 65535, HOST_MAX = 253, INTERFACE_NAME_MAX = 63, TEXT_SIZE = 100 };
+enum { PORT_MAX = 65535, HOST_MAX = 253, INTERFACE_NAME_MAX = 15, TEXT_SIZE = 100 };
 
 const char *address_text_port(const char *address) {
     const char *bracket = strrchr(address, ']'), *colon = strrchr(bracket != NULL ? bracket : address, ':');
@@ -75,11 +75,18 @@ static bool is_range(const char *text) {
     return strtoul(slash + 1, NULL, 10) <= (strchr(ip, ':') == NULL ? 32 : 128);
 }
 
+/* The interface may come later, so only its name can be checked. An alias ends in a small number, as in eth0:1. */
+static bool is_interface_name(const char *name) {
+    enum { ALIAS_DIGITS_MAX = 3 };
+    const char *colon = strrchr(name, ':');
+    const bool has_port = colon != NULL && strspn(colon + 1, DIGITS) > ALIAS_DIGITS_MAX;
+    return name[0] != '\0' && strlen(name) <= INTERFACE_NAME_MAX && strpbrk(name, ",*/ \t") == NULL && !has_port;
+}
+
 bool address_text_check_filter(const char *text, struct error *error) {
     if (strncmp(text, INTERFACE_MARK, strlen(INTERFACE_MARK)) == 0) {
-        const size_t length = strlen(text) - strlen(INTERFACE_MARK);
-        if (length == 0 || length > INTERFACE_NAME_MAX) {
-            return error_set(error, "\"%s\" names no interface: expected one such as interface:wg0", text);
+        if (!is_interface_name(text + strlen(INTERFACE_MARK))) {
+            return error_set(error, "\"%s\": one interface without a port is expected, such as interface:wg0", text);
         }
         return true;
     }

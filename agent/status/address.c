@@ -15,7 +15,8 @@ static void report_missing_address(const char *advertise, struct findings *findi
 
 static bool has_broken_paths(const struct findings *findings) {
     return findings_have(findings, FINDING_PARTITION) || findings_have(findings, FINDING_MEMBER_FAILED) ||
-           findings_have(findings, FINDING_INDIRECT_PROBES) || findings_have(findings, FINDING_STORE_LINK);
+           findings_have(findings, FINDING_JOIN_FAILS) || findings_have(findings, FINDING_INDIRECT_PROBES) ||
+           findings_have(findings, FINDING_STORE_LINK);
 }
 
 void status_report_address(const struct agent *agent, struct findings *findings) {

@@ -6,7 +6,7 @@
 
 struct agent;
 
-/* Call it last: an address on another network is a problem only if other findings show that it does harm. */
+/* Call it last: a doubtful address is a problem only if other findings show that it does harm. */
 void status_report_address(const struct agent *agent, struct findings *findings);
 
 #endif

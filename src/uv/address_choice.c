@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "uv/address.h"
 
 enum {
     HOLD_MS = 30000,
@@ -57,10 +58,11 @@ static const struct local_address *find_best_rated(const struct address_facts *f
 
 /* ---- Routes ---- */
 
-/* Version 0.6 never took an address of these interfaces. A site that works without it keeps its addresses. */
+/* Version 0.6 followed no route from such an address. A site that works without it keeps its addresses. */
 static bool must_not_displace(const struct address_choice *choice, const struct address_facts *facts,
                               const struct local_address *local) {
-    const bool was_ignored = local->is_on_loopback_interface || strncmp(local->interface_name, "br-", 3) == 0;
+    const bool was_ignored = local->is_on_loopback_interface || address_is_self_assigned(&local->address) ||
+                             strncmp(local->interface_name, "br-", strlen("br-")) == 0;
     return was_ignored && choice->reason == ADDRESS_OF_SNAPSHOT && address_is_assigned(choice, facts) &&
            !is_on_our_network(choice, facts, local);
 }
@@ -76,7 +78,12 @@ static const struct local_address *follow(const struct address_choice *choice, c
     if (address_filter_is_set(&facts->filter)) {
         return local;
     }
-    return local_address_is_last_resort(local) || must_not_displace(choice, facts, local) ? NULL : local;
+    /* A network without DHCP has only self-assigned addresses, and they are right for it. */
+    const bool is_on_link = address_is_self_assigned(&local->address) && address_is_self_assigned(&route->to);
+    if (local_address_is_last_resort(local) && !is_on_link) {
+        return NULL;
+    }
+    return must_not_displace(choice, facts, local) ? NULL : local;
 }
 
 /* A member on this machine is reached from its own address, whichever network that is on. */
@@ -386,7 +393,7 @@ static bool is_on_other_network(const struct address_choice *choice, const struc
 }
 
 bool address_is_guess(const struct address_choice *choice, const struct address_facts *facts) {
-    if (!is_guessed(choice->reason)) {
+    if (!is_guessed(choice->reason) || facts->member_count > 0) {
         return false;
     }
     for (size_t i = 0; i < facts->interface_count; i++) {

@@ -82,7 +82,7 @@ struct address_choice address_choose(const struct address_choice *present, const
 /* Returns true if the machine has the chosen address. */
 bool address_is_assigned(const struct address_choice *choice, const struct address_facts *facts);
 
-/* Returns true if the address is one of several networks, and nothing says yet that it is the cluster's. */
+/* Returns true if the address is one of several networks, no route has decided, and no member uses it yet. */
 bool address_is_guess(const struct address_choice *choice, const struct address_facts *facts);
 
 /* Returns true if a contact with the member at the end of this route would move the node. */

@@ -105,6 +105,14 @@ bool address_filter_is_set(const struct address_filter *filter) {
     return filter->interface_name[0] != '\0' || selkie_inet_port(&filter->range) != 0;
 }
 
+bool address_filter_is_futile(const struct address_filter *filter) {
+    const struct selkie_inet *range = &filter->range;
+    if (selkie_inet_port(range) == 0 || selkie_inet_is_unspecified(range)) {
+        return false;
+    }
+    return selkie_inet_is_loopback(range) || address_is_link_local(range) || selkie_inet_member_validate(range) != NULL;
+}
+
 bool address_filter_matches(const struct address_filter *filter, const struct local_address *local) {
     if (filter->needs_ipv4 && !selkie_inet_is_v4(&local->address)) {
         return false;

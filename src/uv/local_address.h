@@ -46,6 +46,9 @@ bool address_filter_read(struct address_filter *filter, const char *text);
 /* Returns true if the filter names an interface or a range. */
 bool address_filter_is_set(const struct address_filter *filter);
 
+/* Returns true for a range of loopback, link-local or multicast addresses. */
+bool address_filter_is_futile(const struct address_filter *filter);
+
 bool address_filter_matches(const struct address_filter *filter, const struct local_address *local);
 
 #endif

@@ -87,6 +87,10 @@ static const struct choice_case cases[] = {
     {"a seed on loopback or a local bridge names no network", .steps = {
         {.interfaces = ETH0 " docker0=172.17.0.1/16", .default_source = PUBLIC,
          .seeds = "127.0.1.1<127.0.0.1 172.17.0.2<172.17.0.1", .address = PUBLIC}}},
+    {"a seed with a self-assigned address names its link", .steps = {
+        {.interfaces = ETH0 " eth1=169.254.7.2/16", .default_source = PUBLIC, .seeds = "10.9.0.1<169.254.7.2",
+         .address = PUBLIC},
+        {.seeds = "169.254.7.1<169.254.7.2", .address = "169.254.7.2"}}},
     {"a seed that is our own address names its network", .steps = {
         {TWO_NETWORKS, .seeds = PRIVATE "<" PRIVATE, .address = PRIVATE}}},
     {"but not if it may be floating", .steps = {
@@ -109,7 +113,7 @@ static const struct choice_case cases[] = {
         {TWO_NETWORKS, .me = PRIVATE "<" PRIVATE, .address = PRIVATE}}},
     {"a member on this machine does not hold the guess", .steps = {
         {TWO_NETWORKS, .address = PUBLIC, .is_guess = true},
-        {.members = PUBLIC "<" PUBLIC " " PRIVATE "<" PRIVATE, .address = PUBLIC, .is_guess = true},
+        {.members = PUBLIC "<" PUBLIC " " PRIVATE "<" PRIVATE, .address = PUBLIC},
         {.who = TO_PRIVATE, .address = PRIVATE}}},
     {"IPv4 gets a head start of one second", .steps = {
         {DUAL_STACK, .address = PRIVATE},
@@ -207,6 +211,8 @@ static const struct choice_case cases[] = {
     {"a route over br-lan does not displace the snapshot's address", .snapshot = PUBLIC, .steps = {
         {.interfaces = ETH0 " br-lan=" PRIVATE "/24", .seeds = TO_PRIVATE, .members = TO_PRIVATE, .address = PUBLIC},
         {.at_ms = 60000, .me = TO_PRIVATE, .address = PUBLIC}}},
+    {"nor does a route from a self-assigned address", .snapshot = PUBLIC, .steps = {
+        {.interfaces = ETH0 " eth1=169.254.7.2/16", .seeds = "169.254.7.1<169.254.7.2", .address = PUBLIC}}},
     {"nor does a route from lo", .snapshot = PUBLIC, .steps = {
         {.interfaces = ETH0 " lo=" PRIVATE "/32", .seeds = TO_PRIVATE, .members = TO_PRIVATE, .address = PUBLIC},
         {.at_ms = 60000, .me = TO_PRIVATE, .address = PUBLIC}}},
