@@ -97,6 +97,7 @@ static void report_all(struct status_request *status, struct findings *findings)
     election_tally_report(&status->elections, status->members.present_count,
                           member_tally_describe_left(&status->members).text, findings);
     status_report_own_state(agent, findings);
+    status_report_revocations(agent, findings);
     status_report_counters(agent, lacks_members, status->request->is_restricted, findings);
     status_report_address(agent, findings);
     if (!findings_have_problem(findings)) {
@@ -142,6 +143,7 @@ void get_status(struct agent *agent, struct http_request *request) {
     status->members.accused = &agent->accused;
     status->services.catalog = agent->catalog;
     status_check_disks(agent);
+    status_find_damage(agent);
     const struct http_producer producer = {
         .step = continue_status, .release = free_status, .respond = respond_with_findings, .context = status};
     http_respond_in_slices(request, "application/json", producer);

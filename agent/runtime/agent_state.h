@@ -97,6 +97,7 @@ struct agent {
     struct jobs jobs;
     struct status_counters *status_counters; /* NULL: not serving */
     struct disk_check snapshot_disk, kv_disk;
+    time_t kv_damaged_at;                                  /* see status_find_damage */
     bool has_rejected_settings, has_rejected_consul_files; /* at the latest reload that has read them */
     void (*publish_event)(struct agent *agent, const struct agent_event *event); /* to monitors and the history */
 

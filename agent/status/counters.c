@@ -2,6 +2,7 @@
 
 #include "agent/runtime/agent_state.h"
 #include "agent/status/own_problem.h"
+#include "agent/status/own_state.h"
 #include "agent/status/phrases.h"
 #include "cli/memory.h"
 
@@ -233,6 +234,7 @@ void status_counters_start(struct agent *agent) {
     (void)uv_timer_init(&agent->loop, timer);
     timer->data = agent;
     agent->status_counters->probes.answered_ms = uv_now(&agent->loop);
+    status_find_damage(agent);
     (void)uv_timer_start(timer, on_sample_due, SAMPLE_MS, SAMPLE_MS);
 }
 

@@ -3,9 +3,11 @@
 #include "agent/runtime/agent_state.h"
 #include "agent/status/elections.h"
 #include "agent/status/own_state.h"
+#include "base/minmax.h"
 
 enum {
-    CHANGE_EVERY_MS = 30000,     /* each change reaches all members, so this limits the traffic of the whole cluster */
+    PAUSE_MIN_MS = 30000, /* between two changes of the published code */
+    PAUSE_PER_PROBLEM_MS = 1000,
     FULL_SAMPLE_EVERY_MS = 29000 /* every sixth sample, also if the timer is not exact */
 };
 
@@ -21,6 +23,19 @@ static void report_own_elections(const struct agent *agent, struct findings *fin
     election_tally_report(&tally, 0, "", findings);
 }
 
+/* Each change costs every member over 1 KB. If each of many members with a problem waits this much longer, the whole
+ * cluster makes about two changes per second at most, whatever its size. A single problem still ends soon. */
+static uint64_t choose_pause_ms(const selkie_node *node) {
+    struct selkie_node_member member;
+    uint64_t pause_ms = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
+        if (selkie_node_problem(node, &member.address) != 0) {
+            pause_ms += PAUSE_PER_PROBLEM_MS;
+        }
+    }
+    return max_u64(pause_ms, PAUSE_MIN_MS);
+}
+
 /* A code that only one sample has, as just after a start or a pause, is not worth a message to all members. */
 static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t code, uint64_t now_ms) {
     const bool is_steady = code == problem->sampled_code;
@@ -32,10 +47,10 @@ static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t
         return; /* the next sample tries again */
     }
     problem->published_code = code;
-    problem->next_change_ms = now_ms + CHANGE_EVERY_MS;
+    problem->next_change_ms = now_ms + choose_pause_ms(node);
 }
 
-/* Reading the elections takes a pass over the members, and checking a disk starts a thread. That would add much to the
+/* Reading the elections takes a pass over the members, and checking a file starts a thread. That would add much to the
  * work of an idle agent, so an agent without a problem leaves both out of most samples. */
 void own_problem_sample(struct own_problem *problem, struct agent *agent, struct findings *findings) {
     const uint64_t now_ms = uv_now(&agent->loop);
@@ -44,6 +59,7 @@ void own_problem_sample(struct own_problem *problem, struct agent *agent, struct
     if (has_problem || now_ms >= problem->next_full_sample_ms) {
         problem->next_full_sample_ms = now_ms + FULL_SAMPLE_EVERY_MS;
         report_own_elections(agent, findings);
+        status_report_revocations(agent, findings);
         status_check_disks(agent); /* for the next sample */
     }
     publish_code(problem, agent->member.node, findings_local_code(findings), now_ms);

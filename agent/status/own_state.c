@@ -164,6 +164,9 @@ static void report_files(const struct agent *agent, struct findings *findings) {
         findings_add(findings, FINDING_SNAPSHOT_FAILS, SEVERITY_WARNING, "This agent cannot write its snapshot: %s.",
                      snapshot_error);
     }
+}
+
+void status_report_revocations(const struct agent *agent, struct findings *findings) {
     if (!revocations_are_stored(agent)) {
         findings_add(findings, FINDING_REVOCATIONS_NOT_STORED, SEVERITY_WARNING,
                      "This agent cannot write its revocations.");
@@ -193,12 +196,13 @@ static void report_store_space(const struct selkie_kv_status *store, struct find
     }
 }
 
+void status_find_damage(struct agent *agent) {
+    agent->kv_damaged_at = kv_latest_damage(&agent->kv);
+}
+
 /* The store becomes synced even if no member has the lost entries. The copy outlasts a restart of the agent. */
 static void report_damage(const struct agent *agent, struct findings *findings) {
-    if (uv_now(&agent->loop) - agent->context.start_ms >= UINT64_C(1000) * DAMAGE_SHOWN_S) {
-        return; /* only a start finds damage, so there is no need to look at the disk any more */
-    }
-    const time_t found_at = kv_latest_damage(&agent->kv);
+    const time_t found_at = agent->kv_damaged_at;
     const time_t now = time(NULL);
     const uint64_t age_s = now > found_at ? (uint64_t)(now - found_at) : 0;
     if (found_at != 0 && age_s < DAMAGE_SHOWN_S) {

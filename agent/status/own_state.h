@@ -12,7 +12,14 @@ const char *status_snapshot_error(const struct agent *agent);
 /* Asks in the background whether the disks of the agent's files are full. */
 void status_check_disks(struct agent *agent);
 
-/* Call it after the findings about members. */
+/* Looks for damaged copies of the store's file. That can block the loop, so call it only at the start and for a
+ * request. */
+void status_find_damage(struct agent *agent);
+
+/* This has the file checked again, and waits up to 50 ms for the result. */
+void status_report_revocations(const struct agent *agent, struct findings *findings);
+
+/* Does not touch the disk. Call it after the findings about members. */
 void status_report_own_state(const struct agent *agent, struct findings *findings);
 
 #endif

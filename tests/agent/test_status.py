@@ -403,6 +403,7 @@ class Status(unittest.TestCase):
         until_notice(agent, "errors-logged", "1 error")
         self.stop(agent)
         agent = self.start("web-1", "--kv-file", file)
+        until_finding(self.start("web-2", join=agent), "member-problem", "store-file-damaged")
         until_finding(agent, "store-file-damaged")
         file.with_suffix(".damaged").unlink()
         until_healthy(agent)

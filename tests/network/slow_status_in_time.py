@@ -95,6 +95,36 @@ class LocalProblems(Case):
         self.assertTrue(set_filler(size))
 
 
+class ManyProblems(Case):
+    def test_a_report_changes_less_often_while_many_members_have_a_problem(self):
+        count = 44
+        self.cluster = Cluster(self)
+        shared, own = self.cluster.agents.folder / "shared.conf", self.cluster.agents.folder / "own.conf"
+        for settings in shared, own:
+            settings.write_text("tag rack=1\n")
+        observer, *_ = others = self.cluster.add(count, "--config", shared)
+        (machine,) = self.cluster.add(1, "--config", own)
+        self.cluster.start(*self.cluster.machines)
+
+        def reload(settings, text, machines):
+            settings.write_text(text)
+            for one in machines:
+                _agents.request(one.agent, "POST", "reload")
+
+        def is_reported():
+            return f'selkie_member_problem{{name="{machine.name}"' in observer.agent.run("stats", "--prometheus")[1]
+
+        reload(shared, "typo 1\n", others)
+        self.cluster.run(15)
+        reload(own, "typo 1\n", [machine])
+        self.cluster.run(11)  # it has published 5 to 10 s after the reload
+        reload(own, "tag rack=1\n", [machine])
+        self.cluster.run(36)
+        self.assertTrue(is_reported())
+        self.cluster.run(16)
+        self.assertFalse(is_reported())
+
+
 class Departures(Case):
     def test_the_warnings_become_notices_after_15_minutes(self):
         self.form(3)
@@ -139,6 +169,16 @@ class Cuts(Case):
         self.cluster.cut()
         self.cluster.run(30)
         self.assertEqual({"partition", "members-flap"} & set(findings(self.observer.agent)), set())
+
+
+class Joins(Case):
+    def test_the_reason_why_a_join_fails_stays_the_first_problem(self):
+        self.form(3)
+        machine = self.add("--advertise", "127.0.0.99")  # nothing listens there
+        self.cluster.run(20)
+        for _ in range(36):
+            self.assertEqual(list(problems(machine.agent))[:2], ["join-fails", "not-joined"])
+            self.cluster.run(5)
 
 
 class HealthyWork(Case):
