@@ -3,41 +3,11 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "examples/foca_bump.h"
 
 #include "selkie/sim.h"
 
 enum { MEMBERS = 8, RESTARTED = 3, NUMBERS = 65536 };
-
-/* struct ID { addr: SocketAddr, bump: u16 }, as in foca's example agent */
-struct id {
-    unsigned char addr[18], bump[2]; /* big-endian */
-};
-
-static uint16_t bump_of(const void *identity) {
-    const struct id *id = identity;
-    return (uint16_t)(id->bump[0] << 8 | id->bump[1]);
-}
-
-/* Numbers up to 16 apart come from renewals: the later one wins. Otherwise one of them was drawn at random, and neither
- * is known to be newer. Then the larger wins if their distance is odd, and the smaller if it is even: a newcomer that
- * loses wins after its next renewal. */
-static bool wins(void *ctx, const void *a, const void *b) {
-    uint16_t x = bump_of(a), y = bump_of(b), ahead = (uint16_t)(x - y), behind = (uint16_t)(y - x);
-    (void)ctx;
-    if (ahead <= 16 || behind <= 16) {
-        return ahead <= 16;
-    }
-    return (ahead % 2 == 1) == (x > y);
-}
-
-static bool renew(void *ctx, void *identity) {
-    struct id *id = identity;
-    uint16_t bump = (uint16_t)(bump_of(identity) + 1); /* 0 follows 65,535, as in foca */
-    (void)ctx;
-    id->bump[0] = (unsigned char)(bump >> 8);
-    id->bump[1] = (unsigned char)bump;
-    return true;
-}
 
 static struct id identity_of(uint32_t member, uint32_t bump) {
     struct id id = {.addr = {[10] = 0xff, 0xff, 10, 0, 0, (unsigned char)member, 31, 10}};

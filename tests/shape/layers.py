@@ -59,6 +59,7 @@ MAY = {
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/lab": ({"cli", "lab", "common"} | PUBLIC, None),
     "tests/model": ({"model"} | PUBLIC, None),
+    "tests/cluster/test_foca_bump.c": ({"common", "examples"} | PUBLIC, None),
     "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
 }
