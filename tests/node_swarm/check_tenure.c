@@ -74,14 +74,14 @@ void tenure_on_request(struct process *receiver, const struct selkie_node_messag
     }
 }
 
-void tenure_check_settled(struct world *world) {
+void tenure_check_calm(struct world *world) {
     FOR_EACH_PROCESS(world, process) {
         FOR_EACH_PROCESS(world, server) {
             for (unsigned key = 0; key < KEY_COUNT; key++) {
                 if ((process->tenure.keys[key].served_by & bit(server->index)) != 0) {
-                    report_unsettled(world, TENURE_FAILED, NO_SUBJECTS,
-                                     "%s has served key %u while it considered %s failed, whose tenure is the same",
-                                     server->name, key, process->name);
+                    violate(world, TENURE_FAILED, NO_SUBJECTS,
+                            "%s has served key %u while it considered %s failed, whose tenure is the same",
+                            server->name, key, process->name);
                 }
             }
         }

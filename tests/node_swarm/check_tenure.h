@@ -24,6 +24,8 @@ void tenure_check_process(struct process *process);
 bool tenure_considers_failed(const struct process *observer, const struct process *other);
 
 void tenure_on_request(struct process *receiver, const struct selkie_node_message *request);
-void tenure_check_settled(struct world *world);
+
+/* The cluster has settled. This check is no condition of that, or it would wait for any later break. */
+void tenure_check_calm(struct world *world);
 
 #endif

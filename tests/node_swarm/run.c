@@ -83,7 +83,6 @@ static bool has_settled(struct world *world) {
     leader_check_settled(world);
     messages_check_settled(world);
     requests_check_settled(world);
-    tenure_check_settled(world);
     events_check_settled(world);
     kv_check_settled(world);
     revocations_check_settled(world);
@@ -220,6 +219,7 @@ static void run_phases(struct world *world) {
         return;
     }
 
+    tenure_check_calm(world);
     world->phase = PHASE_CALM;
     trace(world, TOPIC_FAULTS, NULL, "the cluster has settled; every member sends and changes its tags");
     if (!run_calmly(world) || (plan->credentials.is_on && !run_credential_phases(world))) {
