@@ -264,8 +264,8 @@ SELKIE_API size_t selkie_thread_metrics(selkie_thread *thread, char *text, size_
 /* Returns whether this node owns a key. It owns none while it is joining. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
 
-/* As in selkie/owners.h, for handovers. A request's handler uses the field `tenure` of its notification instead, because
- * the key may have been elsewhere while the request waited in the queue. Returns 0 in the child of a fork. */
+/* As in selkie/owners.h, for handovers. A request's handler uses the field `tenure` of its notification, because the
+ * key may have been elsewhere while the request waited in the queue. Returns 0 in the child of a fork. */
 SELKIE_API uint64_t selkie_thread_tenure(selkie_thread *thread, const void *key, size_t key_size);
 
 /* As in selkie/election.h. SELKIE_THREAD_NOTIFY_ELECTION waits in the queue, and can be out of date when the program

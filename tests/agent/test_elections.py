@@ -5,6 +5,7 @@ import signal
 import unittest
 
 import _agents
+import _manual
 from _agents import until
 
 # `runs` lists what all members do, in order. The files `fail-NAME`, `hang-NAME`, `slow-NAME` and
@@ -64,7 +65,8 @@ class Case(unittest.TestCase):
 
 class Witness(Case):
     def test_a_witness_gives_its_vote_and_never_leads(self):
-        witness = self.start("w", "election db quorum=2 priority=255 witness")
+        line = _manual.block("docs/leader.md", "election db quorum=2 witness").strip()
+        witness = self.start("w", f"{line} priority=255")
         first = self.start("m1", "election db quorum=2")
         self.wait_for("m1 db start")
         second = self.start("m2", "election db quorum=2")

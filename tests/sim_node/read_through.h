@@ -1,5 +1,5 @@
 /* What the option owns_among costs in ordinary faults: a read-through cache in the simulator, with the option and
- * without it. A fifth of the requests are writes. A cluster of several servers also has a client that is no candidate. */
+ * without it. A fifth of the requests are writes. Several servers also have a client that is no candidate. */
 #ifndef READ_THROUGH_H
 #define READ_THROUGH_H
 

@@ -11,7 +11,7 @@
 
 #define CACHES "role=cache"
 
-enum { SERVERS = 5, VISITOR = SERVERS, MEMBERS, KEYS = 100, OPERATIONS_MAX = 1 << 16, FAULTS_MAX = 3 };
+enum { SERVERS = 5, GUEST = SERVERS, MEMBERS, KEYS = 100, OPERATIONS_MAX = 1 << 16, FAULTS_MAX = 3 };
 
 enum fault_kind {
     FAULT_CRASH,
@@ -22,7 +22,7 @@ enum fault_kind {
     FAULT_RESTART_IN_PARTITION,
     FAULT_UNAVAILABLE,
     FAULT_DRAIN,
-    FAULT_VISITOR, /* another member joins, and later crashes */
+    FAULT_GUEST, /* another member joins, and later crashes */
     FAULT_KIND_COUNT
 };
 
@@ -232,9 +232,9 @@ static void begin_fault(const struct fault *fault) {
     case FAULT_DRAIN:
         assert_int_equal(selkie_node_set_tag(cache->node, "weight", "0"), 0);
         break;
-    case FAULT_VISITOR:
+    case FAULT_GUEST:
     case FAULT_KIND_COUNT:
-        restart(VISITOR);
+        restart(GUEST);
         break;
     }
 }
@@ -261,9 +261,9 @@ static void end_fault(const struct fault *fault) {
     case FAULT_DRAIN:
         assert_int_equal(selkie_node_set_tag(cache->node, "weight", "1"), 0);
         break;
-    case FAULT_VISITOR:
+    case FAULT_GUEST:
     case FAULT_KIND_COUNT:
-        crash(VISITOR);
+        crash(GUEST);
         break;
     }
 }

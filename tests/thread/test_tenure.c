@@ -97,7 +97,7 @@ static int count_received(selkie_node *node, void *ctx) {
     return (int)stats.requests_received;
 }
 
-/* The second node does not run during this call, so the first fails it, takes over its requests, and gets new writes. */
+/* The second node does not run during this call. The first fails it, takes over its requests, and gets new writes. */
 static int overwrite_at_first(selkie_node *paused, void *ctx) {
     const uint64_t begin = selkie_clock_us();
     (void)paused, (void)ctx;
@@ -121,7 +121,7 @@ static void writes_that_have_waited_in_the_queue_of_a_failed_member_are_not_read
     }
     assert_int_equal(selkie_thread_call(pair.second, overwrite_at_first, NULL), 0);
 
-    /* The second catches up on its queue only after all its breaks. A request that it has admitted shows they are over. */
+    /* The second handles its queue only when it admits requests again, so after all its breaks. */
     while (first_owns(keys[0])) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
         (void)poll(NULL, 0, 10);
