@@ -97,6 +97,9 @@
     X(CATALOG_CONVERGES, "catalog-converges", TOPIC_INSTANCES | TOPIC_MEMBERS)                                         \
     X(HEALTHY_STAY_IN, "healthy-stay-in", TOPIC_INSTANCES | TOPIC_MEMBERS)                                             \
     X(DEAD_LEAVE, "dead-leave", TOPIC_INSTANCES | TOPIC_MEMBERS)                                                       \
+    X(CRASHED_ARE_OUT, "crashed-are-out", TOPIC_INSTANCES | TOPIC_MEMBERS)                                             \
+    X(STRICT_IS_NEVER_KEPT, "strict-is-never-kept", TOPIC_INSTANCES | TOPIC_MEMBERS)                                   \
+    X(TWINS_HAVE_RECORDS, "twins-have-records", TOPIC_INSTANCES | TOPIC_MEMBERS)                                       \
     X(NOTHING_RETURNS, "nothing-returns", TOPIC_INSTANCES | TOPIC_MEMBERS)                                             \
     X(CUT_EMPTIES_NOTHING, "cut-empties-nothing", TOPIC_INSTANCES | TOPIC_MEMBERS)                                     \
     X(RESTART_CHANGES_NOTHING, "restart-changes-nothing", TOPIC_INSTANCES | TOPIC_MEMBERS)                             \
