@@ -116,7 +116,7 @@ class Names(Case):
         self.refused(second, ["nosuch"], 'no member votes in an election "nosuch"')
         self.refused(second, ["db", "--transfer"], "there is no other candidate")
         self.refused(second, ["db", "--transfer", "m2"], 'm2 is not a live candidate: its state in this')
-        self.refused(first, ["db", "--transfer", "m2"], "m2 is not a live candidate: it does not vote, or")
+        self.refused(first, ["db", "--transfer", "m2"], "m2 is not a live candidate: it does not vote, ")
         self.refused(second, ["--transfer", "db"], "is an election, not a member: use `selkie leader db")
         self.refused(second, ["db", "--transfer", "m9"], 'there is no live member "m9"')
         self.refused(second, ["db", "--all"], "use only one of", status=2)
