@@ -7,7 +7,6 @@
 #include "agent/events/roster.h"
 #include "agent/instances/own_states.h"
 #include "agent/registry/contents.h"
-#include "check_absence.h"
 #include "check_durable.h"
 #include "check_readers.h"
 #include "check_truth.h"
@@ -216,9 +215,6 @@ static void start_catalog(struct process *process) {
 }
 
 void agent_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member) {
-    if (change == SELKIE_NODE_FAILED) {
-        absence_on_failure(process, member);
-    }
     if (process->guest != NULL) {
         catalog_follow(process->guest->catalog, change, member);
     }
@@ -287,6 +283,7 @@ void agent_on_start(struct process *process) {
 void agent_on_stop(struct process *process) {
     struct guest_process *agent = process->guest;
     site_of(process)->stopped_us = process->world->now_us;
+    site_of(process)->troubled_us = larger(process->started_us, kv_undisturbed_since(process));
     dns_responder_free(&agent->responder);
     catalog_free(agent->catalog);
     own_table_free(&agent->table);

@@ -4,6 +4,12 @@
 #include "check_readers.h"
 #include "check_truth.h"
 
+#define FAILED_AFTER_US SELKIE_S(5) /* the default */
+#define OUT_US SELKIE_MS(3500)
+#define OUT_AT_LATEST_US SELKIE_MS(5500) /* with the exception probe-order */
+#define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
+#define CALM_US SELKIE_S(20)
+#define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
 #define DEAD_US SELKIE_S(30)
 #define UNTROUBLED_US SELKIE_S(60)
 #define CUT_US MINUTES(14)
@@ -57,28 +63,140 @@ static bool has_missed(const struct process *reader, uint64_t at_us) {
 
 /* ---- The exception failed-first ---- */
 
-/* Returns true if the node of the reader still reports all members as alive that went at the same time as this one. */
-static bool is_first_of_several(const struct process *reader, unsigned machine) {
-    const struct world *world = reader->world;
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        const struct reported_member *other = &reader->members.reported[world->machines[i].address];
-        if (has_gone_with(reader, machine, i) && (!other->is_listed || other->status != SELKIE_MEMBER_ALIVE)) {
+static uint64_t failed_after_us(const struct process *reader) {
+    const uint64_t chosen_us = plan_failed_after_us(reader->world->plan, reader->machine->index);
+    return chosen_us != 0 ? chosen_us : FAILED_AFTER_US;
+}
+
+/* A pause raises the agent's local health score, which makes its probes slower for a while. */
+static bool probes_slowly_for_its_timeout(const struct process *reader, uint64_t at_us) {
+    const bool was_paused = reader->paused_until_us != 0 && reader->paused_until_us + UNTROUBLED_US > at_us;
+    return was_paused || failed_after_us(reader) < FAILED_AFTER_US;
+}
+
+/* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can happen
+ * to only one of them, so the first that needs the exception gets it. */
+static bool claim_failed_first(const struct process *reader, unsigned machine) {
+    uint64_t *excused = &reader->world->guest->episode.histories[reader->machine->index].failed_first;
+    if (has_failed_alone(reader, machine) ||
+        !probes_slowly_for_its_timeout(reader, unreachable_since(reader, machine))) {
+        return false;
+    }
+    for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
+        if ((*excused & bit(i)) != 0 && has_gone_with(reader, machine, i)) {
             return false;
         }
     }
+    *excused |= bit(machine);
     return true;
 }
 
-void absence_on_failure(struct process *reader, const struct selkie_node_member *member) {
+/* ---- The crashed are out ---- */
+
+/* Returns true if no machine or path has had another fault since that time, and at least two machines run. */
+static bool was_only_fault_since(const struct process *reader, const struct machine *crashed, uint64_t since_us) {
     struct world *world = reader->world;
-    const unsigned machine = world->network.machine_at[network_address(&member->address)]->index;
-    if (world->phase == PHASE_GUEST && !has_failed_alone(reader, machine) && is_first_of_several(reader, machine)) {
-        world->guest->episode.histories[reader->machine->index].failed_first |= bit(machine);
+    if (world->guest->sites[crashed->index].troubled_us > since_us) {
+        return false;
+    }
+    unsigned running = 0;
+    for (const struct machine *other = world->machines; other < world->machines + world->plan->machine_count; other++) {
+        if (other == crashed) {
+            continue;
+        }
+        if (other->process == NULL || !network_was_reliable_since(world, other->address, crashed->address, since_us)) {
+            return false;
+        }
+        FOR_EACH_PROCESS(world, peer) {
+            if (!truth_has_working_path(peer, other->process, since_us)) {
+                return false;
+            }
+        }
+        running++;
+    }
+    return running >= 2;
+}
+
+static void note_answered_probes(struct process *reader) {
+    struct guest_process *agent = reader->guest;
+    struct selkie_stats stats;
+    selkie_get_stats(selkie_node_engine(reader->node), &stats);
+    if (reader->world->now_us >= agent->answered_after_us + UNANSWERED_US) {
+        agent->unanswered_us = reader->world->now_us;
+    }
+    if (stats.probes_acked != agent->answer_count) {
+        agent->answered_after_us = agent->counted_us;
+    }
+    agent->answer_count = stats.probes_acked;
+    agent->counted_us = reader->world->now_us;
+}
+
+/* The engine probes in random order. So it can be late to probe the crashed member, or to get an answer from another. */
+static bool is_probe_late(const struct process *reader, const struct selkie_inet *address) {
+    struct selkie_node_member member;
+    if (!selkie_node_find(reader->node, address, &member) || member.status != SELKIE_MEMBER_SUSPECT) {
+        return true;
+    }
+    const uint64_t suspect_for_us = selkie_node_now(reader->node) - member.since_us;
+    const bool has_answer_since = reader->guest->answered_after_us + suspect_for_us > reader->world->now_us;
+    return suspect_for_us < failed_after_us(reader) / 5 + REVIEW_US || !has_answer_since;
+}
+
+static void check_crashed_are_out(struct process *reader) {
+    struct world *world = reader->world;
+    for (const struct machine *dead = world->machines; dead < world->machines + world->plan->machine_count; dead++) {
+        const uint64_t crashed_us = world->guest->sites[dead->index].stopped_us;
+        const bool is_due = dead->process == NULL && crashed_us >= CALM_US && world->now_us >= crashed_us + OUT_US;
+        if (!is_due || !was_only_fault_since(reader, dead, crashed_us - CALM_US)) {
+            continue;
+        }
+        const struct selkie_inet address = network_inet(world, dead->address);
+        const struct catalog_member *member = catalog_find_member(reader->guest->catalog, &address);
+        count_check(world, CRASHED_ARE_OUT);
+        if (member == NULL || member->is_failed || member->is_unresponsive) {
+            continue;
+        }
+        if (reader->guest->unanswered_us > crashed_us) {
+            count(world, EXCUSE_PROBE_ORDER); /* its probes all went to the crashed member, which looks like a cut */
+        } else if (world->now_us < crashed_us + OUT_AT_LATEST_US && is_probe_late(reader, &address)) {
+            count(world, EXCUSE_PROBE_ORDER);
+        } else {
+            violate(world, CRASHED_ARE_OUT, NO_SUBJECTS, "%s has %s in rotation %.2f s after its crash", reader->name,
+                    dead->name, seconds(world->now_us - crashed_us));
+        }
     }
 }
 
-static bool has_failed_first(const struct process *reader, unsigned machine) {
-    return (history_of(reader->world, reader->machine->index)->failed_first & bit(machine)) != 0;
+/* ---- A strict service is never kept ---- */
+
+/* A machine that has moved can be failed at one address, and alive at another. */
+static bool is_reported_as_failed(const struct process *reader, const struct machine *machine) {
+    bool has_failed = false;
+    for (unsigned address = 0; address < ADDRESSES_MAX; address++) {
+        const struct reported_member *member = &reader->members.reported[address];
+        if (reader->world->network.machine_at[address] != machine || !member->is_listed) {
+            continue;
+        }
+        if (member->status != SELKIE_MEMBER_FAILED) {
+            return false;
+        }
+        has_failed = true;
+    }
+    return has_failed;
+}
+
+static void check_strict_service(struct process *reader) {
+    struct world *world = reader->world;
+    for (const struct machine *other = world->machines; other < world->machines + world->plan->machine_count; other++) {
+        if (other == reader->machine || !is_reported_as_failed(reader, other)) {
+            continue;
+        }
+        count_check(world, STRICT_IS_NEVER_KEPT);
+        if (readers_answer(reader, DB)->endpoints[other->index] != 0) {
+            violate(world, STRICT_IS_NEVER_KEPT, NO_SUBJECTS, "%s offers db of %s, which has failed", reader->name,
+                    other->name);
+        }
+    }
 }
 
 /* ---- The dead leave ---- */
@@ -233,7 +351,7 @@ static void check_cut_member(struct process *reader, const struct machine *owner
         const char *denied_by = readers_answer(reader, service)->denied_by;
         if (denied_by != NULL && has_missed(reader, history->changed_before_cut_us)) {
             count(world, EXCUSE_CHANGED);
-        } else if (denied_by != NULL && has_failed_first(reader, owner->index)) {
+        } else if (denied_by != NULL && claim_failed_first(reader, owner->index)) {
             count(world, EXCUSE_FAILED_FIRST);
         } else if (denied_by != NULL) {
             violate(world, CUT_EMPTIES_NOTHING, NO_SUBJECTS, "on %s (up for %.0f s), %s denies %s of %s after %.0f s",
@@ -316,7 +434,7 @@ static enum counter find_excuse(const struct process *reader, const struct proce
     if (failed_while_down && has_failed_alone(reader, machine)) {
         return EXCUSE_ONE_BY_ONE;
     }
-    if (has_failed_first(offers_more ? neighbour : reader, machine)) {
+    if (claim_failed_first(offers_more ? neighbour : reader, machine)) {
         return EXCUSE_FAILED_FIRST;
     }
     const uint64_t changed_us = world->guest->episode.cut_us != NEVER
@@ -396,6 +514,9 @@ static void check_restart(struct process *reader) {
 
 void absence_check_process(struct process *process) {
     const struct world *world = process->world;
+    check_crashed_are_out(process);
+    note_answered_probes(process); /* only now, because the catalog may not have seen the latest answer yet */
+    check_strict_service(process);
     check_dead_leave(process);
     if (world->phase != PHASE_GUEST || process->is_leaving) {
         return;

@@ -1,6 +1,10 @@
-/* The invariants about members that an agent cannot hear. Their preconditions use only what the operator did, and they
- * judge the answers of DNS and the Consul API. README.md lists their exceptions.
+/* The invariants about members that an agent cannot hear. Unless they say otherwise, their preconditions use only what
+ * the operator did, and they judge the answers of DNS and the Consul API. README.md lists their exceptions.
  *
+ *   crashed-are-out          A single machine crashes in a cluster of three or more, which has had no other fault for
+ *                            20 s. After 3.5 s, it is unresponsive or failed in each catalog. readers-agree
+ *                            checks that its instances are then left out, unless they are needed.
+ *   strict-is-never-kept     No agent offers a strict instance of a member that its node has reported as failed.
  *   dead-leave               A member that has been dead for 30 s is not offered, while the agent reaches a passing
  *                            instance of that service and has had no trouble of its own for a minute.
  *   nothing-returns          Once a healthy member that keeps running has seen a drain, a deregistration or a leave, no
@@ -10,7 +14,7 @@
  *   restart-changes-nothing  35 s after the last start or fault, an agent that reaches most members refuses nothing,
  *                            and offers the same instances as a neighbour that kept running.
  *
- * The first applies in all phases. The others apply in episodes, where agents keep their files. */
+ * The first three apply in all phases. The others apply in episodes, where agents keep their files. */
 #ifndef DISCOVERY_SWARM_CHECK_ABSENCE_H
 #define DISCOVERY_SWARM_CHECK_ABSENCE_H
 
@@ -19,7 +23,6 @@
 #define ABSENCE_SPREAD_US SELKIE_S(3)  /* until a change has reached the members with a working path */
 #define ABSENCE_STORED_US SELKIE_S(15) /* until it is also in their files, which are written every 10 s */
 
-void absence_on_failure(struct process *reader, const struct selkie_node_member *member);
 void absence_check_process(struct process *process);
 
 #endif

@@ -7,6 +7,7 @@
  *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances and
  *                       impairments.
  *   catalog-converges   After the faults, the same holds for all agents, and they list no other member as live.
+ *   twins-have-records  If two instances of a healthy member share an endpoint, it has published a record for each.
  *   instance-rights     An agent lists no instance that its member's credential does not allow, once the agent has
  *                       data that the member has signed with that credential. */
 #ifndef DISCOVERY_SWARM_CHECK_TRUTH_H
@@ -19,7 +20,7 @@ bool truth_is_healthy(const struct process *process);
 /* Returns true if the owner is healthy, and neither process nor their path has had a fault since that time. */
 bool truth_has_working_path(const struct process *reader, const struct process *owner, uint64_t since_us);
 
-/* Checks no-false-emptiness, healthy-stay-in and instance-rights. */
+/* Checks no-false-emptiness, healthy-stay-in, twins-have-records and instance-rights. */
 void truth_check_process(struct process *process);
 
 /* Checks healthy-stay-in. A false suspicion is often too short for the samples, so call it after each change. */

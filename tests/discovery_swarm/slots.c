@@ -16,7 +16,7 @@ const struct slot slots[SLOT_COUNT] = {
     {.service = DB, .has_check = true}, /* strict */
     {.service = API, .id = "api-1", .has_check = true},
     {.service = TWINS, .id = "twin-1", .has_check = true}, /* these two often share a port */
-    {.service = TWINS, .id = "twin-2"},
+    {.service = TWINS},                                    /* only that gives this one a record */
     {.service = EXPORTER, .id = "exporter", .has_check = true},
     {.service = BACKUP, .id = "backup-1"},   /* without a port */
     {.service = BILLING, .id = "billing-1"}, /* at a host name */
@@ -73,5 +73,5 @@ unsigned slot_find(const char *id, uint16_t port) {
     while (port == 0 && slots[slot].service != BACKUP) {
         slot++;
     }
-    return slots[slot].service == TWINS && strcmp(id, slots[slot + 1].id) == 0 ? slot + 1 : slot;
+    return slots[slot].service == TWINS && strcmp(id, slots[slot].id) != 0 ? slot + 1 : slot;
 }

@@ -31,10 +31,11 @@ struct site {
     uint64_t slots; /* the set that the operator uses */
     bool is_bulky;  /* its member data may be full */
     bool is_in_maintenance;
-    uint64_t demoted_us; /* when it lost the right to PAY; 0: never */
-    bool lies;           /* since then it runs a program that announces records, and has none */
-    uint64_t changed_us; /* any of its instances */
-    uint64_t stopped_us; /* when its latest process ended */
+    uint64_t demoted_us;  /* when it lost the right to PAY; 0: never */
+    bool lies;            /* since then it runs a program that announces records, and has none */
+    uint64_t changed_us;  /* any of its instances */
+    uint64_t stopped_us;  /* when its latest process ended */
+    uint64_t troubled_us; /* when that process had started, or last had a fault */
     uint64_t write_within_us;
     char *registrations, *saved_catalog; /* NULL: there is no such file */
 };
@@ -70,12 +71,15 @@ struct guest_process {
     uint64_t read_hashes[SERVICE_COUNT];                        /* of each service when the readers last read it */
     uint64_t wrong_since_us[MACHINES_MAX]; /* about each machine, beside a breakage; 0: it is right */
     uint64_t seeds_silent_us;              /* when it last could not know of the cluster; 0: never */
+    uint64_t answer_count, counted_us;     /* of its probes, at the latest sample */
+    uint64_t answered_after_us;            /* a probe was answered between this time and that sample */
     struct watcher watcher;
 
     struct answer answers[SERVICE_COUNT];
     uint64_t answer_hashes[SERVICE_COUNT]; /* of what each answer was made from */
     uint64_t contact_us[MACHINES_MAX];     /* it has seen what each machine did before this time */
     uint64_t agreed_us;                    /* when it last had no reason to differ from its neighbours */
+    uint64_t unanswered_us;                /* when its probes last had got no answer for three periods */
 };
 
 /* Identifier, group, name, and when --require-coverage needs it. */
@@ -113,6 +117,7 @@ struct guest_process {
     X(EXCUSE_CHANGED, "exception", "changed-while-down", NEVER)                                                        \
     X(EXCUSE_ONE_BY_ONE, "exception", "failed-one-by-one", NEVER)                                                      \
     X(EXCUSE_FAILED_FIRST, "exception", "failed-first", NEVER)                                                         \
+    X(EXCUSE_PROBE_ORDER, "exception", "probe-order", NEVER)                                                           \
     X(EXCUSE_OWN_STORE_FULL, "exception", "own-store-full", NEVER)                                                     \
     X(EXCUSE_RECORD_LATE, "exception", "record-late", NEVER)                                                           \
     X(EXCUSE_TWO_SICK, "exception", "two-sick-members", NEVER)                                                         \
