@@ -8,6 +8,7 @@
 enum {
     PAUSE_MIN_MS = 30000, /* between two changes of the published code */
     PAUSE_PER_PROBLEM_MS = 1000,
+    PAUSE_PER_BYTE_MS = 4,       /* for each problem, if that is more */
     FULL_SAMPLE_EVERY_MS = 29000 /* every sixth sample, also if the timer is not exact */
 };
 
@@ -23,17 +24,22 @@ static void report_own_elections(const struct agent *agent, struct findings *fin
     election_tally_report(&tally, 0, "", findings);
 }
 
-/* Each change costs every member over 1 KB. If each of many members with a problem waits this much longer, the whole
- * cluster makes about two changes per second at most, whatever its size. A single problem still ends soon. */
+/* A change spreads all of our member data, which costs each of 1,000 members about 1.3 KB, and 12 bytes for each byte
+ * of the data. A pause that grows with the number of problems and with that size keeps the traffic below 10 KB/s,
+ * however many members keep changing. A single problem still ends soon. */
 static uint64_t choose_pause_ms(const selkie_node *node) {
     struct selkie_node_member member;
-    uint64_t pause_ms = 0;
+    uint64_t problem_count = 0;
     for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
         if (selkie_node_problem(node, &member.address) != 0) {
-            pause_ms += PAUSE_PER_PROBLEM_MS;
+            problem_count++;
         }
     }
-    return max_u64(pause_ms, PAUSE_MIN_MS);
+    const selkie *engine = selkie_node_engine(node);
+    size_t data_size = 0;
+    (void)selkie_member_data(engine, selkie_identity(engine), &data_size);
+    const uint64_t per_problem_ms = max_u64(PAUSE_PER_PROBLEM_MS, data_size * PAUSE_PER_BYTE_MS);
+    return max_u64(PAUSE_MIN_MS, problem_count * per_problem_ms);
 }
 
 /* A code that only one sample has, as just after a start or a pause, is not worth a message to all members. */
