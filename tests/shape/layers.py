@@ -54,6 +54,7 @@ MAY = {
     "tests/uv": ({"uv", "common", "base"} | PUBLIC, None),
     "tests/thread": ({"thread", "platform", "base", "common"} | PUBLIC, None),
     "tests/sim": ({"sim", "common"} | PUBLIC, None),
+    "tests/sim_node": ({"swarm", "common"} | PUBLIC, None),  # for the random numbers of the swarms
     "tests/cli": ({"cli", "common"} | PUBLIC, None),
     "tests/agent": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
