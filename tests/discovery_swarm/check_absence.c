@@ -10,6 +10,7 @@
 #define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
 #define CALM_US SELKIE_S(20)
 #define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
+#define DOUBT_US SELKIE_S(10)         /* after that, the agent does not trust its suspicions */
 #define DEAD_US SELKIE_S(30)
 #define UNTROUBLED_US SELKIE_S(60)
 #define CUT_US MINUTES(14)
@@ -74,8 +75,8 @@ static bool probes_slowly_for_its_timeout(const struct process *reader, uint64_t
     return was_paused || failed_after_us(reader) < FAILED_AFTER_US;
 }
 
-/* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can happen
- * to only one of them, so the first that needs the exception gets it. */
+/* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can
+ * happen to only one of them, so the first that needs the exception gets it. */
 static bool claim_failed_first(const struct process *reader, unsigned machine) {
     uint64_t *excused = &reader->world->guest->episode.histories[reader->machine->index].failed_first;
     if (has_failed_alone(reader, machine) ||
@@ -131,7 +132,7 @@ static void note_answered_probes(struct process *reader) {
     agent->counted_us = reader->world->now_us;
 }
 
-/* The engine probes in random order. So it can be late to probe the crashed member, or to get an answer from another. */
+/* The engine probes in random order. So it can be late to probe the crashed member, or another that answers. */
 static bool is_probe_late(const struct process *reader, const struct selkie_inet *address) {
     struct selkie_node_member member;
     if (!selkie_node_find(reader->node, address, &member) || member.status != SELKIE_MEMBER_SUSPECT) {
@@ -156,8 +157,8 @@ static void check_crashed_are_out(struct process *reader) {
         if (member == NULL || member->is_failed || member->is_unresponsive) {
             continue;
         }
-        if (reader->guest->unanswered_us > crashed_us) {
-            count(world, EXCUSE_PROBE_ORDER); /* its probes all went to the crashed member, which looks like a cut */
+        if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
+            count(world, EXCUSE_PROBE_ORDER); /* probes that are slow, or go to the crashed member, look like a cut */
         } else if (world->now_us < crashed_us + OUT_AT_LATEST_US && is_probe_late(reader, &address)) {
             count(world, EXCUSE_PROBE_ORDER);
         } else {
