@@ -341,7 +341,8 @@ class Replays(Case):
 
     def check_replays(self):
         """Also when the address of `a` is no longer in use, so that any contact would count."""
-        self.excused.add("foreign-packets")  # only its first receiver can decrypt some of the datagrams
+        # Only its first receiver can decrypt some of the datagrams. The others report that, also to each other.
+        self.excused.update(("foreign-packets", "member-problem"))
         self.record_joining()
         self.assert_replays_move_nobody(5)
         self.assert_works(PRIVATE)
