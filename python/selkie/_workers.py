@@ -64,10 +64,11 @@ class Workers:
 
 class ThreadRunner(Runner):
     """A thread cannot be cancelled, so a cancelled call is only forgotten: it does not begin, or its outcome is
-    ignored."""
+    ignored. A member that leaves still waits for it."""
 
     def __init__(self, workers: Workers) -> None:
         super().__init__()
+        self._running: set[HandlerCall] = set()
         self._workers = workers
         self._is_closed = False
 
@@ -79,9 +80,10 @@ class ThreadRunner(Runner):
             self._report_failure(call.notification, error)
 
     def _run(self, call: HandlerCall) -> None:
-        if call not in self._calls:
-            return
+        self._running.add(call)
         try:
+            if call not in self._calls:
+                return
             result = call_in_thread(call.function, call.notification)
             if self._wants_outcome(call):
                 deliver_result(call.notification, result)
@@ -90,6 +92,7 @@ class ThreadRunner(Runner):
                 self._report_failure(call.notification, error)
         finally:
             self._forget(call)
+            self._running.discard(call)
 
     def _wants_outcome(self, call: HandlerCall) -> bool:
         return call in self._calls and not self._is_closed
@@ -101,8 +104,11 @@ class ThreadRunner(Runner):
 
     async def finish(self, kinds: tuple[type[Notification], ...], timeout: float) -> None:
         end = time.monotonic() + timeout
-        while time.monotonic() < end and any(isinstance(call.notification, kinds) for call in self._calls.copy()):
+        while time.monotonic() < end and self._is_busy_with(kinds):
             await asyncio.sleep(FINISH_POLL_SECONDS)
+
+    def _is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
+        return any(isinstance(call.notification, kinds) for call in self._calls.copy() | self._running.copy())
 
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = self._is_closed = True

@@ -184,6 +184,19 @@ class Requests(Case):
         self.may_end.set()
         self.assertEqual((response.result(), stopping.result(SECONDS / 2)), (b"from the client", True))
 
+    def test_stopping_waits_for_a_handler_whose_request_has_expired(self):
+        cluster = self.start(leave_timeout=2 * SECONDS)
+        cluster.on_request()(self.hang)
+        with self.assertRaises(TimeoutError):
+            cluster.request_owner("key", "", timeout=0.5)
+        wait_until(lambda: self.begun)
+        cluster.query("after the cancellation", timeout=SECONDS)  # the notifications are read in order
+        stopping = self.pool.submit(cluster.stop)
+        with self.assertRaises(concurrent.futures.TimeoutError):
+            stopping.result(0.5)
+        self.may_end.set()
+        self.assertTrue(stopping.result(SECONDS / 2))
+
     @mock.patch("selkie._blocking.HANDLER_THREADS_MAX", 1)
     def test_the_next_owner_gets_the_work_that_hangs_or_waits_for_a_thread_at_the_stop(self):
         threads = set(threading.enumerate())
