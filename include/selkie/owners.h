@@ -29,7 +29,7 @@ struct selkie_node_member;
  *   service=web   members with this service, while it passes its health checks and is not draining
  *   role=cache    members with this tag
  *   role          members with this tag, whatever its value
- *   NULL          all members
+ *   NULL or ""    all members
  *
  * Members that accept messages rank before members that do not, such as agents. In each of the two groups, unavailable
  * and impaired members come last. A member's tag `weight`, 0 to 100, sets its relative share of the keys. The default

@@ -42,7 +42,7 @@ static bool has_passing_service(const struct selkie_node_member *member, const c
  * filter by tag. */
 static bool is_among(const struct selkie_node_member *member, const char *among) {
     static const char service[] = "service=";
-    if (among == NULL) {
+    if (among == NULL || among[0] == '\0') {
         return true;
     }
     if (strncmp(among, service, sizeof service - 1) == 0) {

@@ -71,6 +71,7 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
     check("user:42", "role=cache", "3");
     check("user:42", "role", "35");
     check("user:42", "role=", "");
+    check("user:42", "", "24135");
     check("user:42", "service=WEB", "241");
     check("user:42", "service=db", "");
     assert_int_equal(selkie_node_set_service(network.members[1].node, "web", 8080, false), 0);
