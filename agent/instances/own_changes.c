@@ -198,15 +198,27 @@ static void inherit_from_row(struct own_table *table, struct own_instance *row, 
     }
 }
 
-/* Returns the drain of the operator's registration whose ID this setting takes, or NULL. */
-static const char *find_evicted_drain(const struct own_table *table, const struct own_instance *setting) {
-    OWN_ROWS_LIKE (each, table, OWN_BY_ID, own_id(setting)) {
+static const struct own_instance *find_evicted_registration(const struct own_table *table,
+                                                            const struct instance_id *id) {
+    OWN_ROWS_LIKE (each, table, OWN_BY_ID, id) {
         const bool is_evicted = each->lifecycle == OWN_EVICTED && each->origin == ORIGIN_REGISTRATION;
-        if (is_evicted && instance_id_equal(own_id(each), own_id(setting))) {
-            return each->drain;
+        if (is_evicted && instance_id_equal(own_id(each), id)) {
+            return each;
         }
     }
     return NULL;
+}
+
+/* A setting that takes the place of the operator's registration gets its state, as it does across a restart. */
+static void take_over_registration(const struct own_table *table, struct own_instance *setting) {
+    const struct instance_id other = own_rules_other_spelling(table, own_id(setting));
+    const struct own_instance *evicted = find_evicted_registration(table, own_id(setting));
+    if (evicted == NULL) {
+        evicted = find_evicted_registration(table, &other);
+    }
+    if (evicted != NULL) {
+        own_states_take_over(setting, evicted);
+    }
 }
 
 /* Gives a row that replaces no offered instance its drain and its TTL statuses of the previous run, and computes its
@@ -215,10 +227,8 @@ static void restore_row_state(struct own_table *table, struct own_instance *row)
     if (!table->is_dry_run) {
         own_states_resume(table, row);
     }
-    if (row->drain == NULL && row->origin == ORIGIN_SETTINGS) {
-        /* Across a restart, a drain also stays with its ID. */
-        const char *reason = find_evicted_drain(table, row);
-        row->drain = reason != NULL ? memory_copy(reason) : NULL;
+    if (row->origin == ORIGIN_SETTINGS) {
+        take_over_registration(table, row);
     }
     if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_are_removed_settings_drained(row)) {
         /* A setting with a changed port has another default ID, so it looks new, and the former setting looks removed.
@@ -372,9 +382,24 @@ static void keep_inactive(struct own_table *table, struct own_instance *evicted)
     row->definition.is_resumed = true;
     row->expires_ms = evicted->expires_ms;
     row->state_text[0] = '\0';
-    const bool has_passed_drain_on = own_table_find(table, own_id(row)) != NULL;
+    const struct instance_id other = own_rules_other_spelling(table, own_id(row));
+    const bool has_passed_drain_on =
+        own_table_find(table, own_id(row)) != NULL || own_table_find(table, &other) != NULL;
     if (evicted->drain != NULL && !has_passed_drain_on) {
-        own_states_hold_drain(table, evicted);
+        own_states_hold_drain(table, row, evicted->drain);
+    }
+}
+
+/* The registration that a removed setting has displaced will return, and must not put a drained server into
+ * rotation. */
+static void pass_drain_back(struct own_table *table, const struct own_instance *setting) {
+    const struct instance_id other = own_rules_other_spelling(table, own_id(setting));
+    const struct own_instance *registration = own_table_find_registration(table, own_id(setting));
+    if (registration == NULL) {
+        registration = own_table_find_registration(table, &other);
+    }
+    if (registration != NULL && registration->is_inactive && registration->origin == ORIGIN_REGISTRATION) {
+        own_states_hold_drain(table, registration, setting->drain);
     }
 }
 
@@ -399,6 +424,8 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
         }
         if (row->lifecycle == OWN_EVICTED && own_instance_outlasts_eviction(row)) {
             keep_inactive(table, row);
+        } else if (row->lifecycle == OWN_REMOVED && row->origin == ORIGIN_SETTINGS && row->drain != NULL) {
+            pass_drain_back(table, row);
         }
     }
     finish_commit_or_abort(table);

@@ -179,6 +179,22 @@ static struct own_instance *find_alias_at(const struct own_table *table, const s
     return NULL;
 }
 
+struct instance_id own_rules_other_spelling(const struct own_table *table, const struct instance_id *id) {
+    struct instance_id other = *id;
+    if (id->given[0] != '\0' || instance_id_is_name(id)) {
+        return other;
+    }
+    struct selkie_inet at_member = own_member(table->node).address;
+    selkie_inet_set_port(&at_member, selkie_inet_port(&id->address));
+    if (selkie_inet_is_unspecified(&id->address)) {
+        other.address = at_member;
+    } else if (selkie_inet_same_address(&id->address, &at_member)) {
+        other.address = (struct selkie_inet){0};
+        selkie_inet_set_port(&other.address, selkie_inet_port(&id->address));
+    }
+    return other;
+}
+
 /* Returns the instance that is `id` in another spelling, or NULL. NAME:PORT and NAME:ADDRESS:PORT with the member's
  * address are one server, and draining one would leave the other in rotation. Instances with given IDs may share a
  * server. */
@@ -190,13 +206,8 @@ static struct own_instance *find_alias(const struct own_table *table, const stru
     struct instance_id name = *id;
     name.address = (struct selkie_inet){0};
 
-    /* NAME:PORT becomes NAME:ADDRESS:PORT, and the reverse. */
-    struct instance_id other_form = name;
-    if (selkie_inet_is_unspecified(&id->address)) {
-        other_form.address = own_member(table->node).address;
-    }
-    selkie_inet_set_port(&other_form.address, selkie_inet_port(&id->address));
-    struct own_instance *alias = find_alias_at(table, &other_form, id);
+    const struct instance_id other = own_rules_other_spelling(table, id);
+    struct own_instance *alias = find_alias_at(table, &other, id);
     return alias != NULL ? alias : find_alias_at(table, &name, id);
 }
 

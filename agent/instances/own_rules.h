@@ -24,6 +24,9 @@ bool own_rules_check_tags(const struct own_table *table, const char *service, ui
  * tags name this service, the instance either is the service in the tags or hides it. */
 bool own_rules_is_service_at_member(const struct instance_id *id, const char *service);
 
+/* Returns NAME:ADDRESS:PORT with the member's address for NAME:PORT, and the reverse. Other IDs stay as they are. */
+struct instance_id own_rules_other_spelling(const struct own_table *table, const struct instance_id *id);
+
 bool own_rules_has_election(const struct own_table *table, const char *service);
 
 /* Precedes the ID in advice: `selkie deregister` could take an ID alone for the name of a service. */

@@ -10,6 +10,7 @@
  * because version 0.3 may have run since then, and ended it there. */
 #include "agent/instances/own_states.h"
 
+#include "agent/instances/own_rules.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
@@ -38,6 +39,16 @@ static const char *key_of(char key[KEY_SIZE], const struct own_instance *instanc
                                         [ORIGIN_REGISTRATION] = OPERATOR,
                                         [ORIGIN_CLIENT] = CLIENT};
     return format_key(key, kinds[instance->origin], own_id(instance));
+}
+
+/* Likewise, for the other spelling of the instance. A drain of the operator belongs to the server, in any spelling. */
+static const char *other_key_of(char key[KEY_SIZE], const struct own_table *table,
+                                const struct own_instance *instance) {
+    if (instance->origin != ORIGIN_SETTINGS && instance->origin != ORIGIN_REGISTRATION) {
+        return key_of(key, instance);
+    }
+    const struct instance_id other = own_rules_other_spelling(table, own_id(instance));
+    return format_key(key, OPERATOR, &other);
 }
 
 /* Returns the ID in a key of this kind, or NULL. */
@@ -254,14 +265,27 @@ void own_states_resume(struct own_table *table, struct own_instance *instance) {
     resolve_snapshot_drain(table, instance);
     if (instance->definition.is_resumed) {
         const char *reason = held_drain(table, key_of(key, instance));
-        instance->drain = reason != NULL ? memory_copy(reason) : NULL;
         restore_checks(instance, json_object_get(json_object_get(table->held_states, key), "checks"));
+        if (reason == NULL) {
+            reason = held_drain(table, other_key_of(key, table, instance));
+        }
+        instance->drain = reason != NULL ? memory_copy(reason) : NULL;
+    }
+}
+
+void own_states_take_over(struct own_instance *instance, const struct own_instance *former) {
+    json_t *statuses = own_states_describe_checks(former);
+    restore_checks(instance, statuses);
+    json_decref(statuses);
+    if (instance->drain == NULL && former->drain != NULL) {
+        instance->drain = memory_copy(former->drain);
     }
 }
 
 void own_states_release(struct own_table *table, const struct own_instance *instance) {
     char key[KEY_SIZE];
     release_key(table, key_of(key, instance));
+    release_key(table, other_key_of(key, table, instance));
     if (instance->origin == ORIGIN_SETTINGS) {
         release_key(table, format_key(key, SETTING, own_id(instance)));
     } else if (instance->origin == ORIGIN_REGISTRATION) { /* the operator has taken the instance over */
@@ -269,10 +293,10 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
     }
 }
 
-void own_states_hold_drain(struct own_table *table, const struct own_instance *instance) {
+void own_states_hold_drain(struct own_table *table, const struct own_instance *instance, const char *reason) {
     char key[KEY_SIZE];
     json_t *state = json_object();
-    json_put(state, "drain", json_text(instance->drain));
+    json_put(state, "drain", json_text(reason));
     if (table->held_states == NULL) {
         table->held_states = json_object();
     }
@@ -280,8 +304,7 @@ void own_states_hold_drain(struct own_table *table, const struct own_instance *i
     table->is_unsaved = true;
 }
 
-/* Ends the held drains of settings that were removed while the agent was stopped. It runs once, after the settings are
- * committed. */
+/* Ends the held drains of settings that were removed while the agent was stopped. */
 void own_states_drop_removed_settings(struct own_table *table) {
     /* When a setting returns, own_states_release deletes its key. So each remaining "setting" key is that of a removed
      * setting. */

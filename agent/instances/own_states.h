@@ -28,8 +28,8 @@ enum { OWN_STATES_HELD_MS = 3600 * 1000 /* as long as the node remembers a drain
 /* Holds the states of a file until their instances return. Call it while the table is empty. `contents` may be NULL. */
 void own_states_restore(struct own_table *table, const json_t *contents);
 
-/* Ends the drains of instances that the settings no longer have. Call it once, when the settings are committed, and
- * before the first registration. */
+/* Ends the drains of instances that the settings no longer have. Call it once, when the stored registrations have
+ * returned: one of them may have taken such a drain over. */
 void own_states_drop_removed_settings(struct own_table *table);
 
 /* Call it OWN_STATES_HELD_MS after the start: containers reuse addresses. Inactive registrations keep their states. */
@@ -47,8 +47,11 @@ json_t *own_states_describe_checks(const struct own_instance *instance);
 void own_states_resume(struct own_table *table, struct own_instance *instance);
 void own_states_release(struct own_table *table, const struct own_instance *instance);
 
-/* Holds the drain of a row that becomes inactive, until the instance returns. */
-void own_states_hold_drain(struct own_table *table, const struct own_instance *instance);
+/* Gives a row the drain and the TTL statuses of the instance whose place it takes. */
+void own_states_take_over(struct own_instance *instance, const struct own_instance *former);
+
+/* Holds a drain for an inactive row, until the instance returns. */
+void own_states_hold_drain(struct own_table *table, const struct own_instance *instance, const char *reason);
 
 /* Updates `state_text`, and with it `is_unsaved`. */
 void own_states_update(struct own_table *table, struct own_instance *instance);

@@ -361,8 +361,8 @@ static void restore_entry(void *context, const struct definition *definition) {
 void registry_restore(struct registry *registry) {
     struct error ignored; /* services_change has published everything */
     (void)services_commit(registry->services, &ignored);
-    own_states_drop_removed_settings(table_of(registry));
     registry_file_restore(registry->file, restore_entry, registry);
+    own_states_drop_removed_settings(table_of(registry));
     registry->holds_states = true;
     schedule_expiry(registry, states_expire_ms(registry));
 }

@@ -1,5 +1,6 @@
 """A reload ends like a start: the settings win over registrations. It agrees with `selkie validate` at the limits."""
 
+import itertools
 import json
 import subprocess
 import unittest
@@ -134,6 +135,42 @@ class Conflicts(Case):
             self.write(services=[{"name": "web", "port": 2}])
             self.reload(agent)
             until(lambda: _registration.instances(agent) == {"web": "draining", "other:1": "draining"}, agent)
+
+    def test_a_drain_follows_the_server_in_both_directions(self):
+        pairs = [("web:1", {"id": "web"}, "service web:2 id=web", "web"), ("web:127.0.0.1:1", {}, "service web:1", "web:1")]
+        for (registered, fields, line, setting), restarts in itertools.product(pairs, (False, True)):
+            agent = self.start(*self.flags)
+
+            def apply(expected, *lines):
+                nonlocal agent
+                self.write(*lines)
+                if restarts:
+                    stop(agent)
+                    agent = self.start(*self.flags)
+                else:
+                    self.reload(agent)
+                until(lambda: _registration.instances(agent) == expected, agent)
+
+            own_id = fields.get("id", registered)
+            self.register(agent, registered, **fields)
+            self.assertEqual(request(agent, "POST", "drain", {"service": "web"})[0], 200)
+            apply({setting: "draining"}, line)
+            apply({own_id: "draining"})
+            apply({setting: "draining"}, line)
+            self.assertEqual(agent.run("undrain", "web")[0], 0)
+            apply({setting: "passing"}, line)
+            apply({own_id: "passing"})
+            self.assertEqual(request(agent, "POST", "deregister", {"service": "web"})[0], 200)
+            stop(agent)
+
+    def test_a_setting_takes_over_the_status_of_a_ttl_check(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:1", id="web", checks=[{"id": "alive", "ttl_s": 600}])
+        self.assertEqual(request(agent, "POST", "report", {"service": "web", "status": "passing"})[0], 200)
+        self.write(services=[{"name": "web", "port": 2, "check": {"id": "alive", "ttl": "10m"}}])
+        self.reload(agent)
+        self.until_offers(agent, {"web": "settings"})
+        self.assertEqual(_registration.instances(agent), {"web": "passing"})
 
     def test_an_unused_registration_ends_with_its_ttl_or_on_request(self):
         agent = self.start(*self.flags)
