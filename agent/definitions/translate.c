@@ -11,7 +11,7 @@
 #define NO_PROGRAMS                                                                                                    \
     "script and Docker checks cannot be registered: use an HTTP, TCP or TTL check, or a `check` line in the "          \
     "settings. The files of --consul-config-dir can have \"args\""
-#define ONLY_ARGS "selkie has no \"script\" or Docker checks: list the program and its arguments in \"args\""
+#define ONLY_ARGS "selkie has no \"script\" or Docker checks: keep only \"args\", with a program of this machine"
 #define NO_SUCH_CHECK "selkie has no alias, UDP, H2PING or OS service checks: use an HTTP, TCP or TTL check"
 #define NO_NODE_CHECKS "selkie has no checks of a whole machine: give the check a \"service_id\""
 
@@ -230,7 +230,9 @@ static json_t *read_check_fields(json_t *check, enum check_trust trust, struct e
     if (fields == NULL && error->code != 0) {
         error->code += CODE_CHECK_FIELDS;
         if (trust == TRUST_OF_SETTINGS && strcmp(consul_find_refusal(error)->refusal, NO_PROGRAMS) == 0) {
+            const int code = error->code;
             error_set(error, ONLY_ARGS);
+            error->code = code;
         }
     }
     if (fields != NULL && script != NULL) {

@@ -177,7 +177,7 @@ class Files(_consul_api.Case):
             (service("a", checks=[TTL, {"ttl": "1ms"}]), ": service 1: check 2", '"TTL"'),
             (service("a", check={"args": f"curl {SECRET}"}), ": service 1: check 1", "a list of strings"),
             (service("a", check={**script("true"), "docker_container_id": "a"}), ": service 1: check 1", "Docker"),
-            (service("a", check={"script": f"curl {SECRET}"}), ": service 1: check 1", 'its arguments in "args"'),
+            (service("a", check={"script": f"curl {SECRET}"}), ": service 1: check 1", 'keep only "args"'),
             (service("a", checks=grpc_checks), ": service 1", "128 of them"),
             (service("web"), ": service 1", "a.json: service 1"),
             (service("own"), ": service 1", "the setting `service`"),
@@ -331,13 +331,14 @@ class Files(_consul_api.Case):
 
     def test_a_check_of_the_whole_machine_is_skipped_with_a_warning(self):
         machine = [script("exit 2", name="disk"), {"name": "ntp", "udp": "127.0.0.1:1", "service_id": ""}]
+        machine.append({**script("exit 0", name="container"), "docker_container_id": "a"})
         self.write("web.json", {**service("web"), "checks": [*machine, {"name": "own", "service_id": "web", **TTL}]})
         self.start_with_files()
         self.assertEqual(set(self.statuses()), {"own"})
         self.assertRegex(self.agent.text(), r"warning .*/web\.json: check 1 is skipped")
         self.write("db.json", service("db"))
         status, answer = request(self.agent, "POST", "reload", {})
-        self.assertEqual((status, len(answer["warnings"]), set(instances(self.agent))), (200, 2, {"web", "db"}))
+        self.assertEqual((status, len(answer["warnings"]), set(instances(self.agent))), (200, 3, {"web", "db"}))
         self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 0)
 
         # Nothing would keep reminding the operator of a check that a registration has dropped.
