@@ -260,10 +260,15 @@ bool target_read(struct target *target, const char *text, struct error *error) {
             return false;
         }
     }
-    return read_kind(target, text, error) &&
-           (check_options_suit(&target->options, target->kind) ||
-            error_set(error, "the options host, status, warning-status, method and verify-tls only apply to HTTP "
-                             "checks, and host and verify-tls also to gRPC checks"));
+    if (!read_kind(target, text, error)) {
+        return false;
+    }
+    const struct instance_option *unsuited = check_options_find_unsuited(&target->options, target->kind);
+    if (unsuited != NULL) {
+        return error_set(error, "the option %s only applies to HTTP%s checks", check_option_word(unsuited),
+                         unsuited->suits(CHECK_GRPC) ? " and gRPC" : "");
+    }
+    return true;
 }
 
 /* ---- Using ---- */

@@ -107,11 +107,11 @@ static bool set_check_port(struct instance_spec *spec, const char *value, struct
 /* The file of registrations has the options in this order, so add new rows at the end. */
 const struct instance_option instance_options[] = {
     {"id", "id", "ID", "identifies the instance on this machine (NAME:[HOST:]PORT)", OPTION_TEXT, SPEC_FIELD(id.given),
-     .set = set_id},
+     .is_free_form = true, .set = set_id},
     {"tag", "tags", "TAG", "a tag of the instance: any text, or a label for TAG.NAME.service.selkie; can be repeated",
-     OPTION_TAGS, ON_INSTANCE, .is_basic = true, .set = instance_spec_add_tags},
+     OPTION_TAGS, ON_INSTANCE, .is_basic = true, .is_free_form = true, .set = instance_spec_add_tags},
     {"meta", "meta", "KEY=VALUE", "metadata of the instance; can be repeated", OPTION_META, ON_INSTANCE,
-     .set = instance_spec_add_meta_pair},
+     .is_free_form = true, .set = instance_spec_add_meta_pair},
     {"weight", "weight", "N", "the weight in SRV records (1)", OPTION_COUNT, SPEC_FIELD(weight), .is_basic = true,
      .min = 1, .max = UINT16_MAX},
     {"strict", "strict", NULL, "if all instances of the service fail, answer DNS queries with none of them",
@@ -197,8 +197,18 @@ static bool is_given(const struct instance_option *option, const void *field) {
     return is_text ? *(const char *)field != '\0' : get_number(option, field) != 0;
 }
 
+/* The text may become a header of a request, so it must not be able to end its line. */
+static bool validate_printable(const char *value, struct error *error) {
+    const char *rest = value;
+    while (*rest >= ' ' && *rest <= '~') {
+        rest++;
+    }
+    return (rest != value && *rest == '\0') || error_set(error, "printable ASCII text is expected");
+}
+
 static bool set_text(const struct instance_option *option, void *field, const char *value, struct error *error) {
-    if (option->validate != NULL && !option->validate(value, error)) {
+    const bool is_valid = option->validate != NULL ? option->validate(value, error) : validate_printable(value, error);
+    if (!is_valid) {
         return false;
     }
     if (strlen(value) >= option->size) {
@@ -453,11 +463,11 @@ bool check_options_are_empty(const struct check_options *options) {
     return true;
 }
 
-bool check_options_suit(const struct check_options *options, enum check_kind kind) {
+const struct instance_option *check_options_find_unsuited(const struct check_options *options, enum check_kind kind) {
     INSTANCE_OPTIONS_EACH (option, ON_ALL) {
         if (option->suits != NULL && check_has_option(options, option) && !option->suits(kind)) {
-            return false;
+            return option;
         }
     }
-    return true;
+    return NULL;
 }

@@ -36,10 +36,11 @@ struct instance_option {
     size_t offset, size;
     bool is_of_checks;  /* the offset is within struct check_options, and not within struct instance_spec */
     bool is_basic;      /* the file of registrations can have its word. Never set it for a new option: see contents.h */
+    bool is_free_form;  /* a text that can have blanks, in quotes. A `check` line has no quotes */
     uint64_t min, max;  /* of a count. A duration has only a minimum */
     uint64_t named_min; /* the minimum on a named check, if that is higher */
     bool (*suits)(enum check_kind kind);                      /* NULL: every kind of check can have the option */
-    bool (*validate)(const char *value, struct error *error); /* for a text */
+    bool (*validate)(const char *value, struct error *error); /* NULL: any printable ASCII text */
     bool (*set)(struct instance_spec *spec, const char *value, struct error *error); /* replaces the type's parser */
 };
 
@@ -100,7 +101,11 @@ void check_options_inherit(struct check_options *options, const struct check_opt
 
 bool check_options_are_empty(const struct check_options *options);
 
-/* Returns false if options are given that a check of this kind cannot use. */
-bool check_options_suit(const struct check_options *options, enum check_kind kind);
+/* Returns a given option that a check of this kind cannot use, or NULL. */
+const struct instance_option *check_options_find_unsuited(const struct check_options *options, enum check_kind kind);
+
+static inline bool check_options_suit(const struct check_options *options, enum check_kind kind) {
+    return check_options_find_unsuited(options, kind) == NULL;
+}
 
 #endif

@@ -1,7 +1,7 @@
 /* The description of an instance as words (instance.h).
  *
- * An example is `web:8081 tag=canary strict`. Blanks separate the words, so free-form values (of id=, tag= and meta=)
- * are escaped: the byte ESCAPE and two hexadecimal digits stand for one byte. */
+ * An example is `web:8081 tag=canary strict`. Blanks separate the words, so free-form values, such as tags, are
+ * escaped: the byte ESCAPE and two hexadecimal digits stand for one byte. */
 #include "agent/instances/instance_options.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -45,7 +45,12 @@ static void unescape(char *text) {
 }
 
 static bool has_free_form_value(const char *word) {
-    return plain_begins(word, "id=") || plain_begins(word, "tag=") || plain_begins(word, "meta=");
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        if (option->is_free_form && plain_begins(word, option->word) && word[strlen(option->word)] == '=') {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* If `at` is the opening quote of a free-form value in this word, returns the closing quote. Otherwise returns NULL. */
@@ -172,8 +177,8 @@ static void append_option(char **words, const struct instance_option *option, co
         append_tags(words, option->word, spec);
     } else if (option->type == OPTION_META) {
         append_meta(words, option->word, spec);
-    } else if (strcmp(option->word, "id") == 0) {
-        append_escaped(words, option->word, NULL, spec->id.given);
+    } else if (option->is_free_form) {
+        append_escaped(words, option->word, NULL, instance_option_format(option, spec, text));
     } else {
         append_text(words, option->word, instance_option_format(option, spec, text));
     }

@@ -162,7 +162,7 @@ class Grpc(_consul_api.Case):
             ("--service=a:1 check=grpc check-status=200", "need an HTTP check"),
             ("--service=a:1 check=grpc check-verify-tls=no", "check-https"),
             ("--check=a=grpc://localhost", "HOST:PORT"),
-            ("--check=a=grpc://:1 method=HEAD", "only apply to HTTP"),
+            ("--check=a=grpc://:1 method=HEAD", "only applies to HTTP checks"),
         ):
             self.assertIn(reason, _selkie.run("validate", flag)[2], flag)
 

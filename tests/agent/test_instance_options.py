@@ -26,6 +26,7 @@ SAMPLES = {
     "PATH": ("/health", "/health"),
     "NAME": ("example.com", "example.com"),
     "LIST": ("200,404", "200,404"),
+    "TEXT": ("probe/1", "probe/1"),
 }
 # What other options need: a check that can use them.
 NEEDS = {
