@@ -139,6 +139,10 @@ static const struct choice_case cases[] = {
         {.at_ms = 2000, .who = TO_PRIVATE, .address = PUBLIC, .is_ignored = true}}},
 
     /* ---- An address in use ---- */
+    {"a guess that members have used is no guess when they fail", .steps = {
+        {TWO_NETWORKS, .address = PUBLIC, .is_guess = true},
+        {.members = TO_PUBLIC, .address = PUBLIC},
+        {.members = "failed", .address = PUBLIC}}},
     {"the route to a seed keeps an address in use", .steps = {
         {TWO_NETWORKS, .seeds = "member=" TO_PRIVATE, .me = TO_PUBLIC, .address = PRIVATE},
         {.members = TO_PUBLIC, .address = PRIVATE}}},
@@ -167,6 +171,11 @@ static const struct choice_case cases[] = {
         {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
         {.interfaces = ETH0 " eth1=2001:db8::2/64 eth1=169.254.0.7/16", .members = "failed", .address = PRIVATE},
         {.interfaces = ETH0 " eth1=2001:db8::2/64 eth1=10.0.0.22/24", .address = "10.0.0.22"}}},
+    {"the replacement is not held, because no member has used it", .steps = {
+        {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
+        {.members = TO_PRIVATE, .address = PRIVATE},
+        {.interfaces = ETH0 " eth1=10.0.0.22/24", .members = "failed", .address = "10.0.0.22"},
+        {.who = TO_PUBLIC, .address = PUBLIC}}},
     {"the replacement is the source of the routes, and not a floating address", .steps = {
         {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
         {.interfaces = "eth1=203.0.113.9/32 eth1=10.0.0.22/24", .members = "10.0.0.1<10.0.0.22",
@@ -240,6 +249,9 @@ static const struct choice_case cases[] = {
     {"a single member on another network is no cause", .steps = {
         {TWO_NETWORKS, .seeds = TO_PRIVATE, .me = TO_PUBLIC, .address = PRIVATE},
         {.members = TO_PUBLIC " 10.0.0.3<" PRIVATE, .address = PRIVATE}}},
+    {"nor are programs on this machine", .steps = {
+        {TWO_NETWORKS, .seeds = TO_PRIVATE, .me = TO_PUBLIC, .address = PRIVATE},
+        {.members = PUBLIC "<" PUBLIC, .address = PRIVATE}}},
 };
 /* clang-format on */
 
