@@ -137,8 +137,10 @@ class Conflicts(Case):
             until(lambda: _registration.instances(agent) == {"web": "draining", "other:1": "draining"}, agent)
 
     def test_a_drain_follows_the_server_in_both_directions(self):
-        pairs = [("web:1", {"id": "web"}, "service web:2 id=web", "web"), ("web:127.0.0.1:1", {}, "service web:1", "web:1")]
-        for (registered, fields, line, setting), restarts in itertools.product(pairs, (False, True)):
+        same_id = "web:1", {"id": "web"}, "service web:2 id=web", "web"
+        other_spelling = "web:127.0.0.1:1", {}, "service web:1", "web:1"
+        for case, restarts in itertools.product((same_id, other_spelling), (False, True)):
+            registered, fields, line, setting = case
             agent = self.start(*self.flags)
 
             def apply(expected, *lines):
