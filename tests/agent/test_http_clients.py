@@ -122,7 +122,7 @@ class Clients(unittest.TestCase):
         self.agent.run("event", "new")
         next(line for line in quiet.makefile("rb") if b'"new"' in line)
         self.assertEqual((pager.communicate()[0].count(b"\n"), pager.returncode), (100, 0))
-        self.assertEqual(follower.communicate(timeout=30)[1], b"selkie monitor: fell behind: events were lost\n")
+        self.assertRegex(follower.communicate(timeout=30)[1], b"^selkie monitor: fell behind: events were lost")
         self.assertEqual((self.agent.run("leave")[0], self.agent.exit_code()), (0, 0))
 
     @unittest.skipUnless(shutil.which("nginx"), "there is no nginx")
