@@ -30,8 +30,9 @@ static inline bool renew(void *ctx, void *identity) {
 static inline bool wins(void *ctx, const void *a, const void *b) {
     const uint16_t x = bump_of(a), y = bump_of(b), ahead = (uint16_t)(x - y), behind = (uint16_t)(y - x);
     (void)ctx;
-    if (ahead <= 16 || behind <= 16)
+    if (ahead <= 16 || behind <= 16) {
         return ahead <= 16;
+    }
     return (ahead % 2 == 1) == (x > y);
 }
 /* end: identity */

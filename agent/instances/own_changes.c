@@ -210,14 +210,17 @@ static const struct own_instance *find_evicted_registration(const struct own_tab
 }
 
 /* A setting that takes the place of the operator's registration gets its state, as it does across a restart. */
-static void take_over_registration(const struct own_table *table, struct own_instance *setting) {
-    const struct instance_id other = own_rules_other_spelling(table, own_id(setting));
-    const struct own_instance *evicted = find_evicted_registration(table, own_id(setting));
+static void take_over_registration(const struct own_table *table, struct own_instance *row) {
+    if (row->origin != ORIGIN_SETTINGS) {
+        return;
+    }
+    const struct instance_id other = own_rules_other_spelling(table, own_id(row));
+    const struct own_instance *evicted = find_evicted_registration(table, own_id(row));
     if (evicted == NULL) {
         evicted = find_evicted_registration(table, &other);
     }
     if (evicted != NULL) {
-        own_states_take_over(setting, evicted);
+        own_states_take_over(row, evicted);
     }
 }
 
@@ -227,9 +230,7 @@ static void restore_row_state(struct own_table *table, struct own_instance *row)
     if (!table->is_dry_run) {
         own_states_resume(table, row);
     }
-    if (row->origin == ORIGIN_SETTINGS) {
-        take_over_registration(table, row);
-    }
+    take_over_registration(table, row);
     if (row->drain == NULL && row->origin == ORIGIN_SETTINGS && own_index_are_removed_settings_drained(row)) {
         /* A setting with a changed port has another default ID, so it looks new, and the former setting looks removed.
          * If that was drained, the new port must not put the service back into rotation. */
@@ -258,6 +259,7 @@ enum service_result own_table_put(struct own_table *table, const struct own_requ
     copy_checks(table, row, request->checks, request->check_count);
     if (offered != NULL) {
         inherit_from_row(table, row, offered);
+        take_over_registration(table, row); /* its other spelling, if the member's address has changed */
     } else {
         restore_row_state(table, row);
     }
@@ -383,23 +385,23 @@ static void keep_inactive(struct own_table *table, struct own_instance *evicted)
     row->expires_ms = evicted->expires_ms;
     row->state_text[0] = '\0';
     const struct instance_id other = own_rules_other_spelling(table, own_id(row));
-    const bool has_passed_drain_on =
+    const bool has_passed_state_on =
         own_table_find(table, own_id(row)) != NULL || own_table_find(table, &other) != NULL;
-    if (evicted->drain != NULL && !has_passed_drain_on) {
-        own_states_hold_drain(table, row, evicted->drain);
+    if (!has_passed_state_on) {
+        own_states_hold(table, row, evicted);
     }
 }
 
 /* The registration that a removed setting has displaced will return, and must not put a drained server into
  * rotation. */
-static void pass_drain_back(struct own_table *table, const struct own_instance *setting) {
+static void pass_state_back(struct own_table *table, const struct own_instance *setting) {
     const struct instance_id other = own_rules_other_spelling(table, own_id(setting));
     const struct own_instance *registration = own_table_find_registration(table, own_id(setting));
     if (registration == NULL) {
         registration = own_table_find_registration(table, &other);
     }
     if (registration != NULL && registration->is_inactive && registration->origin == ORIGIN_REGISTRATION) {
-        own_states_hold_drain(table, registration, setting->drain);
+        own_states_hold(table, registration, setting);
     }
 }
 
@@ -424,8 +426,8 @@ static enum service_result commit_rows(struct own_table *table, size_t records_m
         }
         if (row->lifecycle == OWN_EVICTED && own_instance_outlasts_eviction(row)) {
             keep_inactive(table, row);
-        } else if (row->lifecycle == OWN_REMOVED && row->origin == ORIGIN_SETTINGS && row->drain != NULL) {
-            pass_drain_back(table, row);
+        } else if (row->lifecycle == OWN_REMOVED && row->origin == ORIGIN_SETTINGS) {
+            pass_state_back(table, row);
         }
     }
     finish_commit_or_abort(table);

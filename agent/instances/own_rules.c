@@ -153,17 +153,23 @@ void own_rules_evict_for_tags(struct own_table *table) {
 
 /* ---- Admission. `old` is the instance with the same ID, or NULL ---- */
 
+/* A member that still waits for its address will most likely get the former one. */
+static struct selkie_inet member_address(const struct own_table *table) {
+    const struct selkie_inet address = own_member(table->node).address;
+    const struct selkie_inet *former = selkie_node_former_address(table->node);
+    return selkie_inet_is_placeholder(&address) && former != NULL ? *former : address;
+}
+
 /* Returns the address to which clients of the instance connect. */
 static struct selkie_inet server_address(const struct own_table *table, const struct instance_id *id) {
-    struct selkie_inet address =
-        selkie_inet_is_unspecified(&id->address) ? own_member(table->node).address : id->address;
+    struct selkie_inet address = selkie_inet_is_unspecified(&id->address) ? member_address(table) : id->address;
     selkie_inet_set_port(&address, selkie_inet_port(&id->address));
     return address;
 }
 
-/* Returns an instance at `endpoint` that is an alias of `id`, or NULL. An instance counts as an alias only if it is new
- * or in member data. The comparison uses own_table_public_id, because the row of the service in the tags has no port,
- * and that function adds it. */
+/* Returns an instance at `endpoint` that is an alias of `id`, or NULL. An instance counts as an alias only if it has no
+ * given ID, and is new or in member data. The comparison uses own_table_public_id, because the row of the service in
+ * the tags has no port, and that function adds it. */
 static struct own_instance *find_alias_at(const struct own_table *table, const struct instance_id *endpoint,
                                           const struct instance_id *id) {
     const struct selkie_inet address = server_address(table, id);
@@ -172,7 +178,7 @@ static struct own_instance *find_alias_at(const struct own_table *table, const s
         const struct selkie_inet other_address = server_address(table, &other);
         const bool is_alias =
             selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id);
-        if (is_alias && (each->is_in_member_data || each->is_new)) {
+        if (is_alias && other.given[0] == '\0' && (each->is_in_member_data || each->is_new)) {
             return each;
         }
     }
@@ -184,7 +190,7 @@ struct instance_id own_rules_other_spelling(const struct own_table *table, const
     if (id->given[0] != '\0' || instance_id_is_name(id)) {
         return other;
     }
-    struct selkie_inet at_member = own_member(table->node).address;
+    struct selkie_inet at_member = member_address(table);
     selkie_inet_set_port(&at_member, selkie_inet_port(&id->address));
     if (selkie_inet_is_unspecified(&id->address)) {
         other.address = at_member;

@@ -293,15 +293,25 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
     }
 }
 
-void own_states_hold_drain(struct own_table *table, const struct own_instance *instance, const char *reason) {
+void own_states_hold(struct own_table *table, const struct own_instance *instance, const struct own_instance *former) {
     char key[KEY_SIZE];
     json_t *state = json_object();
-    json_put(state, "drain", json_text(reason));
-    if (table->held_states == NULL) {
-        table->held_states = json_object();
+    json_t *checks = own_states_describe_checks(former);
+    if (former->drain != NULL) {
+        json_put(state, "drain", json_text(former->drain));
     }
-    json_put(table->held_states, key_of(key, instance), state);
-    table->is_unsaved = true;
+    if (json_object_size(checks) > 0) {
+        json_put(state, "checks", json_incref(checks));
+    }
+    if (json_object_size(state) > 0) {
+        if (table->held_states == NULL) {
+            table->held_states = json_object();
+        }
+        json_put(table->held_states, key_of(key, instance), json_incref(state));
+        table->is_unsaved = true;
+    }
+    json_decref(checks);
+    json_decref(state);
 }
 
 /* Ends the held drains of settings that were removed while the agent was stopped. */

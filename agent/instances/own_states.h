@@ -50,8 +50,8 @@ void own_states_release(struct own_table *table, const struct own_instance *inst
 /* Gives a row the drain and the TTL statuses of the instance whose place it takes. */
 void own_states_take_over(struct own_instance *instance, const struct own_instance *former);
 
-/* Holds a drain for an inactive row, until the instance returns. */
-void own_states_hold_drain(struct own_table *table, const struct own_instance *instance, const char *reason);
+/* Holds the same for an inactive row, until the instance returns. */
+void own_states_hold(struct own_table *table, const struct own_instance *instance, const struct own_instance *former);
 
 /* Updates `state_text`, and with it `is_unsaved`. */
 void own_states_update(struct own_table *table, struct own_instance *instance);

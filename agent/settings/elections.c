@@ -108,6 +108,9 @@ static bool read_election(struct election_setting *setting, const char *text, st
     if (setting->is_witness && (setting->is_supervised || setting->service[0] != '\0')) {
         return error_set(error, "a witness never leads: remove %s", setting->is_supervised ? "supervised" : "service=");
     }
+    if (setting->is_witness && setting->priority != 0) {
+        return error_set(error, "a witness never leads: remove priority=");
+    }
     return true;
 }
 

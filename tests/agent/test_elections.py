@@ -66,7 +66,7 @@ class Case(unittest.TestCase):
 class Witness(Case):
     def test_a_witness_gives_its_vote_and_never_leads(self):
         line = _manual.block("docs/leader.md", "election db quorum=2 witness").strip()
-        witness = self.start("w", f"{line} priority=255")
+        witness = self.start("w", line)
         first = self.start("m1", "election db quorum=2")
         self.wait_for("m1 db start")
         second = self.start("m2", "election db quorum=2")

@@ -81,6 +81,7 @@ class Settings(Case):
             (("--election", "db witness"), "witness needs a quorum"),
             (("--election", "db quorum=2 witness supervised"), "a witness never leads: remove supervised"),
             (("--election", "db quorum=2 witness service=db"), "a witness never leads: remove service="),
+            (("--election", "db quorum=2 witness priority=9"), "a witness never leads: remove priority="),
             (("--election", "db", "--election", "DB"), "the election db is given twice"),
             (("--election", "db service=db", "--service", "db:1,db:2"), "exactly one instance, and matches 2"),
             ([f"--election=e{number}" for number in range(9)], "at most 8 named elections"),

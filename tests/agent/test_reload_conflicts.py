@@ -165,7 +165,7 @@ class Conflicts(Case):
             self.assertEqual(request(agent, "POST", "deregister", {"service": "web"})[0], 200)
             stop(agent)
 
-    def test_a_setting_takes_over_the_status_of_a_ttl_check(self):
+    def test_the_status_of_a_ttl_check_passes_to_the_setting_and_back(self):
         agent = self.start(*self.flags)
         self.register(agent, "web:1", id="web", checks=[{"id": "alive", "ttl_s": 600}])
         self.assertEqual(request(agent, "POST", "report", {"service": "web", "status": "passing"})[0], 200)
@@ -173,6 +173,16 @@ class Conflicts(Case):
         self.reload(agent)
         self.until_offers(agent, {"web": "settings"})
         self.assertEqual(_registration.instances(agent), {"web": "passing"})
+        self.write()
+        self.reload(agent)
+        self.until_offers(agent, {"web": "registration"})
+        self.assertEqual(_registration.instances(agent), {"web": "passing"})
+
+    def test_a_setting_with_an_id_shares_its_server_also_at_a_start(self):
+        agent = self.start(*self.flags)
+        self.register(agent, "web:1")
+        self.write(services=[{"name": "web", "address": "127.0.0.1", "port": 1}])
+        self.assert_settings_win(agent, {"web": "settings", "web:1": "registration"}, [])
 
     def test_an_unused_registration_ends_with_its_ttl_or_on_request(self):
         agent = self.start(*self.flags)
