@@ -19,7 +19,7 @@ selkie_test_set(bare 7200 release/dependencies/test_bare_debian)
 
 # ---- make slow ----
 
-selkie_test_set(timed 1800 release/network/slow_redis_times)
+selkie_test_set(timed 1800 release/network/slow_redis_times release/network/slow_completions)
 selkie_test_set(network 1800 release/network/slow_.*)
 selkie_test_set(consul 1800 release/consul/.*)
 selkie_test_set(containers 1800 "release/(discovery|systemd)/.*")
