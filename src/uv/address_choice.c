@@ -254,6 +254,10 @@ static bool searches_lan(const struct address_facts *facts) {
     return false;
 }
 
+static bool leaves_ipv4(const struct address_choice *choice, const struct local_address *local) {
+    return selkie_inet_is_v4(&choice->local.address) && !selkie_inet_is_v4(&local->address);
+}
+
 /* A member that knows us by a name asks at all its addresses, and IPv4 has to win, because not all members have IPv6.
  * Likewise `lan` asks on all networks, and ours has to win, because the other members make the same guess. */
 static bool may_race_with_our_network(const struct address_choice *choice, const struct address_facts *facts,
@@ -261,8 +265,7 @@ static bool may_race_with_our_network(const struct address_choice *choice, const
     if (facts->contact_kind != CONTACT_REQUEST || is_on_our_network(choice, facts, local)) {
         return false;
     }
-    const bool leaves_ipv4 = selkie_inet_is_v4(&choice->local.address) && !selkie_inet_is_v4(&local->address);
-    return leaves_ipv4 || searches_lan(facts);
+    return leaves_ipv4(choice, local) || searches_lan(facts);
 }
 
 /* Returns true during the first second of a series of such requests. */
@@ -292,6 +295,13 @@ static void accept_contact(struct address_choice *choice, const struct address_f
 
 /* ---- Rule 4: a guess ---- */
 
+/* Not all members have IPv6, and a lost IPv4 address usually returns with the next lease. */
+static bool waits_for_ipv4(const struct address_choice *choice, const struct address_facts *facts,
+                           const struct local_address *local) {
+    const bool is_lost = choice->reason != ADDRESS_NONE && !address_is_assigned(choice, facts);
+    return is_lost && leaves_ipv4(choice, local);
+}
+
 static void guess(struct address_choice *choice, const struct address_facts *facts) {
     const struct local_address *local = follow_to_seeds(choice, facts);
     if (local != NULL) {
@@ -299,12 +309,12 @@ static void guess(struct address_choice *choice, const struct address_facts *fac
         return;
     }
     local = follow_default_route(choice, facts);
-    if (local != NULL) {
+    if (local != NULL && !waits_for_ipv4(choice, facts, local)) {
         take_network(choice, facts, local, ADDRESS_OF_DEFAULT_ROUTE);
         return;
     }
     local = find_best_rated(facts);
-    if (local == NULL) {
+    if (local == NULL || waits_for_ipv4(choice, facts, local)) {
         return;
     }
     const bool is_better = local_address_is_last_resort(&choice->local) && !local_address_is_last_resort(local);

@@ -63,6 +63,9 @@ static const struct choice_case cases[] = {
     {"a local bridge gives way to a real network", .steps = {
         {.interfaces = "docker0=172.17.0.1/16", .address = "172.17.0.1"},
         {.interfaces = "docker0=172.17.0.1/16 " ETH1, .address = PRIVATE}}},
+    {"also to one with only IPv6", .steps = {
+        {.interfaces = "docker0=172.17.0.1/16", .address = "172.17.0.1"},
+        {.interfaces = "docker0=172.17.0.1/16 eth0=2001:db8::2/64", .address = "2001:db8::2"}}},
     {"a further address changes nothing", .steps = {
         {.interfaces = ETH1, .address = PRIVATE},
         {.interfaces = ETH1 " eth1=203.0.113.9/32", .address = PRIVATE, .is_guess = true}}},
@@ -75,6 +78,11 @@ static const struct choice_case cases[] = {
         {TWO_NETWORKS, .who = TO_PRIVATE, .address = PRIVATE},
         {.at_ms = 5000, .address = PRIVATE},
         {.interfaces = ETH0, .address = PUBLIC}}},
+    {"but it waits for IPv4, unless its seeds are on IPv6", .steps = {
+        {DUAL_STACK, .address = PRIVATE},
+        {.interfaces = "eth0=2001:db8::2/64", .address = PRIVATE},
+        {.default_source = "2001:db8::2", .address = PRIVATE},
+        {.seeds = TO_IPV6, .address = "2001:db8::2"}}},
 
     /* ---- The seeds ---- */
     {"of several routes to seeds, the present network wins", .steps = {
