@@ -35,7 +35,8 @@ class WebApplication(_faults.Application):
 
     def launch(self, machine, seeds):
         variables = {"SEEDS": ",".join(seed.address for seed in seeds), "KEY_FILE": str(self.key)}
-        server = (_faults.python(), "-B", "-m", "gunicorn", "-b", self.address(machine), *self.arguments)
+        patience = ("--timeout", "120")  # by default, gunicorn can kill a worker for the long pause
+        server = (_faults.python(), "-B", "-m", "gunicorn", "-b", self.address(machine), *patience, *self.arguments)
         return machine.spawn(*server, cwd=_faults.PYTHON_EXAMPLES, env={**os.environ, **variables})
 
     def get(self, machine, key):
