@@ -31,7 +31,7 @@ REFUSED_COMMANDS = {
     "selkie register db:6379": "service:db",
     "selkie event deploy": "event:deploy",
     "selkie validate --config agent.conf --config conf.d --name db-1": "the credential is for web-1",
-    "selkie keygen >new.key; selkie keys install new.key": "event:selkie:keys",
+    "selkie keygen >new.key; selkie keys install new.key": "no shared key to rotate",
 }
 
 # The actions of unchecked_member.c, and what the agents log when they refuse them.
