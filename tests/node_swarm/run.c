@@ -40,6 +40,17 @@ void selkie_panic(const char *what) {
     longjmp(after_panic, 1);
 }
 
+static void sample_tenures(struct process *process) {
+    if (!process_is_responsive(process)) {
+        return;
+    }
+    tenure_check_process(process);
+    /* A process whose pause has just ended has not notified its program yet. It is checked when it wakes. */
+    if (process_wake_time(process) > process->world->now_us) {
+        process_after_call(process);
+    }
+}
+
 /* Checks what would be too expensive after every call. */
 static void sample_nodes(struct world *world, const struct action *action) {
     FOR_EACH_PROCESS(world, process) {
@@ -53,10 +64,7 @@ static void sample_nodes(struct world *world, const struct action *action) {
             leader_check_idle_process(process);
         }
         FOR_EACH_PROCESS(world, process) {
-            if (process_is_responsive(process)) {
-                tenure_check_process(process);
-                process_after_call(process);
-            }
+            sample_tenures(process);
         }
         owners_check(world);
         requests_check_deadlines(world);
