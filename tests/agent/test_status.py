@@ -326,6 +326,7 @@ class Status(unittest.TestCase):
         observer.run("force-leave", "db-1")
         until_finding(observer, "job-not-allowed", "job:backup")
 
+    @unittest.skipUnless(_selkie.QUICK or _selkie.PORTABLE, "libfaketime does not work with sanitizers")
     def test_a_clock_that_jumps_ahead_comes_before_the_jobs_that_seem_overdue(self):
         clock = _clock.Clock(self.agents.folder / "clock")
         agent = self.start("web-1", environment=clock.environment)
@@ -334,6 +335,7 @@ class Status(unittest.TestCase):
         until_finding(agent, "clock-skew", "jumped 3 h ahead")
         self.assertEqual(list(problems(agent)), ["clock-skew", "job-overdue"])
 
+    @unittest.skipUnless(_selkie.QUICK or _selkie.PORTABLE, "libfaketime does not work with sanitizers")
     def test_a_clock_that_was_corrected_does_not_excuse_an_overdue_job(self):
         clock = _clock.Clock(self.agents.folder / "clock")
         clock.set_error(-_clock.YEAR)
