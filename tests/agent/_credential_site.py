@@ -121,7 +121,10 @@ class Site(unittest.TestCase):
         self.until_agreed()
 
     def roll_back(self):
-        until(lambda: self.paste(ROLL_BACK)[0] == 0)  # without the `sleep`, the first attempt is too early
+        """Without the `sleep`, an attempt can be too early and stop halfway. The members disagree until the next."""
+        (command,) = split_commands(ROLL_BACK)
+        self.before_command()
+        until(lambda: self.workstation.attempt(command)[0] == 0)
         self.until_agreed()
         self.assertEqual(set(self.certificates().values()), {None})
         self.assertEqual([host for host in HOSTS if list(self.files(host)) != ["cluster.conf"]], [])
