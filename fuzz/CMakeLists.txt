@@ -145,7 +145,7 @@ if(SELKIE_BUILD_FUZZERS)
         target_link_libraries(selkie_fuzzed PUBLIC ${SODIUM_LIBRARY})
     endif()
     if(SELKIE_BUILD_UV) # its parsers, which need no libuv
-        set(sources address.c hosts.c srv_posix.c)
+        set(sources address.c hosts.c local_address.c srv_posix.c)
         list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/src/uv/)
         target_sources(selkie_fuzzed PRIVATE ${sources})
         selkie_reach(selkie_fuzzed uv)
