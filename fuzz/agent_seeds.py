@@ -82,7 +82,12 @@ trusted-network no
     elections = ["DB quorum=2 priority=9 service=db supervised", "a\nelection A", "-", "a x", "a quorum", "a quorum=0"]
     elections += ["a supervised", "a quorum=2 witness", "a priority=1 priority=2", "\nelection ".join("abcdefghi")]
     elections += ["a service=db\nservice db:1,db:2", "a\non leader:a,leader:*,leader=/tmp", "a\non leader:-=/tmp"]
+    elections += ["a witness", *(f"a quorum=2 witness {word}" for word in ("supervised", "service=db", "priority=1"))]
     yield "config-elections", b"c" + RESTART.join(f"election {text}" for text in elections).encode()
+    choices = ["interface:wg0", "interface:", "interface:wg0:7946", "10.0.0.0/8", "fd00::/8", "10.0.0.0/33", "x/8"]
+    choices += ["10.0.0.0:1/8", "10.0.0.0/", "127.0.0.0/8", "224.0.0.0/4", "fe80::/10", "wg0", "a b"]
+    yield "config-advertise", b"c" + RESTART.join(f"advertise {text}" for text in choices).encode()
+    yield "config-dns-off", b"cdns 127.0.0.1:8600\ndns off"
     yield "config", b"c" + config.encode()
     yield "config-windows", b"c\xef\xbb\xbf" + config.replace("\n", "\r\n").encode()
     yield "config-utf-16", b"c" + config.encode("utf-16")
