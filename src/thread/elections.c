@@ -7,22 +7,9 @@
 #include "thread/call.h"
 #include "thread/inner.h"
 
-static void warn_of_free_port(selkie_thread *thread) {
-    static const char text[] = "this member votes on a free port, so each start adds a voter, and there can be two "
-                               "leaders: give voters fixed ports, or use `selkie run --leader`";
-    notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, SELKIE_LOG_WARNING, text, 0));
-}
-
 int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) {
     selkie_node *node = thread_call_begin(thread);
-    if (node == NULL) {
-        return SELKIE_NODE_E_FORKED;
-    }
-    const int error = selkie_node_join_election(node, options);
-    if (error == 0 && options->quorum > 0 && thread->has_free_port) {
-        warn_of_free_port(thread);
-    }
-    return thread_call_end(thread, error);
+    return node != NULL ? thread_call_end(thread, selkie_node_join_election(node, options)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_leave_election(selkie_thread *thread, const char *name) {

@@ -20,7 +20,6 @@ struct selkie_thread {
     uv_async_t wake;
     uint64_t wakes_at_ms; /* when the thread runs its loop at the latest, on the loop's clock */
     selkie_uv member;
-    bool has_free_port;             /* `bind` has the port 0 */
     int socket;                     /* the member's UDP socket */
     struct list_link registration;  /* see fork.h */
     uint64_t stop_us;               /* the deadline of selkie_thread_stop, or UINT64_MAX before that call */

@@ -212,15 +212,6 @@ static int join_seeds(selkie_node *node, const char *seeds, char *message) {
 
 /* ---- The thread ---- */
 
-/* An IPv6 address without brackets can end in ":0" too. */
-static bool asks_for_free_port(const char *bind) {
-    const char *port = bind != NULL ? strrchr(bind, ':') : NULL;
-    if (port == NULL || strcmp(port, ":0") != 0) {
-        return false;
-    }
-    return port == strchr(bind, ':') || port[-1] == ']';
-}
-
 static int start(selkie_thread *thread, const struct selkie_thread_options *options, char *message) {
     if (options->stall_timeout_us != 0 && options->stall_timeout_us < SELKIE_THREAD_STALL_TIMEOUT_MIN) {
         return fail_with(message, SELKIE_NODE_E_INVALID, "stall_timeout_us: expected at least 100 ms, or 0");
@@ -229,7 +220,6 @@ static int start(selkie_thread *thread, const struct selkie_thread_options *opti
         return fail_with(message, SELKIE_NODE_E_INVALID,
                          "kv_standalone: expected no seeds, because their cluster may have the store");
     }
-    thread->has_free_port = asks_for_free_port(options->bind);
     stall_init(&thread->stall, options->stall_timeout_us, options->release_when_stalled);
     int error = start_member(thread, options, message);
     if (error == 0) {

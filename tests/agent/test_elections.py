@@ -90,6 +90,15 @@ class Witness(Case):
         self.wait_for("w db start")
 
 
+class FreePort(Case):
+    def test_a_voter_with_a_quorum_warns_once(self):
+        flags = ("--profile", "local", "--election", "db quorum=1", "--election", "mail quorum=1")
+        free, fixed = self.agents.start(*flags, bind="127.0.0.1:0"), self.agents.start(*flags)
+        for member in free, fixed:
+            until(lambda: all(self.election(member, name).get("term") for name in ("db", "mail")), member)
+        self.assertEqual([member.text().count("votes on a free port") for member in (free, fixed)], [1, 0])
+
+
 class Names(Case):
     def test_each_election_has_its_own_leader_and_handlers(self):
         first = self.start("m1", "election DB", "election cache", "lead")

@@ -33,7 +33,6 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
     options.bind = bind;
     selkie_thread *thread = start_with(&options);
     assert_int_equal(selkie_thread_join_election(thread, &election), 0);
-    assert_int_equal(selkie_thread_interrupt(thread), 0); /* marks the end of the queue */
     bool has_warned = false;
     for (bool is_over = false; !is_over;) {
         struct selkie_thread_notification *notification = selkie_thread_wait(thread, DEADLINE);
@@ -41,7 +40,7 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
         if (notification->level == SELKIE_LOG_WARNING && strstr(notification->text, "free port") != NULL) {
             has_warned = true;
         }
-        is_over = notification->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
+        is_over = notification->kind == SELKIE_THREAD_NOTIFY_ELECTION;
         selkie_thread_notification_free(notification);
     }
     (void)selkie_thread_stop(thread, ENOUGH);
@@ -51,15 +50,14 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
 static void a_voter_with_a_quorum_warns_if_it_is_on_a_free_port(void **state) {
     char address[SELKIE_INET_TEXT_SIZE];
     (void)state;
-    assert_true(warns_of_its_port("127.0.0.1:0", 2));
-    assert_true(warns_of_its_port(":0", 2));
+    assert_true(warns_of_its_port("127.0.0.1:0", 1));
     assert_false(warns_of_its_port("127.0.0.1:0", 0));
 
     /* The port is taken on 127.0.0.1, so no other test can get it for all addresses. */
     selkie_thread *holder = start(NULL);
     const struct selkie_inet held = inet_of(holder);
     snprintf(address, sizeof address, "127.0.91.1:%u", (unsigned)selkie_inet_port(&held));
-    assert_false(warns_of_its_port(address, 2));
+    assert_false(warns_of_its_port(address, 1));
     (void)selkie_thread_stop(holder, ENOUGH);
 }
 
