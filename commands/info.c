@@ -140,9 +140,10 @@ static void add_store(struct table *table, const json_t *store) {
         add(table, "store", "off");
         return;
     }
-    snprintf(text, sizeof text, "%s, %s %s, %s of %s bytes", json_flag_of(store, "synced") ? "synced" : "not synced",
-             human_count(entries, (uint64_t)count), count == 1 ? "entry" : "entries",
-             human_count(size, json_count_of(store, "size")), human_count(limit, json_count_of(store, "limit")));
+    const char *state = json_flag_of(store, "synced") ? "synced" : "not synced";
+    snprintf(text, sizeof text, "%s, %s %s, %s of %s bytes", state, human_count(entries, (uint64_t)count),
+             count == 1 ? "entry" : "entries", human_count(size, json_count_of(store, "size")),
+             human_count(limit, json_count_of(store, "limit")));
     add(table, "store", text);
     if (json_count_of(store, "reserved_size") > 0) {
         const uint64_t reserved = json_count_of(store, "reserved_size");

@@ -656,11 +656,12 @@ struct check *checks_find(const struct checks *checks, const char *id) {
 struct check_view check_describe(const struct check *check) {
     const char *name = json_text_of(check->object, "name");
     const char *reason = check->health.state != STATUS_PASSING && check->reason != NULL ? check->reason : "";
+    const char *output = check->report != NULL ? check->report : reason;
     return (struct check_view){.id = check->id,
                                .name = name[0] != '\0' ? name : check->id,
                                .notes = json_text_of(check->object, "notes"),
                                .type = check_kind_name(check->target.kind),
-                               .output = check->report != NULL ? check->report : reason,
+                               .output = output,
                                .state = check->health.state};
 }
 

@@ -178,7 +178,8 @@ static struct own_instance *find_alias_at(const struct own_table *table, const s
         const struct selkie_inet other_address = server_address(table, &other);
         const bool is_alias =
             selkie_inet_same_address(&other_address, &address) && !instance_id_same_endpoint(&other, id);
-        if (is_alias && other.given[0] == '\0' && (each->is_in_member_data || each->is_new)) {
+        const bool is_or_will_be_published = each->is_in_member_data || each->is_new;
+        if (is_alias && other.given[0] == '\0' && is_or_will_be_published) {
             return each;
         }
     }

@@ -26,7 +26,8 @@ static void report_refusal(const struct jobs *jobs, const struct job_rights *rig
         return;
     }
     const bool runs_elsewhere = job_rights_allow(rights, name);
-    findings_add(findings, FINDING_JOB_REFUSED, runs_elsewhere ? SEVERITY_NOTICE : SEVERITY_WARNING,
+    const enum severity severity = runs_elsewhere ? SEVERITY_NOTICE : SEVERITY_WARNING;
+    findings_add(findings, FINDING_JOB_REFUSED, severity,
                  "A job was due here %s, but this member lacks the right job:%.80s%s.", phrase_ago(age_ms).text, name,
                  runs_elsewhere ? "" : ", and so do all others");
 }

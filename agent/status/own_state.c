@@ -58,7 +58,8 @@ static struct phrase describe_seeds(const struct absent_seeds *seeds) {
 static void report_search(const struct agent *agent, struct findings *findings) {
     const struct absent_seeds seeds = find_absent_seeds(agent, 0);
     const bool may_be_alone = !catalog_expects_members(agent->catalog);
-    findings_add(findings, FINDING_NOT_JOINED, may_be_alone ? SEVERITY_WARNING : SEVERITY_CRITICAL,
+    const enum severity severity = may_be_alone ? SEVERITY_WARNING : SEVERITY_CRITICAL;
+    findings_add(findings, FINDING_NOT_JOINED, severity,
                  "This agent has not found another member in the %s since its start: %s.%s",
                  phrase_duration(uv_now(&agent->loop) - agent->context.start_ms).text, describe_seeds(&seeds).text,
                  may_be_alone ? " If it is meant to be alone, remove `join lan`." : "");
