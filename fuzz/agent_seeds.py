@@ -51,6 +51,7 @@ WRONG_SETTINGS = (
     *(f"client-socket /a allow={text}" for text in ("all", "service:", "service:a*b", "x" * 401, "store-read /a")),
     "client-socket" + " /a allow=store-read" * 2,
     "client-socket" + "".join(f" /{number} allow=store-read" for number in range(9)),
+    *(f"http {text}" for text in (",", "x", ",".join(f":{port}" for port in range(1, 20)))),
     "tag a=" + "x" * 1000,
     "consul-datacenter East",
     *(f"consul-anonymous {text}" for text in ("kv", ",", "catalog,none", "kv:" + "x" * 300, "catalog," * 600)),
@@ -211,6 +212,8 @@ def requests() -> Seeds:
         yield path + "-wrong", request("POST", path, '{"seeds": 1, "name": [], "address": "x", "events": [1]}')
     changes = ('{"role": "web", "zone": "a"}', '{"role": null}', '{"role=": "a"}', '{"zone": 1}')
     yield "tags", b"---\n".join(request("PATCH", "tags", change) for change in changes)
+    second_instance = request("PATCH", "tags", '{"service": "web", "port": "81"}')
+    yield "tags-conflict", b"---\n".join((request("POST", "register", '{"service": "web:80"}'), second_instance))
     questions = ('{"name": "load"}', '{"name": "a", "tags": ["b"]}')
     yield "query-self", b"---\n".join(request("POST", "query", question) for question in questions)
     yield "leave", request("POST", "leave") + b"---\n" + request("GET", "agent")

@@ -39,6 +39,9 @@ def frames() -> Iterator[tuple[str, bytes]]:
     refusals = (b"\xff", b"\xff" + struct.pack("<Q", 1), b"\xff" + struct.pack("<Q", 5 * 10**6) + b"role=\n\xff")
     answers = [frame(forged, bytes(9) + refusal, LEAVING) for refusal in refusals]
     yield "refusals", b"".join(bytes([ASK, key, 0]) + b"".join(answers) for key in range(1, 16, 2)) + wait
+    yield "filters", bytes([ASK, 0x81, 0, ASK + SECOND_NODE, 0x81, 0]) + run + responses + wait
+    leaving = b"".join(bytes([ASK, key, 0]) for key in range(1, 16, 2)) + run + bytes([RESPOND + SECOND_NODE, 3, 1]) * 8
+    yield "leaving-is-no-refusal", leaving + run + wait
     yield "wrong-channel", frame(RESPONSE, bytes(9)) + frame(REQUEST + IN_ANSWERS, bytes(30))
     receipts = b"".join(bytes([RECEIPT, seen]) for seen in (0, 1, 2, 200))
     yield "rejections", frame(MESSAGE, b"m\0", 1) * 2 + receipts + bytes([SEND, 1, SEND, 2]) + run

@@ -52,7 +52,8 @@ static void ask(struct input *input, unsigned index) {
     const struct selkie_node_message request = {
         .struct_size = sizeof request, .payload = zeros, .payload_size = size * size, .number = world.asked};
     uint64_t *id = &world.open[world.asked++];
-    int error = what % 2 == 1 ? selkie_node_request_owner(node, &what, 1, NULL, &request, 0, id)
+    const char *among = what & 0x80 ? "role=cache" : NULL;
+    int error = what % 2 == 1 ? selkie_node_request_owner(node, &what, 1, among, &request, 0, id)
                               : selkie_node_request(node, &to, &request, 0, id);
     FUZZ_MUST(error == 0 || *id == 0);
 }
@@ -159,6 +160,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         world.wire.hosts[i].responded = note_response;
     }
     wire_begin_unlike(&world.wire, &options, &with_admission);
+    FUZZ_MUST(selkie_node_set_tag(world.wire.hosts[0].node, "role", "cache") == 0);
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);
     }

@@ -8,8 +8,22 @@
 
 #include "agent/checks/named_check.h"
 #include "agent/instances/filter.h"
+#include "agent/instances/instance_options.h"
 #include "agent/settings/options.h"
 #include "fuzz/input.h"
+
+/* Both are read from the same words, so the API shows the same options. */
+static void must_have_same_options(const struct instance_spec *spec, const struct instance_spec *again) {
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        json_t *value = instance_option_to_json(option, spec);
+        json_t *value_again = instance_option_to_json(option, again);
+        FUZZ_MUST(value == value_again || json_equal(value, value_again));
+        json_decref(value_again);
+        json_decref(value);
+    }
+    FUZZ_MUST(instance_spec_is_basic(spec) == instance_spec_is_basic(again));
+    FUZZ_MUST(instance_spec_has_check(spec) == instance_spec_has_check(again));
+}
 
 static void try_registration(const char *line) {
     struct instance_spec spec, again;
@@ -24,6 +38,7 @@ static void try_registration(const char *line) {
     FUZZ_MUST(strcmp(words, words_again) == 0 && strpbrk(words, "\r\n") == NULL);
     free(words_again);
     FUZZ_MUST(json_equal(spec.details, again.details) || spec.details == again.details);
+    must_have_same_options(&spec, &again);
     instance_spec_free(&again);
     instance_spec_free(&spec);
     free(words);

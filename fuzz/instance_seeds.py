@@ -37,7 +37,7 @@ WRONG_OPTIONS = (
     *("check=x", "check-path=a", "check-path=/#", "check-path=/ check-path=/", "check-path=/" + "a" * 512),
     *("check-path=/ check=tcp", "check-port=1", "check-port=1 check-port=1", "check-host=a", "check-host=/"),
     *("check-host=a check-host=a", "check-host=" + "a" * 262, "check-status=300-200", "check-every=1ms"),
-    *("check=grpc/:", "check=grpc check=grpc/a"),
+    *("check=grpc/:", "check=grpc check=grpc/a", "check-verify-tls=maybe"),
     *("check-every=x", "check-every=1s check-every=1s", "check-failures=0", "check-failures=1 check-failures=1"),
 )
 WRONG_CHECKS = ("tcp x=1", "tcp every=1s x", "tcp host=a", "tcp:", "tcp:a b", "every=x tcp", "http://a@b", "ttl:1ms")
