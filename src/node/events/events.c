@@ -169,13 +169,11 @@ static bool may_predate_join(const selkie_node *node, uint64_t time) {
     return (node->events.knows_clock && time <= node->events.base) || is_out_of_reach(node, time);
 }
 
-/* Call it after holding back an event. If this node asks senders for their floors, makes the timer do so for a while,
- * because the sender's answer may show that the event is new (P42.22). */
+/* Call it after holding back an event. Makes the timer ask senders for their floors for a while, because the sender's
+ * answer may show that the event is new (P32.25). */
 static void schedule_floor_asks(selkie_node *node) {
-    if (event_senders_need_floors(node)) {
-        node->events.asks_floors_until = node->now + EVENT_RETENTION;
-        node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
-    }
+    node->events.asks_floors_until = node->now + EVENT_RETENTION;
+    node_lower_deadline(node, DEADLINE_EVENT_REPAIR, node->now + EVENTS_PULL_INTERVAL);
 }
 
 /* Returns the index of the watermark for the event's signer: a hash of its certified name, or 0 if it is unsigned. */
@@ -517,7 +515,6 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     if (!events->replays && base > events->base) { /* P32.23: old events are delivered only with replay_events */
         events->base = base;
     }
-    events->is_base_ahead = events->base > base;
     events->delivered_time = max_u64(events->delivered_time, events->base);
     event_senders_forget_floors(node); /* only a new answer releases the events that we hold back below */
     for (uint32_t i = 0; i < events->log.count && events->log.events[i]->time <= events->base; i++) {
@@ -529,7 +526,7 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     }
     /* P32.25: our base is above the clocks of the other members, so their next events would look old to us. An empty
      * event from us raises their clocks. */
-    if (events->is_base_ahead) {
+    if (events->base > base) {
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
     }
 }

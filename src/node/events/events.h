@@ -74,7 +74,6 @@ struct events {
     uint64_t pulls_until;       /* an event was missed recently: send frequent Asks until this time */
     uint64_t asks_floors_until; /* an event was held back recently: ask for floors until this time */
     uint64_t floors_asked_at;
-    bool is_base_ahead;      /* our base is above the one that we were given, so events below it may be new */
     bool knows_clock;        /* we know the cluster's clock, or are the first member */
     uint64_t joined_at;      /* when we first saw another member, if we did not know the clock then; 0: not yet */
     uint64_t asked_at;       /* when we last asked for the clock */

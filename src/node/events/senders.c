@@ -16,10 +16,6 @@ static uint64_t sender_hash(const selkie_node *node, const struct selkie_inet *i
            codec_secret_hash(node->pairwise.hash_secret, certified_name, strlen(certified_name));
 }
 
-bool event_senders_need_floors(const selkie_node *node) {
-    return !trust_accepts_unsigned(node) || node->events.is_base_ahead;
-}
-
 /* Returns what we know about the floor of this identity, which is stored in its member's slot. Returns NULL unless the
  * identity is another active member. On a strict node, that member must also have this certified name. */
 static struct event_sender *find_sender(const selkie_node *node, const struct selkie_inet *identity,
@@ -81,8 +77,7 @@ static bool ask_for_floor(selkie_node *node, struct event_sender *sender, const 
 }
 
 bool event_sender_confirms(selkie_node *node, const struct event_header *head) {
-    struct event_sender *sender =
-        event_senders_need_floors(node) ? find_sender(node, &head->sender, head->certificate.name) : NULL;
+    struct event_sender *sender = find_sender(node, &head->sender, head->certificate.name);
     if (sender == NULL || head->time <= sender->floor) {
         return false;
     }
@@ -107,7 +102,7 @@ static struct event_sender *sender_of_held(const selkie_node *node, const struct
 void event_senders_ask_again(selkie_node *node) {
     struct events *events = &node->events;
     struct event_header head;
-    if (node->now >= events->asks_floors_until || !event_senders_need_floors(node)) {
+    if (node->now >= events->asks_floors_until) {
         return;
     }
     if (node->now - events->floors_asked_at >= EVENTS_PULL_INTERVAL) {

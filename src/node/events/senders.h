@@ -1,10 +1,10 @@
 /* Distinguishes new events from old ones when their sender's clock is behind ours (P42.22).
  *
- * We limit how far a Lamport clock may advance. A hostile member can still push one member's clock so far ahead that
- * other members refuse to adopt it. Their new events then have low times, and look old to that member. So on a *strict*
- * node, which has a certificate and no shared key, a low time only means that an event may be old. We ask the event's
- * sender for its *floor*: the Lamport time up to which its events are old for us. The sender thereby *confirms* that
- * its events above the floor are new. Whenever we evict one of its events, we raise the floor to that event.
+ * Our base can be above a sender's clock: our snapshot was ahead, or we joined on the other side of a partition. On a
+ * *strict* node, which has a certificate and no shared key, a hostile member can also push our clock so far ahead that
+ * other members refuse to adopt it. So a low time only means that an event may be old. We ask the event's sender for
+ * its *floor*: the Lamport time up to which its events are old for us. The sender thereby *confirms* that its events
+ * above the floor are new. Whenever we evict one of its signed events, we raise the floor to that event.
  *
  * We request a floor with an Ask. Until the answer arrives, an event that may predate our join is *held back*: it is in
  * the log with received_at 0, and is not delivered. Names that end in `_at` or `_us` are microseconds of the host's
@@ -28,9 +28,6 @@ struct event_sender {
     uint64_t asked_at; /* when we last asked for the floor, or FLOOR_NOT_ASKED or FLOOR_ANSWERED */
     uint64_t first_asked_at;
 };
-
-/* Returns true if this node asks for floors: it is strict, or its snapshot has put its base too high (P32.25). */
-bool event_senders_need_floors(const selkie_node *node);
 
 /* Returns true if the event's sender has told us its floor, and the event is above it. If the floor is still missing,
  * asks for it. */
