@@ -23,17 +23,14 @@ int selkie_node_set_problem(selkie_node *node, uint8_t code) {
     return call_end(node, publish_problem(call_begin(node), code));
 }
 
-/* A member that is down has no summary, so its code is ignored (P31.61). */
+/* The engine drops the data of a member that is down, so its code is ignored (P31.61). */
 uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address) {
     if (selkie_inet_same_address(address, node_self(node))) {
         return tags_read_problem(node->tags.data, node->tags.size);
     }
-    struct selkie_member member;
-    if (!selkie_find(node->engine, address, &member)) {
-        return 0;
-    }
-    const struct data_summary *summary = summary_of(node, member.slot);
-    return summary != NULL ? summary->problem : 0;
+    size_t size;
+    const void *data = selkie_member_data(node->engine, address, &size);
+    return tags_read_problem(data, size);
 }
 
 /* ---- Departures ---- */

@@ -174,7 +174,6 @@ static struct data_summary summarize_data(const char *data, size_t size) {
                                    .is_voter = tags_read_candidacy(data, size).can_lead ||
                                                tags_read_section(data, size, SECTION_ELECTIONS).left > 0,
                                    .accepts_messages = tags_accept_messages(data, size),
-                                   .problem = tags_read_problem(data, size),
                                    .availability = (uint8_t)tags_read_availability(data, size)};
     if (labels.services[0] != '\0') {
         summary.services = (uint16_t)(labels.services - data);

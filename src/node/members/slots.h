@@ -74,7 +74,6 @@ struct data_summary {
     uint8_t availability; /* an enum availability */
     bool has_store;       /* the section SECTION_KV */
     uint8_t store_flags;  /* its first byte */
-    uint8_t problem;      /* see selkie_node_problem */
 };
 
 /* Handles a notification of the engine: summarizes a member's new data, and clears the summary if the engine drops the
