@@ -20,6 +20,8 @@ selkie_register(discovery_swarm/gossiped_member_seed discovery_swarm --credentia
 selkie_register(discovery_swarm/gossiped_failed_member_seed discovery_swarm --credentials --seed 43455)
 # The only seed of a newcomer ran out of memory, and the checker counted from before that seed could answer.
 selkie_register(discovery_swarm/late_answer_seed discovery_swarm --credentials --seed 10300053)
+# The exception for the member that failed first ended when the agent restarted, although its memory stayed.
+selkie_register(discovery_swarm/failed_first_seed discovery_swarm --credentials --seed 12310919)
 selkie_register(discovery_swarm/same_seed_same_trace discovery_swarm --seeds 1 4 --twice --only determinism)
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(discovery_swarm/more_seeds discovery_swarm --seeds 61 1000 --require-coverage)

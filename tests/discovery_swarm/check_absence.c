@@ -6,8 +6,8 @@
 
 #define FAILED_AFTER_US SELKIE_S(5) /* the default */
 #define OUT_US SELKIE_MS(3500)
-#define OUT_AT_LATEST_US SELKIE_MS(5500) /* with the exception probe-order */
-#define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
+#define SUSPECT_AT_LATEST_US SELKIE_MS(4500) /* with the exception probe-order */
+#define REVIEW_US SELKIE_MS(150)             /* the catalog looks at its suspects every 100 ms */
 #define CALM_US SELKIE_S(20)
 #define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
 #define DOUBT_US SELKIE_S(10)         /* after that, the agent does not trust its suspicions */
@@ -69,16 +69,25 @@ static uint64_t failed_after_us(const struct process *reader) {
     return chosen_us != 0 ? chosen_us : FAILED_AFTER_US;
 }
 
-/* A pause raises the agent's local health score, which makes its probes slower for a while. */
+/* A pause raises an agent's local health score, which makes its probes slower for a while. That delays the reader too,
+ * if that agent is the one that probes a member as its neighbour (P6.19). */
 static bool probes_slowly_for_its_timeout(const struct process *reader, uint64_t at_us) {
-    const bool was_paused = reader->paused_until_us != 0 && reader->paused_until_us + UNTROUBLED_US > at_us;
-    return was_paused || failed_after_us(reader) < FAILED_AFTER_US;
+    FOR_EACH_PROCESS(reader->world, prober) {
+        const bool was_paused = prober->paused_until_us != 0 && prober->paused_until_us + UNTROUBLED_US > at_us;
+        if (was_paused && reaches(reader, prober->machine->index)) {
+            return true;
+        }
+    }
+    return failed_after_us(reader) < FAILED_AFTER_US;
 }
 
 /* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can
  * happen to only one of them, so the first that needs the exception gets it. */
 static bool claim_failed_first(const struct process *reader, unsigned machine) {
     uint64_t *excused = &reader->world->guest->episode.histories[reader->machine->index].failed_first;
+    if ((*excused & bit(machine)) != 0) {
+        return true; /* the slow agent may have stopped since */
+    }
     if (has_failed_alone(reader, machine) ||
         !probes_slowly_for_its_timeout(reader, unreachable_since(reader, machine))) {
         return false;
@@ -157,9 +166,11 @@ static void check_crashed_are_out(struct process *reader) {
         if (member == NULL || member->is_failed || member->is_unresponsive) {
             continue;
         }
+        const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;
+        const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us;
         if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
             count(world, EXCUSE_PROBE_ORDER); /* probes that are slow, or go to the crashed member, look like a cut */
-        } else if (world->now_us < crashed_us + OUT_AT_LATEST_US && is_probe_late(reader, &address)) {
+        } else if (!is_overdue && is_probe_late(reader, &address)) {
             count(world, EXCUSE_PROBE_ORDER);
         } else {
             violate(world, CRASHED_ARE_OUT, NO_SUBJECTS, "%s has %s in rotation %.2f s after its crash", reader->name,
