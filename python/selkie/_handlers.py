@@ -118,6 +118,10 @@ class Runner(abc.ABC):
         """Waits for the handlers of these kinds of notification, including those that start meanwhile."""
 
     @abc.abstractmethod
+    def is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
+        """Whether a handler of these kinds of notification runs or waits, even if its request has expired."""
+
+    @abc.abstractmethod
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         """Cancels the handlers, and returns their tasks. What they have not completed goes to the next owners."""
 

@@ -120,12 +120,13 @@ class Session:
             await self.leave()
             await asyncio.sleep(0)  # the handlers of the last notifications
         finally:
+            cuts_off_request = self.dispatcher.runner.is_busy_with((Request,))  # the library forgets expired ones
             cancelled = self.dispatcher.runner.close(spared=asyncio.current_task())
             was_delivered = self.close(min(CLEANUP_SECONDS, self._options.leave_timeout))
         cancelled += [leadership.task for leadership in self._leaderships]
         if cancelled:
             await asyncio.wait(cancelled, timeout=CLEANUP_SECONDS)
-        return was_delivered
+        return was_delivered and not cuts_off_request
 
     def close(self, timeout: Optional[float] = None) -> bool:
         """Stops the member without the help of the event loop, which must not run on another thread."""

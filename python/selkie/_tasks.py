@@ -62,6 +62,9 @@ class TaskRunner(Runner):
                 return
             await asyncio.wait(tasks, timeout=end - time.monotonic())
 
+    def is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
+        return any(isinstance(call.notification, kinds) for call in self._tasks)
+
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = True
         tasks = [task for task in self._tasks.values() if task is not spared and not task.get_loop().is_closed()]

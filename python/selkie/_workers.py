@@ -104,10 +104,10 @@ class ThreadRunner(Runner):
 
     async def finish(self, kinds: tuple[type[Notification], ...], timeout: float) -> None:
         end = time.monotonic() + timeout
-        while time.monotonic() < end and self._is_busy_with(kinds):
+        while time.monotonic() < end and self.is_busy_with(kinds):
             await asyncio.sleep(FINISH_POLL_SECONDS)
 
-    def _is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
+    def is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
         return any(isinstance(call.notification, kinds) for call in self._calls.copy() | self._running.copy())
 
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:

@@ -197,6 +197,15 @@ class Requests(Case):
         self.may_end.set()
         self.assertTrue(stopping.result(SECONDS / 2))
 
+    def test_stopping_reports_that_such_a_handler_has_not_finished(self):
+        cluster = self.start(leave_timeout=0.5)
+        cluster.on_request()(self.hang)
+        with self.assertRaises(TimeoutError):
+            cluster.request_owner("key", "", timeout=0.5)
+        wait_until(lambda: self.begun)
+        cluster.query("after the cancellation", timeout=SECONDS)
+        self.assertFalse(cluster.stop())
+
     @mock.patch("selkie._blocking.HANDLER_THREADS_MAX", 1)
     def test_the_next_owner_gets_the_work_that_hangs_or_waits_for_a_thread_at_the_stop(self):
         threads = set(threading.enumerate())
