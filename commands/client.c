@@ -166,7 +166,8 @@ static bool send_request(int file, const char *method, const char *target, const
 
 /* `why` is an errno, or 0 if the connection was closed. */
 static bool set_no_response_error(int why, struct error *error) {
-    const char *reason = why == EAGAIN || why == EWOULDBLOCK ? "is it stopped?" : strerror(why);
+    const char *reason =
+        why == EAGAIN || why == EWOULDBLOCK ? "is it stopped, or out of file descriptors? See its log" : strerror(why);
     return error_set(error, "the agent does not respond: %s", why == 0 ? "it has exited" : reason);
 }
 

@@ -95,7 +95,7 @@ class FreePort(Case):
         flags = ("--profile", "local", "--election", "db quorum=1", "--election", "mail quorum=1")
         free, fixed = self.agents.start(*flags, bind="127.0.0.1:0"), self.agents.start(*flags)
         for member in free, fixed:
-            until(lambda: all(self.election(member, name).get("term") for name in ("db", "mail")), member)
+            until(lambda: member.text().count(" leads, term ") == 2, member)
         self.assertEqual([member.text().count("votes on a free port") for member in (free, fixed)], [1, 0])
 
 

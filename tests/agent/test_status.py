@@ -125,7 +125,8 @@ class Status(unittest.TestCase):
         code, out, err = agent.run("status", "--json")
         self.assertLess(time.monotonic() - began, 10)  # other commands wait for 15 s
         agent.signal(signal.SIGCONT)
-        self.assertEqual((code, err), (1, "selkie status: the agent does not respond: is it stopped?\n"))
+        question = "is it stopped, or out of file descriptors? See its log"
+        self.assertEqual((code, err), (1, f"selkie status: the agent does not respond: {question}\n"))
         response = json.loads(out)
         self.assertEqual((response["healthy"], [one["kind"] for one in response["findings"]]), (False, ["no-answer"]))
         self.assertEqual(response["findings"][0].keys(), findings(agent)["healthy"].keys())
