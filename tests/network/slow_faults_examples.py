@@ -1,10 +1,13 @@
 """The examples that follow members, events and the store show the right state after each fault."""
 
+import os
 import re
+import signal
 import unittest
 
 import _faults
 import _network
+from _agents import until
 from _credentials import Authority
 
 
@@ -28,8 +31,10 @@ class Member(_faults.Application):
             if match := re.fullmatch(r"(\S+:\d+) (joined|failed|left)", line):
                 view[match[1]] = match[2]
 
-        program = ("stdbuf", "-oL", _faults.EXAMPLES / self.program)
-        return machine.spawn(*program, self.key, self.address(machine), self.address(*seeds), on_line=on_line)
+        return machine.spawn(*self.command(), self.address(machine), self.address(*seeds), on_line=on_line)
+
+    def command(self):
+        return ("stdbuf", "-oL", _faults.EXAMPLES / self.program, self.key)
 
     def check(self, fault):
         for machine, view in self.views.items():
@@ -38,6 +43,37 @@ class Member(_faults.Application):
 
 class Threaded(Member):
     program = "threaded"
+
+
+class Node(Member):
+    """Without a key, it works only on loopback. Its processes therefore share ours, which no partition divides."""
+
+    def __init__(self, site):
+        super().__init__(site)
+        _network.run("ip", "link", "set", "lo", "up")
+
+    def command(self):
+        return ("nsenter", f"--net=/proc/{os.getpid()}/ns/net", "stdbuf", "-oL", _faults.EXAMPLES / "node")
+
+    def address(self, *machines):
+        return ",".join(f"127.0.0.{self.machines.index(machine) + 1}:{self.port}" for machine in machines)
+
+
+class KeyedNode(_faults.Application):
+    """It prints no members, so a visitor joins one of the machines, and has to find them all."""
+
+    def launch(self, machine, seeds):
+        return machine.spawn(_faults.EXAMPLES / "keyed_node", self.key, self.address(machine), self.address(*seeds))
+
+    def stop(self, machine):
+        self.processes[machine].send_signal(signal.SIGINT)
+
+    def check(self, fault):
+        host, lines = self.machines[0], []
+        program = ("stdbuf", "-oL", _faults.EXAMPLES / "member", self.key)
+        visitor = host.spawn(*program, f"{host.address}:0", self.address(host), on_line=lines.append)
+        until(lambda: all(f"{self.address(machine)} joined" in lines for machine in self.machines))
+        visitor.terminate()
 
 
 class Presence(_faults.Application):
@@ -130,7 +166,7 @@ class Certified(_faults.Application):
 
 class Examples(unittest.TestCase):
     def test_all_show_the_right_state_after_each_fault(self):
-        _faults.Site(self, Member, Threaded, Presence, FeatureFlags, Certified).go_through_all_faults()
+        _faults.Site(self, Member, Threaded, Node, KeyedNode, Presence, FeatureFlags, Certified).go_through_all_faults()
 
 
 if __name__ == "__main__":
