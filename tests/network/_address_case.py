@@ -179,7 +179,9 @@ class Case(unittest.TestCase):
         """A guess was never announced, and nobody has moved, even for a moment."""
         for machine in machines:
             listed = {(row["name"], row["host"]) for row in self.rows(machine) if row["name"] != "x"}
-            self.assertEqual(listed - self.used, set(), f"{machine} lists members that never existed")
+            without_data = {("", host) for _, host in self.used}  # a restarted member left before its name had arrived
+            invented = listed - self.used - without_data
+            self.assertEqual(invented, set(), f"{machine} lists members that never existed")
 
     # ---- A cluster that works ----
 
