@@ -1,10 +1,15 @@
-/* Counters of a node, for operators. selkie_node_get_stats fills struct selkie_node_stats. The counters of its engine
+/* Counters and metrics of a node, for operators. selkie/node.h includes this file. The counters of the node's engine
  * are in selkie/stats.h. */
 #ifndef SELKIE_NODE_STATS_H
 #define SELKIE_NODE_STATS_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "selkie/basics.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct selkie_node selkie_node;
 
 /* Name and meaning of each counter. They count from the creation of the node. New counters go to the end. */
 #define SELKIE_NODE_COUNTERS(X)                                                                                        \
@@ -80,4 +85,16 @@ struct selkie_node_stats {
 #undef SELKIE_X
 };
 
+/* Copies the counters. */
+#define selkie_node_get_stats(node, stats) selkie_node_get_stats_((node), (stats), sizeof *(stats))
+SELKIE_API void selkie_node_get_stats_(const selkie_node *node, struct selkie_node_stats *stats, size_t struct_size);
+
+/* Writes all metrics in the Prometheus text format: members by status, propagation latency, and the counters of the
+ * node and its engine. Like snprintf, it truncates the text to `size` bytes and returns the full length without the
+ * final zero. */
+SELKIE_API size_t selkie_node_metrics(const selkie_node *node, char *text, size_t size);
+
+#ifdef __cplusplus
+}
+#endif
 #endif

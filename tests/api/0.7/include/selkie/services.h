@@ -132,6 +132,21 @@ SELKIE_API int selkie_node_announce_records(selkie_node *node, uint32_t digest, 
  * selkie's own programs. */
 SELKIE_API uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address);
 
+/* Sets the code of this agent's first local problem, or 0 for none. The member data has the code whenever there is
+ * space, so no call fails because of it. It causes no change on other members. Only for selkie's own programs. LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_problem(selkie_node *node, uint8_t code) SELKIE_CHECK;
+
+/* Returns the code that the member at this address publishes, or 0 if it has none, has failed or has left. Only for
+ * selkie's own programs. */
+SELKIE_API uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address);
+
+/* Returns true if another agent at this address has left by itself, and was not in maintenance. Then sets *election,
+ * unless that is NULL, to the first named election in which the agent voted and which has no voter now, or else to
+ * NULL. The name is valid as long as the pointers of a member. Only for selkie's own programs. */
+SELKIE_API bool selkie_node_is_expected_back(const selkie_node *node, const struct selkie_inet *address,
+                                             const char **election);
+
 #ifdef __cplusplus
 }
 #endif

@@ -29,7 +29,7 @@ struct selkie_node_member;
  *   service=web   members with this service, while it passes its health checks and is not draining
  *   role=cache    members with this tag
  *   role          members with this tag, whatever its value
- *   NULL          all members
+ *   NULL or ""    all members
  *
  * Members that accept messages rank before members that do not, such as agents. In each of the two groups, unavailable
  * and impaired members come last. A member's tag `weight`, 0 to 100, sets its relative share of the keys. The default
@@ -45,6 +45,20 @@ struct selkie_node_member;
  * with about 100 bytes for each candidate. A lookup that has to fill the cache takes 30 times as long. */
 SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, size_t key_size, const char *among,
                                      struct selkie_inet *owners, size_t count);
+
+/* Returns this node's *tenure* of a key, which is never 0. Store it with the key's state, and discard that state when
+ * a request for the key has another tenure. It changes when the key comes back from another member. It changes for all
+ * keys when this node was paused, unavailable or considered failed, and host.owners_changed follows. It stays when the
+ * key moves away, so that a handover can check it. A tenure is a local number, and no lease: each side of a network
+ * partition has an owner.
+ *
+ * It needs the option `owns_among`; without that, each call returns a new number. With the option, the host must have
+ * `request`, and gets a request for a key only while this node owns the key with that filter. Other requests for keys
+ * go back to their requesters, which try again. So they all must have this filter as their `among`.
+ *
+ * A request has the tenure that this function returns during host.request. If you handle it later, keep that number.
+ * Outside a callback, this function can call callbacks. */
+SELKIE_API uint64_t selkie_node_tenure(selkie_node *node, const void *key, size_t key_size);
 
 /* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own
  * jobs. *alive is set to the number of members

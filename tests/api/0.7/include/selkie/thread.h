@@ -62,6 +62,8 @@ struct selkie_thread_options {
     const char *kv_path; /* the store's file, as in selkie/uv.h */
 
     const char *credential_file, *revocations_path; /* as in selkie/uv.h. `node` takes both as text instead */
+
+    bool kv_standalone; /* as in selkie/uv.h */
 };
 
 /* Starts a node, which then joins the cluster. If there is no network yet, it waits for one. On failure, sets *thread
@@ -144,6 +146,7 @@ struct selkie_thread_notification {
     const struct selkie_node_election *election;
     const struct selkie_kv_wait_result *kv_wait;
     const struct selkie_revocation *revocation;
+    uint64_t tenure; /* of a REQUEST's key when the node admitted the request (selkie/owners.h). 0: it has no key */
 };
 
 /* Returns the next notification, which you free with selkie_thread_notification_free, or NULL if the queue is empty. */
@@ -260,6 +263,10 @@ SELKIE_API size_t selkie_thread_metrics(selkie_thread *thread, char *text, size_
 
 /* Returns whether this node owns a key. It owns none while it is joining. */
 SELKIE_API bool selkie_thread_owns(selkie_thread *thread, const void *key, size_t key_size, const char *among);
+
+/* As in selkie/owners.h, for handovers. A request's handler uses the field `tenure` of its notification, because the
+ * key may have been elsewhere while the request waited in the queue. Returns 0 in the child of a fork. */
+SELKIE_API uint64_t selkie_thread_tenure(selkie_thread *thread, const void *key, size_t key_size);
 
 /* As in selkie/election.h. SELKIE_THREAD_NOTIFY_ELECTION waits in the queue, and can be out of date when the program
  * reads it. selkie_thread_election checks the lease, so a leader calls it before each action. */
