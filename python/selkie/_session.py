@@ -33,6 +33,7 @@ class Session:
         self._leaderships: list[Leadership] = []
         self._leaving: Optional[asyncio.Task[None]] = None
         self._was_delivered: Optional[bool] = None  # set once the member is stopped
+        self._has_cut_off_request = False  # the library does not count a request that has expired
         timeout, releases = options.thread["stall_timeout_us"] / 1e6, options.thread["release_when_stalled"]
         self._stall_watch = StallWatch(self.handle, self.dispatcher.listeners, timeout, releases)
 
@@ -120,13 +121,13 @@ class Session:
             await self.leave()
             await asyncio.sleep(0)  # the handlers of the last notifications
         finally:
-            cuts_off_request = self.dispatcher.runner.is_busy_with((Request,))  # the library forgets expired ones
+            self._has_cut_off_request |= self.dispatcher.runner.is_busy_with((Request,))
             cancelled = self.dispatcher.runner.close(spared=asyncio.current_task())
             was_delivered = self.close(min(CLEANUP_SECONDS, self._options.leave_timeout))
         cancelled += [leadership.task for leadership in self._leaderships]
         if cancelled:
             await asyncio.wait(cancelled, timeout=CLEANUP_SECONDS)
-        return was_delivered and not cuts_off_request
+        return was_delivered
 
     def close(self, timeout: Optional[float] = None) -> bool:
         """Stops the member without the help of the event loop, which must not run on another thread."""
@@ -140,7 +141,8 @@ class Session:
             self._release_interrupted_requests()
             self.dispatcher.close()
             is_complete = self.handle.stop(self._options.leave_timeout if timeout is None else timeout)
-            self._was_delivered = is_complete and not self.dispatcher.has_lost_while_leaving
+            has_lost = self.dispatcher.has_lost_while_leaving or self._has_cut_off_request
+            self._was_delivered = is_complete and not has_lost
         return self._was_delivered
 
     def leave_from_another_thread(self) -> None:
