@@ -1,7 +1,8 @@
 /* The invariants that compare an agent with what the operator did. README.md lists their exceptions.
  *
  *   no-false-emptiness  A successful answer never lacks a service that has passed for 30 s on a healthy member with a
- *                       working path to this agent. Without a store, only instances in member data count.
+ *                       working path to this agent. Without a store, only instances in member data count. An
+ *                       instance that moves to another port begins anew.
  *   healthy-stay-in     Such a member is not unresponsive at this agent, whatever happens to other members and paths.
  *   hurts-only-itself   While one machine or one path stays broken, also across a restart of all, the other agents
  *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances and

@@ -69,6 +69,9 @@ static void register_slot(struct process *process, unsigned slot) {
         check_accepted(process, slot, "is registered", agent_register(process, slot, variant))) {
         count(process->world, DID_REGISTER);
         intent->reported = intent->is_registered ? intent->reported : STATUS_STARTING;
+        if (slot_port(slot, 0, variant) != slot_port(slot, 0, intent->variant)) {
+            intent->passing_since_us = NEVER; /* readers wait for the record of a new endpoint */
+        }
         intent->is_registered = true;
         intent->variant = variant;
         note_change(process, slot);

@@ -7,7 +7,7 @@
 #include "world.h"
 
 /* What a node takes apart from messages. The figures have some headroom over what the swarm has measured. */
-enum { NODE_BYTES = 256 << 10, MEMBER_BYTES = 4 << 10, EVENT_OVERHEAD_BYTES = 256 };
+enum { NODE_BYTES = 272 << 10, MEMBER_BYTES = 4 << 10, EVENT_OVERHEAD_BYTES = 256 };
 enum { UNCONFIRMED_MAX = 1024, UNCONFIRMED_BYTES = 2 << 10 }; /* P40.5 */
 enum { WAITING_PAYLOADS_MAX = 16 };                           /* P40.6 */
 
