@@ -137,6 +137,9 @@ static void note_answered_probes(struct process *reader) {
     if (stats.probes_acked != agent->answer_count) {
         agent->answered_after_us = agent->counted_us;
     }
+    if (selkie_awareness(selkie_node_engine(reader->node)) > 0) {
+        agent->slowed_us = reader->world->now_us;
+    }
     agent->answer_count = stats.probes_acked;
     agent->counted_us = reader->world->now_us;
 }
@@ -150,6 +153,16 @@ static bool is_probe_late(const struct process *reader, const struct selkie_inet
     const uint64_t suspect_for_us = selkie_node_now(reader->node) - member.since_us;
     const bool has_answer_since = reader->guest->answered_after_us + suspect_for_us > reader->world->now_us;
     return suspect_for_us < failed_after_us(reader) / 5 + REVIEW_US || !has_answer_since;
+}
+
+/* A fault raises the local health score for up to a minute, and that agent may be the crashed member's neighbour. */
+static bool has_probed_slowly_since(struct world *world, uint64_t since_us) {
+    FOR_EACH_PROCESS(world, prober) {
+        if (prober->guest->slowed_us + SELKIE_S(1) > since_us) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void check_crashed_are_out(struct process *reader) {
@@ -167,7 +180,8 @@ static void check_crashed_are_out(struct process *reader) {
             continue;
         }
         const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;
-        const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us;
+        const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us &&
+                                !has_probed_slowly_since(world, crashed_us);
         if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
             count(world, EXCUSE_PROBE_ORDER); /* probes that are slow, or go to the crashed member, look like a cut */
         } else if (!is_overdue && is_probe_late(reader, &address)) {

@@ -80,6 +80,7 @@ struct guest_process {
     uint64_t contact_us[MACHINES_MAX];     /* it has seen what each machine did before this time */
     uint64_t agreed_us;                    /* when it last had no reason to differ from its neighbours */
     uint64_t unanswered_us;                /* when its probes last had got no answer for three periods */
+    uint64_t slowed_us;                    /* when its local health score was last above 0 */
 };
 
 /* Identifier, group, name, and when --require-coverage needs it. */
