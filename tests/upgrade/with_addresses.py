@@ -1,8 +1,12 @@
 """A site that works with the previous release keeps its addresses, which identify its voters and owners and are in its
 firewalls. Three voters with snapshots and the store are upgraded one by one, restarted one by one, lose their power,
-are shut down, and are rolled back. No member is ever listed at another address, and no write is lost."""
+are shut down, and are rolled back. No member is ever listed at another address, no write is lost, and no two leaders
+overlap."""
 
+import itertools
+import json
 import pathlib
+import re
 import signal
 import sys
 import time
@@ -16,6 +20,7 @@ from _topologies import IPV6, PRIVATE, PRIVATE_SEEDS, PUBLIC, TAILNET, TUNNEL  #
 from _topology import MEMBERS, each  # noqa: E402
 
 SETTLED_S = 42  # the previous release takes a better address after 30 s, and looks for one every 5 s
+ENDS_LEADERSHIP = re.compile("election e: (stepping down|there is no leader|.* leads, term)")
 
 
 class Site(_address_case.Case):
@@ -42,12 +47,34 @@ class Site(_address_case.Case):
         self.assertEqual(moves - set(self.addresses.items()), set(), step)
         self.assert_writes_arrive()
 
+    def leaderships(self, machine):
+        """The times between which its log says that it leads. It does not say when a leader was killed."""
+        lines = [json.loads(line) for line in self.agents[machine].text().splitlines() if line.endswith("}")]
+        since = None
+        for line in lines:
+            text = line["message"]
+            is_start = text.startswith(f"{machine} runs at")
+            if since and (is_start or ENDS_LEADERSHIP.match(text)):
+                yield since, (since if is_start else line["time"]), machine
+                since = None
+            if re.match(rf"election e: {machine} \S+ leads", text):
+                since = line["time"]
+        if since:
+            yield since, lines[-1]["time"], machine
+
+    def assert_no_leaders_overlap(self):
+        leaderships = sorted(one for machine in MEMBERS for one in self.leaderships(machine))
+        self.assertTrue(leaderships)
+        for earlier, later in itertools.pairwise(leaderships):
+            self.assertLessEqual(earlier[1], later[0], leaderships)
+
     def assert_site_works(self, step):
         self.assert_unchanged(step)
         self.assert_services_reachable(self.addresses)
         for machine in MEMBERS:
             self.agents[machine].until_prints("^[abc]\\b", "leader", "e")
         self.until(lambda: len({self.agents[machine].run("leader", "e")[1] for machine in MEMBERS}) != 1)
+        self.assert_no_leaders_overlap()
 
     def form(self, pattern, addresses):
         self.start_in_order()
@@ -81,7 +108,11 @@ class Site(_address_case.Case):
         self.assert_site_works(step)
 
     def roll_back(self):
+        """The previous release can keep its guess if a member answers before a seed's name is resolved. So those that
+        name their seeds get `advertise`, as upgrading.md asks."""
         for machine in self.order:
+            if self.net.join[machine] == "host1":
+                self.net.advertise.setdefault(machine, self.addresses[machine])
             self.upgraded.remove(machine)
             self.restart(machine)
             self.until_all_alive()
