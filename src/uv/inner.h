@@ -53,6 +53,7 @@ struct selkie_uv_inner {
     struct receive_batch incoming;
     size_t buffer_size;            /* of the socket, for receiving */
     struct read_total before_wake; /* what has been read so far for a selkie_node_wake that is due */
+    bool awaits_poll;              /* `soon` lets one iteration pass, because the last poll has used up a slice */
 };
 
 /* Formats a line as printf does, and passes it to the application's log callback. */

@@ -239,7 +239,21 @@ static unsigned slow_replies;
 static void on_slow_reply(void *ctx, const struct selkie_inet *from, uint64_t round_trip_us) {
     (void)ctx, (void)from, (void)round_trip_us;
     slow_replies++;
-    (void)poll(NULL, 0, 10); /* the fault itself */
+    (void)poll(NULL, 0, slow_replies == 1 ? 1100 : 10); /* the fault itself. The first outlasts a probe period */
+}
+
+static unsigned replies_before_poll, replies_after_poll;
+
+/* If a poll has led to a slow reply, nothing else was read until the next poll. */
+static void before_poll(uv_prepare_t *handle) {
+    (void)handle;
+    assert_true(replies_after_poll == replies_before_poll || slow_replies == replies_after_poll);
+    replies_before_poll = slow_replies;
+}
+
+static void after_poll(uv_check_t *handle) {
+    (void)handle;
+    replies_after_poll = slow_replies;
 }
 
 /* The node's timers become overdue meanwhile, so both ways of reading the socket take part. */
@@ -263,11 +277,18 @@ static void slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams(void *
         uv_run(&loops[1], UV_RUN_NOWAIT);
     }
     const struct selkie_inet address = selkie_uv_bound(&second.handle);
+    uv_prepare_t before_polls;
+    uv_check_t after_polls;
+    uv_prepare_init(&loops[0], &before_polls);
+    uv_prepare_start(&before_polls, before_poll);
+    uv_check_init(&loops[0], &after_polls);
+    uv_check_start(&after_polls, after_poll);
     for (uint64_t begin = selkie_clock_us(); slow_replies < 2 * PINGS;) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
         for (unsigned i = 0; i < PINGS; i++) {
             assert_int_equal(selkie_node_ping(first.handle.node, &address), 0);
         }
+        uv_run(&loops[0], UV_RUN_NOWAIT); /* so that nothing is due, and a poll finds the first reply */
         for (unsigned i = 0; i < PINGS; i++) {
             const unsigned before = slow_replies;
             uv_run(&loops[1], UV_RUN_NOWAIT);
@@ -275,6 +296,8 @@ static void slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams(void *
             assert_in_range(slow_replies - before, 0, 4); /* one for each phase of the iteration */
         }
     }
+    uv_close((uv_handle_t *)&before_polls, NULL);
+    uv_close((uv_handle_t *)&after_polls, NULL);
     end(&first, &loops[0]);
     end(&second, &loops[1]);
     end_loop(&loops[0]);
