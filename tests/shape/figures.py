@@ -10,7 +10,7 @@ FIGURES = [
     (r"(\d+) KB of memory for 32 members", "docs/engine.md", r"\| Cortex-M4 \|[^|]*\|[^|]*\| (\d+) KB"),
     (r"(\d,\d+) simulated members\]", "docs/dev/performance.md", r"was tested has (\S+) simulated members"),
     (r"(\d+) real agents", "docs/dev/performance.md", r"cluster of real agents has \[(\d+)"),
-    (r"by up to (\d+) points", "docs/comparison.md", r"lost by (\d+) points"),
+    (r"by up to (\d+) percentage points", "docs/comparison.md", r"lost by (\d+) points"),
     (r"crashed machine in \|[^|]*\|[^|]*\| (\d+) s", "docs/comparison.md", r"left the answers after \|[^|]*\| (\d+)\."),
 ]
 
