@@ -1,6 +1,7 @@
 """The Redis recipe of docs/failover.md has one primary after each fault, and loses only what that page says. The
 primary is always the victim."""
 
+import itertools
 import time
 
 import _faults
@@ -45,6 +46,11 @@ class Site:
 
 
 class Faults(_redis.Case):
+    def handovers(self):
+        """The last write of each primary. A fault can cause a later handover, as when the leader loses its quorum."""
+        pairs = itertools.pairwise(self.writes())
+        return [at for (at, _, server), (_, _, next_server) in pairs if server != next_server]
+
     def test_one_primary_has_the_writes_after_each_fault(self):
         site = Site(self)
         for fault in _faults.FAULTS:
@@ -53,7 +59,7 @@ class Faults(_redis.Case):
             fault.inject(site, primary, self.replicas_of(primary)[0])
             primary = self.until_healthy()
             self.assertEqual([machine for machine in self.machines if machine.is_primary()], [primary])
-            self.assert_kept(*site.moments)
+            self.assert_kept(*site.moments, *self.handovers())
 
 
 if __name__ == "__main__":
