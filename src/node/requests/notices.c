@@ -43,6 +43,22 @@ static bool is_notice_due(const selkie_node *node, uint32_t slot) {
     return peer != NULL && peer->is_notice_due;
 }
 
+/* The engine does not report a member that is already down when we first hear of it. */
+void notices_review(selkie_node *node) {
+    struct notices *notices = &node->requests.notices;
+    if (!notices->are_enabled || notices->reviewed_count == selkie_member_count(node->engine)) {
+        return;
+    }
+    notices->reviewed_count = selkie_member_count(node->engine);
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    while (selkie_next(node->engine, &cursor, &member)) {
+        if (member.state == SELKIE_DOWN && !selkie_inet_same_address(member.identity, node_self(node))) {
+            add_notice(node, member.slot);
+        }
+    }
+}
+
 void notices_notify(selkie_node *node, const struct selkie_notification *notification) {
     struct notices *notices = &node->requests.notices;
     const struct selkie_member *member = &notification->member;
@@ -57,6 +73,7 @@ void notices_notify(selkie_node *node, const struct selkie_notification *notific
         (void)drop_notice(node, member->slot);
         return;
     case SELKIE_NOTIFY_MEMBER_REMOVED:
+        notices->reviewed_count = 0; /* an addition can restore the count */
         if (drop_notice(node, member->slot)) {
             notices->forgotten_generation =
                 max_u64(notices->forgotten_generation, selkie_inet_generation(member->identity));
