@@ -66,7 +66,8 @@ set(simulations
     discovery_swarm/first_seeds discovery_swarm/credential_seeds discovery_swarm/same_seed_same_trace
     discovery_swarm/regression_seeds
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
-    node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds)
+    node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds
+    catalog/test_rotation)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
@@ -74,7 +75,8 @@ foreach(test IN LISTS simulations)
 endforeach()
 selkie_test_set(sanitizers 1800 asan/model/.*)
 
-# The same for tests that start a hundred processes or more. With sanitizers, each start takes 30 ms instead of 3.
+# The same for tests with thousands of instances or readers, and for those that start a hundred processes or more. With
+# sanitizers, each start takes 30 ms instead of 3.
 foreach(test agent/test_authority agent/test_credential_install agent/test_credentials_check
         agent/test_revoke_misses agent/test_wrong_files
         agent/test_client_sockets agent/test_credential_settings agent/test_kv_credentials agent/test_settings
@@ -83,7 +85,7 @@ foreach(test agent/test_authority agent/test_credential_install agent/test_crede
         agent/test_consul_files agent/test_grpc_checks
         agent/test_consul_reads agent/test_consul_writes agent/test_kv_wait agent/test_records agent/test_balancer
         agent/test_handlers agent/test_instances agent/test_job_limits agent/test_keys agent/test_kv_faults
-        agent/test_status agent/test_many_instances
+        agent/test_status agent/test_many_instances agent/test_monitor agent/test_readers agent/test_reload_conflicts
         agent/test_metrics agent/test_secrets agent/test_blocked_outputs agent/test_completions)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})
