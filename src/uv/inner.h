@@ -29,14 +29,13 @@ struct selkie_uv_inner {
     int socket;      /* -1: none */
     int family;      /* the socket's address family */
     struct selkie_inet bound;
-    bool warns_of_free_port; /* `bind` has the port 0, and the log has not yet said what that means for a voter */
+    uint64_t free_port_check_ms; /* NEVER: the port is fixed, or the warning for voters has been logged */
     struct advertised advertised;
     struct lan_listener lan;
     uint64_t wake_at; /* when selkie_node_wake is due, or NEVER */
     struct lookups *lookups;
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */
     void (*ping_reply)(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us); /* likewise */
-    void (*election)(void *ctx, const struct selkie_node_election *election);                 /* likewise */
     struct snapshot_file snapshot;
     struct kv_storage kv;
     struct list merges; /* of selkie_uv_kv_start_merge; the first is in progress */

@@ -98,6 +98,14 @@ class FreePort(Case):
             until(lambda: member.text().count(" leads, term ") == 2, member)
         self.assertEqual([member.text().count("votes on a free port") for member in (free, fixed)], [1, 0])
 
+    def test_it_also_warns_if_it_becomes_a_voter_under_a_leader_that_it_knows(self):
+        first = self.start("m1", "election db quorum=1")
+        late = self.agents.start("--profile", "local", "--config", self.configure("m2"), bind="127.0.0.1:0", join=first)
+        until(lambda: " leads, term " in late.text(), late)
+        self.configure("m2", "election db quorum=1")
+        self.assertEqual(late.run("reload")[0], 0)
+        until(lambda: "votes on a free port" in late.text(), late)
+
 
 class Names(Case):
     def test_each_election_has_its_own_leader_and_handlers(self):
