@@ -71,6 +71,9 @@ void notices_notify(selkie_node *node, const struct selkie_notification *notific
         return;
     case SELKIE_NOTIFY_RENAME: /* a new process has no state, and a renewed identity has had its break */
         (void)drop_notice(node, member->slot);
+        if (member->state == SELKIE_DOWN) { /* no MEMBER_DOWN follows if the former identity was down too */
+            add_notice(node, member->slot);
+        }
         return;
     case SELKIE_NOTIFY_MEMBER_REMOVED:
         notices->reviewed_count = 0; /* an addition can restore the count */
