@@ -191,7 +191,7 @@ static const char *put_optional(char **buffer, const char *text) {
 
 struct agent_event agent_event_copy(const struct agent_event *event, char *buffer) {
     struct agent_event copy = *event;
-    copy.brief_member = NULL;
+    copy.shared_member = NULL;
     buffer += selkie_node_copy_member(&copy.member, &event->member, buffer, SIZE_MAX);
     copy.certified_name = put_optional(&buffer, event->certified_name);
     if (agent_event_is_about_service(event)) {
@@ -255,19 +255,26 @@ static json_t *describe_without_member(const struct agent_event *event, const ch
     return object;
 }
 
-json_t *agent_event_describe(const struct agent_event *event, const char *time) {
-    json_t *object = describe_without_member(event, time);
+static json_t *describe_event_member(const struct agent_event *event) {
     json_t *member = agent_event_has_member(event) ? view_member_with(&event->member, event->instances) : json_null();
     accusers_describe(event->accusers, member);
-    json_put(object, "member", member);
+    return member;
+}
+
+json_t *agent_event_describe(const struct agent_event *event, const char *time) {
+    struct shared_member *shared = event->shared_member;
+    if (shared != NULL && shared->full == NULL) {
+        shared->full = describe_event_member(event);
+    }
+    json_t *object = describe_without_member(event, time);
+    json_put(object, "member", shared != NULL ? json_incref(shared->full) : describe_event_member(event));
     return object;
 }
 
-/* One change can cause thousands of events about one member. So the member, which is half of the work, is formatted
- * only once, and spliced in as the last field. */
+/* The member, which is half of the work, is spliced in as the last field. */
 char *agent_event_format_briefly(const struct agent_event *event, const char *time) {
     char *unshared = NULL;
-    char **member = event->brief_member != NULL ? event->brief_member : &unshared;
+    char **member = event->shared_member != NULL ? &event->shared_member->brief : &unshared;
     if (*member == NULL) {
         *member = json_line(describe_member_briefly(&event->member));
     }

@@ -48,6 +48,13 @@ struct event_instance {
 /* Orders the instances of a member by their identity. */
 int event_instance_compare(const struct event_instance *one, const struct event_instance *other);
 
+/* One change can cause thousands of service events about one member. The first that needs a form of the member builds
+ * it here, for all of them. */
+struct shared_member {
+    json_t *full;
+    char *brief; /* JSON without `services` */
+};
+
 struct agent_event {
     const char *kind;                 /* "member-join", "service-failing", "leader", "event" or "query" */
     const char *serf_kind;            /* "member-join", "user" or "query"; NULL: Serf does not have it */
@@ -56,13 +63,12 @@ struct agent_event {
     enum selkie_node_change change;   /* of a member event */
     /* Of a member event. Other events have only member data: one change can cause a service event for each instance. */
     struct packed_instances instances;
-    struct event_instance instance; /* of that member; see agent_event_is_about_service */
-    bool is_only_record;            /* the instance is not in member data */
-    /* Shared by the service events of one change, for agent_event_format_briefly. NULL in a copy. */
-    char **brief_member;
-    const char *name;           /* of a custom event or query; otherwise NULL */
-    const char *certified_name; /* of its sender; NULL: it is not signed */
-    const void *payload;        /* any bytes, followed by a NUL */
+    struct event_instance instance;      /* of that member; see agent_event_is_about_service */
+    bool is_only_record;                 /* the instance is not in member data */
+    struct shared_member *shared_member; /* of a service event; NULL in a copy */
+    const char *name;                    /* of a custom event or query; otherwise NULL */
+    const char *certified_name;          /* of its sender; NULL: it is not signed */
+    const void *payload;                 /* any bytes, followed by a NUL */
     size_t payload_size;
     uint64_t time;  /* the Lamport time of a custom event or query */
     uint64_t query; /* the number of a query */

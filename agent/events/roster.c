@@ -185,11 +185,11 @@ static bool has_changed(const struct endpoint *before, const struct endpoint *af
 }
 
 static void deliver_endpoint(const struct roster *roster, const struct selkie_node_member *member,
-                             const struct endpoint *endpoint, bool is_gone, char **brief_member) {
+                             const struct endpoint *endpoint, bool is_gone, struct shared_member *shared_member) {
     char tags[INSTANCE_TAGS_SIZE];
     struct agent_event event = agent_event_from_service(member, &endpoint->instance, is_gone);
     event.instance.data.tags = format_labels(endpoint, tags);
-    event.brief_member = brief_member;
+    event.shared_member = shared_member;
     event.is_only_record = endpoint->source != NULL;
     roster->deliver(roster->context, &event);
 }
@@ -212,19 +212,20 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
     free(shared.items);
     SELKIE_ASSERT(old.items != NULL || old.count == 0);
     SELKIE_ASSERT(now.items != NULL || now.count == 0);
-    char *brief_member = NULL;
+    struct shared_member shared_member = {0};
     for (size_t i = 0, at = 0; i < old.count; i++) {
         if (seek_endpoint(&now, &at, &old.items[i]) == NULL) {
-            deliver_endpoint(roster, member, &old.items[i], true, &brief_member);
+            deliver_endpoint(roster, member, &old.items[i], true, &shared_member);
         }
     }
     for (size_t i = 0, at = 0; i < now.count; i++) {
         const struct endpoint *previous = seek_endpoint(&old, &at, &now.items[i]);
         if (previous == NULL || has_changed(previous, &now.items[i])) {
-            deliver_endpoint(roster, member, &now.items[i], false, &brief_member);
+            deliver_endpoint(roster, member, &now.items[i], false, &shared_member);
         }
     }
-    free(brief_member);
+    json_decref(shared_member.full);
+    free(shared_member.brief);
     free(old.items);
     free(now.items);
 }
