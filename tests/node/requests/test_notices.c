@@ -99,6 +99,47 @@ static void a_member_that_was_forgotten_gets_a_notice(void **state) {
     assert_true(gets_notice());
 }
 
+/* Injects the gossip that the returner's current identity is down. */
+static void hear_of_failure(unsigned member) {
+    const struct selkie_inet identity = *node_self(ledger_node(RETURNER));
+    const struct selkie_member down = {.struct_size = sizeof down, .identity = &identity, .state = SELKIE_DOWN};
+    selkie_node *node = call_begin(ledger_node(member));
+    assert_int_equal(call_end(node, selkie_apply_many(node->engine, &down, 1, false)), 0);
+}
+
+/* Rules: P38.16 */
+static void a_member_that_was_first_heard_of_as_down_gets_a_notice(void **state) {
+    struct selkie_member unused;
+    (void)state;
+    keeper_init(3, NULL);
+    form(NULL); /* only the newcomer will send notices */
+    ledger.network.partition = RETURNER;
+    ledger_run(SELKIE_S(30));
+    network_crash(&ledger.network, 1);
+    ledger.network.members[1].snapshot_size = 0;
+    ledger.network.options.owns_among = "";
+    network_start(&ledger.network, 1, "10.0.0.1");
+    ledger_run(SELKIE_S(5));
+    assert_false(selkie_find(ledger_node(1)->engine, &ledger.network.members[RETURNER].address, &unused));
+    hear_of_failure(1);
+    cut_off_and_return(0);
+    assert_true(gets_notice());
+}
+
+/* Rules: P38.16 */
+static void a_new_identity_that_is_down_like_the_former_gets_a_notice(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    ledger.network.partition = RETURNER;
+    ledger_run(SELKIE_S(20));
+    assert_int_equal(network_status(&ledger.network, 0, RETURNER), SELKIE_MEMBER_FAILED);
+    exchange_restart(RETURNER);
+    hear_of_failure(0); /* the engine reports only a rename */
+    cut_off_and_return(0);
+    assert_true(gets_notice());
+}
+
 /* Rules: P38.16 */
 static void a_restarted_member_gets_no_notice(void **state) {
     (void)state;
@@ -164,6 +205,8 @@ int main(void) {
         LEDGER_TEST(members_without_the_option_and_those_that_never_were_candidates_send_no_notice),
         LEDGER_TEST(a_notice_is_sent_again_when_its_channel_gives_up),
         LEDGER_TEST(a_member_that_was_forgotten_gets_a_notice),
+        LEDGER_TEST(a_member_that_was_first_heard_of_as_down_gets_a_notice),
+        LEDGER_TEST(a_new_identity_that_is_down_like_the_former_gets_a_notice),
         LEDGER_TEST(a_restarted_member_gets_no_notice),
         LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
         LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
