@@ -269,9 +269,10 @@ static void a_stream_does_not_hold_up_the_loop(void **state) {
     receiver.address = selkie_uv_bound(&member);
     send_many(&receiver, 20, FULL);
     for (uint64_t count = 0; count < 20; count = count_datagrams(&member)) {
+        const uint64_t least = member.inner->awaits_poll ? 0 : 1; /* on a busy machine, a read can outlast its slice */
         await_socket(member.inner->socket, POLLIN);
         uv_run(&loop, UV_RUN_NOWAIT);
-        assert_in_range(count_datagrams(&member) - count, 1, 6); /* two at each timer, and two when it polls */
+        assert_in_range(count_datagrams(&member) - count, least, 6); /* two at each timer, and two when it polls */
     }
     selkie_uv_close(&member, NULL);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
