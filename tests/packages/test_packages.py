@@ -41,6 +41,7 @@ def make_earlier(package, work, commit, version, settings=None):
     unit = next(tree.glob("**/selkie.service.in")).read_text()
     next(folder.glob("**/selkie.service")).write_text(re.sub(r"@\w+@", "/usr/bin", unit))
     (folder / CONF.lstrip("/")).write_text(settings or (tree / "packaging/systemd/agent.conf").read_text())
+    (folder / "DEBIAN/conffiles").write_text(f"{CONF}\n")  # up to version 0.6
     control = folder / "DEBIAN/control"
     control.write_text(re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.M))
     call("dpkg-deb", "--build", folder, package.parent / f"earlier-{version}.deb")
@@ -112,12 +113,15 @@ class Life(unittest.TestCase):
     def test_a_new_installation_waits_for_a_key(self):
         self.assertIn(CONF, self.succeed(f"dpkg -i /mnt/{self.new}").splitlines()[-1])
         self.succeed("test -d /etc/selkie/conf.d")
+        self.assertEqual(self.succeed(f"cat {CONF}"), (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text())
         self.fail_to("systemctl is-active selkie")
         self.fail_to("systemctl is-enabled selkie")
         self.fail_to("systemctl start selkie")
         self.debian.until("journalctl -u selkie", f"selkie keygen >{_debian.KEY}")
         self.succeed(f"selkie keygen >{_debian.KEY}")
         self.debian.until("selkie members", "self")  # systemd had gone on trying
+        self.succeed(f"echo 'tag zone=a' >>{CONF} && dpkg -r selkie && dpkg -i /mnt/{self.new} && grep ^tag {CONF}")
+        self.succeed("dpkg -P selkie && test ! -e /etc/selkie")
 
     def test_an_upgrade_keeps_settings_key_and_snapshot(self):
         self.succeed(f"dpkg -i /mnt/{self.old}")
@@ -129,7 +133,7 @@ class Life(unittest.TestCase):
         kept = f"sha256sum {_debian.KEY} {CONF}; stat -c '%U %a' {_debian.KEY}"
         before, process = self.succeed(kept), self.succeed("systemctl show -p MainPID selkie")
 
-        self.succeed(f"dpkg --force-confold -i /mnt/{self.new}")
+        self.succeed(f"dpkg -i /mnt/{self.new} </dev/null")
         self.assertEqual(self.succeed(kept), before)
         self.assertNotEqual(self.succeed("systemctl show -p MainPID selkie"), process)
         self.assertIn("role=db zone=a", self.succeed("selkie members"))
@@ -182,6 +186,8 @@ class Cluster(unittest.TestCase):
         for machine in machines:
             self.assertEqual(machine.succeed(keys), "60\n")
             self.assertEqual(machine.succeed("selkie kv get host3/20").strip(), "20")
+        rollback = machines[2].succeed(f"dpkg -i /mnt/{self.previous} </dev/null && grep ^tag {CONF}")
+        self.assertNotIn("Configuration file", rollback)
 
     def upgrade_leaders(self, use_recipe):
         machines = self.boot()
