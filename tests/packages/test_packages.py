@@ -122,6 +122,7 @@ class Life(unittest.TestCase):
         self.debian.until("selkie members", "self")  # systemd had gone on trying
         self.succeed(f"echo 'tag zone=a' >>{CONF} && dpkg -r selkie && dpkg -i /mnt/{self.new} && grep ^tag {CONF}")
         self.succeed("dpkg -P selkie && test ! -e /etc/selkie")
+        self.succeed(f"mkdir /etc/selkie && ln -s /mounted/later {CONF} && dpkg -i /mnt/{self.new} && test -L {CONF}")
 
     def test_an_upgrade_keeps_settings_key_and_snapshot(self):
         self.succeed(f"dpkg -i /mnt/{self.old}")
