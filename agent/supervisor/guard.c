@@ -129,8 +129,14 @@ static void serve_wrapper(const struct guard *guard) {
 
 /* ---- In the guard, after the wrapper has died ---- */
 
+/* A zombie of another user refuses signals too, and process 1 of a container may never reap it. */
+static bool is_zombie(pid_t process) {
+    struct process_info info;
+    return process_table_is_ours() && process_table_find(process, &info) && info.is_zombie;
+}
+
 static bool is_unkillable(pid_t process) {
-    return kill(process, SIGKILL) != 0 && errno == EPERM;
+    return kill(process, SIGKILL) != 0 && errno == EPERM && !is_zombie(process);
 }
 
 /* Children die first: while their parent is stopped, no other process can get their IDs. */

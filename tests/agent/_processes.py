@@ -3,6 +3,7 @@
 The rows are the tests of `Command`, `Wrapper` and `Service`. The columns are the classes at the end."""
 
 import contextlib
+import ctypes
 import itertools
 import os
 import pathlib
@@ -37,6 +38,14 @@ NOT_FORWARDED = {getattr(signal, f"SIG{name}") for name in "KILL STOP CHLD SEGV 
 QUEUED, MARKER = signal.SIGRTMIN + 1, signal.SIGRTMIN + 2  # a duplicate of a real-time signal cannot go unnoticed
 AS_NOBODY = "setpriv --reuid 65534"
 NOBODY_SLEEPER = f"exec {AS_NOBODY} sh -c 'echo $$; exec sleep 1000' >>log"
+# Its first thread exits, so it looks like a zombie while the second runs.
+NOBODY_THREAD = f"""exec {AS_NOBODY} {sys.executable} -Sc '
+import ctypes, os, threading, time
+threading.Thread(target=time.sleep, args=(1000,)).start()
+print(os.getpid(), flush=True)
+ctypes.CDLL(None).pthread_exit(None)
+' >>log"""
+PR_SET_CHILD_SUBREAPER = 36
 CONTAINER = ("unshare", "--pid", "--fork", "--kill-child", "--mount", "--mount-proc")
 NUMBERS = itertools.count()
 
@@ -101,7 +110,7 @@ class Command:
 
     def require(self, *words):
         if subprocess.run([*words, "true"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
-            self.skipTest("it needs root")
+            self.skipTest(f"no right to run {words[0]} like this")
 
     def script(self, text, first_line="#!/bin/sh\n"):
         path = self.folder / f"script{next(NUMBERS)}"
@@ -133,7 +142,8 @@ class Command:
     def selkie_processes(self):
         """The parent, and its children that run the same program."""
         family = [self.parent.pid, *children_of(self.parent.pid)]
-        return [pid for pid in family if os.path.samefile(f"/proc/{pid}/exe", self.program)]
+        readable = [pid for pid in family if os.path.exists(f"/proc/{pid}/exe")]  # other users need CAP_SYS_PTRACE
+        return [pid for pid in readable if os.path.samefile(f"/proc/{pid}/exe", self.program)]
 
     def signal_settings(self, *, directly=False):
         """The signals that a command ignores and blocks, if its caller ignores and blocks some."""
@@ -453,12 +463,23 @@ class Job(Wrapper, unittest.TestCase):
         until_gone(descendant)
         self.assertIsNone(until_state(self.agent, self.name, "lost", failing=True)["last"]["exit_status"])
 
+    def keep_orphans_as_zombies(self):
+        """Like a process 1 of a container that reaps nothing."""
+        prctl = ctypes.CDLL(None).prctl
+        self.assertEqual(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0)
+        self.addCleanup(prctl, PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
+
     def test_a_process_that_cannot_be_killed_still_counts_as_running(self):
         without_kill = ("setpriv", "--bounding-set", "-kill")
-        self.require(*without_kill, *AS_NOBODY.split())
-        descendants = [] if _selkie.PORTABLE else [f"({NOBODY_SLEEPER}); true"]  # only Linux finds them
-        for text in (NOBODY_SLEEPER, *descendants):
+        self.require(*without_kill, *AS_NOBODY.split(), "sh", "-c", f"{sys.executable} -Sc pass")
+        texts = [NOBODY_SLEEPER]
+        if not _selkie.PORTABLE:  # only Linux finds descendants and zombies
+            self.keep_orphans_as_zombies()
+            texts += [f"({NOBODY_SLEEPER}); true", NOBODY_THREAD]
+        for text in texts:
             survivor = self.start(text, before=without_kill)
+            if text == NOBODY_THREAD:
+                until(lambda: process_state(survivor) == "Z")
             self.parent.kill()
             self.assertEqual(self.agent.run("run", "--one", self.name, "--no-overlap", "echo", "x")[:2], (1, ""))
             os.kill(survivor, signal.SIGKILL)

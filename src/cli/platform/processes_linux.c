@@ -70,9 +70,21 @@ bool process_table_is_ours(void) {
     return readlink("/proc/self", self, sizeof self - 1) > 0 && strtol(self, NULL, 10) == getpid();
 }
 
+/* The fields of /proc/PID/stat, numbered as in proc(5). */
+enum stat_field { STAT_NAME = 2, STAT_PARENT = 4, STAT_THREADS = 20 };
+
+/* Returns 0 if the field is missing. */
+static long stat_number(const char *name_end, enum stat_field field) {
+    const char *at = name_end;
+    for (int passed = STAT_NAME; passed < (int)field && at != NULL; passed++) {
+        at = strchr(at + 1, ' ');
+    }
+    return at != NULL ? strtol(at, NULL, 10) : 0;
+}
+
 /* The format is "PID (NAME) STATE PARENT ...", and the name can contain any character. */
 bool process_table_find(pid_t process, struct process_info *info) {
-    enum { STAT_SIZE = 128 }; /* enough for the fields up to the parent */
+    enum { STAT_SIZE = 512 }; /* enough for the fields up to the threads */
     char path[sizeof "/proc/-2147483648/stat"], text[STAT_SIZE];
     snprintf(path, sizeof path, "/proc/%d/stat", (int)process);
     FILE *file = fopen(path, "r");
@@ -86,9 +98,11 @@ bool process_table_find(pid_t process, struct process_info *info) {
         return false;
     }
     const char state = name_end[2];
-    *info = (struct process_info){.parent = (pid_t)strtol(name_end + 3, NULL, 10),
+    /* A process also has the state Z if only its first thread has exited. */
+    const bool is_zombie = state == 'Z' && stat_number(name_end, STAT_THREADS) <= 1;
+    *info = (struct process_info){.parent = (pid_t)stat_number(name_end, STAT_PARENT),
                                   .is_stopped = state == 'T' || state == 't',
-                                  .is_zombie = state == 'Z'};
+                                  .is_zombie = is_zombie};
     return true;
 }
 
