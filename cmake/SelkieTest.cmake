@@ -86,6 +86,8 @@ function(selkie_register name)
         "SELKIE_SOURCE_DIR=${PROJECT_SOURCE_DIR}"
         "SELKIE_BUILD_DIR=${PROJECT_BINARY_DIR}"
         "SELKIE_CC=${CMAKE_C_COMPILER}"
+        "LC_ALL=C.UTF-8" # tests read the messages of other programs
+        "LANGUAGE="
         "PYTHONDONTWRITEBYTECODE=1")
     set_tests_properties(${name} PROPERTIES
         LABELS "${labels}" TIMEOUT ${timeout} COST ${timeout} ENVIRONMENT "${environment}"

@@ -38,6 +38,8 @@ class Browser:
         program = shutil.which(os.environ.get("SELKIE_BROWSER", default))
         if program is None:
             raise unittest.SkipTest("chromium is not installed, and SELKIE_BROWSER names no other program")
+        if os.geteuid() != 0 and subprocess.run(["unshare", "--map-root-user", "true"], capture_output=True).returncode:
+            raise unittest.SkipTest("Chromium's sandbox needs user namespaces")
         self.directory = tempfile.mkdtemp(prefix="selkie-browser-")
         for_browser, self.commands = os.pipe()
         self.answers, from_browser = os.pipe()

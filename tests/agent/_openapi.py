@@ -11,7 +11,7 @@ try:
     import jsonschema
     import yaml
 
-    META_SCHEMA = json.loads(pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.json").read_text())
+    META_SCHEMA = yaml.safe_load(pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.yaml").read_text())
 except (ImportError, FileNotFoundError) as error:
     print(f"skipped: OpenAPI: {error} (Debian: python3-jsonschema python3-yaml openapi-specification)")
     sys.exit(77)

@@ -99,7 +99,7 @@ class Refusals(unittest.TestCase):
             code, out, err = _selkie.run(command, "--socket", "/nonexistent/a.sock")
             self.assertEqual((code, out), (4, ""))
             self.assertIn("start one with `selkie agent --socket /nonexistent/a.sock`", err)
-        self.assertIn("/etc/passwd is not the socket of an agent", _selkie.run("info", "--socket", "/etc/passwd")[2])
+        self.assertIn("/dev/null is not the socket of an agent", _selkie.run("info", "--socket", "/dev/null")[2])
 
     def test_on_a_machine_with_the_unit_commands_advise_to_start_the_unit(self):
         if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:

@@ -9,6 +9,7 @@ import unittest
 
 import _dns
 import _dns_case
+import _loopback
 from _agents import _selkie, until
 from _dns_case import WEB, response
 
@@ -121,7 +122,7 @@ class Dns(_dns_case.Case):
         port = self.start(*WEB, at=":0")[1].rpartition(":")[2]
         self.assertEqual(_dns.ask(f"127.0.0.1:{port}", "web.service.selkie"), ("NOERROR", 1))
         self.assertEqual(_dns.ask(f"127.0.0.5:{port}", "web.service.selkie"), ("NOERROR", 1))
-        if socket.has_ipv6:
+        if _loopback.has_ipv6():
             self.assertEqual(_dns.ask(f"[::1]:{port}", "web.service.selkie"), ("NOERROR", 1))
 
     def test_tcp_queries_can_be_fragmented(self):

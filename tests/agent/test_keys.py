@@ -1,6 +1,5 @@
 """Changing the key of a running cluster."""
 
-import os
 import shutil
 import signal
 import subprocess
@@ -225,13 +224,8 @@ class Keys(unittest.TestCase):
         self.assertIn("--key takes a file", _selkie.run("agent", "--key", "5d1f")[2])
 
     def test_a_file_that_cannot_be_written_is_named(self):
-        if os.geteuid() == 0:
-            self.all[1].file.unlink()
-            self.all[1].file.mkdir()
-        else:
-            self.all[1].file.chmod(0o400)
-            self.all[1].file.parent.chmod(0o500)
-            self.addCleanup(self.all[1].file.parent.chmod, 0o700)
+        self.all[1].file.unlink()
+        self.all[1].file.mkdir()
         code, out, err = self.keys("install", self.new_key("new.key"))
         self.assertEqual(code, 1)
         self.assertIn(f"b: {self.all[1].file}", err)

@@ -17,6 +17,15 @@ _lock = threading.Lock()
 _unused_ports = []
 
 
+def has_ipv6():
+    try:
+        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as udp:
+            udp.bind(("::1", 0))
+        return True
+    except OSError:
+        return False
+
+
 def free_port():
     return next(PORTS)
 

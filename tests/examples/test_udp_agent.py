@@ -2,26 +2,16 @@
 
 import os
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 import unittest
 
-from _loopback import free_address, member_address, udp_socket
+from _loopback import free_address, has_ipv6, member_address, udp_socket
 from _udp_agents import Agents, program_in
 
 PROGRAM = program_in(os.environ["SELKIE_BUILD_DIR"])
 SECONDS = 60  # far more than anything here takes
-
-
-def has_ipv6():
-    try:
-        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as udp:
-            udp.bind(("::1", 0))
-        return True
-    except OSError:
-        return False
 
 
 def place_of(address):

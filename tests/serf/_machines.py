@@ -17,7 +17,7 @@ ETC = "alternatives group ld.so.cache ld.so.conf nsswitch.conf passwd"  # what p
 START = f"""set -e
 hostname "$1"
 mkdir /run/etc /run/bin
-for file in {ETC}; do cp -a "/etc/$file" /run/etc; done
+for file in {ETC}; do cp -RP "/etc/$file" /run/etc; done
 printf '127.0.0.1 localhost\\n%s\\n' "$2" >/run/etc/hosts
 cp "$3" /run/bin/systemctl
 mount --bind /run/etc /etc
