@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* All nodes have the same key. It protects nothing, but encryption costs what it costs. */
-static const unsigned char key[SELKIE_KEY_SIZE] = "selkie sim: this is not a secret";
+static const unsigned char key[SELKIE_KEY_SIZE + 1] = "selkie sim: this is not a secret";
 
 struct node_member {
     struct nodes *nodes;

@@ -137,7 +137,7 @@ static void bytes_that_do_not_fit_are_neither_written_nor_read(void **state) {
     assert_false(selkie_put(&writer, "four", 4));
     assert_int_equal(room[0], 0);
 
-    char text[4] = "....";
+    char text[] = "....";
     struct selkie_reader reader = {(const unsigned char *)"abc", 3, false};
     assert_false(selkie_get(&reader, text, 4));
     assert_memory_equal(text, "....", 4);
