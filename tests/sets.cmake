@@ -28,7 +28,7 @@ selkie_test_set(test 600 release/install/make)
 selkie_test_set(platforms 1800 release/platforms/.*)
 selkie_test_set(docs 3600 release/site/.*)
 selkie_test_set(install 1800 release/install/.* release/python/slow_.* release/shape/amalgamation
-    release/dependencies/test_llhttp)
+    release/dependencies/test_llhttp release/dependencies/test_new_compiler)
 selkie_test_set(fuzz 1800 release/fuzz/coverage clang/fuzz/smoke_.*)
 selkie_test_set(swarm 1800 release/.*swarm/more_seeds.* release/model/.*)
 set(large agent/slow_recipes_authority agent/slow_recipes_machines

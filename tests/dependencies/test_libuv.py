@@ -3,9 +3,9 @@ their headers and libraries."""
 
 import os
 import re
-import shutil
 import unittest
 
+import _conda
 import _selkie
 from _command import call
 
@@ -15,11 +15,8 @@ VERSIONS = re.search(r"with libuv ([\d.]+) and ([\d.]+\d)", (_selkie.SOURCE / "d
 
 class Libuv(unittest.TestCase):
     def check(self, version):
-        if not shutil.which("micromamba"):
-            self.skipTest("there is no micromamba")
         prefix, build = DIRECTORY / version, DIRECTORY / "build"
-        if not prefix.exists():
-            call("micromamba", "create", "-qyp", prefix, "--override-channels", "-c", "conda-forge", f"libuv={version}")
+        _conda.install(prefix, f"libuv={version}")
         (build / "CMakeCache.txt").unlink(missing_ok=True)
         options = ["-DSELKIE_REQUIRE_ALL=OFF", "-DSELKIE_BUILD_AGENT=OFF", f"-DCMAKE_PREFIX_PATH={prefix}"]
         call("cmake", "--preset", "release", "-B", build, *options, cwd=_selkie.SOURCE)
