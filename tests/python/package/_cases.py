@@ -5,10 +5,12 @@ import contextlib
 import faulthandler
 import itertools
 import logging
+import os
 import pathlib
 import sys
 import time
 import unittest
+import warnings
 
 import selkie
 
@@ -30,6 +32,13 @@ def address_of(cluster):
 
 def key_of(owner, sender):
     return next(key for key in map(str, itertools.count()) if sender.owners(key) == [address_of(owner)])
+
+
+def fork():
+    """Since Python 3.12, os.fork warns in a process with threads, and every running member has one."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)
+        return os.fork()
 
 
 def wait_until(condition):

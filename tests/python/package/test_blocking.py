@@ -8,11 +8,10 @@ import subprocess
 import sys
 import threading
 import unittest
-import warnings
 from unittest import mock
 
 import selkie
-from _cases import OPTIONS, SECONDS, address_of, key_of, main, wait_until
+from _cases import OPTIONS, SECONDS, address_of, fork, key_of, main, wait_until
 
 
 class Case(unittest.TestCase):
@@ -347,9 +346,7 @@ class Processes(Case):
     def test_a_child_gets_errors_and_does_not_keep_the_port(self):
         cluster = self.start()
         address, (ours, theirs) = address_of(cluster), socket.socketpair()
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # about fork with threads
-            child = os.fork()
+        child = fork()
         if child == 0:
             try:
                 ours.close()

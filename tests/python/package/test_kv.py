@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 import selkie
-from _cases import OPTIONS, SECONDS, Case, address_of, main, until, wait_until
+from _cases import OPTIONS, SECONDS, Case, address_of, fork, main, until, wait_until
 
 Code = selkie.ErrorCode
 
@@ -311,7 +311,7 @@ class BlockingStore(unittest.TestCase):
         kv["key"] = "value"
         watch = kv.watch()
         next(watch)
-        child = os.fork()
+        child = fork()
         if child == 0:
             try:
                 for call in (kv.synced, kv.wait, kv.copy, watch.__next__, lambda: kv.set("key", "")):
