@@ -14,6 +14,7 @@ import sysconfig
 
 from setuptools import setup  # type: ignore[import]
 from setuptools.command.build_ext import build_ext  # type: ignore[import]
+from setuptools.command.build_py import build_py  # type: ignore[import]
 
 TREE = pathlib.Path(__file__).resolve().parent
 HEADER = TREE / "include" / "selkie" / "basics.h"
@@ -60,9 +61,24 @@ class BuildWithLibrary(build_ext):
         super().run()
 
 
+class BuildOnlyWithExtension(build_py):
+    def run(self) -> None:
+        # Without the hook of cffi, setuptools ignores cffi_modules, and would build a package that cannot be imported.
+        if not self.distribution.ext_modules:
+            sys.exit("selkie: setuptools cannot find cffi: install it for this Python (Debian: python3-cffi)")
+        super().run()
+
+
+def wheel_options() -> dict[str, str]:
+    if sysconfig.get_config_var("Py_GIL_DISABLED"):
+        return {}  # free-threaded Python does not have the stable ABI of 3.9
+    return {"py_limited_api": "cp39"}  # one wheel for all versions of Python from 3.9
+
+
 setup(
     version=version(),
-    cmdclass={"build_ext": BuildWithLibrary},
+    license="MIT",
+    cmdclass={"build_ext": BuildWithLibrary, "build_py": BuildOnlyWithExtension},
     cffi_modules=["python/native.py:ffi"],
-    options={"bdist_wheel": {"py_limited_api": "cp39"}},  # one wheel for all versions of Python from 3.9
+    options={"bdist_wheel": wheel_options()},
 )

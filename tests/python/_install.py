@@ -1,6 +1,9 @@
 """Installs the Python package into virtual environments, with Debian's build tools and without a network."""
 
+import concurrent.futures
+import glob
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -9,6 +12,7 @@ import unittest
 
 SOURCE = os.environ["SELKIE_SOURCE_DIR"]
 EXAMPLES = os.path.join(SOURCE, "examples", "python")
+PACKAGE_TESTS = "python/package/test_*.py"
 NEEDED = "cffi setuptools wheel pip"
 OFFLINE = ("--no-index", "--no-build-isolation", "--no-cache-dir")
 BUILT_FROM = "pyproject.toml setup.py MANIFEST.in LICENSE CMakeLists.txt cmake include src python".split()
@@ -61,11 +65,38 @@ def copy_tree():
     return tree
 
 
+def commit(tree):
+    """Makes the tree a Git repository, and returns its URL for pip."""
+    if not shutil.which("git"):
+        raise unittest.SkipTest("git is not installed")
+    git = ("git", "-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false")
+    for command in (["init"], ["add", "."], ["commit", "-m", "all"]):
+        run(*git, *command, cwd=tree)
+    return f"git+file://{tree}"
+
+
 def install(builder, what, env=FROM_SOURCE):
     """Returns the interpreter of a new virtual environment with the package. It uses the pip of the system."""
     directory = make_directory()
     run(builder, "-m", "venv", "--system-site-packages", "--without-pip", directory)
     python = f"{directory}/bin/python3"
-    run(python, "-m", "pip", "install", *OFFLINE, what, cwd=directory, env=env)
+    output = run(python, "-m", "pip", "install", "--verbose", *OFFLINE, what, cwd=directory, env=env)
+    if re.search(r"DeprecationWarning|DEPRECATION", output):
+        raise AssertionError(f"the build uses something that is deprecated:\n{output}")
     run(python, "-c", "import selkie", cwd=directory)
     return python
+
+
+def start_programs(python, pattern):
+    """Starts the test programs that match a pattern below tests/. Returns the future output of each program."""
+    programs = glob.glob(f"{SOURCE}/tests/{pattern}")
+    assert programs, pattern
+    pool = concurrent.futures.ThreadPoolExecutor(len(programs))  # they mostly wait
+    unittest.addModuleCleanup(pool.shutdown)
+    return {program: pool.submit(run, python, "-X", "dev", program) for program in sorted(programs)}
+
+
+def assert_programs_pass(case, runs):
+    for program, output in runs.items():
+        with case.subTest(program=program):
+            case.assertNotRegex(output.result(), r"Traceback|Warning: |never retrieved")

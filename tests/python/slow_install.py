@@ -19,6 +19,16 @@ with server, selkie.BlockingCluster(server.members[0].address, **options) as cli
     print(client.request(server.members[0].address, "shout", "hey", timeout=60))
 """
 
+# setuptools finds the hook in the metadata of the installed distributions.
+BUILD_WITHOUT_CFFI = """
+import importlib.machinery, sys
+finder = importlib.machinery.PathFinder
+find = finder.find_distributions
+finder.find_distributions = lambda *context: (found for found in find(*context) if found.metadata["Name"] != "cffi")
+import setuptools.build_meta
+setuptools.build_meta.build_wheel(sys.argv[1])
+"""
+
 
 class Install(unittest.TestCase):
     def setUp(self):
@@ -48,12 +58,13 @@ class Install(unittest.TestCase):
         (sdist,) = glob.glob(f"{self.output}/selkie?cluster-*.tar.gz")
         self.must_run_a_cluster(_install.install(self.builder, sdist))
 
-    @unittest.skipUnless(shutil.which("git"), "git is not installed")
     def test_a_git_url_needs_no_subdirectory(self):
-        git = ("git", "-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false")
-        for command in (["init"], ["add", "."], ["commit", "-m", "all"]):
-            run(*git, *command, cwd=self.tree)
-        self.must_run_a_cluster(_install.install(self.builder, f"git+file://{self.tree}", PREBUILT))
+        self.must_run_a_cluster(_install.install(self.builder, _install.commit(self.tree), PREBUILT))
+
+    def test_without_the_hook_of_cffi_the_build_fails_and_says_why(self):
+        with self.assertRaisesRegex(AssertionError, "selkie: setuptools cannot find cffi"):
+            run(self.builder, "-c", BUILD_WITHOUT_CFFI, self.output, cwd=self.tree, env=PREBUILT)
+        self.assertEqual(glob.glob(f"{self.output}/*.whl"), [])
 
 
 if __name__ == "__main__":

@@ -1,7 +1,5 @@
 """The Python package, with the library of this build: its test programs, those of earlier releases, and the cache."""
 
-import concurrent.futures
-import glob
 import os
 import pathlib
 import subprocess
@@ -20,18 +18,13 @@ import test_cache
 def setUpModule():
     global python, runs
     python = _install.install(_install.find_python(), _install.copy_tree(), _install.PREBUILT)
-    programs = [*glob.glob(f"{SOURCE}/tests/python/package/test_*.py"), *glob.glob(f"{SOURCE}/tests/api/*/python/*.py")]
-    pool = concurrent.futures.ThreadPoolExecutor(len(programs))  # they mostly wait
-    unittest.addModuleCleanup(pool.shutdown)
-    runs = {program: pool.submit(_install.run, python, "-X", "dev", program) for program in sorted(programs)}
+    runs = _install.start_programs(python, _install.PACKAGE_TESTS)
+    runs |= _install.start_programs(python, "api/*/python/*.py")
 
 
 class Package(unittest.TestCase):
     def test_the_programs_pass_without_warnings(self):
-        self.assertTrue(any("/api/" in program for program in runs) and any("/package/" in program for program in runs))
-        for program, run in runs.items():
-            with self.subTest(program=program):
-                self.assertNotRegex(run.result(), r"Traceback|Warning: |never retrieved")
+        _install.assert_programs_pass(self, runs)
 
 
 class Presence(unittest.TestCase):
