@@ -1,4 +1,4 @@
-"""scripts/setup with the real apt-get, on a state and locks of its own."""
+"""scripts/setup with the real apt-get, on a state and locks of its own, and with an archive that the test makes up."""
 
 import fcntl
 import os
@@ -9,8 +9,9 @@ import tempfile
 import unittest
 
 import _selkie
+from _command import call
 
-TOOLS = "apt-get cat dirname env mktemp rm sed sleep sort tr".split()  # no python3, so that setup installs it
+TOOLS = "apt-get cat dirname env grep mktemp rm sed sleep sort tr".split()  # no python3, so that setup installs it
 LOCKS = "lists/lock", "dpkg/lock-frontend", "cache/archives/lock"  # in the order in which apt takes them
 INSTALLED = "Package: python3\nStatus: install ok installed\nArchitecture: all\nVersion: 3\n"  # so dpkg never runs
 
@@ -57,6 +58,39 @@ class Apt(unittest.TestCase):
         self.assertNotEqual(setup.wait(), 0)
         self.assertIn("Unable to locate package python3", output)
         self.assertNotIn("waiting", output)
+
+
+class Archive(unittest.TestCase):
+    """The tools are this machine's without zsh. The apt programs only say what they were asked."""
+
+    def setUp(self):
+        self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(_selkie.SOURCE / "scripts", self.tree / "scripts")
+        self.tools = self.tree / "bin"
+        self.tools.mkdir()
+        for name, text in ("id", "echo 0"), ("apt-get", 'echo apt-get "$@"'), ("apt-cache", "cat archive"):
+            (self.tools / name).write_text(f"#!/bin/sh\n{text}\n")
+            (self.tools / name).chmod(0o755)
+        for directory in filter(os.path.isdir, os.get_exec_path()):
+            for tool in pathlib.Path(directory).iterdir():
+                if tool.name != "zsh" and not os.path.lexists(self.tools / tool.name):
+                    (self.tools / tool.name).symlink_to(tool)
+
+    def set_up_tests(self, *archive):
+        rows = (f"{name:>10} | 1 | http://example.org stable/main amd64 Packages\n" for name in archive)
+        (self.tree / "archive").write_text("".join(rows))
+        return call(self.tree / "scripts/setup", "test", env={**os.environ, "PATH": str(self.tools)})
+
+    def test_the_cost_and_the_packages_come_before_apt(self):
+        before, _, after = self.set_up_tests("make", "zsh").partition("apt-get")
+        self.assertRegex(before, r"(?s)minutes on two cores.* GB.*packages.* zsh")
+        self.assertRegex(after, "apt-get install .* zsh")
+
+    def test_a_package_that_the_archive_lacks_is_no_reason_to_call_apt(self):
+        self.assertNotIn("apt-get", self.set_up_tests("make"))
+
+    def test_without_lists_apt_fetches_them(self):
+        self.assertIn("apt-get update", self.set_up_tests())
 
 
 if __name__ == "__main__":
