@@ -6,7 +6,7 @@
 #   make demo         watch five agents on this machine find, lose and find each other again
 #   make check-FOLDER the tests of tests/FOLDER alone, with sanitizers: check-engine, check-agent, ...
 #   make check        the tests that find most, with sanitizers: a few minutes
-#   make test         the tests that have to pass before a merge: less than 10 minutes on 2 cores
+#   make test         the tests that have to pass before a merge
 #   make slow         upgrades, platforms, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
 #   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
@@ -42,15 +42,15 @@ all:
 	@scripts/build default --target product -j $(JOBS)
 
 lab:
-	@scripts/build default -j $(JOBS)
+	@$(AS_OWNER) scripts/build default -j $(JOBS)
 
 demo:
 	@scripts/setup demo
-	@scripts/build default --target product -j $(JOBS)
+	@scripts/build --no-notes default --target product -j $(JOBS)
 	@build/default/selkie demo
 
 check test:
-	@scripts/setup test
+	@scripts/setup $@
 	@JOBS=$(JOBS) scripts/test $(TEST_ARGS) $@ $(PHASES)
 
 check-%:
@@ -60,7 +60,7 @@ check-%:
 
 slow:
 	@scripts/setup slow
-	@JOBS=$(JOBS) scripts/test slow $(PHASES)
+	@JOBS=$(JOBS) SELKIE_WERROR=ON scripts/test slow $(PHASES)
 
 deployment:
 	@scripts/setup deployment
@@ -129,6 +129,7 @@ amalgamation:
 
 install uninstall: export PREFIX := $(PREFIX)
 
+install: AS_OWNER := scripts/as-owner
 install: lab
 	@scripts/install
 

@@ -28,7 +28,7 @@ jobs:
           - image: "debian:12"
             run: .ci/run
           - image: "ubuntu:24.04" # its linters are newer, and find other things
-            run: CI= make test # it does not package every program that the tests use, so skips are allowed
+            run: CI= SELKIE_WERROR=ON make test # it lacks some programs that the tests use, so skips are allowed
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4

@@ -1,0 +1,98 @@
+"""scripts/build, scripts/install and the Makefile, on a project of two files with the real presets."""
+
+import os
+import pathlib
+import pty
+import shutil
+import stat
+import subprocess
+import tempfile
+import unittest
+
+import _selkie
+from _command import call
+
+PROJECT = """cmake_minimum_required(VERSION 3.20)
+project(small C)
+message(STATUS "selkie: skipping a part")
+option(SELKIE_WERROR "" OFF)
+add_compile_options(-Wall $<$<BOOL:${SELKIE_WERROR}>:-Werror>)
+add_library(first STATIC first.c)
+add_library(selkie SHARED second.c)
+add_dependencies(selkie first)
+set_target_properties(selkie PROPERTIES C_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/gate")
+install(TARGETS selkie DESTINATION lib/deep)
+"""
+GATE = '#!/bin/sh\nwhile [ -e "$(dirname "$0")/closed" ]; do sleep 0.05; done\nexec "$@"\n'
+NOBODY = 65534
+ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/bin", "TERM": "xterm"}
+
+
+class Build(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.tree = self.folder / "tree"
+        shutil.copytree(_selkie.SOURCE / "scripts", self.tree / "scripts")
+        for name in "Makefile", "CMakePresets.json":
+            shutil.copy(_selkie.SOURCE / name, self.tree)
+        (self.tree / "CMakeLists.txt").write_text(PROJECT)
+        (self.tree / "first.c").write_text("void first(void) { int unused; }\n")
+        (self.tree / "second.c").write_text("void second(void) {}\n")
+        (self.tree / "gate").write_text(GATE)
+        (self.tree / "gate").chmod(0o755)
+
+    def run_in_tree(self, *command, **variables):
+        return call(*command, cwd=self.tree, env=ENVIRONMENT | variables, umask=0o077)
+
+    def test_a_warning_is_an_error_only_in_ci_and_on_request(self):
+        output = self.run_in_tree("scripts/build", "release")
+        self.assertIn("the compiler has warned", output)
+        self.assertIn("selkie: skipping a part", output)
+        for variable in "CI", "SELKIE_WERROR":
+            self.run_in_tree("cmake", "-DSELKIE_WERROR=OFF", "build/release")
+            with self.assertRaisesRegex(AssertionError, "Werror=unused-variable"):
+                self.run_in_tree("scripts/build", "release", **{variable: "1"})
+        self.assertIn("SELKIE_WERROR=ON", self.run_in_tree("make", "-n", "slow"))
+
+    def test_a_terminal_shows_the_log_and_then_one_line_with_the_steps(self):
+        for preset, steps in ("default", b"2 of 2"), ("release", b" of 4"):
+            (self.tree / "closed").touch()
+            reader, writer = pty.openpty()
+            self.addCleanup(os.close, reader)
+            command = ["scripts/build", "--no-notes", preset]
+            with subprocess.Popen(command, cwd=self.tree, env=ENVIRONMENT, stdout=writer) as build:
+                os.close(writer)
+                screen = b""
+                try:
+                    while steps not in screen:
+                        screen += os.read(reader, 4096)
+                finally:
+                    (self.tree / "closed").unlink()
+            screen += os.read(reader, 4096)
+            self.assertEqual(build.returncode, 0)
+            first, *rest = screen.decode().split("\r\n")
+            self.assertEqual(first, f"selkie: building {preset}; the log is build/{preset}.log")
+            self.assertEqual(len(rest), 1, rest)
+
+    def test_others_can_enter_an_installation_whatever_the_umask(self):
+        prefix = self.folder / "prefix"
+        self.run_in_tree("make", "install", f"PREFIX={prefix}")
+        closed = [path for path in (prefix, *prefix.rglob("*")) if not path.stat().st_mode & stat.S_IROTH]
+        self.assertEqual(closed, [])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can install from another user's tree")
+    def test_root_installs_without_taking_the_tree_from_its_owner(self):
+        call("chown", "-R", f"{NOBODY}:{NOBODY}", self.folder)
+        self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
+        self.assertEqual([path for path in self.tree.rglob("*") if path.lstat().st_uid != NOBODY], [])
+        self.assertEqual((self.folder / "prefix/lib/deep/libselkie.so").stat().st_uid, 0)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can install from another user's tree")
+    def test_root_builds_if_the_owner_cannot_reach_the_tree(self):
+        call("chown", "-R", f"{NOBODY}:{NOBODY}", self.tree)
+        self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
+        self.assertTrue((self.folder / "prefix/lib/deep/libselkie.so").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
