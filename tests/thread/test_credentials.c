@@ -68,6 +68,23 @@ static void assert_next_revocation(selkie_thread *thread, const char *name) {
     selkie_thread_notification_free(item);
 }
 
+/* In either order: the node waits only briefly for the disk before it reports a revocation. */
+static void await_revocation_and_log(selkie_thread *thread, const char *name, const char *text) {
+    bool is_revoked = false, is_logged = false;
+    while (!is_revoked || !is_logged) {
+        struct selkie_thread_notification *item = selkie_thread_wait(thread, DEADLINE);
+        assert_non_null(item);
+        if (item->kind == SELKIE_THREAD_NOTIFY_REVOKED) {
+            assert_false(is_revoked);
+            assert_string_equal(item->revocation->line, authority_revocation(1, name, 11));
+            is_revoked = true;
+        } else if (item->kind == SELKIE_THREAD_NOTIFY_LOG && strstr(item->text, text) != NULL) {
+            is_logged = true;
+        }
+        selkie_thread_notification_free(item);
+    }
+}
+
 static void revoke_name(selkie_thread *thread, const char *name) {
     assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, name, 11)), 0);
     assert_next_revocation(thread, name);
@@ -266,8 +283,7 @@ static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void
     selkie_thread *thread = start_with(&options);
     assert_int_equal(mkdir(revocations_file, 0700), 0);
     assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, "web-1", 11)), 0);
-    await_log(thread, "cannot write the revocations to");
-    assert_next_revocation(thread, "web-1");
+    await_revocation_and_log(thread, "web-1", "cannot write the revocations to");
     revoke_name(thread, "web-2");
     assert_int_equal(rmdir(revocations_file), 0);
     await_log(thread, "the revocations are written");
