@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,31 +41,43 @@ bool systemd_has_unit(void) {
     return false;
 }
 
-/* An agent that a handler starts inherits the directory: the link must keep pointing to the service's agent. */
-void systemd_link_socket(const char *path) {
-    char usual[PATH_MAX];
-    if (path[0] == '/' && systemd_path(usual, sizeof usual, "RUNTIME_DIRECTORY", "agent.sock") &&
-        strcmp(path, usual) != 0) {
-        (void)!symlink(path, usual);
-    }
+static bool find_usual_socket(struct sockaddr_un *usual) {
+    *usual = (struct sockaddr_un){.sun_family = AF_UNIX};
+    return systemd_path(usual->sun_path, sizeof usual->sun_path, "RUNTIME_DIRECTORY", "agent.sock");
 }
 
-void systemd_remove_stale_link(void) {
-    struct sockaddr_un usual = {.sun_family = AF_UNIX};
-    struct stat about;
-    if (!systemd_path(usual.sun_path, sizeof usual.sun_path, "RUNTIME_DIRECTORY", "agent.sock") ||
-        lstat(usual.sun_path, &about) != 0 || !S_ISLNK(about.st_mode)) {
-        return;
-    }
+static void remove_if_nobody_listens(const struct sockaddr_un *address) {
     const int file = socket(AF_UNIX, SOCK_STREAM, 0);
     if (file < 0) {
         return;
     }
     (void)fcntl(file, F_SETFL, O_NONBLOCK);
-    if (connect(file, (struct sockaddr *)&usual, sizeof usual) != 0 && (errno == ENOENT || errno == ECONNREFUSED)) {
-        (void)unlink(usual.sun_path);
+    const int failed = connect(file, (const struct sockaddr *)address, sizeof *address);
+    if (failed != 0 && (errno == ENOENT || errno == ECONNREFUSED)) {
+        (void)unlink(address->sun_path);
     }
     close(file);
+}
+
+/* An agent that a handler starts inherits the directory: the link must keep pointing to the service's agent. */
+void systemd_link_socket(const char *path) {
+    struct sockaddr_un usual;
+    struct stat about;
+    if (path[0] != '/' || !find_usual_socket(&usual) || strcmp(path, usual.sun_path) == 0) {
+        return;
+    }
+    if (lstat(usual.sun_path, &about) == 0 && S_ISSOCK(about.st_mode)) {
+        remove_if_nobody_listens(&usual); /* an agent that was killed leaves its socket behind */
+    }
+    (void)!symlink(path, usual.sun_path);
+}
+
+void systemd_remove_stale_link(void) {
+    struct sockaddr_un usual;
+    struct stat about;
+    if (find_usual_socket(&usual) && lstat(usual.sun_path, &about) == 0 && S_ISLNK(about.st_mode)) {
+        remove_if_nobody_listens(&usual);
+    }
 }
 
 /* Programs that the service starts inherit the variable, though their standard error may be another file. */

@@ -288,6 +288,13 @@ class Settings(unittest.TestCase):
             agent.exit_code()
         self.assertEqual(list(run.iterdir()), [])
 
+    def test_the_link_replaces_the_socket_of_an_agent_that_was_killed(self):
+        (run := self.agents.folder / "run").mkdir()
+        with socket.socket(socket.AF_UNIX) as dead:
+            dead.bind(str(run / "agent.sock"))
+        self.agents.start("--name", "next", environment={"RUNTIME_DIRECTORY": str(run)})
+        self.assertIn("next", _selkie.run("info", "--socket", run / "agent.sock")[1])
+
     def test_a_file_overrides_the_paths_of_the_container_image(self):
         folder = self.agents.folder
         variables = re.findall(r'"([A-Z_]+)=/var/lib/selkie([^"]*)"', (_selkie.SOURCE / "scripts/image").read_text())

@@ -138,6 +138,14 @@ class Service(unittest.TestCase):
         self.succeed(debian, "systemctl stop selkie && test -s /var/lib/selkie/other")
         self.succeed(debian, "sed -i /^socket/d /etc/selkie/agent.conf && systemctl start selkie && selkie members")
 
+    def test_a_failed_start_leaves_the_socket_of_another_agent(self):
+        debian = self.boot(LOCAL)
+        self.succeed(debian, "systemctl stop selkie")
+        self.succeed(debian, f"systemd-run selkie agent --config {CONF} --name by-hand --snapshot /run/snapshot")
+        debian.until("selkie members", "by-hand")
+        self.succeed(debian, "! systemctl start selkie && systemctl stop selkie")
+        self.assertIn("by-hand", self.succeed(debian, "selkie members"))
+
     def test_the_client_socket_of_the_manual_works_in_the_sandbox(self):
         debian = self.boot(LOCAL)
         self.succeed(debian, "useradd --user-group web && mkdir -p /etc/systemd/system/selkie.service.d")
