@@ -41,6 +41,7 @@ spec:
       labels:
         app: selkie
     spec:
+      terminationGracePeriodSeconds: 45 # a leader has 30 seconds to stop its work, and then 5 to leave
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # needed to resolve the name `selkie`
       tolerations:

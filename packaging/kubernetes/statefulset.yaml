@@ -46,6 +46,7 @@ spec:
       labels:
         app: web
     spec:
+      terminationGracePeriodSeconds: 45 # a leader has 30 seconds to stop its work, and then 5 to leave
       securityContext: # with those of the containers, this meets the Pod Security level "restricted"
         runAsNonRoot: true
         seccompProfile:
@@ -87,7 +88,7 @@ spec:
             - --join=web
             - --socket=/run/selkie/agent.sock
             - --kv-file=/var/lib/selkie-store/kv
-            - --http=0.0.0.0:9746
+            - --http=:9746
             - --service=web:8080 check=tcp
           env:
             - name: SELKIE_SOCKET # for `kubectl exec`

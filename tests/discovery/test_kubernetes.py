@@ -13,6 +13,8 @@ import _machine
 import _selkie
 
 MANIFESTS = sorted((_selkie.SOURCE / "packaging/kubernetes").glob("*.yaml"))
+DEFAULT_GRACE_S = 30  # of Kubernetes
+LEAVE_S = 5  # the longest time that an agent needs to leave
 
 # All of it ends with the shell, because that is the first process of its namespace.
 API_SERVER = """set -eu
@@ -72,6 +74,17 @@ class Manifests(unittest.TestCase):
                 machine.until(f"SELKIE_SOCKET=/run/selkie/agent.sock {probe} && echo ready", "ready")
                 machine.until("selkie members --socket /run/selkie/agent.sock --status alive", "web-2")
                 machine.until("curl -sS -w '%{http_code}' 127.0.0.1:9746/healthz", "200")
+                if "host: 127.0.0.1" not in manifest.read_text():  # the kubelet probes the pod's address
+                    machine.succeed("ip address add fd00::1/64 dev eth0 nodad")
+                    machine.succeed("curl -fsS 10.0.0.1:9746/healthz && curl -fsSg '[fd00::1]:9746/healthz'")
+
+    def test_a_leader_has_time_to_stop_its_work_and_to_leave(self):
+        manual = (_selkie.SOURCE / "docs/leader.md").read_text()
+        work_s = int(re.search(r"until the handler has exited, for at most\s+(\d+) seconds", manual)[1])
+        for manifest in MANIFESTS:
+            with self.subTest(manifest.name):
+                setting = re.search(r"terminationGracePeriodSeconds: (\d+)", manifest.read_text())
+                self.assertGreater(int(setting[1]) if setting else DEFAULT_GRACE_S, work_s + LEAVE_S)
 
 
 if __name__ == "__main__":
