@@ -31,7 +31,7 @@ jobs:
             run: CI= SELKIE_WERROR=ON make test # it lacks some programs that the tests use, so skips are allowed
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 
@@ -42,7 +42,7 @@ jobs:
     continue-on-error: true
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: brew install libuv libsodium jansson llhttp
       - run: CMAKE_PREFIX_PATH="$(brew --prefix)" scripts/selftest
 
@@ -52,10 +52,10 @@ jobs:
     continue-on-error: true
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - uses: msys2/setup-msys2@v2
         with:
-          msystem: MINGW64
+          msystem: UCRT64
           pacboy: gcc:p cmake:p ninja:p libuv:p libsodium:p
       - run: scripts/selftest
         shell: msys2 {0}
@@ -73,7 +73,7 @@ jobs:
         target: [slow, release]
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests build earlier versions
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
