@@ -7,6 +7,7 @@ import itertools
 import logging
 import os
 import pathlib
+import re
 import sys
 import time
 import unittest
@@ -24,6 +25,11 @@ def main():
     faulthandler.dump_traceback_later(5 * SECONDS, exit=True)
     logging.getLogger("asyncio").setLevel(logging.ERROR)  # slow callbacks, on a busy machine
     unittest.main()
+
+
+def without_pauses(log):
+    """A busy machine causes this warning in any member."""
+    return re.sub(r"this process did not run for a while.*\n", "", log)
 
 
 def address_of(cluster):

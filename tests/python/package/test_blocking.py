@@ -11,7 +11,7 @@ import unittest
 from unittest import mock
 
 import selkie
-from _cases import OPTIONS, SECONDS, address_of, fork, key_of, main, wait_until
+from _cases import OPTIONS, SECONDS, address_of, fork, key_of, main, wait_until, without_pauses
 
 
 class Case(unittest.TestCase):
@@ -315,7 +315,8 @@ class Processes(Case):
                     if is_signalled:
                         wait_until(lambda: name in changes)
                         process.terminate()
-                    self.assertEqual((process.communicate(timeout=SECONDS)[1], process.returncode), ("", status))
+                    log = process.communicate(timeout=SECONDS)[1]
+                    self.assertEqual((without_pauses(log), process.returncode), ("", status))
                 finally:
                     process.kill()
 

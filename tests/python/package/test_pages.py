@@ -11,7 +11,7 @@ import tempfile
 from unittest import mock
 
 import selkie
-from _cases import OPTIONS, Case, address_of, main, until
+from _cases import OPTIONS, Case, address_of, main, until, without_pauses
 from _credentials import Authority
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
@@ -97,7 +97,7 @@ class Pages(Case):
         with tempfile.TemporaryDirectory() as directory:
             pathlib.Path(directory, "test_cluster.py").write_text(text)
             done = subprocess.run([sys.executable, "-m", "unittest"], cwd=directory, capture_output=True, text=True)
-        self.assertRegex(done.stderr, r"^\.\.\n-+\nRan 2 tests .*\n\nOK\n$")
+        self.assertRegex(without_pauses(done.stderr), r"^\.\.\n-+\nRan 2 tests .*\n\nOK\n$")
 
     async def test_only_one_name_may_start_a_backup(self):
         directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
