@@ -20,22 +20,24 @@ CAPABILITIES = (
 
 # The words before a command, for each kind of account.
 ROOT = ("env", "-i", "HOME=/root", ROOT_PATH)
-USER = ("setpriv", "--reuid=user", "--regid=user", "--init-groups", "env", "-i", "HOME=/home/user", PATH)
+USER = ("setpriv", "--reuid=user", "--regid=user", "--init-groups", "env", "-i", "HOME=/user", PATH)
 USER += ("LANG=de_DE.UTF-8", "sh", "-c", 'umask 077 && exec "$@"', "sh")
 # timeout is a process 1 that reaps no orphans.
 CONTAINER = ("setpriv", f"--bounding-set=-all,+{',+'.join(CAPABILITIES)}", *ROOT, "timeout", "--foreground", "2h")
 
-ADD_USER = """useradd --create-home user
+ADD_USER = """useradd --create-home --home-dir /user user
 echo 'user ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/user
 localedef -i de_DE -f UTF-8 de_DE.UTF-8
 chown -R user: /selkie"""
 WITHOUT_NETWORK = """for device in all default; do echo 1 >/proc/sys/net/ipv6/conf/$device/disable_ipv6; done
 ip link set lo up
 """
-# Nothing outlives the commands, and no package starts its daemon.
+# Nothing outlives the commands, no package starts its daemon, and none changes the kernel's settings. A user may
+# mount /proc in a namespace, as on a real machine, only if some mount of it has nothing hidden.
 ENTER = """mount --bind "$1" "$1"; cd "$1"; shift
 printf '#!/bin/sh\\nexit 101\\n' >usr/sbin/policy-rc.d; chmod +x usr/sbin/policy-rc.d
 mount -t proc proc proc; mount -o bind,ro proc/sys proc/sys; mount -t sysfs -o ro sysfs sys
+mkdir -p mnt/proc; mount -t proc proc mnt/proc
 mount -t tmpfs shm dev/shm; mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 mkdir -p old; pivot_root . old; umount -l /old; cd /selkie
 exec "$@"
