@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import socket
 import subprocess
 import unittest
@@ -243,7 +242,7 @@ class Validate(Files):
         self.assertEqual(self.validate(*files, "--cluster", "other"), (0, ""))
 
     def test_it_refuses_what_the_user_may_not_do(self):
-        program = shutil.copy(_selkie.SELKIE, self.folder)  # another user may not reach the build
+        program = _selkie.copy_for_others(self.folder)
         self.folder.chmod(0o755)
         self.directory.chmod(0o777)
         (self.folder / "closed").mkdir(0o555)

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import signal
 import subprocess
 import unittest
@@ -193,7 +192,7 @@ class Install(CertifiedCase):
         state, config = self.make_state_directory(), self.folder / "agent.conf"
         config.write_text("name db-1\n")
         config.chmod(0o644)
-        program = shutil.copy(_selkie.SELKIE, self.folder)
+        program = _selkie.copy_for_others(self.folder)
         flags = ("--socket", state / "sock", "--bind", "127.0.0.1:0", "--config", config)
         agent = self.enterContext(subprocess.Popen([program, "agent", *flags], user=USER, stdout=subprocess.DEVNULL))
         self.addCleanup(agent.kill)

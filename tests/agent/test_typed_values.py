@@ -2,7 +2,6 @@
 mistake."""
 
 import os
-import shutil
 import subprocess
 import unittest
 
@@ -98,10 +97,9 @@ class Mistakes(unittest.TestCase):
 
     def test_a_refused_permission_is_not_taken_for_a_missing_key(self):
         with _agents.Agents() as agents:
-            snapshot, program = agents.folder / "snapshot", agents.folder / "selkie"
+            snapshot, program = agents.folder / "snapshot", _selkie.copy_for_others(agents.folder)
             snapshot.touch(0)
             agents.folder.chmod(0o755)
-            shutil.copy(_selkie.SELKIE, program)  # another user may not reach the build
             nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
             flags = ("--socket", "/nonexistent/a", "--bind", "127.0.0.1:0", "--snapshot", snapshot)
             done = subprocess.run([program, "agent", *flags], capture_output=True, text=True, cwd="/", **nobody)

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 
 SOURCE = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
@@ -20,6 +21,13 @@ def run(*arguments, **options):
     options = {"capture_output": True, "text": True, "timeout": 300, **options}
     done = subprocess.run([str(SELKIE), *map(str, arguments)], **options)
     return done.returncode, done.stdout, done.stderr
+
+
+def copy_for_others(directory):
+    """Another user may not reach the build, or the umask may have closed it."""
+    program = pathlib.Path(shutil.copy(SELKIE, directory))
+    program.chmod(0o755)
+    return program
 
 
 def sim(flags, **options):
