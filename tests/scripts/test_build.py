@@ -88,6 +88,14 @@ class Build(unittest.TestCase):
         self.assertEqual((self.folder / "prefix/lib/deep/libselkie.so").stat().st_uid, 0)
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can install from another user's tree")
+    def test_root_returns_the_files_of_an_earlier_build_as_root(self):
+        self.run_in_tree("make", "lab")
+        call("chown", "-R", f"{NOBODY}:{NOBODY}", self.folder)
+        call("chown", "-R", "0:0", self.tree / "build/default/CMakeFiles", self.tree / "build/default.log")
+        self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
+        self.assertEqual([path for path in self.tree.rglob("*") if path.lstat().st_uid != NOBODY], [])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can install from another user's tree")
     def test_root_builds_if_the_owner_cannot_reach_the_tree(self):
         call("chown", "-R", f"{NOBODY}:{NOBODY}", self.tree)
         self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
