@@ -30,6 +30,24 @@ bool local_address_is_in_subnet(const struct local_address *local, const struct 
     return have_same_prefix(&local->address, address, local->prefix_bits);
 }
 
+/* An alias such as eth0:1 belongs to eth0. */
+static bool have_same_device(const struct local_address *a, const struct local_address *b) {
+    const size_t length = strcspn(a->interface_name, ":");
+    return length == strcspn(b->interface_name, ":") && memcmp(a->interface_name, b->interface_name, length) == 0;
+}
+
+bool local_address_is_on_network(const struct local_address *local, const struct local_address *network) {
+    if (local == NULL || network == NULL) {
+        return false;
+    }
+    return local_address_is_in_subnet(network, &local->address) && have_same_device(local, network);
+}
+
+bool local_address_can_replace(const struct local_address *local, const struct local_address *lost) {
+    const bool has_same_family = selkie_inet_is_v4(&local->address) == selkie_inet_is_v4(&lost->address);
+    return has_same_family && have_same_device(local, lost) && !local_address_is_last_resort(local);
+}
+
 /* ---- Rating ---- */
 
 /* Docker names the bridge of a network after its ID. Names such as br-lan and br-ex are those of real networks. */

@@ -30,6 +30,13 @@ struct address_filter {
 bool local_address_has_ip(const struct local_address *local, const struct selkie_inet *address);
 bool local_address_is_in_subnet(const struct local_address *local, const struct selkie_inet *address);
 
+/* Returns true if `local` is in the subnet of `network`, and on its device. Either may be NULL. */
+bool local_address_is_on_network(const struct local_address *local, const struct local_address *network);
+
+/* Returns true if `local` may be the next lease after `lost`: it has the same device and family, and is no last
+ * resort. */
+bool local_address_can_replace(const struct local_address *local, const struct local_address *lost);
+
 /* Returns true for a self-assigned address, or the address of a bridge for containers or virtual machines, which is
  * often the same on many machines. */
 bool local_address_is_last_resort(const struct local_address *local);
