@@ -12,6 +12,17 @@
 /* Prefers a stable IPv6 source address to a temporary one (RFC 5014). */
 static inline void socket_prefer_stable_source(int socket);
 
+/* ---- The state of this machine's IPv6 addresses. The fallback reports none ---- */
+
+struct ipv6_state {
+    uint8_t ip[16];
+    char interface_name[16];
+    bool is_transient; /* temporary (RFC 8981) or deprecated */
+    bool is_duplicate; /* another machine has it, so the system has disabled it */
+};
+
+static inline void ipv6_report_states(void (*report)(void *context, const struct ipv6_state *state), void *context);
+
 /* ---- ICMP "port unreachable". The fallback reports none ---- */
 
 static inline bool socket_enable_refusals(int socket);

@@ -159,8 +159,9 @@ int lan_search(struct selkie_uv_inner *inner, const void *bytes, size_t size) {
         return ENETUNREACH;
     }
     listen_for_others(inner);
+    errno = ENOMEM; /* on Windows, libuv sets none */
     if (uv_interface_addresses(&all, &count) != 0) {
-        return ENOMEM;
+        return errno;
     }
     (void)socket_set_option(inner->socket, SOL_SOCKET, SO_BROADCAST, 1);
     errno = ENETUNREACH;

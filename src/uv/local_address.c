@@ -72,9 +72,12 @@ bool local_address_is_last_resort(const struct local_address *local) {
 }
 
 unsigned local_address_rating(const struct local_address *local) {
-    enum { ABOVE_LAST_RESORTS = 10 };
+    enum { ABOVE_LAST_RESORTS = 10, ABOVE_TRANSIENT = 20 };
     const unsigned rating = address_rating(&local->address);
-    return rating == 0 || local_address_is_last_resort(local) ? rating : rating + ABOVE_LAST_RESORTS;
+    if (rating == 0 || local_address_is_last_resort(local)) {
+        return rating;
+    }
+    return rating + (local->is_transient ? ABOVE_LAST_RESORTS : ABOVE_TRANSIENT);
 }
 
 /* ---- The filter ---- */

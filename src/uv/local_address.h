@@ -17,6 +17,7 @@ struct local_address {
     unsigned prefix_bits; /* of its subnet, out of ADDRESS_BITS */
     char interface_name[INTERFACE_NAME];
     bool is_on_loopback_interface;
+    bool is_transient; /* a temporary or deprecated IPv6 address: it works, but will expire */
 };
 
 /* All zeros: any address passes. */

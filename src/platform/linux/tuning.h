@@ -2,6 +2,8 @@
 #ifndef SELKIE_PLATFORM_LINUX_TUNING_H
 #define SELKIE_PLATFORM_LINUX_TUNING_H
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
 
@@ -10,6 +12,41 @@
 static inline void socket_prefer_stable_source(int socket) {
     enum { PREFER_PUBLIC_SOURCE = 2 }; /* IPV6_PREFER_SRC_PUBLIC, which glibc does not have */
     (void)socket_set_option(socket, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, PREFER_PUBLIC_SOURCE);
+}
+
+/* ---- The state of IPv6 addresses, which getifaddrs does not report ---- */
+
+/* A line has the address, the interface's index, the prefix length, the scope and the flags, all hexadecimal, and then
+ * the interface's name. */
+static inline bool linux_parse_ipv6_state(const char *line, struct ipv6_state *state) {
+    enum { TEMPORARY = 0x01, DAD_FAILED = 0x08, DEPRECATED = 0x20 }; /* IFA_F_* of <linux/if_addr.h> */
+    char ip[2 * sizeof state->ip + 1] = "", flags_text[9];
+    if (sscanf(line, "%32s %*s %*s %*s %8s %15s", ip, flags_text, state->interface_name) != 3) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof state->ip; i++) {
+        const char digits[] = {ip[2 * i], ip[2 * i + 1], '\0'};
+        state->ip[i] = (uint8_t)strtoul(digits, NULL, 16);
+    }
+    const unsigned long flags = strtoul(flags_text, NULL, 16);
+    state->is_transient = (flags & (TEMPORARY | DEPRECATED)) != 0;
+    state->is_duplicate = (flags & DAD_FAILED) != 0;
+    return true;
+}
+
+static inline void ipv6_report_states(void (*report)(void *context, const struct ipv6_state *state), void *context) {
+    struct ipv6_state state;
+    char line[128];
+    FILE *in = fopen("/proc/net/if_inet6", "re");
+    if (in == NULL) {
+        return;
+    }
+    while (fgets(line, sizeof line, in) != NULL) {
+        if (linux_parse_ipv6_state(line, &state)) {
+            report(context, &state);
+        }
+    }
+    (void)fclose(in);
 }
 
 /* ---- Refusals, from the socket's error queue ---- */

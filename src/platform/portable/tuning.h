@@ -8,6 +8,10 @@ static inline void socket_prefer_stable_source(int socket) {
     (void)socket;
 }
 
+static inline void ipv6_report_states(void (*report)(void *context, const struct ipv6_state *state), void *context) {
+    (void)report, (void)context;
+}
+
 static inline bool socket_enable_refusals(int socket) {
     (void)socket;
     return false;
