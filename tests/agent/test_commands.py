@@ -3,6 +3,7 @@
 import json
 import signal
 import socket
+import time
 import unittest
 
 import _agents
@@ -123,6 +124,15 @@ class Commands(unittest.TestCase):
         self.web.run("tags", "delete", "watched")
 
 
+def fill_receive_buffer(address):
+    """A paused agent then loses all datagrams."""
+    host, port = address.split(":")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
+        for size in 60000, 1000, 1:
+            for _ in range(500):
+                sender.sendto(bytes(size), (host, int(port)))
+
+
 class Failures(unittest.TestCase):
     def test_reachability_and_force_leave(self):
         with _agents.Agents() as agents:
@@ -143,13 +153,35 @@ class Failures(unittest.TestCase):
             self.assertRegex(out, rf"^1 of 2 other members answered. These did not:\nsecond  {address}  \w+\n$")
             until(lambda: first.members()[address] == "failed", first)
             self.assertRegex(first.text() + third.text(), rf"second {address} suspected by 127.0.0.1:\d+\n")
-            for _ in range(2):  # the second time there is nothing to do
+            for _ in range(2):  # it is idempotent
                 self.assertEqual(first.run("force-leave", "second"), (0, "", ""))
                 until(lambda: third.members()[address] == "left", third)
             code, out, err = first.run("force-leave", "nosuch")
             self.assertEqual((code, out), (1, ""))
             self.assertIn('there is no member "nosuch": `selkie members` lists them', err)
             self.assertEqual(first.run("reachability")[0], 0)
+
+    def test_force_leave_reaches_a_member_that_missed_the_leave(self):
+        with _agents.Agents() as agents:
+            first = agents.start("--profile", "local", "--name", "first")
+            names = ("second", "leaver", "paused")
+            second, leaver, paused = (agents.start("--profile", "local", "--name", name, join=first) for name in names)
+            address, paused_address = leaver.address, paused.address
+            for agent in agents.all:
+                agent.until_prints(r"(?s)first.*leaver.*paused.*second", "members")
+            leaver.signal(signal.SIGSTOP)
+            until(lambda: paused.members()[address] == "failed", paused)
+            paused.signal(signal.SIGSTOP)
+            fill_receive_buffer(paused_address)
+            leaver.signal(signal.SIGCONT)
+            until(lambda: first.members()[address] == "alive" and first.members()[paused_address] == "failed", first)
+            self.assertEqual(leaver.run("leave")[0], 0)
+            until(lambda: first.members()[address] == second.members()[address] == "left", first)
+            time.sleep(3)  # the gossip about the leave ends
+            paused.signal(signal.SIGCONT)
+            until(lambda: first.members()[paused_address] == "alive", first)
+            self.assertEqual(first.run("force-leave", "leaver"), (0, "", ""))
+            until(lambda: paused.members()[address] == "left", paused)
 
 
 class Text(unittest.TestCase):

@@ -368,8 +368,84 @@ static void the_snapshot_format_is_stable(void **state) {
     earlier_takes_no_long_answers(network.members[1].node);
     network_run(&network, SELKIE_S(30));
     struct member *member = &network.members[0];
-    assert_int_equal(member->snapshot_size, sizeof sample);
-    assert_memory_equal(member->snapshot, sample, sizeof sample);
+    /* The sample is from version 0.7. It lacks only section 10, which that version skips. */
+    static const unsigned char cluster_section[] = {10, 5, 0, 0, 0, 0xff, 0x55, 0x3e, 0x81, 0x6d};
+    enum { BEFORE = 56, CHECKSUM = 16, AFTER = sizeof sample - BEFORE - CHECKSUM };
+    assert_int_equal(member->snapshot_size, sizeof sample + sizeof cluster_section);
+    assert_memory_equal(member->snapshot, sample, BEFORE);
+    assert_memory_equal(member->snapshot + BEFORE, cluster_section, sizeof cluster_section);
+    assert_memory_equal(member->snapshot + BEFORE + sizeof cluster_section, sample + BEFORE, AFTER);
+
+    /* Without that section, the members are remembered under any name. */
+    network_crash(&network, 0);
+    memcpy(member->snapshot, sample, sizeof sample);
+    member->snapshot_size = sizeof sample;
+    network.options.cluster = "prod";
+    network_start(&network, 0, "");
+    assert_non_null(find_remembered(0, 1));
+}
+
+/* ---- The cluster's name ---- */
+
+static void form_named_cluster(const char *cluster) {
+    network_init(&network, 3, 15);
+    network.options.cluster = cluster;
+    network_start_all(&network, "10.0.0.1");
+    network_run(&network, SELKIE_S(30));
+}
+
+/* Rules: P33.16 */
+static void members_are_remembered_only_under_the_same_cluster_name(void **state) {
+    (void)state;
+    static const struct {
+        const char *before, *after;
+        bool remembers;
+    } cases[] = {{"prod", "prod", true}, {"prod", "dev", false}, {NULL, "dev", false}, {"prod", NULL, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        form_named_cluster(cases[i].before);
+        network.options.cluster = cases[i].after;
+        for (unsigned restarts = 0; restarts < 2; restarts++) { /* the second one reads a snapshot with the new name */
+            restart_first();
+            assert_int_equal(find_remembered(0, 1) != NULL, cases[i].remembers);
+        }
+        network_run(&network, SELKIE_S(180)); /* absent members are listed by then */
+        assert_int_equal(network_status(&network, 0, 1), cases[i].remembers ? SELKIE_MEMBER_ALIVE : -1);
+        network_free(&network);
+    }
+}
+
+/* Rules: P33.16 */
+static void a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds(void **state) {
+    (void)state;
+    form_named_cluster("prod");
+    for (unsigned i = 0; i < 3; i++) {
+        network_crash(&network, i);
+    }
+    network.options.cluster = "production";
+    network_start_all(&network, "");
+    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
+}
+
+/* ---- The note of the host ---- */
+
+/* Rules: P33.17 */
+static void the_note_of_the_host_survives_restarts(void **state) {
+    (void)state;
+    static const uint8_t zeros[32], note[32] = {1, [31] = 2}, head[] = {11, 32, 0, 0, 0};
+    enum { CHECKSUM = 16 };
+    form(2, 16);
+    const struct member *member = &network.members[0];
+    assert_memory_equal(selkie_node_host_note(node_of(0)), zeros, sizeof zeros);
+    memcpy(selkie_node_host_note(node_of(0)), note, sizeof note);
+    leave(0);
+    const unsigned char *stored = member->snapshot + member->snapshot_size - CHECKSUM - sizeof note;
+    assert_memory_equal(stored - sizeof head, head, sizeof head);
+    assert_memory_equal(stored, note, sizeof note);
+    for (unsigned restarts = 0; restarts < 2; restarts++) { /* also if the host does not write it again */
+        network_start(&network, 0, "");
+        assert_memory_equal(selkie_node_host_note(node_of(0)), note, sizeof note);
+        network_crash(&network, 0);
+    }
 }
 
 /* ---- Churn ---- */
@@ -447,6 +523,9 @@ int main(void) {
         NETWORK_TEST(snapshots_of_version_0_1_are_read),
         NETWORK_TEST(the_snapshot_format_is_stable),
         NETWORK_TEST(a_section_of_an_unknown_kind_is_skipped),
+        NETWORK_TEST(members_are_remembered_only_under_the_same_cluster_name),
+        NETWORK_TEST(a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds),
+        NETWORK_TEST(the_note_of_the_host_survives_restarts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
