@@ -22,7 +22,7 @@ const struct local_address *facts_find_usable(const struct address_facts *facts,
     if (local == NULL || !address_filter_matches(&facts->filter, local)) {
         return NULL;
     }
-    /* A self-assigned address only stands in for a lease, even if the system keeps both. */
+    /* A self-assigned address is only a substitute for a lease, even if the system keeps both. */
     if (address_is_self_assigned(ip) && facts_find_best_rated(facts, local) != NULL) {
         return NULL;
     }

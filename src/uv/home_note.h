@@ -1,7 +1,7 @@
 /* Keeps the home of address_choice.h in the snapshot's note for the host: a kind, an IP address and a port (P33.17).
  *
  * A change of the note needs no snapshot of its own. A move stores a snapshot, and until the node moves, its former
- * address stands in for a new home. */
+ * address serves as the home. */
 #ifndef SELKIE_UV_HOME_NOTE_H
 #define SELKIE_UV_HOME_NOTE_H
 

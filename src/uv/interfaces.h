@@ -6,8 +6,8 @@
 
 #include <stddef.h>
 
-/* Lists the addresses that other members may be able to reach. The caller frees *addresses. Returns 0, or a libuv error,
- * which says nothing about the addresses. */
+/* Lists the addresses that other members may be able to reach. The caller frees *addresses. Returns 0, or a libuv
+ * error, which says nothing about the addresses. */
 int interfaces_list(struct local_address **addresses, size_t *count);
 
 /* Finds the source address for packets to `to`, without sending a packet. Returns false if there is no route. */
