@@ -45,7 +45,8 @@ selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in 
 
 # The fallbacks of other systems, on Linux. `run --leader` refuses there, as agent/test_leader_command checks. The
 # completions and manual pages are the same in all builds, and need the lab.
-selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|kv_bulk|completions|pages)")
+# Only Linux reports the states of IPv6 addresses.
+selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|kv_bulk|completions|pages|ipv6_addresses)")
 selkie_test_set(portable 900 "portable/(agent|thread|uv)/.*")
 selkie_test_set(manual 900 portable/.*)
 
@@ -67,7 +68,7 @@ set(simulations
     discovery_swarm/regression_seeds
     node_swarm/first_seeds node_swarm/regression_seeds node_swarm/same_seed_same_trace node_swarm/store_seeds
     node_swarm/credential_seeds node_swarm/credential_store_seeds parts/test_schedule sim/test_chance swarm/first_seeds
-    catalog/test_rotation)
+    catalog/test_rotation uv/test_address_outages)
 foreach(test IN LISTS simulations)
     selkie_test_set(test 900 release/${test})
     selkie_test_set(sanitizers 1800 asan/${test})

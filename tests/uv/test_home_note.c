@@ -25,11 +25,13 @@ static void check_read(const uint8_t note[HOME_NOTE_SIZE], const struct selkie_i
 static void a_home_is_kept_without_its_proof(void **state) {
     (void)state;
     static const uint8_t note[HOME_NOTE_SIZE] = {2, IP_OF_HOME, 0, 1};
-    check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS, .home = {private_address, PROOF_BY_SEEDS}}, note);
+    check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS,
+                                          .home = {.address = private_address, .proof = PROOF_BY_SEEDS}},
+                  note);
     check_read(note, &private_address, PROOF_NONE);
 }
 
-static void the_former_address_stands_in_for_a_home_that_was_not_stored_yet(void **state) {
+static void the_former_address_replaces_a_home_that_was_not_stored_yet(void **state) {
     (void)state;
     static const uint8_t note[HOME_NOTE_SIZE] = {2};
     check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS}, note);
@@ -40,7 +42,8 @@ static void the_address_of_an_older_version_is_inherited_across_restarts(void **
     (void)state;
     static const uint8_t none[HOME_NOTE_SIZE], note[HOME_NOTE_SIZE] = {3, IP_OF_HOME, 0, 1};
     check_read(none, &public_address, PROOF_INHERITED);
-    check_written((struct address_choice){.reason = ADDRESS_OF_SNAPSHOT, .home = {private_address, PROOF_INHERITED}},
+    check_written((struct address_choice){.reason = ADDRESS_OF_SNAPSHOT,
+                                          .home = {.address = private_address, .proof = PROOF_INHERITED}},
                   note);
     check_read(note, &private_address, PROOF_INHERITED);
 }
@@ -63,7 +66,7 @@ static void a_node_that_had_no_members_has_no_home(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_home_is_kept_without_its_proof),
-        cmocka_unit_test(the_former_address_stands_in_for_a_home_that_was_not_stored_yet),
+        cmocka_unit_test(the_former_address_replaces_a_home_that_was_not_stored_yet),
         cmocka_unit_test(the_address_of_an_older_version_is_inherited_across_restarts),
         cmocka_unit_test(a_given_address_is_no_home),
         cmocka_unit_test(a_node_that_had_no_members_has_no_home),
