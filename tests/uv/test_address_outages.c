@@ -43,7 +43,9 @@ static enum site_network draw_network(const struct site *site) {
 }
 
 static bool do_seeds_leave_choice(const struct site *site) {
-    return site->seed_count == 0 || site->has_one_name || site->has_first_no_seeds;
+    /* For the only seed, its own address without a subnet may be a floating one. */
+    const bool may_float = site->seed_count == 1 && site->seed_network == NETWORK_VPN;
+    return site->seed_count == 0 || site->has_one_name || site->has_first_no_seeds || may_float;
 }
 
 static void draw_site(struct site *site) {
