@@ -279,11 +279,13 @@ static void check(struct site *site, unsigned machine) {
     const struct address_facts *facts = &gathered.facts;
     gather(site, machine, &gathered);
     choose(site, machine, facts);
-    const bool pings = facts->member_count > 0 && address_needs_contact(&self->choice, facts);
-    const bool is_waiting = pings || !address_is_assigned(&self->choice, facts);
-    self->check_at_ms = site->now_ms + (is_waiting ? CHECK_SOON_MS : CHECK_MS);
-    for (size_t i = 0; pings && i < facts->member_count; i++) {
-        (void)ask(site, machine, facts->members[i].to);
+    const struct address_choice choice = self->choice;
+    self->check_at_ms = site->now_ms + (address_is_assigned(&choice, facts) ? CHECK_MS : CHECK_SOON_MS);
+    for (size_t i = 0; i < facts->member_count; i++) {
+        if (address_needs_contact(&choice, facts, &facts->members[i])) {
+            self->check_at_ms = site->now_ms + CHECK_SOON_MS;
+            (void)ask(site, machine, facts->members[i].to);
+        }
     }
 }
 
