@@ -49,7 +49,8 @@ const struct local_address *address_find_conflicting_source(const struct address
     if (source == NULL) {
         source = to_members;
     }
-    return is_on_other_network(choice, facts, source) ? source : NULL;
+    const bool is_second_card = local_address_has_same_subnet(source, ours);
+    return !is_second_card && is_on_other_network(choice, facts, source) ? source : NULL;
 }
 
 const struct selkie_inet *address_find_other_network(const struct address_choice *choice,

@@ -29,6 +29,11 @@ const struct local_address *facts_find_usable(const struct address_facts *facts,
     return local;
 }
 
+bool facts_is_excluded(const struct address_facts *facts, const struct selkie_inet *ip) {
+    const struct local_address *local = find_interface(facts, ip);
+    return local != NULL && address_filter_is_set(&facts->filter) && !address_filter_matches(&facts->filter, local);
+}
+
 /* The loopback interface often has addresses that many machines share, so only a route or the filter selects them. */
 bool facts_is_candidate(const struct address_facts *facts, const struct local_address *local) {
     const bool may_be_shared = local->is_on_loopback_interface && !address_filter_is_set(&facts->filter);

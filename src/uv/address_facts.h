@@ -55,6 +55,9 @@ struct address_facts {
 /* Returns the address if this machine has it, and the node may advertise it. */
 const struct local_address *facts_find_usable(const struct address_facts *facts, const struct selkie_inet *ip);
 
+/* Returns true if this machine has the address, but `advertise` excludes it. */
+bool facts_is_excluded(const struct address_facts *facts, const struct selkie_inet *ip);
+
 /* Returns true if the node may take the address although no route leads from it. */
 bool facts_is_candidate(const struct address_facts *facts, const struct local_address *local);
 

@@ -30,6 +30,10 @@ bool local_address_is_in_subnet(const struct local_address *local, const struct 
     return have_same_prefix(&local->address, address, local->prefix_bits);
 }
 
+bool local_address_has_same_subnet(const struct local_address *a, const struct local_address *b) {
+    return a->prefix_bits == b->prefix_bits && local_address_is_in_subnet(a, &b->address);
+}
+
 /* An alias such as eth0:1 belongs to eth0. */
 static bool have_same_device(const struct local_address *a, const struct local_address *b) {
     const size_t length = strcspn(a->interface_name, ":");

@@ -34,6 +34,9 @@ bool local_address_is_in_subnet(const struct local_address *local, const struct 
 /* Returns true if `local` is in the subnet of `network`, and on its device. Either may be NULL. */
 bool local_address_is_on_network(const struct local_address *local, const struct local_address *network);
 
+/* Returns true if both have the same subnet and prefix length, on whichever devices. */
+bool local_address_has_same_subnet(const struct local_address *a, const struct local_address *b);
+
 /* Returns true if `local` may be the next lease after `lost`: it has the same device and family, and is no last
  * resort. */
 bool local_address_can_replace(const struct local_address *local, const struct local_address *lost);
