@@ -69,6 +69,13 @@ void stores_write(void *ctx, const struct selkie_kv_write *write) {
     memcpy(file->bytes + file->size, write->bytes, size);
     file->size += size;
     host->writes++;
+    host->written_bytes += size;
+    if (write->must_sync) {
+        host->flushes++;
+    }
+    if (write->is_first) {
+        host->begun_rewrites++;
+    }
     if (write->is_last && host->disk_error == NULL) {
         free(host->file.bytes);
         host->file = host->temporary;
@@ -293,6 +300,12 @@ void stores_delete(unsigned member, const char *key) {
 const char *stores_key(unsigned number) {
     static char key[16];
     snprintf(key, sizeof key, "k%05u", number);
+    return key;
+}
+
+const char *stores_long_key(const char *prefix, unsigned number) {
+    static char key[SELKIE_KV_KEY_MAX + 1];
+    snprintf(key, sizeof key, "%s%0*u", prefix, (int)(SELKIE_KV_KEY_MAX - strlen(prefix)), number);
     return key;
 }
 

@@ -33,7 +33,8 @@ struct stores_host {
 
     struct stores_file file, temporary;
     size_t synced_size; /* of the file */
-    unsigned writes, rewrites;
+    unsigned writes, flushes, begun_rewrites, rewrites;
+    uint64_t written_bytes;
     const char *disk_error; /* writes fail after half of their bytes */
     bool is_disk_slow;      /* the test calls selkie_node_kv_written */
     enum selkie_kv_file loaded;
@@ -120,6 +121,9 @@ void stores_delete(unsigned member, const char *key);
 void stores_fill(unsigned member, unsigned first, unsigned count, size_t value_size);
 void stores_delete_range(unsigned member, unsigned first, unsigned count);
 const char *stores_key(unsigned number);
+
+/* Returns a key of the maximum size, so that few entries fill a space. It is valid until the next call. */
+const char *stores_long_key(const char *prefix, unsigned number);
 
 /* Returns the shared value, or "-". stores_entry fails if there is none. */
 const char *stores_get(unsigned member, const char *key);

@@ -1,5 +1,5 @@
 /* The file of the key-value store: writing, loading and merging it. */
-#include "node/kv/stores.h"
+#include "node/kv/certified.h"
 
 #include <sodium.h>
 
@@ -65,6 +65,75 @@ static void a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once(
     stores_run(SELKIE_MS(100));
     stores_restart(0, 0);
     assert_string_equal(stores_list(0), "");
+}
+
+/* Member 0 has a slow disk and a store that takes several writes, and drops each tombstone before the file has it. */
+static void start_with_frequent_rewrites(void) {
+    stores_form(1, LIMIT);
+    kv_set_tombstone_lifetimes(stores_node(0), SELKIE_MS(1), SELKIE_MS(1));
+    stores_fill(0, 0, 200, 5000);
+    stores_run(SELKIE_S(1));
+    stores.hosts[0].is_disk_slow = true;
+}
+
+static void finish_slow_write(void) {
+    stores_run(SELKIE_MS(10));
+    selkie_node_kv_written(stores_node(0), NULL);
+}
+
+/* Rules: P39.20 */
+static void a_rewrite_finishes_before_the_next_begins(void **state) {
+    (void)state;
+    start_with_frequent_rewrites();
+    const struct stores_host *host = &stores.hosts[0];
+    const unsigned rewrites = host->rewrites;
+    for (unsigned i = 0; i < 50; i++) {
+        stores_delete(0, stores_key(i));
+        finish_slow_write();
+        assert_in_range(host->begun_rewrites - host->rewrites, 0, 1);
+    }
+    assert_true(host->rewrites > rewrites + 3);
+    for (unsigned i = 0; i < 30; i++) {
+        finish_slow_write();
+    }
+    const unsigned writes = host->writes;
+    stores.hosts[0].is_disk_slow = false;
+    stores_run(SELKIE_S(10));
+    assert_int_equal(host->writes, writes);
+    stores_restart(0, 0);
+    assert_int_equal(stores_status(0).entries, 150);
+}
+
+/* Rules: P39.20, P39.25 */
+static void a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete(void **state) {
+    (void)state;
+    start_with_frequent_rewrites();
+    const struct stores_host *host = &stores.hosts[0];
+    stores_delete(0, stores_key(0));
+    STORES_UNTIL(host->begun_rewrites > host->rewrites, SELKIE_S(1));
+    stores_delete_range(0, 1, 100); /* the new file already has some of these */
+    assert_int_equal(selkie_node_kv_wait(stores_node(0), 0, NULL), 0);
+    while (host->waits == 0) {
+        finish_slow_write();
+    }
+    assert_int_equal(host->waited.error, 0);
+    stores_cut_power(0);
+    stores_start(0, 0);
+    assert_int_equal(stores_status(0).entries, 99);
+}
+
+/* Rules: P39.20 */
+static void an_idle_store_with_many_signers_writes_nothing(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), LIMIT);
+    for (unsigned i = 0; i < 1000; i++) {
+        certified_issue(0, 0, "store-read,store:k*,service:web,service:node-exporter,tag:zone=*,tag:role=web", 2 + i);
+        stores_set(0, stores_key(i), "1");
+    }
+    stores_run(SELKIE_S(1));
+    const unsigned writes = stores.hosts[0].writes;
+    stores_run(SELKIE_S(10));
+    assert_int_equal(stores.hosts[0].writes, writes);
 }
 
 /* Rules: P39.20 */
@@ -340,6 +409,9 @@ int main(void) {
         STORES_TEST(changes_reach_the_file_within_100_ms_and_it_stays_small),
         STORES_TEST(a_rewrite_goes_block_by_block_while_writes_go_on),
         STORES_TEST(a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once),
+        STORES_TEST(a_rewrite_finishes_before_the_next_begins),
+        STORES_TEST(a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete),
+        STORES_TEST(an_idle_store_with_many_signers_writes_nothing),
         STORES_TEST(a_later_update_in_the_file_replaces_an_earlier_one_with_a_higher_version),
         STORES_TEST(a_step_of_the_wall_clock_causes_a_rewrite),
         STORES_TEST(after_a_failed_write_the_file_is_rewritten),
