@@ -31,7 +31,7 @@ struct kv_signer {
 
     /* Of its entries; entries.c maintains them. */
     uint64_t shared_count, digest;
-    struct kv_tombstone_set tombstones[KV_SPACES];
+    struct kv_tombstone_set tombstones[KV_SPACES][KV_TOMBSTONE_KINDS];
 
     unsigned char bytes[];
 };

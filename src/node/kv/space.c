@@ -81,9 +81,10 @@ void kv_space_count(selkie_node *node, const struct kv_entry *entry, uint64_t si
     struct kv_space *space = space_of_entry(node, entry);
     const uint64_t change = sign * kv_cost(entry->key_size, entry->value_size);
     if (entry->is_tombstone) {
-        space->tombstones.size += change;
+        const enum kv_tombstone_kind kind = kv_tombstone_kind_of(entry);
+        space->tombstones[kind].size += change;
         if (entry->is_signed) {
-            kv_entry_signer(entry)->tombstones[entry->space].size += change;
+            kv_entry_signer(entry)->tombstones[entry->space][kind].size += change;
         }
         return;
     }

@@ -15,7 +15,10 @@ struct kv_entry;
 
 enum kv_space_id { KV_MAIN_SPACE, KV_RESERVED_SPACE, KV_SPACES };
 
-/* The tombstones in one space: all of them, or those of one signer. */
+/* Each kind has its own lifetime and its own part of a space (tombstones.h). */
+enum kv_tombstone_kind { KV_BRIEF, KV_LASTING, KV_TOMBSTONE_KINDS };
+
+/* The tombstones of one kind in one space: all of them, or those of one signer. The first to end is the oldest. */
 struct kv_tombstone_set {
     struct kv_tree *by_end;
     uint64_t size;
@@ -26,7 +29,7 @@ struct kv_space {
     uint64_t restricted_size;   /* of the values whose signers lack `store:*` */
     uint64_t restricted_hidden; /* the part of that which is hidden */
     struct kv_tree *accounts;   /* what each certified name has of restricted_size */
-    struct kv_tombstone_set tombstones;
+    struct kv_tombstone_set tombstones[KV_TOMBSTONE_KINDS];
 };
 
 static inline uint64_t kv_cost(size_t key_size, size_t value_size) {

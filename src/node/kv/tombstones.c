@@ -86,12 +86,37 @@ static void end_tombstone(selkie_node *node, struct kv_entry *entry) {
     }
 }
 
-/* Tombstones may use a quarter of the limit, and any space that the values leave free. A delete does not increase the
- * sum of values and tombstones, so even deleting everything evicts no tombstone. */
-static bool has_too_many_tombstones(const struct kv *kv, enum kv_space_id id) {
+/* The bytes that each kind of tombstones may always use in a space. */
+static uint64_t reserve_of_kind(const struct kv *kv) {
+    return max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN);
+}
+
+/* Returns by how many bytes the tombstones of a kind exceed their part of a space (P39.7). Beyond its reserve, the
+ * lasting kind may use what the values leave free, and the brief kind what is free after that. A delete does not
+ * increase the sum of values and tombstones, so even deleting everything evicts no lasting tombstone.
+ *
+ * While a kind stays full, its oldest tombstones lose, so those of former members go first. */
+static uint64_t excess_of_kind(const struct kv *kv, enum kv_space_id id, enum kv_tombstone_kind kind) {
     const struct kv_space *space = &kv->entries.spaces[id];
-    return space->tombstones.size > max_u64(kv->limit / 4, KV_TOMBSTONE_SPACE_MIN) &&
-           space->size + space->tombstones.size > kv->limit;
+    const uint64_t taken = space->size + (kind == KV_BRIEF ? space->tombstones[KV_LASTING].size : 0);
+    const uint64_t allowed = max_u64(reserve_of_kind(kv), kv->limit - min_u64(kv->limit, taken));
+    const uint64_t size = space->tombstones[kind].size;
+    return size - min_u64(size, allowed);
+}
+
+/* Returns NULL if the kind has no excess. */
+static struct kv_entry *next_to_evict(const selkie_node *node, enum kv_space_id space, enum kv_tombstone_kind kind) {
+    if (excess_of_kind(node->kv, space, kind) == 0) {
+        return NULL;
+    }
+    const uint64_t allowance_of_signer = reserve_of_kind(node->kv) / 4; /* P43.7 */
+    return kv_entries_tombstone_to_evict(node, space, kind, allowance_of_signer);
+}
+
+/* A tombstone stays while a neighbour or the file awaits it, because that receiver would otherwise keep the value. The
+ * bound on the excess keeps a receiver that hangs from using up our memory. */
+static bool must_wait_for_receiver(const struct kv *kv, const struct kv_entry *entry) {
+    return entry->due != 0 && excess_of_kind(kv, entry->space, kv_tombstone_kind_of(entry)) <= kv->limit;
 }
 
 static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
@@ -102,28 +127,40 @@ static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
     collect_tombstone(node, entry);
 }
 
-/* Handles the tombstones whose lifetime is over, and evicts others while they take too much space. After
+void kv_tombstones_evict_if_next(selkie_node *node, struct kv_entry *entry) {
+    if (next_to_evict(node, entry->space, kv_tombstone_kind_of(entry)) != entry) {
+        return;
+    }
+    kv_queue_remove(node, entry); /* the file has no value for it, so it needs no rewrite either */
+    evict_tombstone(node, entry);
+}
+
+/* Handles the tombstones of a kind whose lifetime is over, and evicts others while they take too much space. After
  * KV_ENDS_PER_RUN units of work, leaves the rest to the next run of the timers. */
-static void end_tombstones(selkie_node *node, enum kv_space_id space) {
+static void end_tombstones(selkie_node *node, enum kv_space_id space, enum kv_tombstone_kind kind) {
     for (unsigned count = 0; count < KV_ENDS_PER_RUN; count++) {
-        struct kv_entry *entry = kv_entries_first_ending_tombstone(node, space);
+        struct kv_entry *entry = kv_entries_first_ending_tombstone(node, space, kind);
         if (entry == NULL) {
             return;
         }
         if (kv_due_or_wake_at(node, kv_entry_end(entry))) {
             end_tombstone(node, entry);
-        } else if (has_too_many_tombstones(node->kv, space)) {
-            count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_SCANNED_PER_END);
-            evict_tombstone(node, kv_entries_tombstone_to_evict(node, space));
-        } else {
-            return;
+            continue;
         }
+        entry = next_to_evict(node, space, kind);
+        if (entry == NULL || must_wait_for_receiver(node->kv, entry)) {
+            return; /* the receiver's ack, or the end of its write, runs the timers again */
+        }
+        count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_SCANNED_PER_END);
+        evict_tombstone(node, entry);
     }
     kv_wake(node);
 }
 
 void kv_tombstones_run(selkie_node *node) {
     end_values(node);
-    end_tombstones(node, KV_MAIN_SPACE);
-    end_tombstones(node, KV_RESERVED_SPACE);
+    for (enum kv_space_id space = KV_MAIN_SPACE; space < KV_SPACES; space++) {
+        end_tombstones(node, space, KV_LASTING); /* first, because the brief kind gets what these leave */
+        end_tombstones(node, space, KV_BRIEF);
+    }
 }

@@ -4,11 +4,14 @@
  *     value --a delete, or its TTL--> tombstone --its lifetime, or lack of space--> gone
  *
  * The *end* of an entry is when its TTL or lifetime runs out, or when it has been hidden for too long. To *evict* a
- * tombstone is to drop it before its end. */
+ * tombstone is to drop it before its end. *Lasting* tombstones are kept for 30 days, and *brief* ones for an hour. The
+ * two kinds are evicted separately, so that a flood of one does not displace the other. */
 #ifndef SELKIE_NODE_KV_TOMBSTONES_H
 #define SELKIE_NODE_KV_TOMBSTONES_H
 
 #include "selkie/node.h"
+
+struct kv_entry;
 
 #define KV_LASTING_US (30 * SELKIE_S(86400)) /* the lifetime of a lasting tombstone */
 #define KV_BRIEF_US SELKIE_S(3600)           /* and of any other */
@@ -31,6 +34,10 @@ void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time);
 /* Returns our horizon, capped in that way. Neighbours drop values of an old file because of this horizon (P39.16). An
  * eviction can raise our horizon to a recent time, which must not make their file count as old. */
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node);
+
+/* For a new tombstone that has replaced no entry. Evicts it if it would be the next to go, without waiting until the
+ * neighbours and the file have it. */
+void kv_tombstones_evict_if_next(selkie_node *node, struct kv_entry *entry);
 
 /* Timer. */
 void kv_tombstones_run(selkie_node *node);

@@ -182,6 +182,20 @@ static void a_tombstone_that_is_about_to_end_is_not_relayed(void **state) {
     assert_true(stores_status(0).tombstones == 2 && stores_status(1).tombstones == 1);
 }
 
+/* Rules: P39.14, P39.20. Members drop a tombstone at slightly different times, so reconciliation can bring it back. */
+static void a_tombstone_that_ends_before_the_next_append_causes_no_rewrite(void **state) {
+    (void)state;
+    stores_init(2, LIMIT);
+    stores_start(0, 0);
+    scripted_start(1, 0, 0);
+    scripted_connect(true, 0);
+    stores_run(SELKIE_S(1));
+    const unsigned rewrites = stores.hosts[0].begun_rewrites;
+    scripted_send_update((struct kv_update){"a", "", 1, 0, 5, 1, .ttl_us = SELKIE_MS(10), .is_tombstone = true});
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores.hosts[0].begun_rewrites, rewrites);
+}
+
 /* Rules: P39.14 */
 static void a_slow_neighbour_costs_no_memory(void **state) {
     (void)state;
@@ -419,6 +433,7 @@ int main(void) {
         STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
         STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
         STORES_TEST(a_tombstone_that_is_about_to_end_is_not_relayed),
+        STORES_TEST(a_tombstone_that_ends_before_the_next_append_causes_no_rewrite),
         STORES_TEST(a_slow_neighbour_costs_no_memory),
         STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages),
         STORES_TEST(a_link_opens_anew_after_a_lost_frame),

@@ -256,7 +256,7 @@ static void tombstones_beyond_their_space_are_evicted_nearest_end_first(void **s
     stores_delete_range(0, 0, CAPACITY - 2);
     for (unsigned i = 0; i < 3; i++) {
         stores_run(SELKIE_MS(1));
-        assert_int_equal(stores_status(0).tombstones, CAPACITY);
+        assert_int_equal(stores_status(0).tombstones, i == 0 ? CAPACITY : CAPACITY + 1); /* with the expiry */
         assert_int_equal(stores_stats(0).kv_deletes_forgotten, i == 2);
         assert_int_equal(stores_logged(0, "forgets deletes"), i == 2);
         assert_int_equal(horizon_of(0), i == 2 ? oldest_time : 0);

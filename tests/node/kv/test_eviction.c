@@ -1,0 +1,227 @@
+/* Which tombstones a store evicts once they fill their space, and that it goes on working in that state. */
+#include "node/kv/certified.h"
+#include "node/kv/scripted.h"
+
+/* CAPACITY tombstones with long keys fill the space that each kind may use in a store of SMALL_LIMIT. */
+enum { SMALL_LIMIT = 1 << 20, COST = SELKIE_KV_ENTRY_COST + SELKIE_KV_KEY_MAX, CAPACITY = SMALL_LIMIT / COST };
+
+static bool has_entry(unsigned member, const char *key) {
+    return kv_entries_find(stores_node(member), &(struct kv_name){key, strlen(key), NULL}) != NULL;
+}
+
+static void delete_long_keys(unsigned member, const char *prefix, unsigned count) {
+    for (unsigned i = 0; i < count; i++) {
+        stores_delete(member, stores_long_key(prefix, i));
+    }
+}
+
+static void delete_ephemeral(unsigned member, const char *key) {
+    assert_int_equal(selkie_node_kv_delete(stores_node(member), key, true), 0);
+}
+
+/* Leaves no byte free, so that even a short tombstone is one too many. */
+static void fill_with_old_deletes(unsigned member) {
+    char last_key[SMALL_LIMIT % COST - SELKIE_KV_ENTRY_COST + 1] = {0};
+    memset(last_key, 'x', sizeof last_key - 1);
+    delete_long_keys(member, "old/", CAPACITY + 10);
+    stores_run(SELKIE_S(1));
+    stores_delete(member, last_key);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_stats(member).kv_deletes_forgotten, 10);
+}
+
+/* Each certificate gets a tenth of the space, which is less than its allowance of 256 KiB. */
+static void fill_with_deletes_of_ten_signers(unsigned member) {
+    for (unsigned signer = 0; signer < 10; signer++) {
+        const char prefix[] = {(char)('0' + signer), '\0'};
+        certified_issue(member, 0, "all", 2 + signer);
+        delete_long_keys(member, prefix, CAPACITY / 10 + 1);
+        stores_run(SELKIE_S(1));
+    }
+    assert_int_not_equal(stores_stats(member).kv_deletes_forgotten, 0);
+}
+
+/* ---- Brief and lasting tombstones ---- */
+
+/* Rules: P39.7 */
+static void ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes(void **state) {
+    (void)state;
+    stores_form(3, SMALL_LIMIT);
+    fill_with_old_deletes(0);
+    stores_set_ephemeral(1, "room/1", "alice");
+    stores_run(SELKIE_S(1));
+    delete_ephemeral(1, "room/1");
+    stores_set_ephemeral(1, "room/2", "alice");
+    assert_int_equal(stores_wait(1, 0), 0);
+    stores_expect_everywhere("room/2@1=alice");
+}
+
+/* Rules: P39.7 */
+static void an_ephemeral_delete_holds_against_a_member_that_has_missed_it(void **state) {
+    (void)state;
+    stores_form(3, SMALL_LIMIT);
+    fill_with_old_deletes(0);
+    stores_set_ephemeral(1, "user", "alice");
+    stores_run(SELKIE_S(1));
+    stores_partition(2, 0);
+    delete_ephemeral(1, "user");
+    stores_run(SELKIE_S(20));
+    stores_heal();
+    stores_expect_everywhere("");
+    assert_int_equal(stores.hosts[0].changes, 2); /* so it has never come back */
+}
+
+/* Rules: P39.7 */
+static void a_flood_of_brief_tombstones_evicts_only_brief_ones(void **state) {
+    (void)state;
+    stores_form(1, SMALL_LIMIT);
+    stores_delete(0, "kept");
+    stores_run(SELKIE_S(1));
+    for (unsigned i = 0; i < CAPACITY + 10; i++) {
+        stores_set_ephemeral(0, stores_long_key("visitor/", i), "");
+        delete_ephemeral(0, stores_long_key("visitor/", i));
+    }
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).tombstones, 1 + CAPACITY);
+    assert_true(has_entry(0, "kept"));
+}
+
+/* Rules: P39.7, P39.20 */
+static void expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite(void **state) {
+    (void)state;
+    stores_form(1, SMALL_LIMIT);
+    fill_with_old_deletes(0);
+    const unsigned rewrites = stores.hosts[0].begun_rewrites;
+    for (unsigned i = 0; i < 100; i++) {
+        stores_set_ttl(0, stores_key(i), "session", SELKIE_MS(200));
+        stores_run(SELKIE_MS(20));
+    }
+    assert_int_equal(stores_wait(0, 0), 0);
+    assert_int_equal(stores.hosts[0].begun_rewrites, rewrites);
+}
+
+/* ---- Signers ---- */
+
+/* Rules: P43.7 */
+static void the_old_deletes_of_many_signers_give_way_to_recent_deletes(void **state) {
+    (void)state;
+    enum { RECENT = 600 }; /* twice as many as any other signer has, but within the allowance */
+    certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
+    fill_with_deletes_of_ten_signers(0);
+    certified_issue(0, 0, "all", 100);
+    delete_long_keys(0, "token/", RECENT);
+    stores_run(SELKIE_S(1));
+    for (unsigned i = 0; i < RECENT; i++) {
+        assert_true(has_entry(0, stores_long_key("token/", i)));
+    }
+    assert_false(has_entry(0, stores_long_key("0", CAPACITY / 10)));
+}
+
+/* Rules: P43.7 */
+static void a_signer_displaces_only_its_allowance_of_the_deletes_of_others(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
+    fill_with_deletes_of_ten_signers(0);
+    certified_issue(0, 0, "store:tmp/*", 100);
+    delete_long_keys(0, "tmp/", CAPACITY);
+    stores_run(SELKIE_S(1));
+    unsigned kept = 0;
+    for (unsigned i = 0; i < CAPACITY; i++) {
+        if (has_entry(0, stores_long_key("tmp/", i))) {
+            kept++;
+        }
+    }
+    assert_int_equal(kept, (256 << 10) / COST);
+    assert_int_equal(stores_status(0).tombstones, CAPACITY);
+}
+
+/* Rules: P39.7, P39.25. The signer exceeds its allowance, so its own tombstones go, but only once they are sent. */
+static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
+    (void)state;
+    enum { TOKENS = 1500 };
+    certified_form(RIGHTS_OF("all", "all"), SMALL_LIMIT);
+    fill_with_deletes_of_ten_signers(1);
+    for (unsigned i = 0; i < TOKENS; i++) {
+        stores_set(0, stores_long_key("token/", i), "");
+    }
+    stores_until_equal(SELKIE_S(5));
+    delete_long_keys(0, "token/", TOKENS);
+    assert_int_equal(stores_wait(0, 0), 0);
+    assert_int_equal(stores_status(0).entries + stores_status(1).entries, 0);
+    stores_run(SELKIE_S(6));
+    assert_int_equal(stores_status(0).tombstones, CAPACITY);
+}
+
+/* ---- Tombstones that a receiver awaits ---- */
+
+/* Rules: P39.7, P39.20 */
+static void tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit(void **state) {
+    (void)state;
+    stores_form(1, SMALL_LIMIT);
+    stores.hosts[0].is_disk_slow = true;
+    stores_set(0, "gone", "1");
+    stores_run(SELKIE_S(1));
+    stores_delete(0, "gone");
+    stores_run(SELKIE_S(1));
+    delete_long_keys(0, "flood/", 3 * CAPACITY);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).tombstones, 2 * SMALL_LIMIT / COST);
+    assert_false(has_entry(0, "gone"));
+
+    stores.hosts[0].is_disk_slow = false;
+    selkie_node_kv_written(stores_node(0), NULL);
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_status(0).tombstones, CAPACITY);
+    stores_restart(0, 0);
+    assert_string_equal(stores_get(0, "gone"), "-");
+}
+
+static void send_delete(const char *key, uint64_t ttl_us) {
+    scripted_send_update((struct kv_update){.key = key,
+                                            .key_size = strlen(key),
+                                            .value = "",
+                                            .time = stores_wall_clock(0),
+                                            .ttl_us = ttl_us,
+                                            .is_tombstone = true,
+                                            .is_lasting = true});
+}
+
+/* Rules: P39.14. Otherwise it could circle through a bypass, and be new to each member every time. */
+static void a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed(void **state) {
+    (void)state;
+    stores_init(3, SMALL_LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    stores_set(0, "known", "1");
+    fill_with_old_deletes(0);
+    scripted_start(2, 0, 0);
+    scripted_connect(true, 0);
+    const uint64_t received = stores_stats(1).kv_writes_received;
+    const unsigned rewrites = stores.hosts[0].begun_rewrites;
+    send_delete(stores_long_key("unknown/", 0), DAYS(1));
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_stats(1).kv_writes_received, received);
+    assert_int_equal(stores.hosts[0].begun_rewrites, rewrites);
+
+    /* A tombstone of the same age that does delete a value has to go on, and so does a recent tombstone. */
+    send_delete("known", DAYS(1));
+    send_delete(stores_long_key("unknown/", 1), DAYS(30));
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_stats(1).kv_writes_received, received + 2);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        STORES_TEST(ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes),
+        STORES_TEST(an_ephemeral_delete_holds_against_a_member_that_has_missed_it),
+        STORES_TEST(a_flood_of_brief_tombstones_evicts_only_brief_ones),
+        STORES_TEST(expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite),
+        STORES_TEST(the_old_deletes_of_many_signers_give_way_to_recent_deletes),
+        STORES_TEST(a_signer_displaces_only_its_allowance_of_the_deletes_of_others),
+        STORES_TEST(a_confirmed_burst_of_deletes_reaches_all_members),
+        STORES_TEST(tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit),
+        STORES_TEST(a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
