@@ -279,6 +279,51 @@ static void a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_coun
     }
 }
 
+static unsigned failed_waits;
+
+static void count_failed_wait(unsigned member) {
+    if (stores.hosts[member].waited.error != 0) {
+        failed_waits++;
+    }
+}
+
+static void confirm_writes_every_10_ms(unsigned member, unsigned count) {
+    for (unsigned i = 0; i < count; i++) {
+        stores_set(member, stores_key(i), "1");
+        assert_int_equal(selkie_node_kv_wait(stores_node(member), SELKIE_S(1), NULL), 0);
+        stores_run(SELKIE_MS(10));
+    }
+}
+
+/* Rules: P39.25 */
+static void a_stream_of_waits_passes_over_a_hung_disk(void **state) {
+    (void)state;
+    for (unsigned hung = 0; hung < 4; hung++) {
+        form_with_files(5, 0x1f);
+        stores.hosts[hung].is_disk_slow = true;
+        stores.hosts[4].on_waited = count_failed_wait;
+        confirm_writes_every_10_ms(4, 150);
+        assert_in_range(stores.hosts[4].waits, 120, 150);
+        assert_int_equal(failed_waits, 0);
+    }
+}
+
+/* Rules: P39.25. The waits last long because a member does not answer, and not for lack of disks. */
+static void waits_for_a_crashed_member_do_not_make_all_members_flush(void **state) {
+    (void)state;
+    enum { COUNT = 8, WRITES = 150 };
+    for (unsigned crashed = 1; crashed < 3; crashed++) {
+        form_with_files(COUNT, 0xff);
+        stores_crash(COUNT - 1 - crashed);
+        confirm_writes_every_10_ms(COUNT - 1, WRITES);
+        unsigned flushes = 0;
+        for (unsigned i = 0; i < COUNT - 1; i++) {
+            flushes += stores.hosts[i].flushes;
+        }
+        assert_in_range(flushes, WRITES / 4, 2 * WRITES);
+    }
+}
+
 /* Rules: P39.25 */
 static void ephemeral_writes_need_no_disk(void **state) {
     (void)state;
@@ -532,6 +577,8 @@ int main(void) {
         STORES_TEST(a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_exist),
         STORES_TEST(a_wait_can_require_more_disks),
         STORES_TEST(a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_count),
+        STORES_TEST(a_stream_of_waits_passes_over_a_hung_disk),
+        STORES_TEST(waits_for_a_crashed_member_do_not_make_all_members_flush),
         STORES_TEST(ephemeral_writes_need_no_disk),
         STORES_TEST(a_member_that_has_loaded_unsynced_data_syncs_it_before_it_confirms),
         STORES_TEST(a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated),
