@@ -52,10 +52,38 @@ static void stores_that_split_during_their_reconciliation_become_equal(void **st
     assert_int_equal(stores_status(0).entries, 2 * SINGLE_TREE_MAX);
 }
 
+static void listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys(void **state) {
+    (void)state;
+    stores_start_all(1, LIMIT);
+    for (unsigned i = 0; i < 12; i++) {
+        if (i % 4 != 3) {
+            stores_set_ephemeral(0, stores_key(i), "1");
+        }
+        if (i % 4 == 1) {
+            assert_int_equal(selkie_node_kv_delete(stores_node(0), stores_key(i), true), 0);
+        }
+        if (i % 3 == 1) {
+            stores_set(0, stores_key(i), "1");
+        } else if (i % 3 == 2) {
+            stores_delete(0, stores_key(i));
+        }
+    }
+    struct selkie_kv_record record = {0};
+    for (unsigned i = 0; i < 12; i++) {
+        if (i % 3 != 0) {
+            assert_true(selkie_node_kv_next_record(stores_node(0), record.key, &record));
+            assert_string_equal(record.key, stores_key(i));
+            assert_int_equal(record.is_delete, i % 3 == 2);
+        }
+    }
+    assert_false(selkie_node_kv_next_record(stores_node(0), record.key, &record));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(a_split_keeps_all_entries_in_order_and_can_wait_for_memory),
         STORES_TEST(stores_that_split_during_their_reconciliation_become_equal),
+        STORES_TEST(listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

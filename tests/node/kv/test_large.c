@@ -3,6 +3,7 @@
 #include "node/kv/stores.h"
 
 #include <inttypes.h>
+#include <time.h>
 
 static void form_without_mirrors(unsigned count, uint64_t limit) {
     stores_init(count, limit);
@@ -73,6 +74,30 @@ static void members_that_keep_different_tombstones_cause_no_traffic(void **state
     assert_string_equal(stores_get(0, "keep"), "1");
 }
 
+static double time_listing(unsigned records) {
+    struct selkie_kv_record record = {0};
+    unsigned count = 0;
+    const clock_t start = clock();
+    while (selkie_node_kv_next_record(stores_node(0), record.key, &record)) {
+        count++;
+    }
+    assert_int_equal(count, records);
+    return (double)(clock() - start) / CLOCKS_PER_SEC;
+}
+
+/* Only CPU time shows this. A search through the ephemeral entries for each record takes 1,000 times as long. */
+static void listing_records_takes_no_longer_beside_ephemeral_entries(void **state) {
+    (void)state;
+    enum { DELETES = 20000, EPHEMERAL = 2000 };
+    form_without_mirrors(1, LIMIT);
+    stores_delete_range(0, 0, DELETES);
+    const double alone_s = time_listing(DELETES);
+    for (unsigned i = 0; i < EPHEMERAL; i++) {
+        stores_set_ephemeral(0, stores_key(DELETES + i), "1");
+    }
+    assert_true(time_listing(DELETES) < 20 * alone_s + 0.1);
+}
+
 /* ---- Many runs ---- */
 
 static void a_delete_holds_however_many_processes_have_written(void **state) {
@@ -131,6 +156,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_their_space),
         STORES_TEST(members_that_keep_different_tombstones_cause_no_traffic),
+        STORES_TEST(listing_records_takes_no_longer_beside_ephemeral_entries),
         STORES_TEST(a_delete_holds_however_many_processes_have_written),
         STORES_TEST(all_members_wait_at_once),
     };
