@@ -368,6 +368,22 @@ static bool next_file_aside(const struct selkie_uv_inner *inner, unsigned *numbe
     return false;
 }
 
+/* Merges the files whose key is in use again, newest first, until one has had the whole store. Older files were merged
+ * or given up before that one was written, and would bring back the values that have been deleted since. */
+static void merge_latest_files_aside(struct selkie_uv_inner *inner) {
+    char path[KV_PATH_SIZE];
+    for (unsigned number = KV_COPIES_MAX; number > 0; number--) {
+        if (inner->closing || !store_status(inner).is_file_aside) {
+            break;
+        }
+        kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, number, path);
+        if (merge_file(inner, path, false) == 0) {
+            inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
+        }
+    }
+    inner->errmsg[0] = '\0';
+}
+
 void kv_loading_review_aside(struct selkie_uv_inner *inner) {
     char path[KV_PATH_SIZE];
     unsigned number = 0;
@@ -378,12 +394,7 @@ void kv_loading_review_aside(struct selkie_uv_inner *inner) {
         selkie_node_kv_set_aside(inner->handle->node, false); /* the operator has discarded them */
         return;
     }
-    for (number = 0; !inner->closing && next_file_aside(inner, &number, path);) {
-        if (merge_file(inner, path, false) == 0) {
-            inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
-        }
-    }
-    inner->errmsg[0] = '\0';
+    merge_latest_files_aside(inner);
     for (number = 0; !inner->closing && store_status(inner).is_file_aside && next_file_aside(inner, &number, path);) {
         inner_log(inner, SELKIE_LOG_ERROR,
                   "the store's file has another cluster name or key, and was not loaded. The store waits for a synced "

@@ -371,6 +371,31 @@ static void a_file_that_is_aside_is_merged_when_its_key_is_back(void **state) {
     }
 }
 
+/* old_file stands for a file that was merged long ago. Its key `other` has been deleted since, and the delete is
+ * forgotten. */
+static void only_the_latest_store_that_is_aside_is_merged(void **state) {
+    (void)state;
+    const char *const old_copies[] = {"kv.aside", "kv.aside2"}; /* in the second case, the operator has removed one */
+    const char *const new_copies[] = {"kv.aside2", "kv.aside3"};
+    for (unsigned i = 0; i < 2; i++) {
+        write_file(old_copies[i], &old_file);
+        START(first, .file = "kv", .keys = "o");
+        START(second, .keys = "o", .seed = first);
+        set(first, "flag", "new");
+        UNTIL(status_of(first).is_synced);
+        stop(first);
+        stop(second);
+        START(first, .file = "kv", .keys = "n");
+        stop(first);
+        START(first, .file = "kv", .keys = "o");
+        assert_false(status_of(first).is_file_aside);
+        assert_string_equal(value_of(first, "flag"), "new");
+        assert_string_equal(value_of(first, "other"), "(none)");
+        stop(first);
+        assert_true(unlink("kv") == 0 && unlink(old_copies[i]) == 0 && unlink(new_copies[i]) == 0);
+    }
+}
+
 /* ---- Merging on purpose ---- */
 
 static void a_merge_keeps_newer_writes_and_deletes_and_is_stored(void **state) {
@@ -507,6 +532,7 @@ int main(void) {
         TEST(the_file_stays_aside_over_restarts_until_all_copies_are_removed),
         TEST(the_old_key_as_the_second_key_for_one_restart_keeps_the_file),
         TEST(a_file_that_is_aside_is_merged_when_its_key_is_back),
+        TEST(only_the_latest_store_that_is_aside_is_merged),
         TEST(a_merge_keeps_newer_writes_and_deletes_and_is_stored),
         TEST(a_merge_of_a_bad_path_or_file_changes_nothing),
         TEST(merges_in_the_background_run_in_order),
