@@ -63,7 +63,7 @@ set(simulations
     node/events/test_log node/join/test_absent node/join/test_life_cycle node/kv/test_waits node/leader/test_leader
     node/members/test_duplicate_names node/events/test_signed_events node/kv/test_access node/kv/test_file
     node/kv/test_partial node/kv/test_synced node/kv/test_tombstones node/leader/test_handover node/leader/test_named
-    node/kv/test_eviction
+    node/kv/test_departures node/kv/test_eviction
     node/kv/test_sick_member node/leader/test_doubtful node/join/test_dead_seeds node/members/test_duplicate_addresses
     discovery_swarm/first_seeds discovery_swarm/credential_seeds discovery_swarm/same_seed_same_trace
     discovery_swarm/regression_seeds

@@ -8,6 +8,8 @@
 
 #include "node/kv/records.h"
 
+/* A full table refuses nothing: the two closest prefixes merge. The other keys under the merged prefix lose, because
+ * their older records are then refused when relayed. */
 enum { KV_PREFIX_HORIZONS_MAX = 64 };
 
 struct kv_prefix_horizons {

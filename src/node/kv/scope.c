@@ -2,6 +2,8 @@
 
 #include "node/kv/store.h"
 
+/* Only our own writes fill a scope. Beyond the limit prefixes merge, and our waits lose: a member that has refused
+ * another key under a merged prefix does not confirm them. */
 enum { KV_SCOPE_PREFIXES_MAX = 16, KV_SCOPE_PREFIX_MAX = KV_SCOPE_SIZE_MAX / KV_SCOPE_PREFIXES_MAX - 1 };
 
 /* Truncates a key to `size_max` bytes. A shorter key keeps its terminating zero, so that it is no prefix of a longer

@@ -63,11 +63,27 @@ void kv_signer_free_if_unused(selkie_node *node, struct kv_signer *signer) {
     node_release(node, signer, sizeof *signer + signer->certificate.size);
 }
 
-/* P43.2: anybody can make up untrusted certificates, so their number is limited. */
+static uint64_t count_untrusted(const selkie_node *node) {
+    uint64_t count = 0;
+    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+        if (signer->validity == CERTIFICATE_UNTRUSTED) {
+            count++;
+        }
+    }
+    return count;
+}
+
+/* P43.2: anybody can make up untrusted certificates, so their number is limited. Trusted ones do not count. At the
+ * limit a new certificate loses, and its update stalls us. The retry reopens that link, which frees the certificates
+ * that only the link has held. If entries use them all, the stall lasts until those entries are gone, or until we trust
+ * their authority: dropping a certificate would drop data. */
 static bool may_keep_untrusted(const selkie_node *node, const struct kv_signer *signer) {
     const uint64_t count_max = max_u64(node->kv->limit / KV_LIMIT_PER_SIGNER, KV_UNTRUSTED_SIGNERS_MIN);
     const bool is_known = signer->references > 0 || signer->received_from != 0;
-    return trust_accepts_unsigned(node) && (is_known || node->kv->signers.count <= count_max);
+    if (!trust_accepts_unsigned(node)) {
+        return false;
+    }
+    return is_known || node->kv->signers.count <= count_max || count_untrusted(node) <= count_max;
 }
 
 /* Keeps a received certificate for the updates that follow it. An untrusted certificate from a link is dropped again,
@@ -91,6 +107,16 @@ void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_fr
         signer->received_from &= ~received_from;
         kv_signer_free_if_unused(node, signer);
     }
+}
+
+uint64_t kv_signers_count_unused(const selkie_node *node, uint64_t sender_bit) {
+    uint64_t count = 0;
+    LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+        if (signer->references == 0 && (signer->received_from & sender_bit) != 0) {
+            count++;
+        }
+    }
+    return count;
 }
 
 bool kv_signers_review(selkie_node *node, bool have_authorities_changed) {

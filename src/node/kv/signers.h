@@ -58,6 +58,9 @@ bool kv_signers_receive(selkie_node *node, const struct certificate *certificate
 /* Forgets what was sent to, and what was received from, these receivers. */
 void kv_signers_forget(selkie_node *node, uint64_t sent_to, uint64_t received_from);
 
+/* Returns how many of the certificates that this link has brought no entry uses. */
+uint64_t kv_signers_count_unused(const selkie_node *node, uint64_t sender_bit);
+
 /* Checks all signers against the current revocations, and against the authorities if those have changed. Returns true
  * if the validity of a signer has changed. Call it again while has_unverified is set. */
 bool kv_signers_review(selkie_node *node, bool have_authorities_changed);
