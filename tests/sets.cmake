@@ -37,7 +37,7 @@ set(large agent/slow_recipes_authority agent/slow_recipes_machines
     lab/test_help node/impairment/test_large node/kv/test_large node/revocations/test_large_revocations node/transport/test_large_forgery
     agent/slow_consul_hostile agent/slow_memory_returns agent/test_consul_connections node/impairment/test_faults
     agent/slow_consul_reads cluster/test_waiting lab/pages lab/test_program node/events/test_event_delivery
-    small_packets/all_sizes_.* sim_node/test_large_caches)
+    small_packets/all_sizes_.* sim_node/test_large_caches node/kv/test_large_aged)
 list(JOIN large "|" large)
 selkie_test_set(large 1800 "release/(${large}|leader_model/.*|kv_model/.*|bench/.*)"
     "release/convergence/large_(burst|restart)")
