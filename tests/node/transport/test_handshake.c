@@ -313,6 +313,30 @@ static void evicting_a_session_invalidates_recorded_answers(void **state) {
     assert_int_equal(send_handshake(&recorded, answer), NOTHING);
 }
 
+/* Rules: P31.25 */
+static void a_table_full_of_former_sessions_does_not_void_each_challenge(void **state) {
+    (void)state;
+    enum { CAPACITY = 65, PAIRS = 32 };
+    uint16_t port = 1;
+    for (; port <= CAPACITY; port++) {
+        network_run(&network, SELKIE_MS(1));
+        (void)known_peer(port * UINT64_C(2654435761), port);
+    }
+
+    /* In each pair, the second peer's challenge is in flight while the first peer's session is added. */
+    unsigned accepted = 0;
+    for (unsigned i = 0; i < PAIRS; i++, port += 2) {
+        network_run(&network, SELKIE_MS(2));
+        struct remote second = new_peer((port + 1u) * UINT64_C(2654435761), (uint16_t)(port + 1));
+        const struct handshake answer = draw_challenge(&second);
+        (void)known_peer(port * UINT64_C(2654435761), port);
+        if (send_handshake(&second, answer) == PAYLOAD_ME) {
+            accepted++;
+        }
+    }
+    assert_in_range(accepted, PAIRS * 3 / 4, PAIRS);
+}
+
 /* ---- A machine that was rolled back ---- */
 
 /* Rules: P31.26 */
@@ -420,6 +444,7 @@ int main(void) {
         WITH_NODE(a_bound_payload_counts_only_in_form_02),
         WITH_NODE(a_packet_for_another_member_draws_no_challenge),
         WITH_NODE(evicting_a_session_invalidates_recorded_answers),
+        WITH_NODE(a_table_full_of_former_sessions_does_not_void_each_challenge),
         WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter),
         WITH_NODE(a_node_draws_a_new_session_only_if_its_counters_were_used),
         WITH_NODE(a_node_that_is_told_it_is_down_draws_a_new_session),
