@@ -8,7 +8,8 @@
 #include "node/leader/voters.h"
 #include "node/members/certified_sender.h"
 
-/* P42.20: how many elections one certificate name can add to the list. */
+/* P42.20: how many elections one certificate name can add to the list. In a full share, as in a full list, the election
+ * that has been unused for longest loses, or else the new election. */
 enum { MEMBER_SHARE = 4 * SELKIE_NODE_ELECTIONS_MAX, GROUP_SHARE = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / 2 };
 
 /* Derives the key of the candidates' scores from the election's name. So each election ranks the candidates
@@ -75,9 +76,51 @@ struct election *table_find(const selkie_node *node, const char *given) {
     return NULL;
 }
 
-static bool is_election_in_use(const selkie_node *node, const struct election *election) {
-    return election->is_voter || election->settings.is_voter || election->published.is_voter ||
-           election->campaign.must_release || election->reported.term != 0 || voters_count(node, election).voters != 0;
+static bool is_needed_by_self(const struct election *election) {
+    return election->name[0] == '\0' || election->is_voter || election->settings.is_voter ||
+           election->published.is_voter || election->campaign.must_release || election->reported.term != 0;
+}
+
+/* Lowers `unused_us` of the elections in which this member votes. A failed member may still be running behind a
+ * network partition, but that is the less likely the older its failure is. */
+static void note_use_by(const selkie_node *node, const struct selkie_member *member) {
+    const struct data_summary *summary = summary_of(node, member->slot);
+    if ((summary != NULL && !summary->is_voter) || !voters_may_be_running(node, member)) {
+        return;
+    }
+    const bool is_down = member->state == SELKIE_DOWN;
+    const uint64_t unused_us = is_down ? 1 + history_status_age(history_find(node, member->slot), node->now) : 0;
+    size_t size = 0;
+    const void *data = history_data(node, member, &size);
+    struct selkie_reader section = tags_read_section(data, size, SECTION_ELECTIONS);
+    struct voter_entry entry;
+    while (entry_next(&section, &entry)) {
+        struct election *election = table_find(node, entry.name);
+        if (election != NULL) {
+            election->unused_us = min_u64(election->unused_us, unused_us);
+        }
+    }
+}
+
+/* P36.30: returns the election that has been unused for longest, or NULL if all are in use. Unless `added_by` is NULL,
+ * only the elections of that share count. */
+static struct election *find_longest_unused(const selkie_node *node, const uint64_t *added_by) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member;
+    FOR_EACH_ELECTION(node, election) {
+        election->unused_us = is_needed_by_self(election) ? 0 : NEVER;
+    }
+    while (selkie_next(node->engine, &cursor, &member)) {
+        note_use_by(node, &member);
+    }
+    struct election *found = NULL;
+    FOR_EACH_ELECTION(node, election) {
+        const bool is_in_share = added_by == NULL || election->added_by == *added_by;
+        if (is_in_share && election->unused_us > (found != NULL ? found->unused_us : 0)) {
+            found = election;
+        }
+    }
+    return found;
 }
 
 static void forget_election(selkie_node *node, struct election *election) {
@@ -103,24 +146,23 @@ static bool make_room_in_share(selkie_node *node, const char *certified_name) {
     if (count < share) {
         return true;
     }
-    FOR_EACH_ELECTION(node, election) {
-        if (election->added_by == added_by && !is_election_in_use(node, election)) {
-            forget_election(node, election);
-            return true;
-        }
+    struct election *unused = find_longest_unused(node, &added_by);
+    if (unused == NULL) {
+        return false;
     }
-    return false;
+    forget_election(node, unused);
+    return true;
 }
 
 bool table_make_room(selkie_node *node) {
-    struct leader *leader = &node->leader;
-    LIST_EACH_SAFE (election, &leader->elections, struct election, link) {
-        bool is_full = leader->named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
-        if (is_full && election != &leader->unnamed && !is_election_in_use(node, election)) { /* P36.30 */
-            forget_election(node, election);
+    while (node->leader.named_count >= SELKIE_NODE_CLUSTER_ELECTIONS_MAX) {
+        struct election *unused = find_longest_unused(node, NULL);
+        if (unused == NULL) {
+            return false;
         }
+        forget_election(node, unused);
     }
-    return leader->named_count < SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
+    return true;
 }
 
 /* Keeps the list sorted by name. We may have known this election before and dropped it, and its terms must still rise.

@@ -1,7 +1,8 @@
 /* The elections that this node knows, whether it votes in them or not: a list by name, which starts with the unnamed
  * election. Elections share nothing but the member data, the snapshot and one deadline.
  *
- * An election without voters stays in the list, with its terms, until another election needs its place.
+ * An election without active voters is *unused*. It stays in the list, with its terms, until another election needs its
+ * place. Those without any voter go first, and then those whose last voter failed longest ago.
  *
  * The list has a limited number of places. Each election is charged to the certified name of the member in whose data
  * we first saw it (`added_by`), and one name may fill only a *share* of the places. An election that could not be added
@@ -74,6 +75,7 @@ struct election {
     struct leadership reported; /* what host.election has last reported */
     uint64_t logs_free_at;      /* the rate limit of voters_log_request */
     uint64_t added_by;          /* certified_name_hash of the member whose data added it to the list, or 0 */
+    uint64_t unused_us;         /* only valid in the search for an unused election. 0: in use; NEVER: no voter */
     uint64_t timers[ELECTION_TIMER_COUNT];
 };
 

@@ -155,9 +155,7 @@ bool voters_next(const selkie_node *node, const struct election *election, struc
 
 /* ---- Counting ---- */
 
-/* Returns true if another member may still be running. That includes a failed member, which may be on the other side of
- * a partition. A revoked member is excluded even if gossip has made it active again (P41.9). */
-static bool may_be_running(const selkie_node *node, const struct selkie_member *member) {
+bool voters_may_be_running(const selkie_node *node, const struct selkie_member *member) {
     bool is_gone = member_has_left(node, member) || signed_data_is_revoked(node, member->slot);
     return !is_gone && !duplicate_names_is_replaced(node, member->slot) &&
            !selkie_inet_same_address(member->identity, node_self(node));
@@ -179,7 +177,7 @@ struct voter_count voters_count(const selkie_node *node, const struct election *
             continue;
         }
         size_t size = 0;
-        const void *data = may_be_running(node, &member) ? history_data(node, &member, &size) : NULL;
+        const void *data = voters_may_be_running(node, &member) ? history_data(node, &member, &size) : NULL;
         const struct voter_entry entry = entry_find(data, size, election->name);
         if (entry.is_voter) {
             count.voters++;

@@ -68,6 +68,10 @@ struct voter_entry voters_entry_of(const selkie_node *node, const struct electio
 bool voters_next(const selkie_node *node, const struct election *election, struct selkie_cursor *cursor,
                  struct voter *voter);
 
+/* Returns true if another member may still be running. That includes a failed member, which may be on the other side of
+ * a partition. A revoked member is excluded even if gossip has made it active again (P41.9). */
+bool voters_may_be_running(const selkie_node *node, const struct selkie_member *member);
+
 struct voter_count voters_count(const selkie_node *node, const struct election *election);
 
 /* The voters or the quorum may have changed: check the quorum soon. */

@@ -242,6 +242,7 @@ static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **st
     (void)state;
     enum { MEMBERS = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / SELKIE_NODE_ELECTIONS_MAX + 2 };
     network_init(&cluster, MEMBERS, 7);
+    cluster.options.failed_after_us = SELKIE_S(600); /* the elections of failed voters would give way */
     network_start(&cluster, 0, NULL);
     for (unsigned member = 1; member < MEMBERS; member++) {
         add_elections_of(member);
@@ -256,6 +257,35 @@ static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **st
     network_run(&cluster, SELKIE_S(11));
     assert_true(named_at(0, "db").is_self);
     assert_int_equal(named_at(0, "e33-7").voters, 1);
+}
+
+static void add_failed_voter_of(unsigned member, const char *name) {
+    network_start(&cluster, member, "10.0.0.1");
+    assert_int_equal(NAMED_JOIN(member, .name = name, .quorum = 9), 0);
+    network_run(&cluster, SELKIE_S(2));
+    assert_int_equal(named_at(0, name).candidates, 1);
+    network_crash(&cluster, member);
+    assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
+}
+
+/* Rules: P36.30 */
+static void the_elections_of_voters_that_failed_longest_ago_give_way(void **state) {
+    (void)state;
+    enum { WORKERS = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / SELKIE_NODE_ELECTIONS_MAX, DB = WORKERS + 1, CACHE };
+    network_init(&cluster, CACHE + 1, 7);
+    network_start(&cluster, 0, NULL);
+    for (unsigned member = 1; member <= WORKERS; member++) {
+        add_elections_of(member);
+        assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
+    }
+    assert_int_equal(count_elections(0), SELKIE_NODE_CLUSTER_ELECTIONS_MAX);
+    add_failed_voter_of(DB, "db");
+    add_failed_voter_of(CACHE, "cache");
+
+    /* "db" is first by name, but its outage is the latest, so it must stay visible. */
+    assert_int_equal(named_at(0, "db").voters, 1);
+    assert_int_equal(named_at(0, "e1-0").voters + named_at(0, "e1-1").voters, 0);
+    assert_int_equal(network_logged(&cluster, 0, "more than 256 elections"), 0);
 }
 
 static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
@@ -421,6 +451,7 @@ int main(void) {
         ELECTION_TEST(an_invalid_entry_ends_the_section),
         ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped),
         ELECTION_TEST(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
+        ELECTION_TEST(the_elections_of_voters_that_failed_longest_ago_give_way),
         ELECTION_TEST(a_leader_that_rejoins_is_not_told_to_start_again),
         ELECTION_TEST(priority_fills_a_vacancy_and_unseats_nobody),
         ELECTION_TEST(a_suspended_candidate_still_votes),
