@@ -19,8 +19,10 @@
 #include <strings.h>
 
 enum {
-    STALE_COST_MAX = 32 << 20, /* for the members with stale records together, because the store does not limit these */
-    VANISHED_MS = 2000         /* after this time, a vanished record counts as withdrawn */
+    /* For the members with stale records together, because the store does not limit these. Beyond it, the members that
+     * failed longest ago lose their stale records. */
+    STALE_COST_MAX = 32 << 20,
+    VANISHED_MS = 2000 /* after this time, a vanished record counts as withdrawn */
 };
 
 /* ---- One record ---- */
@@ -432,21 +434,50 @@ static void finish_change(struct catalog *catalog, struct member_records *record
     }
 }
 
-/* Removes the stale records that are no longer needed, and limits the memory of the rest: a member whose records would
- * exceed STALE_COST_MAX loses all its stale ones. The members that have had stale records for longest come first in the
- * list, so they are the last to lose them. */
+struct stale_member {
+    struct member_records *records;
+    uint64_t failure_age_us; /* 0: it has not failed */
+};
+
+static int compare_oldest_failure_first(const void *a, const void *b) {
+    const struct stale_member *one = a, *other = b;
+    if (one->failure_age_us != other->failure_age_us) {
+        return one->failure_age_us > other->failure_age_us ? -1 : 1;
+    }
+    return order_by_address(one->records, other->records);
+}
+
+/* Takes all stale records from the members that failed longest ago, until the rest are within STALE_COST_MAX. The
+ * latest failures matter most, because those members may only be behind a gossip cut. */
+static void limit_stale(struct catalog *catalog, size_t total_cost) {
+    const size_t count = list_length(&catalog->stale);
+    struct stale_member *members = memory_zeroed(count, sizeof *members), *next = members;
+    LIST_EACH (records, &catalog->stale, struct member_records, stale_link) {
+        *next++ = (struct stale_member){records, selkie_node_failure_age(catalog->options.node, &records->address)};
+    }
+    qsort(members, count, sizeof *members, compare_oldest_failure_first);
+    for (size_t i = 0; i < count && total_cost > STALE_COST_MAX; i++) {
+        total_cost -= members[i].records->cost;
+        remove_stale(members[i].records);
+        finish_change(catalog, members[i].records);
+    }
+    free(members);
+}
+
+/* Removes the stale records that are no longer needed, and limits the memory of the rest. */
 void records_review(struct catalog *catalog) {
     size_t total_cost = 0;
     LIST_EACH_SAFE (records, &catalog->stale, struct member_records, stale_link) {
-        if (total_cost + records->cost > STALE_COST_MAX) {
-            remove_stale(records);
-            finish_change(catalog, records);
-            continue;
+        const bool has_changed = prune_stale(catalog, records);
+        if (has_stale(records)) {
+            total_cost += records->cost;
         }
-        total_cost += records->cost;
-        if (prune_stale(catalog, records)) {
+        if (has_changed) {
             finish_change(catalog, records);
         }
+    }
+    if (total_cost > STALE_COST_MAX) {
+        limit_stale(catalog, total_cost);
     }
 }
 

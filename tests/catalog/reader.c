@@ -54,11 +54,15 @@ void start_others(void) {
     }
 }
 
-void set_up_network(void) {
-    network_init(&network, MEMBERS, 1);
+void set_up_network_of(unsigned count) {
+    network_init(&network, count, 1);
     network.options.kv_size = 1 << 20;
     network.wants_moves = true;
     network.on_host = on_host;
+}
+
+void set_up_network(void) {
+    set_up_network_of(MEMBERS);
 }
 
 int set_up_alone(void **state) {

@@ -22,6 +22,7 @@ void run_ms(unsigned duration_ms);
 void start_named(unsigned member, const char *name);
 void start_reader(const char *saved);
 void start_others(void);
+void set_up_network_of(unsigned count);
 void set_up_network(void);
 int set_up_alone(void **state);
 int set_up(void **state);

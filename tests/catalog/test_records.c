@@ -164,6 +164,42 @@ static void the_records_of_each_member_are_bounded(void **state) {
     assert_int_equal(count_of(4), 1);
 }
 
+/* The store stops showing the records of a failed member. */
+static void crash_with_records(unsigned member, unsigned count) {
+    char key[RECORD_KEY_SIZE], id[16];
+    for (unsigned i = 0; i < count; i++) {
+        receive(member, i, 15000);
+    }
+    crash(member);
+    for (unsigned i = 0; i < count; i++) {
+        snprintf(id, sizeof id, "%u", i);
+        const struct selkie_kv_entry entry = {
+            .key = record_key("web", id, key), .member = member_at(member)->address, .is_ephemeral = true};
+        catalog_follow_entry(catalog, &entry);
+    }
+    run_ms(3000);
+}
+
+static void the_oldest_failures_lose_their_records_at_the_limit(void **state) {
+    (void)state;
+    enum { FIRST = 2, END = FIRST + 20, RECORDS = 130 }; /* 2 MB each, so 32 MiB hold 16 members */
+    char name[16];
+    set_up_network_of(END);
+    start_reader(NULL);
+    for (unsigned i = 1; i < END; i++) {
+        snprintf(name, sizeof name, "m%u", i);
+        start_named(i, name);
+    }
+    run_ms(20000);
+    for (unsigned i = FIRST; i < END; i++) {
+        crash_with_records(i, RECORDS);
+    }
+    assert_int_equal(count_of(FIRST), 0);
+    for (unsigned i = END - 15; i < END; i++) {
+        assert_int_equal(count_of(i), RECORDS);
+    }
+}
+
 /* A key names no member, so a peer can use the key of another member's record. */
 static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) {
     (void)state;
@@ -318,6 +354,7 @@ int main(void) {
         CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint),
         CLUSTER_TEST(only_the_invalid_record_is_ignored),
         CLUSTER_TEST(the_records_of_each_member_are_bounded),
+        cmocka_unit_test_teardown(the_oldest_failures_lose_their_records_at_the_limit, tear_down),
         CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
         CLUSTER_TEST(an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host),
         cmocka_unit_test_teardown(a_kept_record_ends_with_the_right_to_its_service, tear_down),
