@@ -10,7 +10,10 @@
 #include "node/credentials/certificate.h"
 #include "selkie/node.h"
 
-enum { REVOCATIONS_MAX = 32768, REVOCATION_BUCKETS = 64 };
+/* In a full set, the revocation of a new name loses, because dropping an old one would let its credential in again. A
+ * name that is in the set can still be revoked further. Only a new authority begins with an empty set. */
+enum { REVOCATIONS_MAX = 32768 };
+enum { REVOCATION_BUCKETS = 64 };
 
 struct held_revocation {
     struct revocation revocation; /* points to `bytes` */

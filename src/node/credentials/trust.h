@@ -32,7 +32,8 @@ struct certified_peer {
     uint64_t answer_after[SELKIE_AUTHORITIES_MAX];  /* when it may be sent our revocations again */
 };
 
-enum { VERIFIED_MAX = 128, VERIFIED_HASH_SIZE = 32, MISSING_RIGHT_SIZE = 320 };
+enum { VERIFIED_MAX = 128 }; /* a new certificate replaces the one in its slot, which is then verified again */
+enum { VERIFIED_HASH_SIZE = 32, MISSING_RIGHT_SIZE = 320 };
 
 struct trust {
     struct credential *credential; /* in locked memory */

@@ -19,7 +19,8 @@
 
 #define EVENT_RETENTION SELKIE_S(20)
 
-enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 }; /* the capacity, without the reserve */
+/* The capacity, without the reserve. Events that are older than EVENT_RETENTION lose, or else the new event. */
+enum { EVENTS_MAX = 4096, EVENTS_BYTES = 1 << 20 };
 
 enum { SIGNER_BUCKETS = 256 };
 

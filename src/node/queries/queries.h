@@ -32,7 +32,7 @@ void query_text_put(struct selkie_writer *writer, const struct query_text *query
 
 /* ---- Queries ---- */
 
-enum { QUERIES_MAX = 64 }; /* open outgoing queries */
+enum { QUERIES_MAX = 64 }; /* open outgoing queries. A further one fails with BUSY until one has ended */
 
 struct event_header;
 struct reach;

@@ -7,7 +7,8 @@
 
 #define REFUSE_AFTER_BREAK_US SELKIE_MS(500)
 
-enum { FORMERS_INITIAL = 8, FORMERS_MAX = 1024 };
+enum { FORMERS_INITIAL = 8 };
+enum { FORMERS_MAX = 1024 }; /* the oldest loses, which can change the tenures of keys that never moved */
 
 struct former_candidate {
     struct candidate candidate;

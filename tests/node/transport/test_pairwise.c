@@ -169,6 +169,26 @@ static void sessions_from_many_ports_displace_no_member(void **state) {
 }
 
 /* Rules: P40.14 */
+static void a_new_peer_gets_a_session_in_a_table_full_of_former_ones(void **state) {
+    struct introduction introduction = {.peer.certificate = *trust_own(node_of(C))};
+    struct selkie_inet gone = *address_of(C);
+    (void)state;
+    for (uint16_t port = 1; port <= 1100; port++) {
+        selkie_inet_set_port(&gone, port);
+        pairwise_session_confirm(node_of(A), pairwise_session_new(node_of(A), port, &introduction, &gone));
+    }
+    network_run(&network, SELKIE_S(1));
+    assert_int_equal(node_of(A)->pairwise.sessions.by_address.count, 1024);
+    assert_int_equal(ping(B, A), 1);
+    const struct pairwise_session *session = session_of(A, B);
+    assert_non_null(session);
+
+    /* The first peer is no member yet, and still keeps its session when the next one comes. */
+    assert_int_equal(ping(C, A), 1);
+    assert_ptr_equal(session_of(A, B), session);
+}
+
+/* Rules: P40.14 */
 static void sessions_are_renewed_and_their_keys_erased(void **state) {
     (void)state;
     assert_int_equal(ping(A, B) + ping(A, C), 2);
@@ -471,6 +491,7 @@ int main(void) {
         WITH_MEMBERS(members_with_two_addresses_keep_their_sessions),
         WITH_MEMBERS(an_answer_is_delivered_outside_its_session),
         WITH_MEMBERS(sessions_from_many_ports_displace_no_member),
+        WITH_MEMBERS(a_new_peer_gets_a_session_in_a_table_full_of_former_ones),
         WITH_MEMBERS(sessions_are_renewed_and_their_keys_erased),
         WITH_MEMBERS(simultaneous_handshakes_lose_nothing),
         WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses),

@@ -1,6 +1,8 @@
 /* The handshakes of pairwise sessions, step by step. */
 #include "pairs.h"
 
+#include "node/transport/pairwise/responder.h"
+
 /* Rules: P40.2, P40.3 */
 static void one_handshake_serves_both_directions(void **state) {
     (void)state;
@@ -300,6 +302,28 @@ static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
     assert_in_range(seen[C][GATED_REPLY].count, 41, 3 * 40);
 }
 
+/* Rules: P40.5 */
+static void a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes(void **state) {
+    enum { CAPACITY = 1024 };
+    unsigned char message[DATAGRAM_MAX];
+    struct gated hello = {.size = 0};
+    (void)state;
+    dropped_kind = GATED_HELLO;
+    assert_int_equal(ping(C, B), 0);
+    dropped_kind = GATED_REPLY; /* the senders have crashed */
+    const struct datagram *sent = &seen[C][GATED_HELLO].last;
+    assert_true(gate_open(node_of(B), sent->bytes, sent->size, message, &hello));
+    selkie_node_wake(node_of(B));
+    hello.from = *address_of(C);
+    for (uint16_t port = 1; port <= CAPACITY; port++) {
+        selkie_inet_set_port(&hello.from, port);
+        pairwise_responder_handle_hello(node_of(B), &hello);
+    }
+    assert_int_equal(node_of(B)->pairwise.answered.by_hello.count, CAPACITY);
+    dropped_kind = 0;
+    assert_int_equal(ping(A, B), 1);
+}
+
 /* Rules: P40.10 */
 static void members_discover_each_other_under_the_gate_key(void **state) {
     (void)state;
@@ -332,6 +356,7 @@ int main(void) {
         WITH_MEMBERS(forged_retries_do_not_displace_the_cookie),
         WITH_MEMBERS(forged_revocations_do_not_delay_replies),
         WITH_MEMBERS(a_flood_of_hellos_is_bounded_and_takes_turns),
+        WITH_MEMBERS(a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes),
         WITH_MEMBERS(members_discover_each_other_under_the_gate_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

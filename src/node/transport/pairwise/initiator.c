@@ -10,7 +10,8 @@
 #define REPEAT_AFTER SELKIE_MS(100)
 #define PAYLOAD_TIMEOUT SELKIE_S(2)
 
-enum { WAITING_MAX = 16, WAITING_BYTES_MAX = 1 << 20 }; /* for each handshake, and for all */
+/* For each handshake, and for all. A handshake loses its own oldest payloads, and always keeps its latest. */
+enum { WAITING_MAX = 16, WAITING_BYTES_MAX = 1 << 20 };
 enum { PADDING = 56 }; /* with its first cookie, a Hello has 64 bytes beyond its Noise message */
 
 struct waiting_payload {

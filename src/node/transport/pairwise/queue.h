@@ -9,7 +9,7 @@
 #include "node/transport/pairwise/gate.h"
 #include "node/transport/pairwise/state.h"
 
-enum { FAIR_QUEUE_MAX = 1024 };
+enum { FAIR_QUEUE_MAX = 1024 }; /* the source with the most messages loses */
 
 /* Queues a copy, unless a message with this hash is waiting. If the queue is full, the source with the most messages
  * loses its oldest. */

@@ -9,7 +9,8 @@
 
 #define COOKIE_PERIOD SELKIE_S(120)
 
-enum { ANSWERED_MAX = 1024, QUEUED_WITHOUT_COOKIE = 16 };
+enum { ANSWERED_MAX = 1024 }; /* unconfirmed handshakes. The oldest loses, and its sender starts a new one */
+enum { QUEUED_WITHOUT_COOKIE = 16 };
 
 struct answered_hello {
     struct hash_link by_hello; /* its source address and its Noise message */

@@ -13,7 +13,7 @@
 #include "node/transport/pairwise/queue.h"
 #include "node/transport/payloads.h"
 
-enum { SPARE_SESSIONS = 1024 }; /* beyond two per member */
+enum { SPARE_SESSIONS = 1024 }; /* beyond two per member. The oldest that is not with an active member loses */
 
 _Static_assert(PAIRWISE_OVERHEAD == PAIRWISE_HEAD + PAIRWISE_DIGEST_SIZE + NOISE_TAG_SIZE, "as the header says");
 _Static_assert(PAIRWISE_HEAD == 1 + crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "all but the form is the nonce");
