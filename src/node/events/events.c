@@ -279,7 +279,7 @@ enum selkie_verdict events_receive(selkie_node *node, struct event_header *head,
     if (added != EVENT_ADDED) {
         return SELKIE_KNOWN;
     }
-    snapshot_change(node, false);
+    snapshot_change_clock(node);
     if (is_held_back) {
         schedule_floor_asks(node);
     }
@@ -381,7 +381,7 @@ static bool publish(selkie_node *node, const struct event_draft *draft) {
     events->received_at = node->now;
     events->published_at = node->now;
     node->stats.events_sent++;
-    snapshot_change(node, false);
+    snapshot_change_clock(node);
     if (!is_alone(node)) { /* if the engine refuses the broadcast, repair spreads the event */
         node_check(node, selkie_add_broadcast(node->engine, bytes, event.size, EVENT_PRIORITY));
         schedule_repair(node);

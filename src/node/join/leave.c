@@ -234,6 +234,7 @@ int leave_force(selkie_node *node, const struct selkie_inet *address) {
         node_release(node, forced, sizeof *forced);
         return SELKIE_NODE_E_NO_MEMORY;
     }
+    snapshot_change(node, false); /* the engine does not notify us when a failed member is marked as left */
     *forced = (struct forced_leave){.who = identity};
     list_prepend(&node->leave.forced, &forced->link);
     leave_send_forced_notices(node);

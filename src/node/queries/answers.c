@@ -40,11 +40,39 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query) {
     node_release(node, query, sizeof *query);
 }
 
-/* If the table is full, first removes the queries that have timed out, or whose answers were acknowledged. */
+/* Returns true if the asker has failed or left. A key query that still waits must be applied all the same. */
+static bool is_abandoned(const selkie_node *node, const struct incoming_query *query) {
+    struct selkie_member asker;
+    return !query->waits_for_keys && selkie_find(node->engine, &query->asker, &asker) && asker.state == SELKIE_DOWN;
+}
+
+enum query_share { SHARE_ALL, SHARE_RESTRICTED };
+
+/* Removes the oldest abandoned query of this share, which would otherwise keep its place for up to an hour. Returns
+ * false if there is none. */
+static bool remove_abandoned_query(selkie_node *node, enum query_share share) {
+    struct incoming_query *oldest = NULL;
+    LIST_EACH (query, &node->queries.incoming, struct incoming_query, link) {
+        if ((share == SHARE_ALL || query->is_restricted) && is_abandoned(node, query)) {
+            oldest = query; /* the list has the newest first */
+        }
+    }
+    if (oldest == NULL) {
+        return false;
+    }
+    answers_remove_query(node, oldest);
+    return true;
+}
+
+/* If the table is full, first removes the queries that have timed out, or whose answers were acknowledged, and then an
+ * abandoned one. */
 struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const struct selkie_inet *asker,
                                          uint64_t ends_at) {
     if (node->queries.incoming_count == INCOMING_QUERIES_MAX) {
         answers_expire_and_retransmit(node);
+    }
+    if (node->queries.incoming_count == INCOMING_QUERIES_MAX) {
+        (void)remove_abandoned_query(node, SHARE_ALL);
     }
     struct incoming_query *query =
         node->queries.incoming_count < INCOMING_QUERIES_MAX ? node_allocate(node, sizeof *query) : NULL;
@@ -69,7 +97,10 @@ bool answers_has_space_for_restricted(selkie_node *node) {
             count++;
         }
     }
-    return count < INCOMING_QUERIES_MAX / 2;
+    if (count < INCOMING_QUERIES_MAX / 2) {
+        return true;
+    }
+    return remove_abandoned_query(node, SHARE_RESTRICTED);
 }
 
 /* ---- How an asker accepts answers (P32.31) ---- */

@@ -20,7 +20,7 @@
 #include "selkie/node.h"
 
 enum {
-    INCOMING_QUERIES_MAX = 64,
+    INCOMING_QUERIES_MAX = 64,       /* when full, a query whose asker is down loses, or else the new query */
     ANSWERS_AT_ONCE = 128,           /* short answers that fill half of a socket's receive buffer on Linux */
     ANSWER_DATAGRAM_MAX = 1024,      /* bytes of an answer in a datagram, if max_datagram_size allows */
     ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* the header before these bytes */

@@ -24,6 +24,9 @@ struct revocation_batch {
     size_t size;
 };
 
+/* The groups of members that get an announcement, in this order. */
+enum audience { AUDIENCE_ACTIVE, AUDIENCE_RECENTLY_DOWN, AUDIENCE_LONG_DOWN };
+
 struct revocations {
     uint64_t added;       /* the number of the latest revocation */
     uint64_t reported;    /* the host has seen all up to this number */
@@ -34,7 +37,9 @@ struct revocations {
     uint64_t round_after; /* of gossip */
 
     struct revocation_batch announcement; /* from selkie_node_revoke, while it is sent to every address */
-    struct selkie_cursor announced;
+    enum audience audience;
+    struct selkie_cursor announced; /* within that audience */
+    uint64_t paced_until;           /* grows by a round for each announcement to a member that is down */
 
     uint64_t digests_after; /* when to send digests in payloads again */
     uint64_t bulk_after;    /* when a reply may have many datagrams again */

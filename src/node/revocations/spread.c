@@ -4,13 +4,15 @@
  * The *announcement* is the batch from selkie_node_revoke, which goes to every member, a few in each round. Revocations
  * are numbered on arrival: `added` is the latest number, and `gossiped` is the number up to which gossip is done. */
 #include "node/core/state.h"
+#include "node/members/members.h"
 #include "node/revocations/revocations.h"
 
 #define ROUND_INTERVAL SELKIE_MS(50)
 
 enum {
     FAN_OUT = 5,
-    ANNOUNCED_PER_ROUND = 10 /* each may need a handshake, and probes need handshakes too */
+    ANNOUNCED_PER_ROUND = 10, /* each may need a handshake, and probes need handshakes too */
+    DOWN_BURST = 10           /* members that are down get the announcement so many at once, and then one per round */
 };
 
 /* Appends the authority's ID and the revocation. Returns false, and leaves the batch as it was, if they do not fit. */
@@ -37,20 +39,57 @@ void revocations_announce(selkie_node *node, const struct authority *authority, 
         revocations->announcement.size = 0;
         (void)revocation_batch_add(node, &revocations->announcement, authority, held);
     }
+    revocations->audience = AUDIENCE_ACTIVE;
     revocations->announced = (struct selkie_cursor){0};
 }
 
-/* Sends the announcement to the next few members, and empties it after the last member. P42.2: members that are Down
- * get it too, because the revoked member may have falsely declared them failed or left. */
+static enum audience audience_of(const selkie_node *node, const struct selkie_member *member) {
+    if (member->state != SELKIE_DOWN) {
+        return AUDIENCE_ACTIVE;
+    }
+    return member_is_long_down(node, member) ? AUDIENCE_LONG_DOWN : AUDIENCE_RECENTLY_DOWN;
+}
+
+/* Finds the next member of the current audience. Returns false at its end. */
+static bool next_in_audience(selkie_node *node, struct selkie_member *member) {
+    while (selkie_next(node->engine, &node->revocations.announced, member)) {
+        if (audience_of(node, member) == node->revocations.audience) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Moves on to the next audience, and empties the announcement after the last. */
+static void end_audience(struct revocations *revocations) {
+    revocations->announced = (struct selkie_cursor){0};
+    if (revocations->audience == AUDIENCE_LONG_DOWN) {
+        revocations->announcement.size = 0;
+    } else {
+        revocations->audience++;
+    }
+}
+
+/* Sends the announcement to the next few members. P42.2: members that are Down get it too, because the revoked member
+ * may have falsely declared them failed or left. But a datagram for a machine that is gone stays in the socket's send
+ * buffer until ARP gives up, and a full buffer drops our probes. So those datagrams are paced. */
 static void announce_to_next_members(selkie_node *node) {
     struct revocations *revocations = &node->revocations;
     struct selkie_member member;
-    for (unsigned i = 0; i < ANNOUNCED_PER_ROUND && revocations->announcement.size > 0; i++) {
-        if (selkie_next(node->engine, &revocations->announced, &member)) {
-            const struct selkie_inet to = node_identity_of(&member);
-            envelope_send(node, &to, revocations->announcement.payload, revocations->announcement.size);
-        } else {
-            revocations->announcement.size = 0;
+    for (unsigned sent = 0; sent < ANNOUNCED_PER_ROUND && revocations->announcement.size > 0;) {
+        const bool is_paced = revocations->audience != AUDIENCE_ACTIVE;
+        if (is_paced && revocations->paced_until >= node->now + DOWN_BURST * ROUND_INTERVAL) {
+            return;
+        }
+        if (!next_in_audience(node, &member)) {
+            end_audience(revocations);
+            continue;
+        }
+        const struct selkie_inet to = node_identity_of(&member);
+        envelope_send(node, &to, revocations->announcement.payload, revocations->announcement.size);
+        sent++;
+        if (is_paced) {
+            revocations->paced_until = max_u64(revocations->paced_until, node->now) + ROUND_INTERVAL;
         }
     }
 }

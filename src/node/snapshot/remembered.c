@@ -8,17 +8,32 @@
 
 enum {
     ENTRY_MAX = 1 + 24 + 1 + 8 + 2, /* and the data */
-    SECTION_MAX = 256 << 10         /* further members are not stored */
+    SECTION_MAX = 256 << 10         /* if it is full, those that have left lose first: see enum priority */
 };
 
 /* ---- An entry: marked identity, status (1 byte), time (8 bytes), size of the data (2 bytes), data ---- */
 
+/* P33.8: of a member that has left, the next run needs only the name. */
+static size_t stored_data_size(const struct remembered *member) {
+    if (member->status != SELKIE_MEMBER_LEFT) {
+        return member->data_size;
+    }
+    const size_t length = strlen(tags_read(member->data, member->data_size).name);
+    return length > 0 ? 1 + length + 1 + 1 : 0; /* the version, the name with its zero, and the end of the tags */
+}
+
 static void put_entry(struct selkie_writer *writer, const struct remembered *member) {
+    const size_t size = stored_data_size(member);
     codec_put_marked_identity(writer, &member->identity);
     selkie_put_u8(writer, (uint8_t)member->status);
     selkie_put_u64(writer, member->since_ms);
-    selkie_put_u16(writer, (uint16_t)member->data_size);
-    selkie_put(writer, member->data, member->data_size);
+    selkie_put_u16(writer, (uint16_t)size);
+    if (member->status == SELKIE_MEMBER_LEFT && size > 0) {
+        selkie_put(writer, member->data, size - 1);
+        selkie_put_u8(writer, 0);
+    } else {
+        selkie_put(writer, member->data, size);
+    }
 }
 
 /* Reads an entry: the identity, the status, its time, and the member data, which stays in the section. Returns false if
@@ -176,6 +191,37 @@ bool remembered_is_only_gossiped(const selkie_node *node, const struct remembere
     return former->data_size > 0 && (history_data(node, present, &size) == NULL || size == 0);
 }
 
+/* ---- The seeds of the previous run (P33.5) ---- */
+
+enum { LIKELY_SEEDS_FALLBACK = 5 };
+
+/* The seeds begin with the members that were alive. If none was, or the snapshot is too old to tell, we prefer the
+ * first few. */
+uint32_t remembered_count_likely_seeds(const selkie_node *node) {
+    const struct snapshot *snapshot = &node->snapshot;
+    struct remembered member;
+    uint32_t count = 0;
+    while (count < snapshot->count && find_entry(&snapshot->former, &snapshot->members[count], &member) &&
+           member.status == SELKIE_MEMBER_ALIVE) {
+        count++;
+    }
+    return count > 0 ? count : min_u32(snapshot->count, LIKELY_SEEDS_FALLBACK);
+}
+
+void remembered_drop_seeds_that_left(selkie_node *node) {
+    struct snapshot *snapshot = &node->snapshot;
+    struct selkie_member member;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < snapshot->count; i++) {
+        const bool has_left =
+            selkie_find(node->engine, &snapshot->members[i], &member) && member_has_left(node, &member);
+        if (!has_left) {
+            snapshot->members[kept++] = snapshot->members[i];
+        }
+    }
+    snapshot->count = kept;
+}
+
 /* ---- The next run ---- */
 
 /* The next run must not expect an expired member back either. */
@@ -199,6 +245,7 @@ static bool describe_member(const selkie_node *node, const struct selkie_member 
         described->status = has_left ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
     }
     described->since_ms = now_ms - min_u64(age_ms, now_ms);
+    described->is_recent = age_ms < LONG_AGO_US / 1000;
     described->data = history_data(node, member, &described->data_size);
     if (described->data == NULL) {
         described->data_size = 0;
@@ -254,6 +301,7 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
     cursor->present_done = true;
     while (remembered_next_former(node, &cursor->former, member)) {
         if (should_keep_former(node, member)) {
+            member->is_recent = remembered_age_ms(node, member) < LONG_AGO_US / 1000;
             return true;
         }
     }
@@ -265,29 +313,52 @@ size_t remembered_section_size(const selkie_node *node) {
     struct remembered member;
     size_t size = 0;
     while (size < SECTION_MAX && remembered_next(node, &cursor, &member)) {
-        size += ENTRY_MAX + member.data_size;
+        size += ENTRY_MAX + stored_data_size(&member);
     }
     return min_size(size, SECTION_MAX);
 }
 
-/* Writes the members that have left if `wants_left` is true, and otherwise all others, as far as they fit into
- * *space. */
-static void put_remembered(const selkie_node *node, struct selkie_writer *writer, bool wants_left, size_t *space) {
-    struct remembered_cursor cursor = {.former = 0};
-    struct remembered member;
-    while (*space >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
-        size_t size = ENTRY_MAX + member.data_size;
-        if ((member.status == SELKIE_MEMBER_LEFT) != wants_left || size > *space) {
-            continue;
-        }
-        put_entry(writer, &member);
-        *space -= size;
+/* P33.8: the order in which members get the space of the section. There can be thousands that have failed or left, and
+ * they must displace neither the live members nor those behind a current network partition. */
+enum priority { PRIORITY_ALIVE, PRIORITY_RECENTLY_FAILED, PRIORITY_FAILED, PRIORITY_LEFT, PRIORITY_END };
+
+static enum priority priority_of(const struct remembered *member) {
+    if (member->status == SELKIE_MEMBER_FAILED) {
+        return member->is_recent ? PRIORITY_RECENTLY_FAILED : PRIORITY_FAILED;
     }
+    return member->status == SELKIE_MEMBER_LEFT ? PRIORITY_LEFT : PRIORITY_ALIVE;
 }
 
-/* P33.8: members that have left come last, because there can be thousands, and they must not displace the others. */
-void remembered_put(const selkie_node *node, struct selkie_writer *writer) {
+/* Writes the members of this priority, as far as they fit into *space. Returns the next priority that any member has,
+ * which saves the passes that would write nothing. */
+static enum priority put_remembered(const selkie_node *node, struct selkie_writer *writer, enum priority wanted,
+                                    size_t *space) {
+    struct remembered_cursor cursor = {.former = 0};
+    struct remembered member;
+    enum priority next = PRIORITY_END;
+    while (*space >= ENTRY_MAX && remembered_next(node, &cursor, &member)) {
+        const enum priority priority = priority_of(&member);
+        if (priority > wanted && priority < next) {
+            next = priority;
+        }
+        if (priority != wanted) {
+            continue;
+        }
+        const size_t size = ENTRY_MAX + stored_data_size(&member);
+        if (size <= *space) {
+            put_entry(writer, &member);
+            *space -= size;
+        }
+    }
+    return next;
+}
+
+size_t remembered_put(const selkie_node *node, struct selkie_writer *writer) {
     size_t space = remembered_section_size(node);
-    put_remembered(node, writer, false, &space);
-    put_remembered(node, writer, true, &space);
+    enum priority priority = put_remembered(node, writer, PRIORITY_ALIVE, &space);
+    const size_t left_after_alive = writer->left;
+    while (priority != PRIORITY_END) {
+        priority = put_remembered(node, writer, priority, &space);
+    }
+    return left_after_alive - writer->left;
 }

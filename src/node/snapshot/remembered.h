@@ -20,6 +20,7 @@ struct remembered {
     uint64_t since_ms;                /* the wall-clock time when it left or failed, or was last known to be alive */
     const void *data;                 /* its name and tags: see members/tags.h */
     size_t data_size;
+    bool is_recent; /* since_ms is less than LONG_AGO_US ago. Only remembered_next sets it */
 };
 
 /* Returns 0 for a time in the future. Every stored time is in the future while the wall clock has not been set. */
@@ -53,6 +54,13 @@ bool remembered_has_expired(const selkie_node *node, const struct selkie_member 
 bool remembered_is_only_gossiped(const selkie_node *node, const struct remembered *former,
                                  const struct selkie_member *present);
 
+/* Returns how many of the snapshot's seeds, from the first on, are likely to be running. */
+uint32_t remembered_count_likely_seeds(const selkie_node *node);
+
+/* Removes the members that have left from the snapshot's seeds. A node without members stores those seeds again, so
+ * every later run would look for them, and wait for their store. */
+void remembered_drop_seeds_that_left(selkie_node *node);
+
 /* ---- The next run ---- */
 
 /* Iterates over the members to store for the next run: those of the engine, and then those of the previous run that
@@ -67,6 +75,8 @@ bool remembered_next(const selkie_node *node, struct remembered_cursor *cursor, 
 
 /* Returns an upper bound of what remembered_put writes. */
 size_t remembered_section_size(const selkie_node *node);
-void remembered_put(const selkie_node *node, struct selkie_writer *writer);
+
+/* Returns how many of the bytes are for members that have failed or left. */
+size_t remembered_put(const selkie_node *node, struct selkie_writer *writer);
 
 #endif

@@ -481,7 +481,7 @@ static void members_that_left_do_not_displace_the_live_members(void **state) {
     receive_visitors(true);
     network_crash(&network, 1);
     network_start(&network, 1, "");
-    assert_true(node_of(1)->snapshot.former.count < VISITORS); /* the section is full */
+    assert_true(node_of(1)->snapshot.former.count > VISITORS); /* all fit, because their tags are not kept */
     for (unsigned i = 2; i < STAYING; i++) {
         assert_true(remembered_find_former(node_of(1), &network.members[i].address, &member));
     }

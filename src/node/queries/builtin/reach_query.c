@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "node/core/state.h"
+#include "node/members/members.h"
 #include "node/transport/who.h"
 
 #define TICK SELKIE_MS(50)
@@ -12,6 +13,10 @@ enum {
     TICK_PINGS_MIN = 10, /* minimum pings per tick */
     WAIT_TICKS = 6       /* how long to wait for the last replies of a round */
 };
+
+/* Pings for machines that are gone fill the socket's send buffer, and live members would then seem silent. So further
+ * members that failed long ago count as silent without a ping. */
+enum { OLD_FAILURES_PINGED_MAX = 16 };
 
 /* Which reply a member still owes. */
 enum awaited { AWAITS_NOTHING, AWAITS_SMALL, AWAITS_FULL_SIZE };
@@ -40,15 +45,19 @@ static size_t allocation_size(uint32_t size) {
 static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    uint32_t size = 0;
+    uint32_t size = 0, old_failure_count = 0;
     while (selkie_next(node->engine, &cursor, &member)) {
         if (member_has_left(node, &member)) {
             continue;
         }
         size = max_u32(size, member.slot + 1);
-        if (reach != NULL) {
-            reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .awaited = AWAITS_SMALL};
-            reach->unfinished_count++;
+        if (reach == NULL) {
+            continue;
+        }
+        reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .awaited = AWAITS_SMALL};
+        reach->unfinished_count++;
+        if (member_is_long_down(node, &member) && ++old_failure_count > OLD_FAILURES_PINGED_MAX) {
+            reach->others[member.slot].pings = PINGS_MAX;
         }
     }
     return size;
