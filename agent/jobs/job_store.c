@@ -10,9 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LIST_RESERVE = 2 << 20 /* for the array of all jobs, and the JSON of one */, JOBS_PER_STEP = 8 };
+/* The store can have more than JOBS_MAX jobs, because an agent that is not synced yet evicts none. In a list beyond
+ * ALL_LISTED_MAX, the jobs without an interval lose, because no alert waits for them. */
+enum { ALL_LISTED_MAX = JOBS_MAX + JOBS_MAX / 2, LISTED_MAX = 2 * JOBS_MAX };
+enum { LIST_RESERVE = 3 << 20 /* for the array of all jobs, and the JSON of one */, JOBS_PER_STEP = 8 };
 enum { EVICTIONS_MAX = 2 }; /* for one new job */
-enum { CLOCK_SKEW_MS = 60000, FUTURE_TIMES_MAX = 6 * JOBS_MAX };
+enum { CLOCK_SKEW_MS = 60000, FUTURE_TIMES_MAX = 6 * LISTED_MAX };
 
 /* ---- Entries ---- */
 
@@ -231,6 +234,13 @@ static bool next_definition(const struct jobs *jobs, struct selkie_kv_entry *cur
     return false;
 }
 
+/* Without parsing. In JSON, the quotes cannot be part of a name. */
+static bool has_interval(const struct selkie_kv_entry *definition) {
+    static const char field[] = "\"interval_s\":";
+    const char *found = strstr(definition->value, field);
+    return found != NULL && strtoull(found + strlen(field), NULL, 10) != 0;
+}
+
 static int compare_names(const void *a, const void *b) {
     return strcmp(((const struct job *)a)->name, ((const struct job *)b)->name);
 }
@@ -264,10 +274,11 @@ enum job_list_state job_store_continue_list(struct jobs *jobs, struct job_list *
         return JOB_LIST_NO_MEMORY;
     }
     for (unsigned i = 0; i < JOBS_PER_STEP; i++) {
-        if (list->count == JOBS_MAX || !next_definition(jobs, &cursor)) {
+        if (list->count == LISTED_MAX || !next_definition(jobs, &cursor)) {
             return finish_list(jobs, list);
         }
-        if (parse_definition(&cursor, &job)) {
+        const bool has_place = list->count < ALL_LISTED_MAX || has_interval(&cursor);
+        if (has_place && parse_definition(&cursor, &job)) {
             read_runs(jobs, job.name, &job);
             correct_times(jobs, &job);
             list->jobs = memory_for_one_more(list->jobs, list->count, &list->capacity, sizeof job);
@@ -299,13 +310,6 @@ bool job_store_forget(struct jobs *jobs, const char *name, struct error *error) 
         }
     }
     return true;
-}
-
-/* Without parsing. In JSON, the quotes cannot be part of a name. */
-static bool has_interval(const struct selkie_kv_entry *definition) {
-    static const char field[] = "\"interval_s\":";
-    const char *found = strstr(definition->value, field);
-    return found != NULL && strtoull(found + strlen(field), NULL, 10) != 0;
 }
 
 /* Returns the store's time of the job's last run, or else of its definition. */

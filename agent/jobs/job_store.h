@@ -34,8 +34,8 @@ struct job_list {
 
 enum job_list_state { JOB_LIST_PARTIAL, JOB_LIST_COMPLETE, JOB_LIST_NO_MEMORY };
 
-/* Adds a few more jobs, up to JOBS_MAX, and corrects their times that are in the future. Reading all at once would hold
- * the loop for too long. The store may change between two calls. */
+/* Adds a few more jobs, and corrects their times that are in the future. Far beyond JOBS_MAX, it adds only those with
+ * an interval. Reading all at once would hold the loop for too long. The store may change between two calls. */
 enum job_list_state job_store_continue_list(struct jobs *jobs, struct job_list *list);
 void job_list_free(struct job_list *list);
 

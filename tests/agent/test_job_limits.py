@@ -100,6 +100,17 @@ class Limits(unittest.TestCase):
         self.assertEqual((code, out, "the limit of 1000 jobs" in err), (0, "x\n", True), err)
         self.assertEqual(set(jobs(agent)), {f"job {number}" for number in range(1000)})
 
+    def test_jobs_with_an_interval_stay_listed_beyond_the_limit(self):
+        agents = [self.agents.start(*PATIENT) for _ in range(2)]
+        for index, agent in enumerate(agents):  # each is within the limit until they meet
+            for number in range(850):
+                request(agent, "POST", "jobs/announce", {"name": f"{number} build {index}"})
+        watched = {f"{number} renew" for number in range(50)}  # the hashes of some of these sort last
+        for name in watched:
+            request(agents[0], "POST", "jobs/announce", {"name": name, "interval_s": 60})
+        self.assertEqual(agents[1].run("join", agents[0].address)[0], 0)
+        _agents.until(lambda: watched <= set(listed := jobs(agents[0])) and len(listed) > 1500, *agents)
+
 
 if __name__ == "__main__":
     unittest.main()
