@@ -1,5 +1,6 @@
 /* `selkie keys`: list or change the keys of all members. Each change is checked first: no member may be locked out. */
 #include "agent/settings/key_file.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 #include "cli/suggestion.h"
@@ -135,17 +136,24 @@ static void add_away(json_t *members, const json_t *away, const json_t *witness)
     }
 }
 
-static void add_all_away(json_t *members) {
-    size_t count = json_array_size(members), j;
+/* Returns how many more members are away than the answers have space for. */
+static size_t add_all_away(json_t *members) {
+    size_t count = json_array_size(members), j, away_count = 0;
     const json_t *away;
     for (size_t i = 0; i < count; i++) {
         json_t *witness = json_array_get(members, i);
         json_array_foreach(json_object_get(witness, "away"), j, away) {
             add_away(members, away, witness);
         }
+        const size_t known_count = json_count_of(witness, "away_count");
+        if (known_count > json_array_size(json_object_get(witness, "away"))) {
+            away_count = max_size(away_count, known_count);
+        }
         (void)json_object_del(witness, "away");
         (void)json_object_del(witness, "away_count");
     }
+    const size_t added_count = json_array_size(members) - count;
+    return away_count > added_count ? away_count - added_count : 0;
 }
 
 static bool is_live_name(const json_t *members, const char *name) {
@@ -193,9 +201,10 @@ static bool has_only_credential(const struct client_options *options) {
 
 /* Sends an action to all members: "list", "install", "use" or "remove"; `key` may be NULL. Returns a list, which the
  * caller frees, or NULL on error. Each member has a name, an address, and "keys" or an "error". A member that is away
- * also has "away_s", the duration of its absence. */
-static json_t *key_members_query(const struct client_options *options, const char *what, const char *key, int *code,
-                                 struct error *error) {
+ * also has "away_s", the duration of its absence. Unless it is NULL, *unlisted_count gets the number of further such
+ * members. */
+static json_t *key_members_query(const struct client_options *options, const char *what, const char *key,
+                                 size_t *unlisted_count, int *code, struct error *error) {
     json_t *body = json_object(), *payload = json_object(), *members = json_array();
     json_put(payload, "do", json_string(what));
     if (key != NULL) {
@@ -206,7 +215,10 @@ static json_t *key_members_query(const struct client_options *options, const cha
     json_put(body, "payload", json_string(text));
     free(text);
     if (client_request_lines(options, "POST", "/v1/query", body, on_reply, members, code, error)) {
-        add_all_away(members);
+        const size_t count = add_all_away(members);
+        if (unlisted_count != NULL) {
+            *unlisted_count = count;
+        }
         remove_returned(members, options);
         return members;
     }
@@ -354,7 +366,7 @@ static int finish(const struct keys_options *options, json_t *members, struct er
 static int list(const struct keys_options *options, const char *word, struct error *error) {
     int code;
     (void)word;
-    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
+    json_t *members = key_members_query(&options->common, "list", NULL, NULL, &code, error);
     return members != NULL ? finish(options, members, error) : code;
 }
 
@@ -362,7 +374,7 @@ static int list(const struct keys_options *options, const char *word, struct err
 
 static int change(const struct keys_options *options, const char *what, const char *key, struct error *error) {
     int code;
-    json_t *members = key_members_query(&options->common, what, key, &code, error);
+    json_t *members = key_members_query(&options->common, what, key, NULL, &code, error);
     if (members == NULL || options->common.json || all_answered(members, error)) {
         return members != NULL ? finish(options, members, error) : code;
     }
@@ -542,9 +554,31 @@ static void report_unknown_keys(const json_t *member) {
     fprintf(stderr, "selkie keys: %s\n", line.text);
 }
 
+/* The answers have only the members that left first. The local agent lists the others, unless it has restarted. */
+static void report_unlisted(const struct keys_options *options, const json_t *members, size_t count) {
+    struct error ignored;
+    int code;
+    json_t *all = member_list_get(&options->common, &code, &ignored);
+    json_t **sorted = member_list_sort(all, member_compare_latest_first);
+    char *names = memory_copy("");
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const bool has_left = strcmp(json_text_of(sorted[i], "status"), "left") == 0;
+        if (has_left && find(members, json_text_of(sorted[i], "address")) == NULL) {
+            memory_append(&names, ", ", key_member_name(sorted[i]));
+        }
+    }
+    char *text = printable_copy(names);
+    fprintf(stderr, "selkie keys: %zu more left later, and could be locked out too%s%s\n", count,
+            text[0] != '\0' ? ". The latest first: " : "", text);
+    free(text);
+    free(names);
+    free(sorted);
+    json_decref(all);
+}
+
 /* Names every member that the change could lock out. Returns the exit status. */
-static int check_change(const struct keys_options *options, const json_t *members, const char *key,
-                        find_obstacle *find_in_member, struct error *error) {
+static int check_change(const struct keys_options *options, const json_t *members, size_t unlisted_count,
+                        const char *key, find_obstacle *find_in_member, struct error *error) {
     struct obstacles obstacles = {0};
     int code;
     if (!options->ignore_failed && !add_failed_members(&obstacles, options, &code, error)) {
@@ -562,6 +596,9 @@ static int check_change(const struct keys_options *options, const json_t *member
         }
     }
     const bool has_obstacles = report_obstacles(&obstacles);
+    if (has_obstacles && unlisted_count > 0 && !options->ignore_left) {
+        report_unlisted(options, members, unlisted_count);
+    }
     return are_keys_known && !has_obstacles ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -571,7 +608,8 @@ static int change_if_safe(const struct keys_options *options, const char *what, 
                           find_obstacle *find_in_member, struct error *error) {
     char fingerprint[SELKIE_FINGERPRINT_SIZE];
     int code;
-    json_t *members = key_members_query(&options->common, "list", NULL, &code, error);
+    size_t unlisted_count;
+    json_t *members = key_members_query(&options->common, "list", NULL, &unlisted_count, &code, error);
     if (members == NULL) {
         return code;
     }
@@ -580,7 +618,7 @@ static int change_if_safe(const struct keys_options *options, const char *what, 
     } else if (options->force) {
         code = EXIT_SUCCESS;
     } else {
-        code = check_change(options, members, fingerprint, find_in_member, error);
+        code = check_change(options, members, unlisted_count, fingerprint, find_in_member, error);
     }
     json_decref(members);
     return code == EXIT_SUCCESS ? change(options, what, fingerprint, error) : code;

@@ -71,6 +71,11 @@ const char *time_since(const char *time_text, char text[SINCE_TEXT_SIZE]) {
     return text;
 }
 
+/* The times have one format and one zone, so their texts can be compared. */
+int member_compare_latest_first(const void *a, const void *b) {
+    return strcmp(json_text_of(*(json_t *const *)b, "since"), json_text_of(*(json_t *const *)a, "since"));
+}
+
 const char *member_since(const json_t *member, char text[SINCE_TEXT_SIZE]) {
     return time_since(json_text_of(member, "since"), text);
 }

@@ -17,6 +17,9 @@ const char *member_name_at(const json_t *members, const char *address);
 /* Returns the items of a list as a sorted array, which the caller frees. */
 json_t **member_list_sort(const json_t *list, int (*compare)(const void *a, const void *b));
 
+/* For member_list_sort: by the time of the latest change of status. */
+int member_compare_latest_first(const void *a, const void *b);
+
 /* Formats the RTT: "0.12 ms", or "-" if it is not known yet. */
 const char *member_rtt(const json_t *member, char text[HUMAN_TEXT_SIZE]);
 

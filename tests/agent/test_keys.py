@@ -7,7 +7,7 @@ import time
 import unittest
 
 import _agents
-from _agents import _selkie, until
+from _agents import _selkie, request, until
 from _loopback import free_address
 
 KEYED_NODE = _selkie.BUILD / "examples" / "keyed_node"
@@ -154,6 +154,22 @@ class Keys(unittest.TestCase):
         self.assertRegex(self.keys()[1], r"[bc] \(away\), [bc] \(away\)\n")
         self.assertEqual(self.keys("use", "--force", new)[0], 0)
         self.assertEqual(self.keys("remove", "--force", old)[0], 0)
+
+    def test_a_refusal_names_a_member_that_left_after_many_workers(self):
+        first = self.all[0]
+        for batch in range(5):  # an answer has space for 64 of them
+            names = {f"worker-{batch}-{number}" for number in range(13)}
+            workers = [self.agents.start("--name", name, "--key", self.old, join=first) for name in names]
+            until(lambda: names <= {each["name"] for each in request(first, "GET", "members")[1]["members"]}, first)
+            for worker in workers:
+                worker.signal(signal.SIGTERM)
+            for worker in workers:
+                self.assertEqual(worker.exit_code(), 0)
+        until(self.agree, *self.all)
+        self.leave(self.all[2])
+        code, _, err = self.keys("use", self.change()[1])
+        self.assertEqual(code, 1)
+        self.assertRegex(err, r"\bc\b")
 
     def test_ignore_left_skips_only_a_retired_member(self):
         self.leave(self.all[2])

@@ -18,7 +18,7 @@
  * A member that was forced to leave is no absentee, and neither is a member that returned under the same name at
  * another address. */
 
-enum { ABSENTEES_MAX = 64 };
+enum { ABSENTEES_MAX = 64 }; /* in an answer. Those that left later are only counted, because they lack fewer keys */
 
 struct absentee {
     struct selkie_inet address;
