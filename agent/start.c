@@ -160,21 +160,10 @@ static bool can_be_lost(const struct agent *agent, const struct own_instance *in
     return instance->drain == NULL && !maintenance_is_on(agent);
 }
 
-static json_int_t count_losses(const struct agent *agent) {
-    json_t *counts = lost_count(&agent->lost), *count;
-    const char *service;
-    json_int_t total = 0;
-    json_object_foreach(counts, service, count) {
-        total += json_integer_value(count);
-    }
-    json_decref(counts);
-    return total;
-}
-
 /* Each lost instance is an entry of the store, which a client must not be able to fill. */
 static void announce_loss(void *context, const struct own_instance *instance, const char *cause) {
     struct agent *agent = context;
-    if (instance->origin == ORIGIN_CLIENT && count_losses(agent) >= CLIENT_LOSSES_MAX) {
+    if (instance->origin == ORIGIN_CLIENT && lost_count_announced(&agent->lost) >= CLIENT_LOSSES_MAX) {
         return;
     }
     if (can_be_lost(agent, instance)) {

@@ -51,7 +51,7 @@ static bool continue_stage(struct status_request *status, struct http_body *body
     case READ_MEMBERS:
         return member_tally_continue(&status->members);
     case READ_LOST:
-        status->services.lost = lost_count(&agent->lost);
+        status->services.lost = lost_summarize(&agent->lost);
         return false;
     case READ_SERVICES:
         return service_tally_continue(&status->services);

@@ -227,7 +227,16 @@ static void prune_if_due(struct lost_instances *lost) {
     }
 }
 
-typedef void record_visitor(void *context, const char *service, const char *text);
+static uint64_t age_of_entry(const struct selkie_kv_entry *entry) {
+    return entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0;
+}
+
+struct visited_record {
+    const char *service, *text;
+    uint64_t age_us;
+};
+
+typedef void record_visitor(void *context, const struct visited_record *record);
 
 static void visit_records(const struct lost_instances *lost, record_visitor *visit, void *context) {
     const selkie_node *node = lost->node;
@@ -241,27 +250,54 @@ static void visit_records(const struct lost_instances *lost, record_visitor *vis
         }
         const bool is_in_memory = json_object_get(json_object_get(lost->records, service), entry.key) != NULL;
         if (!is_in_memory) { /* otherwise the loop below visits it */
-            visit(context, service, entry.value);
+            visit(context, &(struct visited_record){service, entry.value, age_of_entry(&entry)});
         }
     }
     const char *name, *key;
     json_t *records, *record;
     json_object_foreach(lost->records, name, records) {
         json_object_foreach(records, key, record) {
-            visit(context, name, text_of(record));
+            visit(context, &(struct visited_record){name, text_of(record), age_of(lost, record)});
         }
     }
 }
 
-static void count_record(void *counts, const char *service, const char *text) {
-    (void)text;
-    json_put(counts, service, json_integer(json_integer_value(json_object_get(counts, service)) + 1));
+static void count_record(void *counts, const struct visited_record *record) {
+    json_put(counts, record->service, json_count(json_count_of(counts, record->service) + 1));
 }
 
 json_t *lost_count(const struct lost_instances *lost) {
     json_t *counts = json_object();
     visit_records(lost, count_record, counts);
     return counts;
+}
+
+static void summarize_record(void *context, const struct visited_record *record) {
+    struct lost_summary *summary = context;
+    count_record(summary->counts, record);
+    const bool is_first = json_object_get(summary->ages, record->service) == NULL;
+    if (is_first || record->age_us < json_count_of(summary->ages, record->service)) {
+        json_put(summary->ages, record->service, json_count(record->age_us));
+    }
+}
+
+struct lost_summary lost_summarize(const struct lost_instances *lost) {
+    struct lost_summary summary = {json_object(), json_object()};
+    visit_records(lost, summarize_record, &summary);
+    return summary;
+}
+
+/* Without parsing. In JSON, the quotes cannot be part of a name. */
+static void count_if_announced(void *count, const struct visited_record *record) {
+    if (strstr(record->text, "\"cause\":\"member-failed\"") == NULL) {
+        ++*(size_t *)count;
+    }
+}
+
+size_t lost_count_announced(const struct lost_instances *lost) {
+    size_t count = 0;
+    visit_records(lost, count_if_announced, &count);
+    return count;
 }
 
 struct listing {
@@ -280,12 +316,13 @@ static bool is_valid_record(const json_t *record) {
     return true;
 }
 
-static void list_record(void *context, const char *service, const char *text) {
+static void list_record(void *context, const struct visited_record *visited) {
     struct listing *listing = context;
+    const char *service = visited->service;
     if (json_array_size(listing->list) >= LISTED_MAX && json_object_get(listing->services, service) != NULL) {
         return; /* beyond the limit, each further service still gets one record */
     }
-    json_t *record = json_loads(text, 0, NULL);
+    json_t *record = json_loads(visited->text, 0, NULL);
     if (is_valid_record(record) && service_filter_matches(listing->filter, record)) {
         (void)json_object_del(record, "client");
         json_append(listing->list, json_incref(record));
@@ -529,8 +566,7 @@ void lost_follow_entry(struct lost_instances *lost, const struct selkie_kv_entry
     const char *rest = parse_key(entry->key, service);
     const bool forgets_service = rest != NULL && *rest == '\0' && entry->value != NULL; /* see lost_forget */
     if (forgets_service) {
-        const uint64_t age_us = entry->ttl_us < KEPT_US ? KEPT_US - entry->ttl_us : 0;
-        drop_older(lost, service, age_us, false);
+        drop_older(lost, service, age_of_entry(entry), false);
     }
 }
 

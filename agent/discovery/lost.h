@@ -60,6 +60,16 @@ void lost_free(struct lost_instances *lost);
 /* Returns an object with the number of lost instances per service, whose name is in lower case. */
 json_t *lost_count(const struct lost_instances *lost);
 
+/* Two objects with a field for each service, as of lost_count. The caller frees both. */
+struct lost_summary {
+    json_t *counts;
+    json_t *ages; /* the microseconds since its latest loss */
+};
+struct lost_summary lost_summarize(const struct lost_instances *lost);
+
+/* Counts the losses that agents have announced, without those of failed members, which are not in the store. */
+size_t lost_count_announced(const struct lost_instances *lost);
+
 /* Lists the lost instances that match. After the first 200, it adds only one instance of each further service. */
 json_t *lost_list(const struct lost_instances *lost, const struct service_filter *filter);
 

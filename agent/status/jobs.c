@@ -70,7 +70,8 @@ void status_report_jobs(const struct jobs *jobs, const struct job_list *list, ui
     for (size_t i = 0; i < list->count; i++) {
         const struct job *job = &list->jobs[i];
         if (job_is_failing(job) && !job->is_unrecorded) {
-            names_add(&failed, job->name);
+            /* The latest first, because the failed jobs of departed workers stay. */
+            names_add_ranked(&failed, job->name, job->last.started_ms + job->last.duration_ms);
         }
         if (!job_rights_allow(&rights, job->name)) {
             names_add(&missing_rights, phrase_format("job:%s", job->name).text);

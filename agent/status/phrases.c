@@ -1,8 +1,11 @@
 #include "agent/status/phrases.h"
 
+#include "base/minmax.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 struct phrase phrase_format(const char *format, ...) {
     struct phrase phrase;
@@ -35,11 +38,23 @@ struct phrase phrase_ago(uint64_t ms) {
     return ms < 2000 ? phrase_format("just now") : phrase_format("%s ago", phrase_duration(ms).text);
 }
 
-void names_add(struct names *names, const char *name) {
-    if (names->count < NAMES_SHOWN) {
-        snprintf(names->first[names->count], SHOWN_NAME_SIZE, "%.*s", SHOWN_NAME_SIZE - 1, name);
+void names_add_ranked(struct names *names, const char *name, uint64_t rank) {
+    size_t index = min_size(names->count, NAMES_SHOWN);
+    for (; index > 0 && names->ranks[index - 1] < rank; index--) {
+        if (index < NAMES_SHOWN) {
+            memcpy(names->first[index], names->first[index - 1], SHOWN_NAME_SIZE);
+            names->ranks[index] = names->ranks[index - 1];
+        }
+    }
+    if (index < NAMES_SHOWN) {
+        snprintf(names->first[index], SHOWN_NAME_SIZE, "%.*s", SHOWN_NAME_SIZE - 1, name);
+        names->ranks[index] = rank;
     }
     names->count++;
+}
+
+void names_add(struct names *names, const char *name) {
+    names_add_ranked(names, name, 0);
 }
 
 struct phrase names_join(const struct names *names) {

@@ -28,10 +28,14 @@ struct phrase phrase_ago(uint64_t ms);
 struct names {
     size_t count;
     char first[NAMES_SHOWN][SHOWN_NAME_SIZE];
+    uint64_t ranks[NAMES_SHOWN];
 };
 
 /* A long name is truncated. */
 void names_add(struct names *names, const char *name);
+
+/* The same, but the name goes before all those with a lower rank. */
+void names_add_ranked(struct names *names, const char *name, uint64_t rank);
 
 /* "a", "a and b", "a, b and c", "a, b and 7 others" */
 struct phrase names_join(const struct names *names);

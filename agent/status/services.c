@@ -39,6 +39,15 @@ static void append_count(struct phrase *list, size_t count, const char *state) {
     }
 }
 
+/* A finding names only a few services, and departed workers leave losses behind for a day. So the services that fail on
+ * a live member come first, and then the latest losses. */
+static uint64_t rank_of(const struct service_tally *tally, const char *name, const struct instance_counts *counts) {
+    if (counts->by_health[INSTANCE_FAILING] > 0) {
+        return UINT64_MAX;
+    }
+    return counts->lost > 0 ? UINT64_MAX - 1 - json_count_of(tally->lost.ages, name) : 0;
+}
+
 static void add_down_service(struct service_tally *tally, const char *name, const struct instance_counts *counts) {
     struct phrase states = {""};
     append_count(&states, counts->lost, "lost");
@@ -51,7 +60,7 @@ static void add_down_service(struct service_tally *tally, const char *name, cons
     if (tally->down.count == 0) {
         tally->first_down = states;
     }
-    names_add(&tally->down, name);
+    names_add_ranked(&tally->down, name, rank_of(tally, name, counts));
     if (counts->has_fallback && !counts->has_strict) {
         names_add(&tally->down_but_in_dns, name);
     }
@@ -81,14 +90,14 @@ static void add_affected(struct affected_services *affected, const struct catalo
 
 static void add_service(struct service_tally *tally, const struct catalog_service *service) {
     struct instance_counts counts = count_instances(service->instances);
-    counts.lost = json_count_of(tally->lost, service->name);
-    (void)json_object_del(tally->lost, service->name);
+    counts.lost = json_count_of(tally->lost.counts, service->name);
+    (void)json_object_del(tally->lost.counts, service->name);
     if (counts.by_health[INSTANCE_PASSING] == 0) {
         add_down_service(tally, service->name, &counts);
         return;
     }
     if (counts.lost > 0) {
-        names_add(&tally->with_losses, service->name);
+        names_add_ranked(&tally->with_losses, service->name, rank_of(tally, service->name, &counts));
         tally->lost_count += counts.lost;
     }
     add_affected(&tally->failing, service, INSTANCE_FAILING);
@@ -104,17 +113,18 @@ bool service_tally_continue(struct service_tally *tally) {
         return true;
     }
     /* The catalog does not have a service whose instances are all lost. */
-    const char *name = json_object_iter_key(json_object_iter(tally->lost));
+    const char *name = json_object_iter_key(json_object_iter(tally->lost.counts));
     if (name == NULL) {
         return false;
     }
-    add_down_service(tally, name, &(struct instance_counts){.lost = json_count_of(tally->lost, name)});
-    (void)json_object_del(tally->lost, name);
+    add_down_service(tally, name, &(struct instance_counts){.lost = json_count_of(tally->lost.counts, name)});
+    (void)json_object_del(tally->lost.counts, name);
     return true;
 }
 
 void service_tally_free(struct service_tally *tally) {
-    json_decref(tally->lost);
+    json_decref(tally->lost.counts);
+    json_decref(tally->lost.ages);
     json_decref(tally->failing.members);
     json_decref(tally->draining.members);
 }

@@ -3,6 +3,7 @@
 #define SELKIE_AGENT_STATUS_SERVICES_H
 
 #include "agent/catalog/catalog.h"
+#include "agent/discovery/lost.h"
 #include "agent/status/findings.h"
 #include "agent/status/phrases.h"
 
@@ -15,7 +16,7 @@ struct affected_services {
 /* Set the first two fields, and leave the rest zero. */
 struct service_tally {
     const struct catalog *catalog;
-    json_t *lost; /* of lost_count. The tally owns it, and removes each service that it has read */
+    struct lost_summary lost; /* the tally owns it, and removes the count of each service that it has read */
 
     struct catalog_bookmark bookmark;
     struct names down;

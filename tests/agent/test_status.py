@@ -164,6 +164,17 @@ class Status(unittest.TestCase):
         first.run("force-leave", "db-1")
         until_healthy(first)
 
+    def test_the_latest_loss_is_named_before_those_of_departed_workers(self):
+        first = self.start("web-1", "--profile", "local")
+        previews = ",".join(f"feature-{number}:80" for number in range(4))
+        worker = self.start("worker-1", "--profile", "local", "--service", previews, join=first)
+        database = self.start("db-1", "--profile", "local", "--service", "orders:5432", join=first)
+        until(lambda: {"feature-3", "orders"} <= set(first.run("services")[1].split()), first)
+        worker.signal(signal.SIGKILL)
+        until_finding(first, "SelkieServiceDown", "feature-")
+        database.signal(signal.SIGKILL)
+        until_finding(first, "SelkieServiceDown", "orders, feature-")
+
     def test_the_loss_of_half_the_members_may_be_a_partition(self):
         first = self.start("web-1", "--profile", "local")
         others = [self.start(f"web-{number}", "--profile", "local", join=first) for number in (2, 3, 4)]
@@ -369,6 +380,13 @@ class Status(unittest.TestCase):
         _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
         until_finding(agent, "SelkieJobFailed", "The job backup has failed.")
         until_finding(agent, "SelkieJobMissed", "The job reports is overdue.")
+
+    def test_the_latest_failed_job_is_named_first(self):
+        agent = self.start("web-1")
+        for number in range(4):
+            _jobs.import_record(agent, f"build-{number}", interval_s=0, started_ago_s=3600, state="failed")
+        agent.run("run", "--one", "nightly", "--", "false")
+        until_finding(agent, "SelkieJobFailed", "The jobs nightly, build-")
 
     def test_the_store(self):
         small = self.start("small", "--kv-size", "2KiB")
