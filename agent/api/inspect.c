@@ -237,6 +237,7 @@ void get_stats(struct agent *agent, struct http_request *request) {
     struct selkie_stats engine;
     selkie_node_get_stats(agent->member.node, &node);
     selkie_get_stats(selkie_node_engine(agent->member.node), &engine);
+    engine.members_flapped = selkie_node_flap_count(agent->member.node);
     json_t *object = json_object();
     json_put(object, "node", describe_counters(of_node, sizeof of_node / sizeof *of_node, &node));
     json_put(object, "engine", describe_counters(of_engine, sizeof of_engine / sizeof *of_engine, &engine));

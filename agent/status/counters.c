@@ -126,6 +126,7 @@ static void read_counters(const struct agent *agent, uint64_t values[FINDING_KIN
     struct selkie_stats engine;
     selkie_node_get_stats(agent->member.node, &node);
     selkie_get_stats(selkie_node_engine(agent->member.node), &engine);
+    engine.members_flapped = selkie_node_flap_count(agent->member.node);
     values[FINDING_SENDS_FAIL] = node.sends_failed;
     values[FINDING_CHECKS_CANNOT_RUN] = agent->services.check_host.hindered_runs;
     values[FINDING_CHECKS_FLAP] = agent->services.check_host.flaps;

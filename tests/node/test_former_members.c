@@ -219,6 +219,25 @@ static void old_failures_displace_neither_live_members_nor_recent_failures_from_
     assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(900)), SERVERS - 1);
 }
 
+/* Rules: P33.8 */
+static void members_that_left_displace_no_live_member_from_the_snapshot(void **state) {
+    (void)state;
+    enum { LEFT = 7500 }; /* 256 KiB do not hold them, even without names */
+    struct selkie_inet identity = network_address("10.9.0.1:1");
+    network_init(&network, 2, 1);
+    start(0, "");
+    for (uint16_t port = 1; port <= LEFT; port++) {
+        selkie_inet_set_port(&identity, port);
+        assert_int_equal(leave_declare(node_of(0), &identity, false), 0);
+    }
+    join(1);
+    network_run(&network, SELKIE_S(15));
+    network.partition = 1;
+    restart(0);
+    assert_in_range(node_of(0)->snapshot.former.count, LEFT / 2, LEFT - 1);
+    assert_int_equal(selkie_node_absent_count(node_of(0), 0), 1);
+}
+
 /* Rules: P33.5 */
 static void the_last_member_does_not_wait_for_one_that_has_left(void **state) {
     (void)state;
@@ -449,6 +468,40 @@ static void a_revocation_goes_to_old_addresses_last_and_slowly(void **state) {
     assert_int_equal(node_of(0)->revocations.announcement.size, 0);
 }
 
+/* ---- Flapping ---- */
+
+static bool has_metric(const char *line) {
+    static char text[1 << 16];
+    assert_true(selkie_node_metrics(node_of(0), text, sizeof text) < sizeof text);
+    return strstr(text, line) != NULL;
+}
+
+static void fail_and_start_as(const char *name) {
+    network_crash(&network, 1);
+    RUN_UNTIL(network_status(&network, 0, 1) == SELKIE_MEMBER_FAILED, SELKIE_S(60));
+    network.options.name = name;
+    network_date(&network, 1);
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+}
+
+static void another_machine_at_the_address_of_a_failed_member_is_no_flap(void **state) {
+    (void)state;
+    network_init(&network, 2, 1);
+    start(0, "");
+    join(1);
+    fail_and_start_as("other");
+    assert_true(has_metric("selkie_members_flapped_total 0\n"));
+    fail_and_start_as("other");
+    assert_true(has_metric("selkie_members_flapped_total 1\n"));
+
+    /* The same process comes back after a network partition. */
+    network.partition = 1;
+    RUN_UNTIL(network_status(&network, 0, 1) == SELKIE_MEMBER_FAILED, SELKIE_S(60));
+    network.partition = 0;
+    RUN_UNTIL(has_metric("selkie_members_flapped_total 2\n"), SELKIE_S(60));
+}
+
 /* ---- Reachability ---- */
 
 static unsigned silent_count;
@@ -483,6 +536,7 @@ int main(void) {
         NETWORK_TEST(questions_about_absent_members_go_evenly_to_active_members),
         NETWORK_TEST(a_restarted_member_first_asks_those_that_were_alive),
         NETWORK_TEST(old_failures_displace_neither_live_members_nor_recent_failures_from_the_snapshot),
+        NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot),
         NETWORK_TEST(the_last_member_does_not_wait_for_one_that_has_left),
         NETWORK_TEST(the_snapshot_keeps_only_the_name_of_a_member_that_has_left),
         NETWORK_TEST(events_store_the_snapshot_of_a_lone_member_every_ten_seconds),
@@ -491,6 +545,7 @@ int main(void) {
         NETWORK_TEST(queries_of_askers_that_are_gone_give_way),
         NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way),
         NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
+        NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),
         NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/members/tags.h"
+#include "selkie/services.h"
 
 /* ---- History ---- */
 
@@ -133,13 +134,38 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     } else if (history->silent_since == 0) {
         history->silent_since = node->now;
     }
+    if (history->failed && member->state != SELKIE_DOWN) {
+        history->may_have_flapped = true;
+    }
     history->failed = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0;
+}
+
+/* Only its new data shows whether a failed member has returned, or another machine has got its address. A member that
+ * goes down again before that still has the retained name, and so counts. */
+static void count_flap(selkie_node *node, const struct selkie_member *member) {
+    struct member_slot *state = slots_find(node, member->slot);
+    if (state == NULL || !state->history.may_have_flapped) {
+        return;
+    }
+    struct member_history *history = &state->history;
+    history->may_have_flapped = false;
+    const char *former_name = tags_read(history->data, history->data_size).name;
+    if (former_name[0] == '\0' || strcmp(history_name(node, member), former_name) == 0) {
+        node->slots.flap_count++;
+    }
+}
+
+uint64_t selkie_node_flap_count(const selkie_node *node) {
+    return node->slots.flap_count;
 }
 
 /* Keeps a copy of the data of a member that goes down, so that it can still be listed with its name and tags. Drops the
  * copy when new data arrives, or when the member is removed. */
 void history_update_data(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
+        count_flap(node, member);
+    }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN) {
         struct member_slot *state = slots_reserve(node, member->slot);
         size_t size;

@@ -31,6 +31,7 @@ struct member_history {
     uint64_t known_since;              /* when this identity became a member here */
     uint64_t silent_since;             /* when it became suspect, or down without a suspicion; 0: it is alive */
     bool failed;                       /* it went down without leaving, and has not been back since */
+    bool may_have_flapped;             /* its address is active again after a failure, and no data has arrived yet */
     void *data;                        /* the last data of a member that is down; NULL: none */
     size_t data_size;
     char *reported_by; /* the certified name of the peer that first reported the status; NULL: none */
@@ -126,6 +127,7 @@ struct member_slot {
 struct slots {
     struct member_slot *items;
     uint32_t capacity;
+    uint64_t flap_count; /* see selkie_node_flap_count */
 };
 
 /* Returns NULL if the array does not have this slot yet. */
