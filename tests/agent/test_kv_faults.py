@@ -93,8 +93,8 @@ class Settings(Case):
         one.until_prints("\nselkie_kv_other_limit_links 0\n", "stats", "--prometheus")
 
     def test_deletes_that_outgrow_their_space_are_counted_and_logged(self):
-        agent = self.agents.start("--kv-size", "1MiB")
-        for number in range(4000):  # 1.4 MB
+        agent = self.agents.start("--kv-size", "64KiB")
+        for number in range(4000):  # 1.4 MB: recent deletes may exceed their 1 MiB only by kv-size
             post(agent, "delete", key=f"{number:0255}")
         agent.until_prints("\nselkie_kv_deletes_forgotten_total [1-9]", "stats", "--prometheus")
         self.assertIn("forgets deletes early", agent.text())

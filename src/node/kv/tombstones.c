@@ -3,6 +3,8 @@
 #include "base/panic.h"
 #include "node/kv/store.h"
 
+#define KV_RECENT_US SELKIE_S(60) /* enough to reopen a link and to reconcile */
+
 enum { KV_ENDS_PER_RUN = 1024, KV_TOMBSTONE_SPACE_MIN = 1 << 20 };
 enum { KV_SCANNED_PER_END = 32 }; /* scanning this many signers and horizons costs as much as ending an entry */
 
@@ -113,10 +115,26 @@ static struct kv_entry *next_to_evict(const selkie_node *node, enum kv_space_id 
     return kv_entries_tombstone_to_evict(node, space, kind, allowance_of_signer);
 }
 
-/* A tombstone stays while a neighbour or the file awaits it, because that receiver would otherwise keep the value. The
- * bound on the excess keeps a receiver that hangs from using up our memory. */
-static bool must_wait_for_receiver(const struct kv *kv, const struct kv_entry *entry) {
-    return entry->due != 0 && excess_of_kind(kv, entry->space, kv_tombstone_kind_of(entry)) <= kv->limit;
+/* The age follows from the time left, so all members agree on it, and forwarding does not make a tombstone recent. */
+static uint64_t recent_until(const struct kv *kv, const struct kv_entry *entry) {
+    const uint64_t lifetime_us = entry->is_lasting ? kv->tombstones.lasting_us : kv->tombstones.brief_us;
+    const uint64_t rest_us = lifetime_us - min_u64(lifetime_us, KV_RECENT_US);
+    return entry->expires_at - min_u64(entry->expires_at, rest_us);
+}
+
+/* A tombstone stays while a neighbour or the file awaits it, because that receiver would otherwise keep the value.
+ * entry->due does not show all of these: a frame can be lost, and a link that reopens starts with nothing due. Then
+ * reconciliation has to find the tombstone, so a recent one stays too. The bound on the excess keeps a flood, or a
+ * receiver that hangs, from using up our memory. */
+static bool must_wait_for_receiver(selkie_node *node, const struct kv_entry *entry) {
+    const struct kv *kv = node->kv;
+    if (excess_of_kind(kv, entry->space, kv_tombstone_kind_of(entry)) > kv->limit) {
+        return false;
+    }
+    if (entry->due != 0) {
+        return true; /* the receiver's ack, or the end of its write, runs the timers again */
+    }
+    return !kv_due_or_wake_at(node, recent_until(kv, entry));
 }
 
 static void evict_tombstone(selkie_node *node, struct kv_entry *entry) {
@@ -148,8 +166,8 @@ static void end_tombstones(selkie_node *node, enum kv_space_id space, enum kv_to
             continue;
         }
         entry = next_to_evict(node, space, kind);
-        if (entry == NULL || must_wait_for_receiver(node->kv, entry)) {
-            return; /* the receiver's ack, or the end of its write, runs the timers again */
+        if (entry == NULL || must_wait_for_receiver(node, entry)) {
+            return;
         }
         count += (unsigned)((node->kv->signers.count + node->kv->prefix_horizons.count) / KV_SCANNED_PER_END);
         evict_tombstone(node, entry);

@@ -2,8 +2,14 @@
 #include "node/kv/certified.h"
 #include "node/kv/scripted.h"
 
+#include "node/call.h"
+
 /* CAPACITY tombstones with long keys fill the space that each kind may use in a store of SMALL_LIMIT. */
 enum { SMALL_LIMIT = 1 << 20, COST = SELKIE_KV_ENTRY_COST + SELKIE_KV_KEY_MAX, CAPACITY = SMALL_LIMIT / COST };
+
+static void run_until_deletes_are_evictable(void) {
+    stores_run(SELKIE_S(61));
+}
 
 static bool has_entry(unsigned member, const char *key) {
     return kv_entries_find(stores_node(member), &(struct kv_name){key, strlen(key), NULL}) != NULL;
@@ -26,7 +32,7 @@ static void fill_with_old_deletes(unsigned member) {
     delete_long_keys(member, "old/", CAPACITY + 10);
     stores_run(SELKIE_S(1));
     stores_delete(member, last_key);
-    stores_run(SELKIE_S(1));
+    run_until_deletes_are_evictable();
     assert_int_equal(stores_stats(member).kv_deletes_forgotten, 10);
 }
 
@@ -38,6 +44,7 @@ static void fill_with_deletes_of_ten_signers(unsigned member) {
         delete_long_keys(member, prefix, CAPACITY / 10 + 1);
         stores_run(SELKIE_S(1));
     }
+    run_until_deletes_are_evictable();
     assert_int_not_equal(stores_stats(member).kv_deletes_forgotten, 0);
 }
 
@@ -81,7 +88,7 @@ static void a_flood_of_brief_tombstones_evicts_only_brief_ones(void **state) {
         stores_set_ephemeral(0, stores_long_key("visitor/", i), "");
         delete_ephemeral(0, stores_long_key("visitor/", i));
     }
-    stores_run(SELKIE_S(1));
+    run_until_deletes_are_evictable();
     assert_int_equal(stores_status(0).tombstones, 1 + CAPACITY);
     assert_true(has_entry(0, "kept"));
 }
@@ -110,7 +117,7 @@ static void the_old_deletes_of_many_signers_give_way_to_recent_deletes(void **st
     fill_with_deletes_of_ten_signers(0);
     certified_issue(0, 0, "all", 100);
     delete_long_keys(0, "token/", RECENT);
-    stores_run(SELKIE_S(1));
+    run_until_deletes_are_evictable();
     for (unsigned i = 0; i < RECENT; i++) {
         assert_true(has_entry(0, stores_long_key("token/", i)));
     }
@@ -124,7 +131,7 @@ static void a_signer_displaces_only_its_allowance_of_the_deletes_of_others(void 
     fill_with_deletes_of_ten_signers(0);
     certified_issue(0, 0, "store:tmp/*", 100);
     delete_long_keys(0, "tmp/", CAPACITY);
-    stores_run(SELKIE_S(1));
+    run_until_deletes_are_evictable();
     unsigned kept = 0;
     for (unsigned i = 0; i < CAPACITY; i++) {
         if (has_entry(0, stores_long_key("tmp/", i))) {
@@ -135,9 +142,16 @@ static void a_signer_displaces_only_its_allowance_of_the_deletes_of_others(void 
     assert_int_equal(stores_status(0).tombstones, CAPACITY);
 }
 
-/* Rules: P39.7, P39.25. The signer exceeds its allowance, so its own tombstones go, but only once they are sent. */
-static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
-    (void)state;
+static void break_link(unsigned member, unsigned other) {
+    selkie_node *node = call_begin(stores_node(member));
+    kv_link_break(node, stores_link(member, other), 0);
+    call_end(node, 0);
+}
+
+enum link_fault { NO_FAULT, WRITER_REOPENS, NEIGHBOUR_REOPENS, PACKET_LOSS };
+
+/* The signer exceeds its allowance, so its own tombstones go, but only once the neighbour has them. */
+static void confirm_burst_of_deletes(enum link_fault fault) {
     enum { TOKENS = 1500 };
     certified_form(RIGHTS_OF("all", "all"), SMALL_LIMIT);
     fill_with_deletes_of_ten_signers(1);
@@ -145,10 +159,46 @@ static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
         stores_set(0, stores_long_key("token/", i), "");
     }
     stores_until_equal(SELKIE_S(5));
+    stores_run(SELKIE_S(2));
     delete_long_keys(0, "token/", TOKENS);
+    switch (fault) {
+    case NO_FAULT:
+        break;
+    case WRITER_REOPENS:
+        break_link(0, 1);
+        break;
+    case NEIGHBOUR_REOPENS:
+        break_link(1, 0);
+        break;
+    case PACKET_LOSS:
+        stores_partition(1, SELKIE_MS(1500));
+        stores.network.partition = 0;
+        break;
+    }
     assert_int_equal(stores_wait(0, 0), 0);
     assert_int_equal(stores_status(0).entries + stores_status(1).entries, 0);
-    stores_run(SELKIE_S(6));
+    run_until_deletes_are_evictable();
+    assert_int_equal(stores_status(0).entries + stores_status(1).entries, 0);
+    assert_int_equal(stores_status(0).tombstones, CAPACITY);
+}
+
+/* Rules: P39.7, P39.25 */
+static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
+    (void)state;
+    confirm_burst_of_deletes(NO_FAULT);
+    confirm_burst_of_deletes(WRITER_REOPENS);
+    confirm_burst_of_deletes(NEIGHBOUR_REOPENS);
+    confirm_burst_of_deletes(PACKET_LOSS);
+}
+
+/* Rules: P39.7 */
+static void recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_limit(void **state) {
+    (void)state;
+    stores_form(1, SMALL_LIMIT);
+    delete_long_keys(0, "flood/", 3 * CAPACITY);
+    stores_run(SELKIE_MS(59990));
+    assert_int_equal(stores_status(0).tombstones, 2 * SMALL_LIMIT / COST);
+    stores_run(SELKIE_MS(20));
     assert_int_equal(stores_status(0).tombstones, CAPACITY);
 }
 
@@ -164,7 +214,7 @@ static void tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit(v
     stores_delete(0, "gone");
     stores_run(SELKIE_S(1));
     delete_long_keys(0, "flood/", 3 * CAPACITY);
-    stores_run(SELKIE_S(1));
+    run_until_deletes_are_evictable();
     assert_int_equal(stores_status(0).tombstones, 2 * SMALL_LIMIT / COST);
     assert_false(has_entry(0, "gone"));
 
@@ -211,6 +261,24 @@ static void a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relaye
     assert_int_equal(stores_stats(1).kv_writes_received, received + 2);
 }
 
+/* Rules: P39.14. Time in transit does not age it, so it could circle just before the end of its first minute. */
+static void a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either(void **state) {
+    (void)state;
+    stores_init(3, SMALL_LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(5));
+    delete_long_keys(0, "recent/", CAPACITY);
+    stores_run(SELKIE_S(2));
+    scripted_start(2, 0, 0);
+    scripted_connect(true, 0);
+    const uint64_t received = stores_stats(1).kv_writes_received;
+    send_delete(stores_long_key("unknown/", 0), DAYS(30) - SELKIE_S(58));
+    stores_run(SELKIE_S(1));
+    assert_int_equal(stores_stats(0).kv_deletes_forgotten, 1);
+    assert_int_equal(stores_stats(1).kv_writes_received, received);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         STORES_TEST(ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes),
@@ -220,8 +288,10 @@ int main(void) {
         STORES_TEST(the_old_deletes_of_many_signers_give_way_to_recent_deletes),
         STORES_TEST(a_signer_displaces_only_its_allowance_of_the_deletes_of_others),
         STORES_TEST(a_confirmed_burst_of_deletes_reaches_all_members),
+        STORES_TEST(recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_limit),
         STORES_TEST(tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit),
         STORES_TEST(a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed),
+        STORES_TEST(a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -553,7 +553,7 @@ static void a_flood_of_deletes_evicts_only_its_own(void **state) {
         snprintf(key, sizeof key, "k%0254u", i);
         stores_delete(0, key);
     }
-    stores_run(SELKIE_MS(10));
+    stores_run(SELKIE_S(61)); /* recent tombstones are not evicted */
     assert_int_not_equal(stores_stats(0).kv_deletes_forgotten, 0);
     assert_true(stores_update(0, "kept").is_tombstone);
 }

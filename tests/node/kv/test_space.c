@@ -197,7 +197,7 @@ static void expect_flood_to_spare(const char *flooded_prefix, const char *spared
         snprintf(key, sizeof key, "%s%0245u", flooded_prefix, i);
         delete_key(0, key);
     }
-    stores_run(SELKIE_MS(10));
+    stores_run(SELKIE_S(61)); /* recent tombstones are not evicted */
     assert_int_not_equal(stores_stats(0).kv_deletes_forgotten, 0);
     assert_true(stores_update(0, spared_key).is_tombstone);
 }

@@ -252,7 +252,7 @@ static void tombstones_beyond_their_space_are_evicted_nearest_end_first(void **s
     stores_delete(0, "oldest");
     const uint64_t oldest_time = stores_wall_clock(0);
     stores_set_ttl(0, "expiry", "", 1);
-    stores_run(SELKIE_S(1));
+    stores_run(SELKIE_S(60)); /* until then, they would stay in any case */
     stores_delete_range(0, 0, CAPACITY - 2);
     for (unsigned i = 0; i < 3; i++) {
         stores_run(SELKIE_MS(1));
