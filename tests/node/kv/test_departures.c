@@ -103,6 +103,60 @@ static void unused_certificates_do_not_last_as_long_as_their_link(void **state) 
     assert_int_equal(stores_stats(1).kv_links_opened, opened + 1);
 }
 
+/* Makes each session of a member a day old, as if it had brought all certificates that the member has. */
+static void age_sessions(unsigned member) {
+    const selkie_node *node = stores_node(member);
+    for (unsigned i = 0; i < node->kv->links.count; i++) {
+        struct kv_link *link = node->kv->links.all[i];
+        link->session.started_at = node->now - DAYS(1);
+        LIST_EACH (signer, &node->kv->signers.all, struct kv_signer, link) {
+            signer->received_from |= kv_link_bit(link);
+        }
+    }
+}
+
+/* Runs the timer of repairs early, and returns how many links it has broken. */
+static unsigned count_renewals(unsigned member) {
+    selkie_node *node = call_begin(stores_node(member));
+    unsigned count = 0;
+    node->kv->repair.send_at = node->now;
+    kv_repair_run(node);
+    for (unsigned i = 0; i < node->kv->links.count; i++) {
+        if (node->kv->links.all[i]->session.state == KV_LINK_BROKEN) {
+            count++;
+        }
+    }
+    call_end(node, 0);
+    return count;
+}
+
+/* Rules: P43.2 */
+static void only_idle_sessions_are_renewed_and_one_at_a_time(void **state) {
+    (void)state;
+    enum { SIGNERS = 140 };
+    certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
+    stores_skip(DAYS(1));
+    stores_run(SELKIE_S(60));
+    for (unsigned i = 0; i < SIGNERS; i++) {
+        delete_with_new_certificate(2, 2 + i, stores_key(i));
+    }
+    stores_run(SELKIE_S(1));
+    age_sessions(0);
+    stores_link(1, 0)->session.started_at = stores_node(1)->now; /* or that end would renew the link first */
+
+    stores_delete_range(0, 0, SIGNERS);     /* which leaves the certificates unused */
+    assert_int_equal(count_renewals(0), 0); /* the deletes are due */
+    stores_partition(1, SELKIE_MS(100));
+    assert_int_equal(count_renewals(0), 0); /* they are sent, but not acknowledged */
+    stores.network.partition = 0;
+    stores_run(SELKIE_S(3));
+    for (unsigned link = 0; link < 2; link++) {
+        assert_int_equal(count_renewals(0), 1);
+        stores_run(SELKIE_S(3));
+    }
+    assert_int_equal(count_renewals(0), 0);
+}
+
 /* ---- Values ---- */
 
 /* Rules: P39.8, P39.10 */
@@ -143,6 +197,7 @@ int main(void) {
         STORES_TEST(trusted_signers_leave_the_table_of_untrusted_signers_free),
         STORES_TEST(unused_untrusted_certificates_give_way_to_a_live_signer),
         STORES_TEST(unused_certificates_do_not_last_as_long_as_their_link),
+        STORES_TEST(only_idle_sessions_are_renewed_and_one_at_a_time),
         STORES_TEST(the_ephemeral_values_of_a_former_member_free_their_space_after_a_minute),
         STORES_TEST(the_links_of_former_members_free_their_slots),
     };
