@@ -138,23 +138,17 @@ static int link_or_copy(const struct kv_disk *disk, const struct file_content *c
 /* A hard link needs no space, and leaves the file in place until the first rewrite has replaced it. */
 int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *content, const char *suffix,
                       char copy[KV_PATH_SIZE]) {
-    unsigned highest = 0;
     for (unsigned number = 1; number <= KV_COPIES_MAX; number++) {
         struct file_info earlier;
         kv_disk_copy_path(disk, suffix, number, copy);
         if (path_describe_link(copy, &earlier) != 0) {
-            continue;
+            return link_or_copy(disk, content, copy);
         }
         if (file_is_same(&earlier, &disk->current)) {
             return 0; /* from a run that ended before its first rewrite */
         }
-        highest = number;
     }
-    if (highest == KV_COPIES_MAX) {
-        return UV_EEXIST;
-    }
-    kv_disk_copy_path(disk, suffix, highest + 1, copy);
-    return link_or_copy(disk, content, copy);
+    return UV_EEXIST;
 }
 
 /* ---- Writing ----

@@ -30,8 +30,7 @@ int kv_disk_restrict(const struct kv_disk *disk);
 /* Writes the path of a copy of the file. Copies with the same suffix count from 1 to KV_COPIES_MAX. */
 void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned number, char path[KV_PATH_SIZE]);
 
-/* Keeps the file, which has this content, and writes the path to `copy`. Its number is above those of all
- * other copies, even if a lower one is free, so that the numbers give the order. */
+/* Keeps the file, which has this content, under the first such path that is free, and writes that path to `copy`. */
 int kv_disk_keep_copy(const struct kv_disk *disk, const struct file_content *content, const char *suffix,
                       char copy[KV_PATH_SIZE]);
 

@@ -189,18 +189,18 @@ static int explain_read_error(struct selkie_uv_inner *inner, const char *path, i
     return describe_file_error(inner, path, error, error == UV_EINVAL ? "expected a regular file" : uv_strerror(error));
 }
 
-static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_cluster) {
+static int merge_file(struct selkie_uv_inner *inner, const char *path, bool any_cluster, enum selkie_kv_file *state) {
     struct file_content content;
-    enum selkie_kv_file state = SELKIE_KV_FILE_FOREIGN;
+    *state = SELKIE_KV_FILE_FOREIGN;
     int error = read_file_to_merge(path, &content);
     if (error != 0) {
         return explain_read_error(inner, path, error);
     }
     if (content.size > 0) {
-        error = selkie_node_kv_merge(inner->handle->node, content.bytes, content.size, any_cluster, &state);
+        error = selkie_node_kv_merge(inner->handle->node, content.bytes, content.size, any_cluster, state);
     }
     free(content.bytes);
-    return error != 0 ? explain_merge_error(inner, path, error) : explain_merged_state(inner, path, state);
+    return error != 0 ? explain_merge_error(inner, path, error) : explain_merged_state(inner, path, *state);
 }
 
 /* By name: until the first rewrite, a copy is a hard link to it. */
@@ -237,7 +237,8 @@ int selkie_uv_kv_merge(selkie_uv *handle, const char *path) {
     if (error != 0) {
         return error;
     }
-    return is_own_file(inner, path) ? refuse_own_file(inner, path) : merge_file(inner, path, true);
+    enum selkie_kv_file state;
+    return is_own_file(inner, path) ? refuse_own_file(inner, path) : merge_file(inner, path, true, &state);
 }
 
 /* ---- Merging without blocking the loop ---- */
@@ -368,18 +369,66 @@ static bool next_file_aside(const struct selkie_uv_inner *inner, unsigned *numbe
     return false;
 }
 
-/* Merges the files whose key is in use again, newest first, until one has had the whole store. Older files were merged
- * or given up before that one was written, and would bring back the values that have been deleted since. */
-static void merge_latest_files_aside(struct selkie_uv_inner *inner) {
+struct files_aside {
+    struct file_aside {
+        int64_t modified;
+        unsigned number;
+    } all[KV_COPIES_MAX];
+    unsigned count;
+};
+
+static int order_newest_first(const void *one, const void *other) {
+    const struct file_aside *a = one, *b = other;
+    if (a->modified != b->modified) {
+        return a->modified > b->modified ? -1 : 1;
+    }
+    return (int)b->number - (int)a->number;
+}
+
+/* Lists the files, newest first. A copy gets the first free number, so the numbers only decide between equal times. */
+static int list_files_aside(struct selkie_uv_inner *inner, struct files_aside *files) {
+    files->count = 0;
+    for (unsigned number = 1; number <= KV_COPIES_MAX; number++) {
+        char path[KV_PATH_SIZE];
+        struct file_info found;
+        kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, number, path);
+        const int error = path_describe(path, &found);
+        if (error == 0) {
+            files->all[files->count++] = (struct file_aside){found.modified, number};
+        } else if (error != UV_ENOENT) {
+            return explain_read_error(inner, path, error);
+        }
+    }
+    qsort(files->all, files->count, sizeof *files->all, order_newest_first);
+    return 0;
+}
+
+/* A file that is missing, or is of another cluster, is no error. */
+static int merge_file_aside(struct selkie_uv_inner *inner, unsigned number) {
     char path[KV_PATH_SIZE];
-    for (unsigned number = KV_COPIES_MAX; number > 0; number--) {
+    enum selkie_kv_file state;
+    kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, number, path);
+    const int error = merge_file(inner, path, false, &state);
+    if (error == 0) {
+        inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
+    }
+    return error == UV_ENOENT || state == SELKIE_KV_FILE_OTHER_CLUSTER ? 0 : error;
+}
+
+/* Merges the files whose key is in use again, newest first, until one has had the whole store. Older files were merged
+ * or given up before that one was written, and would bring back the values that have been deleted since. A file that
+ * fails may be that one, so an error ends the merging too. */
+static void merge_latest_files_aside(struct selkie_uv_inner *inner) {
+    struct files_aside files;
+    int error = list_files_aside(inner, &files);
+    for (unsigned i = 0; error == 0 && i < files.count; i++) {
         if (inner->closing || !store_status(inner).is_file_aside) {
             break;
         }
-        kv_disk_copy_path(&inner->kv.disk, ASIDE_SUFFIX, number, path);
-        if (merge_file(inner, path, false) == 0) {
-            inner_log(inner, SELKIE_LOG_INFO, "merged %s into the store, because its key is in use again", path);
-        }
+        error = merge_file_aside(inner, files.all[i].number);
+    }
+    if (error != 0) {
+        inner_log(inner, SELKIE_LOG_ERROR, "cannot merge the files that are aside: %s", inner->errmsg);
     }
     inner->errmsg[0] = '\0';
 }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+#include <utime.h>
 
 #include "common/test.h"
 
@@ -371,14 +372,20 @@ static void a_file_that_is_aside_is_merged_when_its_key_is_back(void **state) {
     }
 }
 
+static void backdate_file(const char *name) {
+    const time_t yesterday = time(NULL) - 86400;
+    assert_int_equal(utime(name, &(struct utimbuf){.actime = yesterday, .modtime = yesterday}), 0);
+}
+
 /* old_file stands for a file that was merged long ago. Its key `other` has been deleted since, and the delete is
  * forgotten. */
 static void only_the_latest_store_that_is_aside_is_merged(void **state) {
     (void)state;
     const char *const old_copies[] = {"kv.aside", "kv.aside2"}; /* in the second case, the operator has removed one */
-    const char *const new_copies[] = {"kv.aside2", "kv.aside3"};
+    const char *const new_copies[] = {"kv.aside2", "kv.aside"};
     for (unsigned i = 0; i < 2; i++) {
         write_file(old_copies[i], &old_file);
+        backdate_file(old_copies[i]);
         START(first, .file = "kv", .keys = "o");
         START(second, .keys = "o", .seed = first);
         set(first, "flag", "new");
@@ -394,6 +401,34 @@ static void only_the_latest_store_that_is_aside_is_merged(void **state) {
         stop(first);
         assert_true(unlink("kv") == 0 && unlink(old_copies[i]) == 0 && unlink(new_copies[i]) == 0);
     }
+}
+
+/* Version 0.7 has left these files, and the newer one has the lower number. */
+static void the_time_of_a_file_that_is_aside_counts_and_not_its_number(void **state) {
+    (void)state;
+    write_file("kv", &old_file);
+    START(first, .file = "kv", .keys = "o");
+    set(first, "flag", "new");
+    stop(first);
+    START(first, .file = "kv", .keys = "n");
+    stop(first);
+    write_file("kv.aside2", &old_file);
+    backdate_file("kv.aside2");
+    START(first, .file = "kv", .keys = "o");
+    assert_string_equal(value_of(first, "flag"), "new");
+}
+
+static void an_older_file_does_not_replace_an_unreadable_file_that_is_aside(void **state) {
+    (void)state;
+    start_with_file_aside(first, "kv", NULL);
+    stop(first);
+    backdate_file("kv.aside");
+    assert_int_equal(mkdir("kv.aside2", 0700), 0); /* which even root cannot read */
+    START(first, .file = "kv", .keys = "o");
+    assert_int_equal(rmdir("kv.aside2"), 0);
+    assert_true(status_of(first).is_file_aside);
+    assert_string_equal(value_of(first, "flag"), "(none)");
+    assert_contains(first->errors, "kv.aside2: ");
 }
 
 /* ---- Merging on purpose ---- */
@@ -533,6 +568,8 @@ int main(void) {
         TEST(the_old_key_as_the_second_key_for_one_restart_keeps_the_file),
         TEST(a_file_that_is_aside_is_merged_when_its_key_is_back),
         TEST(only_the_latest_store_that_is_aside_is_merged),
+        TEST(the_time_of_a_file_that_is_aside_counts_and_not_its_number),
+        TEST(an_older_file_does_not_replace_an_unreadable_file_that_is_aside),
         TEST(a_merge_keeps_newer_writes_and_deletes_and_is_stored),
         TEST(a_merge_of_a_bad_path_or_file_changes_nothing),
         TEST(merges_in_the_background_run_in_order),
