@@ -181,12 +181,17 @@ static void the_ephemeral_values_of_a_former_member_free_their_space_after_a_min
 /* Rules: P39.13 */
 static void the_links_of_former_members_free_their_slots(void **state) {
     (void)state;
-    stores_form(2, LIMIT);
-    for (unsigned run = 0; run < 2 * KV_LINKS_MAX; run++) {
-        stores_restart(1, 0);
-        stores_set(1, stores_key(run), "1");
-        stores_until_equal(SELKIE_S(2));
-        assert_in_range(stores_status(0).links, 0, 2);
+    enum { WORKERS = KV_LINKS_MAX + 1 };
+    stores_init(1 + WORKERS, LIMIT);
+    stores_start(0, 0);
+    stores_until_equal(SELKIE_S(20));
+    for (unsigned worker = 1; worker <= WORKERS; worker++) {
+        stores_start(worker, 0); /* at an address of its own, so that it cannot take over an earlier link */
+        stores_until_equal(SELKIE_S(20));
+        stores_run(SELKIE_S(1));
+        assert_non_null(stores_link(0, worker));
+        stores_crash(worker);
+        STORES_UNTIL(stores_node(0)->kv->links.count == 0, SELKIE_S(30));
     }
 }
 
