@@ -530,6 +530,31 @@ static void a_reachability_test_pings_few_of_the_old_failures_and_lists_all(void
     assert_int_equal(silent_count, FAILED);
 }
 
+static bool pass_only_pings(struct network *where, struct datagram *datagram) {
+    (void)where;
+    const unsigned char kind = datagram->bytes[SELKIE_CLUSTER_PREFIX];
+    return kind == PAYLOAD_WHO || kind == PAYLOAD_ME;
+}
+
+static void a_reachability_test_pings_the_latest_of_the_old_failures(void **state) {
+    (void)state;
+    enum { FAILED = 100 };
+    network_init(&network, 2, 1);
+    network.on_reply = count_silent;
+    start(0, "");
+    add_failed_members(0, FAILED);
+    join(1);
+    network.partition = 1;
+    network_run(&network, HOUR / 3);
+    network.partition = 0;
+    network.on_datagram = pass_only_pings;
+    silent_count = 0;
+    ask(0, "selkie:reach");
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
+    assert_int_equal(silent_count, FAILED);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(each_active_member_is_drawn_equally_often),
@@ -547,6 +572,7 @@ int main(void) {
         NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
         NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),
         NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all),
+        NETWORK_TEST(a_reachability_test_pings_the_latest_of_the_old_failures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

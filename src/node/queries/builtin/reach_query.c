@@ -14,8 +14,8 @@ enum {
     WAIT_TICKS = 6       /* how long to wait for the last replies of a round */
 };
 
-/* Pings for machines that are gone fill the socket's send buffer, and live members would then seem silent. So further
- * members that failed long ago count as silent without a ping. */
+/* Pings for machines that are gone fill the socket's send buffer, and live members would then seem silent. So of the
+ * members that failed long ago, we ping only those that failed last. The others count as silent. */
 enum { OLD_FAILURES_PINGED_MAX = 16 };
 
 /* Which reply a member still owes. */
@@ -45,7 +45,7 @@ static size_t allocation_size(uint32_t size) {
 static uint32_t list_others(const selkie_node *node, struct reach *reach) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
-    uint32_t size = 0, old_failure_count = 0;
+    uint32_t size = 0;
     while (selkie_next(node->engine, &cursor, &member)) {
         if (member_has_left(node, &member)) {
             continue;
@@ -56,11 +56,30 @@ static uint32_t list_others(const selkie_node *node, struct reach *reach) {
         }
         reach->others[member.slot] = (struct other){.address = node_identity_of(&member), .awaited = AWAITS_SMALL};
         reach->unfinished_count++;
-        if (member_is_long_down(node, &member) && ++old_failure_count > OLD_FAILURES_PINGED_MAX) {
-            reach->others[member.slot].pings = PINGS_MAX;
+        if (member_is_long_down(node, &member)) {
+            reach->others[member.slot].pings = PINGS_MAX; /* but see allow_latest_old_failure */
         }
     }
     return size;
+}
+
+/* Of the members that list_others has left without pings, gives them to the one that failed last. */
+static void allow_latest_old_failure(const selkie_node *node, struct reach *reach) {
+    struct other *latest = NULL;
+    uint64_t latest_age_us = UINT64_MAX;
+    for (uint32_t slot = 0; slot < reach->slot_count; slot++) {
+        if (reach->others[slot].pings != PINGS_MAX) {
+            continue;
+        }
+        const uint64_t age_us = history_status_age(history_find(node, slot), node->now);
+        if (age_us < latest_age_us) {
+            latest = &reach->others[slot];
+            latest_age_us = age_us;
+        }
+    }
+    if (latest != NULL) {
+        latest->pings = 0;
+    }
 }
 
 bool reach_start(selkie_node *node) {
@@ -76,6 +95,9 @@ bool reach_start(selkie_node *node) {
     reach->slot_count = size;
     node_random(node, &reach->token, sizeof reach->token);
     (void)list_others(node, reach);
+    for (unsigned i = 0; i < OLD_FAILURES_PINGED_MAX; i++) {
+        allow_latest_old_failure(node, reach);
+    }
     node->queries.reach = reach;
     node_set_deadline(node, DEADLINE_REACH, 0);
     return true;
