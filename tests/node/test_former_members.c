@@ -4,6 +4,7 @@
 
 #include "node/core/state.h"
 #include "node/queries/answers.h"
+#include "selkie/services.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -502,6 +503,27 @@ static void another_machine_at_the_address_of_a_failed_member_is_no_flap(void **
     RUN_UNTIL(has_metric("selkie_members_flapped_total 2\n"), SELKIE_S(60));
 }
 
+static void the_return_of_a_member_that_was_forced_to_leave_is_no_flap(void **state) {
+    (void)state;
+    for (unsigned forcer = 0; forcer <= 2; forcer += 2) {
+        network_init(&network, 3, 1);
+        start(0, "");
+        join(1);
+        join(2);
+        network_run(&network, SELKIE_S(5));
+        fail_and_start_as("m1");
+        network_crash(&network, 1);
+        network_run(&network, SELKIE_S(60));
+        assert_int_equal(selkie_node_force_leave(node_of(forcer), &network.members[1].address), 0);
+        RUN_UNTIL(network_status(&network, 0, 1) == SELKIE_MEMBER_LEFT, SELKIE_S(5));
+        join(1);
+        network_run(&network, SELKIE_S(5));
+        assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+        assert_int_equal(selkie_node_flap_count(node_of(0)), 1);
+        network_free(&network);
+    }
+}
+
 /* ---- Reachability ---- */
 
 static unsigned silent_count;
@@ -571,6 +593,7 @@ int main(void) {
         NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way),
         NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
         NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),
+        NETWORK_TEST(the_return_of_a_member_that_was_forced_to_leave_is_no_flap),
         NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all),
         NETWORK_TEST(a_reachability_test_pings_the_latest_of_the_old_failures),
     };

@@ -105,6 +105,16 @@ static bool is_status_notification(const struct selkie_notification *notificatio
            notification->kind == SELKIE_NOTIFY_MEMBER_DOWN;
 }
 
+/* Returns true if the engine has counted the member's change as a return after a failure, which it does just before it
+ * notifies us. history->failed cannot tell, because it stays set when a failed member is forced to leave. */
+static bool follow_engine_flaps(selkie_node *node) {
+    struct selkie_stats stats;
+    selkie_get_stats(node->engine, &stats);
+    const bool has_risen = stats.members_flapped != node->slots.engine_flap_count;
+    node->slots.engine_flap_count = stats.members_flapped;
+    return has_risen;
+}
+
 /* If the notification changes a member's status, records when that happened and who reported it. Also records since
  * when we know this identity, and since when it has not been alive. RENAME means that a new identity has taken over the
  * address. */
@@ -134,7 +144,8 @@ void history_update_status(selkie_node *node, const struct selkie_notification *
     } else if (history->silent_since == 0) {
         history->silent_since = node->now;
     }
-    if (history->failed && member->state != SELKIE_DOWN) {
+    const bool has_returned = member->state != SELKIE_DOWN && follow_engine_flaps(node);
+    if (has_returned && history->failed) {
         history->may_have_flapped = true;
     }
     history->failed = member->state == SELKIE_DOWN && (member->flags & SELKIE_LEFT) == 0;

@@ -127,7 +127,8 @@ struct member_slot {
 struct slots {
     struct member_slot *items;
     uint32_t capacity;
-    uint64_t flap_count; /* see selkie_node_flap_count */
+    uint64_t flap_count;        /* see selkie_node_flap_count */
+    uint64_t engine_flap_count; /* the engine's members_flapped, as we last read it */
 };
 
 /* Returns NULL if the array does not have this slot yet. */
