@@ -29,10 +29,17 @@ json_t *credential_view_try(const struct client_options *options) {
     return credential_view_get(&quick, &code, &ignored);
 }
 
+/* See catalog_may_be_isolated. The counts include the agent itself. */
+static bool may_be_isolated(const json_t *agent) {
+    const json_t *counts = json_object_get(agent, "members");
+    const bool is_alone = json_count_of(counts, "alive") + json_count_of(counts, "suspect") <= 1;
+    return json_flag_of(agent, "isolated") || (is_alone && json_count_of(counts, "failed") > 0);
+}
+
 bool credential_view_check_joined(const struct client_options *options, struct error *error) {
     int code;
     json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
-    const bool good = agent != NULL && (!json_flag_of(agent, "isolated") || error_set(error, ISOLATED_TEXT));
+    const bool good = agent != NULL && (!may_be_isolated(agent) || error_set(error, ISOLATED_TEXT));
     json_decref(agent);
     return good;
 }

@@ -67,7 +67,7 @@ static bool check_joined(const struct agent *agent, struct trust before, struct 
         credential_has_certificate(before.credential) && !credential_has_certificate(after.credential);
     const bool drops_authority = after.credential->trusted_count > 0 && removes_authority(before, after);
     const bool may_cut_off = drops_unsigned || drops_certificate || drops_authority;
-    if (!may_cut_off || !catalog_is_isolated(agent->catalog)) {
+    if (!may_cut_off || !catalog_may_be_isolated(agent->catalog)) {
         return true;
     }
     return error_set(error, ISOLATED_TEXT ", so it cannot tell whom this would cut off: wait for them, " FORCE_ADVICE);

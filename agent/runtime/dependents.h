@@ -5,7 +5,7 @@
 #include "agent/runtime/agent_state.h"
 
 /* Returns false, and names them, if live members or stored records would no longer be accepted once the agent has this
- * credential, with or without a key. Also returns false if the agent is isolated, and cannot tell. */
+ * credential, with or without a key. Also returns false if the agent may be isolated, and cannot tell. */
 bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
                       struct error *error);
 

@@ -92,6 +92,23 @@ class Revoke(CertifiedCase):
         db.signal(signal.SIGCONT)
         until(lambda: revoked_names(db) == ["old-1"], db)
 
+    def test_an_agent_that_is_alone_with_a_failed_member_passes_no_check_after_another_has_left(self):
+        config = self.folder / "last.conf"
+        config.write_text(f"key {self.key_file()}\n")
+        last = self.start("last-1", "all", "--config", config, join=self.ops)
+        db = self.start("db-1", join=self.ops)
+        until_joined(self.ops, last, db)
+        db.signal(signal.SIGKILL)
+        last.until_prints("db-1 .* failed", "members")
+        self.succeed(self.ops.run("leave"))
+        last.until_prints("ops-1 .* left", "members")
+        self.assertFalse(request(last, "GET", "agent")[1]["isolated"])
+        config.write_text("name last-1\n")
+        with self.subTest("reload"):
+            self.refuse(last.run("reload"), "all other members have failed")
+        with self.subTest("revoke"):
+            self.refuse(self.revoke("old-1", "--force", agent=last), "all other members have failed")
+
     def test_an_agent_that_has_not_joined_passes_no_check(self):
         other, config = Authority(self.folder, "other"), self.folder / "late.conf"
         config.write_text(f"key {self.key_file()}\n")
