@@ -554,22 +554,29 @@ static void report_unknown_keys(const json_t *member) {
     fprintf(stderr, "selkie keys: %s\n", line.text);
 }
 
-/* The answers have only the members that left first. The local agent lists the others, unless it has restarted. */
+/* The answers have only some members that left. The local agent lists the others, unless it has restarted. */
 static void report_unlisted(const struct keys_options *options, const json_t *members, size_t count) {
+    enum { NAMED_MAX = 20 };
     struct error ignored;
     int code;
+    size_t named_count = 0;
     json_t *all = member_list_get(&options->common, &code, &ignored);
     json_t **sorted = member_list_sort(all, member_compare_latest_first);
     char *names = memory_copy("");
-    for (size_t i = 0; i < json_array_size(all); i++) {
+    for (size_t i = 0; i < json_array_size(all) && named_count < NAMED_MAX; i++) {
         const bool has_left = strcmp(json_text_of(sorted[i], "status"), "left") == 0;
         if (has_left && find(members, json_text_of(sorted[i], "address")) == NULL) {
             memory_append(&names, ", ", key_member_name(sorted[i]));
+            named_count++;
         }
     }
     char *text = printable_copy(names);
-    fprintf(stderr, "selkie keys: %zu more left later, and could be locked out too%s%s\n", count,
-            text[0] != '\0' ? ". The latest first: " : "", text);
+    fprintf(stderr, "selkie keys: %zu more left later, and could be locked out too: see `selkie members --status left`",
+            count);
+    if (named_count > 0) {
+        fprintf(stderr, ". The latest %zu: %s", named_count, text);
+    }
+    fputc('\n', stderr);
     free(text);
     free(names);
     free(sorted);

@@ -157,7 +157,7 @@ class Keys(unittest.TestCase):
 
     def test_a_refusal_names_a_member_that_left_after_many_workers(self):
         first = self.all[0]
-        for batch in range(5):  # an answer has space for 64 of them
+        for batch in range(7):  # an answer has space for 64 of them
             names = {f"worker-{batch}-{number}" for number in range(13)}
             workers = [self.agents.start("--name", name, "--key", self.old, join=first) for name in names]
             until(lambda: names <= {each["name"] for each in request(first, "GET", "members")[1]["members"]}, first)
@@ -169,7 +169,7 @@ class Keys(unittest.TestCase):
         self.leave(self.all[2])
         code, _, err = self.keys("use", self.change()[1])
         self.assertEqual(code, 1)
-        self.assertRegex(err, r"\bc\b")
+        self.assertRegex(err, r" more left later, .* The latest 20: c(, worker-\d+-\d+){19}\n")
 
     def test_ignore_left_skips_only_a_retired_member(self):
         self.leave(self.all[2])
