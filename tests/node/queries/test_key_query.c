@@ -373,6 +373,33 @@ static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
     assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
 }
 
+/* The second key must not be removed, although none of the 64 earliest absentees has it. */
+static void an_absentee_that_encrypts_with_another_key_is_listed_after_many_others(void **state) {
+    (void)state;
+    begin(3, 9);
+    leave(2);
+    for (unsigned i = 0; i < 70; i++) {
+        char name[20];
+        snprintf(name, sizeof name, "worker%u", i);
+        network.options.name = name;
+        selkie_inet_set_port(&network.members[2].address, (uint16_t)(8000 + i));
+        network_date(&network, 2);
+        network_start(&network, 2, "10.0.0.1");
+        network_run(&network, SELKIE_S(1));
+        leave(2);
+    }
+    selkie_inet_set_port(&network.members[2].address, 7946);
+    start(2);
+    network_run(&network, SELKIE_S(5));
+    install(0, 1);
+    change(0, "use", 1);
+    leave(2);
+    change(0, "use", 0);
+    ask(0, "{\"do\":\"list\"}");
+    assert_non_null(strstr(answers[1], "],\"away_count\":71}"));
+    must_name(1, 2, "1,0");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_change_reaches_all_nodes_and_their_hosts),
@@ -386,6 +413,7 @@ int main(void) {
         NETWORK_TEST(a_member_that_was_forced_to_leave_is_no_absentee),
         NETWORK_TEST(a_member_that_returned_at_another_address_is_no_absentee),
         NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit),
+        NETWORK_TEST(an_absentee_that_encrypts_with_another_key_is_listed_after_many_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@
  * A member that was forced to leave is no absentee, and neither is a member that returned under the same name at
  * another address. */
 
-enum { ABSENTEES_MAX = 64 }; /* in an answer. Those that left later are only counted, because they lack fewer keys */
+enum { ABSENTEES_MAX = 64 }; /* in an answer. The others are only counted: see choose_listed */
 
 struct absentee {
     struct selkie_inet address;
@@ -65,48 +65,27 @@ static int compare_by_name(const void *a, const void *b) {
     return order != 0 ? order : (one->left_ms < other->left_ms) - (one->left_ms > other->left_ms);
 }
 
-/* Inserts a member into a list that is sorted by departure, and keeps only the earliest ABSENTEES_MAX. `count` is how
- * many were inserted before, and may exceed that limit. */
-static void insert_by_departure(struct absentee members[ABSENTEES_MAX], size_t count, const struct absentee *member) {
-    size_t at = min_size(count, ABSENTEES_MAX);
-    for (; at > 0 && member->left_ms < members[at - 1].left_ms; at--) {
-        if (at < ABSENTEES_MAX) {
-            members[at] = members[at - 1];
-        }
-    }
-    if (at < ABSENTEES_MAX) {
-        members[at] = *member;
-    }
+/* Earliest first, then by name. */
+static int compare_by_departure(const void *a, const void *b) {
+    const struct absentee *one = a, *other = b;
+    int order = (one->left_ms > other->left_ms) - (one->left_ms < other->left_ms);
+    return order != 0 ? order : strcmp(one->name, other->name);
 }
 
-/* Copies the absentees in `all` to `members`, and returns their total number. `all` is sorted by name, and within a
- * name by departure, latest first, with live members before all others. Only the first entry of each name can be an
- * absentee, because the other entries are earlier runs of the same member. That does not apply to members without a
- * name. */
-static size_t select_absentees(const struct absentee *all, size_t all_count, struct absentee members[ABSENTEES_MAX]) {
+/* Moves the absentees to the front of `all`, and returns their number. `all` is sorted by name, and within a name by
+ * departure, latest first, with live members before all others. Only the first entry of each name can be an absentee,
+ * because the other entries are earlier runs of the same member. That does not apply to members without a name. */
+static size_t keep_absentees(struct absentee *all, size_t all_count) {
     size_t count = 0;
+    const char *previous_name = "";
     for (size_t i = 0; i < all_count; i++) {
-        bool has_later_run = i > 0 && all[i].name[0] != '\0' && strcmp(all[i].name, all[i - 1].name) == 0;
+        bool has_later_run = all[i].name[0] != '\0' && strcmp(all[i].name, previous_name) == 0;
+        previous_name = all[i].name;
         if (all[i].left_ms != ALIVE && !has_later_run) {
-            insert_by_departure(members, count++, &all[i]);
+            all[count++] = all[i];
         }
     }
     return count;
-}
-
-/* Lists the absentees by time of departure, oldest first, because those lack the most keys. *count is their total
- * number, of which at most ABSENTEES_MAX are written. Returns false if out of memory. */
-static bool list_absentees(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count) {
-    size_t size = count_remembered_and_self(node) * sizeof *members;
-    struct absentee *all = node_allocate(node, size);
-    if (all == NULL) {
-        return false;
-    }
-    size_t all_count = list_absentee_candidates(node, all);
-    qsort(all, all_count, sizeof *all, compare_by_name);
-    *count = select_absentees(all, all_count, members);
-    node_release(node, all, size);
-    return true;
 }
 
 /* Writes the indexes of our keys that a member still has if it left at `left_ms`: those that had been added by then.
@@ -130,6 +109,55 @@ static size_t list_keys_of_absentee(const selkie_node *node, uint64_t left_ms, u
         }
     }
     return count;
+}
+
+/* Returns true if this absentee is the first to encrypt with its key. `seen` has the keys of those before. */
+static bool note_primary_key(const selkie_node *node, const struct absentee *member, bool seen[SELKIE_KEYS_MAX]) {
+    uint32_t indexes[SELKIE_KEYS_MAX];
+    if (list_keys_of_absentee(node, member->left_ms, indexes) == 0 || seen[indexes[0]]) {
+        return false;
+    }
+    seen[indexes[0]] = true;
+    return true;
+}
+
+/* Copies at most ABSENTEES_MAX of `all`, which is sorted by departure. A change that would lock out any absentee must
+ * also be refused for a listed one. So we list the earliest, which lack the most keys, and for each key the first that
+ * encrypts with it. */
+static void choose_listed(const selkie_node *node, const struct absentee *all, size_t count,
+                          struct absentee members[ABSENTEES_MAX]) {
+    bool counted[SELKIE_KEYS_MAX] = {false}, listed[SELKIE_KEYS_MAX] = {false};
+    size_t spare_count = ABSENTEES_MAX;
+    for (size_t i = 0; i < count; i++) {
+        if (note_primary_key(node, &all[i], counted)) {
+            spare_count--;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (note_primary_key(node, &all[i], listed)) {
+            *members++ = all[i];
+        } else if (spare_count > 0) {
+            *members++ = all[i];
+            spare_count--;
+        }
+    }
+}
+
+/* Lists the absentees by time of departure, oldest first. *count is their total
+ * number, of which at most ABSENTEES_MAX are written. Returns false if out of memory. */
+static bool list_absentees(selkie_node *node, struct absentee members[ABSENTEES_MAX], size_t *count) {
+    size_t size = count_remembered_and_self(node) * sizeof *members;
+    struct absentee *all = node_allocate(node, size);
+    if (all == NULL) {
+        return false;
+    }
+    size_t all_count = list_absentee_candidates(node, all);
+    qsort(all, all_count, sizeof *all, compare_by_name);
+    *count = keep_absentees(all, all_count);
+    qsort(all, *count, sizeof *all, compare_by_departure);
+    choose_listed(node, all, *count, members);
+    node_release(node, all, size);
+    return true;
 }
 
 /* ---- Changing keys ---- */
