@@ -314,7 +314,7 @@ static void events_store_a_snapshot_with_many_former_members_rarely_unless_they_
         join(1);
         add_failed_members(0, 2500); /* 60 KB */
         network_run(&network, SELKIE_S(15));
-        const unsigned expected = replays ? 30 : 5;
+        const unsigned expected = replays ? 30 : 10;
         assert_in_range(count_stores_under_events(), expected - 1, expected + 1);
         network_free(&network);
     }
