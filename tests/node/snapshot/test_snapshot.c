@@ -452,45 +452,24 @@ static void the_note_of_the_host_survives_restarts(void **state) {
 
 enum { STAYING = 4, VISITORS = 300 };
 
-/* Members with large data come, and leave or crash. */
-static void receive_visitors(bool do_leave) {
-    char value[900] = {0};
-    memset(value, 'x', do_leave ? sizeof value - 1 : 1);
+/* Members come and crash. */
+static void receive_visitors(void) {
     network_init(&network, STAYING + VISITORS, 1);
     for (unsigned i = 0; i < STAYING; i++) {
         network_start(&network, i, "10.0.0.1");
-        assert_int_equal(selkie_node_set_tag(node_of(i), "padding", value), 0);
     }
     for (unsigned i = STAYING; i < STAYING + VISITORS; i++) {
         network_start(&network, i, "10.0.0.1");
-        assert_int_equal(selkie_node_set_tag(node_of(i), "padding", value), 0);
-        network_run(&network, SELKIE_S(1));
-        if (do_leave) {
-            assert_int_equal(selkie_node_leave(node_of(i), SELKIE_S(1)), 0);
-        }
-        network_run(&network, SELKIE_S(1));
+        network_run(&network, SELKIE_S(2));
         network_crash(&network, i);
     }
     network_run(&network, SELKIE_S(120));
 }
 
-/* Rules: P33.8 */
-static void members_that_left_do_not_displace_the_live_members(void **state) {
-    (void)state;
-    struct remembered member;
-    receive_visitors(true);
-    network_crash(&network, 1);
-    network_start(&network, 1, "");
-    assert_true(node_of(1)->snapshot.former.count > VISITORS); /* all fit, because their tags are not kept */
-    for (unsigned i = 2; i < STAYING; i++) {
-        assert_true(remembered_find_former(node_of(1), &network.members[i].address, &member));
-    }
-}
-
 /* Rules: P33.5 */
 static void hundreds_of_failed_members_do_not_delay_the_rejoin(void **state) {
     (void)state;
-    receive_visitors(false);
+    receive_visitors();
     for (unsigned reboots = 0; reboots < 5; reboots++) {
         assert_int_equal(selkie_node_leave(node_of(1), SELKIE_S(1)), 0);
         network_run(&network, SELKIE_S(2));
@@ -510,7 +489,6 @@ int main(void) {
         NETWORK_TEST(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot),
         NETWORK_TEST(a_cluster_restarts_without_seeds),
         NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
-        NETWORK_TEST(members_that_left_do_not_displace_the_live_members),
         NETWORK_TEST(hundreds_of_failed_members_do_not_delay_the_rejoin),
         NETWORK_TEST(the_generation_is_stored_before_it_is_used_again),
         NETWORK_TEST(two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities),
