@@ -42,7 +42,7 @@ static void restart(unsigned member) {
 static void apply(unsigned observer, const struct selkie_inet *identity, enum selkie_state state) {
     const struct selkie_member update = {.struct_size = sizeof update,
                                          .identity = identity,
-                                         .state = state,
+                                         .state = (uint8_t)state,
                                          .incarnation = state == SELKIE_DOWN ? UINT16_MAX : 0,
                                          .slot = SELKIE_NO_SLOT};
     selkie_node_wake(node_of(observer)); /* sets the node's time */
