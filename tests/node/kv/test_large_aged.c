@@ -150,7 +150,7 @@ static double add_tombstones(unsigned first, unsigned count) {
             stores_run(SELKIE_MS(100));
         }
     }
-    stores_run(SELKIE_S(1));
+    stores_run(SELKIE_S(61)); /* recent tombstones are not evicted */
     return (double)stores.hosts[0].memory.bytes / MEASURED_LIMIT;
 }
 
