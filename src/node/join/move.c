@@ -56,10 +56,9 @@ static int switch_identity(selkie_node *node, const struct selkie_inet *identity
     if (!has_moved) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
-    if (selkie_member_count(node->engine) > 0) {
-        /* P31.22: members would send their replies to the old address until they get a packet of our engine. */
-        sent_new_session(node, 0);
-    }
+    /* P31.22: members would send their replies to the old address until they get a packet of our engine. A node without
+     * members needs a new session too: it may be a copy of a virtual machine, and share its session with others. */
+    sent_new_session(node, 0);
     /* With a new identity the engine probes nobody until it hears from a member, and what it has just sent may be lost.
      * An empty batch makes it resume at once (P5.3). */
     node_check(node, selkie_apply_many(node->engine, NULL, 0, false));

@@ -109,6 +109,34 @@ static void a_member_that_moves_starts_a_new_session(void **state) {
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
 }
 
+/* Continues a virtual machine that was saved before it had an address, and gives this copy its own. */
+static void resume_copy(unsigned number) {
+    struct member *member = &network.members[number];
+    const struct selkie_inet address = member->address;
+    const uint64_t own_random = member->random;
+    member->address = selkie_inet_placeholder(7946);
+    member->random = 42; /* all copies have drawn the same numbers so far */
+    network_start(&network, number, "10.0.0.1");
+    member->random = own_random;
+    member->address = address;
+    assert_int_equal(selkie_node_move(member->node, &address), 0);
+}
+
+/* Rules: P31.22 */
+static void two_copies_of_a_virtual_machine_join(void **state) {
+    (void)state;
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    network_init(&network, 4, 1);
+    network.options.keys = key;
+    network.options.key_count = 1;
+    network_start(&network, 0, "10.0.0.1");
+    network_start(&network, 1, "10.0.0.1");
+    resume_copy(2);
+    network_run(&network, SELKIE_S(900)); /* in a shared session, the second copy's packets would now look replayed */
+    resume_copy(3);
+    assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
+}
+
 static void unusable_addresses_are_refused(void **state) {
     (void)state;
     network_init(&network, MEMBERS, 1);
@@ -191,6 +219,7 @@ int main(void) {
         NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects),
         NETWORK_TEST(two_nodes_swap_their_addresses),
         NETWORK_TEST(a_member_that_moves_starts_a_new_session),
+        NETWORK_TEST(two_copies_of_a_virtual_machine_join),
         NETWORK_TEST(unusable_addresses_are_refused),
         NETWORK_TEST(a_node_without_a_key_stays_on_its_machine),
         NETWORK_TEST(a_node_that_moved_off_loopback_sends_no_plaintext),
