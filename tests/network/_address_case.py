@@ -24,6 +24,7 @@ from _topology import MEMBERS, Topology, each
 
 import _credentials  # isort: skip (_network extends the path)
 import _dns  # isort: skip
+import _manual  # isort: skip
 import _namespaces  # isort: skip
 import _status  # isort: skip
 
@@ -31,6 +32,7 @@ VARIANTS = ("key/first", "credential/last", "key/last", "credential/first")
 DNS = "127.0.0.1:8600"
 HOLD_S = 35  # longer than a member holds an address that is not in use
 REQUESTER = _selkie.BUILD / "tests/network/requester"
+PACKAGED_JOIN = re.search("^join (.*)", (_manual.SOURCE / "packaging/systemd/agent.conf").read_text(), re.M)[1]
 
 
 def usually(variant):
@@ -57,6 +59,7 @@ def serve_name(listener, name):
 
 class Case(unittest.TestCase):
     has_programs = False  # each machine also runs a member of a second cluster, on the thread host
+    is_packaged = False  # the agents have the `join` of the packaged settings before their own
 
     def setUp(self):
         self.secret, order = os.environ["SELKIE_VARIANTS"].split("/")
@@ -81,14 +84,16 @@ class Case(unittest.TestCase):
         if self.secret == "key":
             return self.network.key
         path = self.directory / f"{machine}.credential"
-        return path if path.exists() else self.authority.issue(machine, "all" if machine in MEMBERS else "none")
+        return path if path.exists() else self.authority.issue(machine, "none" if machine == "x" else "all")
 
     def flags(self, machine):
         flags = [f"--{self.secret}", self.secret_file(machine), *self.net.flags.get(machine, ())]
-        if machine in MEMBERS:
+        if machine != "x":
             flags += ["--dns", DNS, "--service", f"web-{machine}:8080", "--kv-file", self.directory / f"{machine}.kv"]
         if self.has_snapshots:
             flags += ["--snapshot", self.directory / f"{machine}.snapshot"]
+        if self.is_packaged:
+            flags += ["--join", PACKAGED_JOIN]
         for flag, values in ("--join", self.net.join), ("--advertise", self.net.advertise):
             if values.get(machine):
                 flags += [flag, values[machine]]
@@ -105,6 +110,11 @@ class Case(unittest.TestCase):
             self.agents[machine] = self.network.agents.start(*flags, name=machine, namespace=machine, program=launcher)
             if self.has_programs:
                 self.start_program(machine)
+
+    def start_beside(self, machine, seed):
+        """`x` is a second member on this machine."""
+        flags = (f"--{self.secret}", self.secret_file("x"), "--name", "x", "--bind", ":7947", "--join", seed)
+        self.agents["x"] = self.network.agents.start(*flags, "--log-format", "json", name="x", namespace=machine)
 
     def start_program(self, machine):
         command = ["nsenter", f"--net=/run/netns/{machine}", self.net.launcher(machine, REQUESTER), machine]

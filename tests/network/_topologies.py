@@ -29,6 +29,13 @@ def public_and_private(net, device="eth1"):
     net.name("host1", "10.0.0.1")
 
 
+def private_and_uplinks(net):
+    """The same addresses, but the members cannot reach each other at the public ones."""
+    net.nic_each("eth0", "uplink{}", "198.51.100.{}/24", via="198.51.100.254")
+    net.nic_each("eth1", "private", "10.0.0.{}/24")
+    net.name("host1", "10.0.0.1")
+
+
 def public_firewalled(net, device="eth1"):
     public_and_private(net, device)
     for machine in MEMBERS:
@@ -67,6 +74,12 @@ def two_sites(net, remote="192.168.7", number=3):
     near = {**each("192.168.1.{}"), "c": "203.0.113.3"}
     net.plan_tunnels({"a": near, "b": near, "c": each("203.0.113.{}")})
     net.name("host1", "100.64.0.1")
+
+
+def two_offices(net):
+    """`a` and `b` share a LAN, and `c` has another. Nothing connects the two."""
+    net.nic_each("eth0", "office1", "192.168.1.{}/24", via="192.168.1.254", on="ab")
+    net.nic("c", "eth0", "office2", "192.168.7.3/24", via="192.168.7.254")
 
 
 def tailnet(net, machines=MEMBERS):

@@ -1,10 +1,11 @@
 """Machines with several networks, and the switches, routers, firewalls and tunnels between them.
 
 A machine is a network namespace with its own host name and /etc/hosts. It exists from its first interface on, and so
-does a switch. `a`, `b` and `c` are the members of a cluster, and `x` is a guest such as a laptop. A test has a process
-of its own (see _address_case.py), so nothing is removed at its end."""
+does a switch. `a`, `b` and `c` are the members of a cluster, `d` is a later one, and `x` is a guest such as a laptop. A
+test has a process of its own (see _address_case.py), so nothing is removed at its end."""
 
 import collections
+import itertools
 import shlex
 import shutil
 import socket
@@ -16,7 +17,7 @@ import _namespaces
 from _network import _agents, run
 
 MEMBERS = "abc"
-NUMBER = {"a": 1, "b": 2, "c": 3, "x": 9}  # in addresses and host names
+NUMBER = {"a": 1, "b": 2, "c": 3, "d": 4, "x": 9}  # in addresses and host names
 CLUSTER_PORTS = "meta l4proto {tcp, udp} th dport {7946, 7950, 8080}"  # the agent, a program, and a service
 WIREGUARD_PORT = 51820
 
@@ -30,6 +31,8 @@ class Topology:
     def __init__(self, directory):
         self.directory = directory
         self.machines, self.switches = set(), set()
+        self.ports = {}  # of the switches, by the machine and device at their other end
+        self.port_numbers = itertools.count()
         self.join = {"a": None, "b": "host1", "c": "host1"}
         self.flags = {}  # further flags of a machine's agent
         self.advertise = {}
@@ -44,6 +47,11 @@ class Topology:
     def ip(self, machine, *lines):
         run("ip", "-n", machine, "-batch", "-", text="\n".join(lines))
 
+    def ip_each(self, *lines, on=MEMBERS):
+        """With the number of each machine in place of `{}`."""
+        for machine in on:
+            self.ip(machine, *(line.format(NUMBER[machine]) for line in lines))
+
     def nic(self, machine, device, switch, *addresses, via=()):
         """Connect an interface to a switch. `via` has the gateways of default routes."""
         lines = []
@@ -53,25 +61,38 @@ class Topology:
         if switch not in self.switches:
             self.switches.add(switch)
             lines.append(f"link add name {switch} up type bridge mcast_snooping 0")
-        lines.append(f"link add up master {switch} type veth peer name {device} netns {machine}")
+        port = self.ports[machine, device] = f"port{next(self.port_numbers)}"
+        lines.append(f"link add name {port} up master {switch} type veth peer name {device} netns {machine}")
         run("ip", "-batch", "-", text="\n".join(lines))
         lines = ["link set lo up", f"link set {device} up"]
         lines += [f"address add {value} dev {device} {'nodad' if ':' in value else ''}" for value in addresses]
         lines += [f"route add default via {gateway}" for gateway in ([via] if isinstance(via, str) else via)]
         self.ip(machine, *lines)
 
+    def nic_each(self, device, switch, *addresses, via=(), on=MEMBERS):
+        """With the number of each machine in place of `{}`, in the switch and the addresses."""
+        for machine in on:
+            self.nic(machine, device, *(text.format(NUMBER[machine]) for text in (switch, *addresses)), via=via)
+
     def name(self, name, *addresses, on=MEMBERS):
+        """Programs that run already see the change."""
         for machine in on:
             self.hosts[machine][name] = addresses
+            self.write_hosts(machine)
+
+    def write_hosts(self, machine):
+        names = {"localhost": ["127.0.0.1"], **self.hosts[machine]}
+        lines = [f"{address} {name}\n" for name, addresses in names.items() for address in addresses]
+        (self.directory / f"{machine}.hosts").write_text("".join(lines))
 
     def join_all(self, seeds):
         self.join.update(dict.fromkeys(MEMBERS, seeds))
 
     def launcher(self, machine, program):
         """A script that runs a program with the names of a machine. Start it in the machine's network namespace."""
-        hosts, script = (self.directory / f"{machine}.{program.name}.{suffix}" for suffix in ("hosts", "sh"))
-        names = {"localhost": ["127.0.0.1"], **self.hosts[machine]}
-        hosts.write_text("".join(f"{address} {name}\n" for name, addresses in names.items() for address in addresses))
+        hosts, script = self.directory / f"{machine}.hosts", self.directory / f"{machine}.{program.name}.sh"
+        if not hosts.exists():
+            self.write_hosts(machine)
         inside = f'mount --bind {hosts} /etc/hosts; hostname host{NUMBER[machine]}; exec {program} "$@"'
         script.write_text(f'#!/bin/sh\nexec unshare --mount --uts sh -ec {shlex.quote(inside)} sh "$@"\n')
         script.chmod(0o755)
@@ -80,7 +101,33 @@ class Topology:
     def socket(self, machine, family, kind=socket.SOCK_STREAM, protocol=0):
         return _namespaces.call(machine, socket.socket, family, kind, protocol)
 
+    # ---- Switches ----
+
+    def set_ports(self, machines, device, setting):
+        lines = [f"link set {self.ports[machine, device]} {setting}" for machine in machines]
+        run("ip", "-batch", "-", text="\n".join(lines))
+
+    def unplug(self, machines, device):
+        """The interfaces lose their carrier, and keep their addresses."""
+        self.set_ports(machines, device, "down")
+
+    def plug(self, machines, device):
+        self.set_ports(machines, device, "up")
+
+    def isolate(self, machines, device):
+        """The switch drops all packets of these interfaces, which notice nothing."""
+        self.set_ports(machines, device, "nomaster")
+
+    def connect(self, machines, device, switch):
+        self.set_ports(machines, device, f"master {switch}")
+
     # ---- Routers and firewalls ----
+
+    def router(self, name, **addresses):
+        """Its address at each switch. Its interfaces have the names of the switches."""
+        for switch, address in addresses.items():
+            self.nic(name, switch, switch, address)
+        self.forward(name)
 
     def sysctl(self, machine, name, value):
         self.shell(machine, f"echo {value} >/proc/sys/net/{name}")
