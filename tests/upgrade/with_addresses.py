@@ -1,7 +1,7 @@
 """A site that works with the previous release keeps its addresses, which identify its voters and owners and are in its
 firewalls. Three voters with snapshots and the store are upgraded one by one, restarted one by one, lose their power,
-are shut down, and are rolled back. No member is ever listed at another address, no write is lost, and no two leaders
-overlap."""
+are shut down, are rolled back, and are upgraded again. No member is ever listed at another address, no write is lost,
+and no two leaders overlap."""
 
 import itertools
 import json
@@ -15,11 +15,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 import _address_case  # noqa: E402
 import _earlier  # noqa: E402
 import _topologies as build  # noqa: E402
-from _address_case import HOLD_S, usually  # noqa: E402
-from _topologies import IPV6, PRIVATE, PRIVATE_SEEDS, PUBLIC, TAILNET, TUNNEL  # noqa: E402
+from _address_case import HOLD_S  # noqa: E402
+from _topologies import IPV6, ON_LO, PRIVATE, PRIVATE_SEEDS, PUBLIC, TAILNET, TUNNEL  # noqa: E402
 from _topology import MEMBERS, each  # noqa: E402
 
-SETTLED_S = 42  # the previous release takes a better address after 30 s, and looks for one every 5 s
+SETTLED_S = 42  # a member may move after 30 s, and looks at its routes every 5 s
 ENDS_LEADERSHIP = re.compile("election e: (stepping down|there is no leader|.* leads, term)")
 
 
@@ -36,7 +36,6 @@ class Site(_address_case.Case):
         return (*super().flags(machine), *voter)
 
     def identities(self):
-        """The previous release also announces its guesses, but those have no name."""
         rows = [row for machine in MEMBERS for row in self.rows(machine) if row["name"] in set(MEMBERS)]
         return {(row["name"], row["host"], row["generation"]) for row in rows}
 
@@ -88,13 +87,15 @@ class Site(_address_case.Case):
         self.earlier_identities = self.identities()
         self.assert_site_works(f"the previous release has {self.addresses}")
 
-    def upgrade_and_restart(self):
+    def upgrade(self):
         for machine in self.order:
             self.upgraded.add(machine)
             self.restart(machine)
             self.assert_unchanged(f"{machine} is upgraded")
         time.sleep(HOLD_S)
         self.assert_site_works("all are upgraded")
+
+    def restart_in_turn(self):
         for machine in self.order:
             self.restart(machine)
             self.assert_unchanged(f"{machine} has restarted")
@@ -108,34 +109,23 @@ class Site(_address_case.Case):
         self.assert_site_works(step)
 
     def roll_back(self):
-        """The previous release can keep its guess if a member answers before a seed's name is resolved. So those that
-        name their seeds get `advertise`, as upgrading.md asks."""
         for machine in self.order:
-            if self.net.join[machine] == "host1":
-                self.net.advertise.setdefault(machine, self.addresses[machine])
             self.upgraded.remove(machine)
             self.restart(machine)
-            self.until_all_alive()
-            self.assert_writes_arrive()
-
-    def until_all_alive(self):
-        def alive(machine):
-            return {row["name"] for row in self.rows(machine) if row["status"] == "alive"}
-
-        self.until(lambda: [machine for machine in MEMBERS if not alive(machine) >= set(MEMBERS)])
+            self.assert_unchanged(f"{machine} is rolled back")
+        self.assert_site_works("all are rolled back")
 
     def assert_keeps(self, pattern=None, **addresses):
-        """Without addresses, those of the previous release depend on chance, and so they do after the rollback."""
+        """Without addresses, those of the previous release depend on chance."""
         self.form(pattern, addresses)
-        self.upgrade_and_restart()
+        self.upgrade()
+        self.restart_in_turn()
         self.stop_and_start_all(signal.SIGKILL, "after a power cut")
         self.stop_and_start_all(signal.SIGTERM, "after a shutdown")
         time.sleep(HOLD_S)
         self.assert_site_works("before the rollback")
         self.roll_back()
-        if pattern or addresses:
-            self.earlier_identities |= self.identities()  # the previous release may begin with another address
-            self.assert_site_works("after the rollback")
+        self.upgrade()
 
 
 class TwoOpenNetworks(Site):
@@ -164,15 +154,11 @@ class TwoOpenNetworks(Site):
     def test_a_seed_without_join_and_a_laptop_on_the_public_network(self):
         build.laptop(self.net, "198.51.100.1")
         self.net.join.update(a=None, b="10.0.0.1", c="10.0.0.1")
-        self.form(PRIVATE, {})
-        self.upgrade_and_restart()
-        self.stop_and_start_all(signal.SIGKILL, "after a power cut")
-        self.stop_and_start_all(signal.SIGTERM, "after a shutdown")
-        self.roll_back()  # the previous release then stays on the network of the laptop
+        self.assert_keeps(PRIVATE)
 
     def test_a_seed_without_join_that_is_named_on_both_networks(self):
         self.net.join.update(a=None, b="198.51.100.1", c="10.0.0.1")
-        self.assert_keeps(PUBLIC, c="10.0.0.3")
+        self.assert_keeps()
 
     def test_the_name_of_the_seed_is_on_loopback_there(self):
         self.net.name("host1", "127.0.1.1", on="a")
@@ -218,7 +204,7 @@ class TwoOpenNetworks(Site):
     def test_a_seed_with_an_address_without_a_subnet(self):
         self.net.ip("a", "address add 10.0.0.100/32 dev eth1")
         self.net.join_all("10.0.0.100")
-        self.assert_keeps(PRIVATE, a="10.0.0.100")
+        self.assert_keeps(PRIVATE)
 
     def test_join_lan(self):
         self.net.join_all("lan")
@@ -226,7 +212,7 @@ class TwoOpenNetworks(Site):
 
     def test_join_lan_and_seeds_as_with_the_packaged_settings(self):
         self.net.join_all(f"lan,{PRIVATE_SEEDS}")
-        self.assert_keeps()
+        self.assert_keeps(PRIVATE)
 
 
 class OtherNetworks(Site):
@@ -261,7 +247,7 @@ class OtherNetworks(Site):
         self.net.nic("b", "eth0", "left", "10.1.0.2/24", via="10.1.0.1")
         self.net.nic("c", "eth0", "right", "10.2.0.3/24", via="10.2.0.1")
         self.net.join.update(b="10.1.0.1", c="10.2.0.1")
-        self.assert_keeps("10.2.0.{}", b="10.1.0.2")
+        self.assert_keeps()
 
     def test_wireguard(self):
         build.two_sites(self.net)
@@ -280,13 +266,10 @@ class OtherNetworks(Site):
         self.net.join_all("2001:db8:1::1,2001:db8:1::2")
         self.assert_keeps(IPV6)
 
-    @usually("credential/first")
     def test_a_seed_that_advertises_ipv6_and_has_a_name_with_both_families(self):
-        if self.secret == "key":
-            self.skipTest("with a key, members of the previous release can hardly talk across families")
         build.dual_stack(self.net)
         self.net.advertise["a"] = "2001:db8:1::1"
-        self.assert_keeps(PRIVATE, a="2001:db8:1::1")
+        self.assert_keeps(IPV6)
 
     def test_published_ports(self):
         build.published_ports(self.net, "ab")
@@ -297,21 +280,19 @@ class OtherNetworks(Site):
         build.containers_of_a(self.net, "docker0")
         self.assert_keeps("172.18.0.{}", a="10.0.0.1")
 
-    # The previous release advertises no address on lo, or on a bridge whose name begins with br-.
-
     def test_containers_on_a_bridge_with_a_name(self):
         build.containers_of_a(self.net, "br-app")
-        self.assert_keeps("172.18.0.{}", a="10.0.0.1")
+        self.assert_keeps("172.18.0.{}")
 
     def test_seeds_on_a_real_bridge(self):
         build.public_and_private(self.net, "br-lan")
         self.net.join_all(PRIVATE_SEEDS)
-        self.assert_keeps(PUBLIC)
+        self.assert_keeps(PRIVATE)
 
     def test_routes_that_leave_from_lo(self):
         build.routed_hosts(self.net, links="10.1")
         self.net.join_all("10.1.1.1,10.1.2.1")
-        self.assert_keeps("10.1.{}.1")
+        self.assert_keeps(ON_LO)
 
 
 if __name__ == "__main__":
