@@ -27,6 +27,11 @@ def each(pattern, machines=MEMBERS):
     return {machine: pattern.format(NUMBER[machine]) for machine in machines}
 
 
+def is_listening(path):
+    with socket.socket(socket.AF_UNIX) as client:
+        return client.connect_ex(str(path)) == 0
+
+
 class Topology:
     def __init__(self, directory):
         self.directory = directory
@@ -189,7 +194,7 @@ class Topology:
         mount = f"mkdir -p /run/wireguard; mount --bind {sockets} /run/wireguard"
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         self.tunnels[machine] = subprocess.Popen([*enter, f"{mount}; exec wireguard-go -f wg0"], **quiet)
-        _agents.until((sockets / "wg0.sock").exists)
+        _agents.until(lambda: is_listening(sockets / "wg0.sock"))  # wg takes a socket that refuses it for a stale one
         settings = f"listen-port {WIREGUARD_PORT} private-key {self.directory}/{machine}.wg"
         run(*enter, f"{mount}; wg set wg0 {settings} {' '.join(self.tunnel_peers[machine])}")
         self.ip(machine, f"address add 100.64.0.{NUMBER[machine]}/24 dev wg0", "link set wg0 up")
