@@ -4,6 +4,7 @@ from _topology import CLUSTER_PORTS, MEMBERS, NUMBER, WIREGUARD_PORT, each
 
 PRIVATE, PUBLIC, VAGRANT, TUNNEL = "10.0.0.{}", "198.51.100.{}", "192.168.56.{}", "100.64.0.{}"
 IPV6, ON_LO, TAILNET = "2001:db8:1::{}", "10.9.0.{}", "100.{0}.7.{0}"
+UNIQUE_LOCAL = "fd00::{}"
 PRIVATE_SEEDS = "10.0.0.1,10.0.0.2,10.0.0.3"
 
 
@@ -58,6 +59,17 @@ def dual_stack(net, only_ipv6=""):
             gateways.append("10.0.0.254")
         net.nic(machine, "eth0", "lan", *addresses, via=gateways)
     net.name("host1", "2001:db8:1::1", "10.0.0.1")
+
+
+def add_ipv6(net, on=MEMBERS):
+    """The names host1 and host2 get both families."""
+    net.ip_each("address add fd00::{}/64 dev eth0 nodad", on=on)
+    for number in (1, 2):
+        net.name(f"host{number}", PRIVATE.format(number), UNIQUE_LOCAL.format(number))
+
+
+def name_all(net, pattern):
+    net.name("all", *each(pattern).values())
 
 
 def two_sites(net, remote="192.168.7", number=3):

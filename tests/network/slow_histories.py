@@ -7,132 +7,14 @@ import _address_case
 import _topologies as build
 import test_histories
 from _address_case import usually
+from _histories_of_one_network import OneNetwork  # noqa: F401  it runs beside the others
 from _history import FORMED_S, NEW, SEEDS, History
-from _topologies import PRIVATE, PUBLIC, TUNNEL
+from _topologies import PRIVATE, PUBLIC, TUNNEL, UNIQUE_LOCAL
 from _topology import MEMBERS, NUMBER, each
-
-UNIQUE_LOCAL = "fd00::{}"
-
-
-def add_ipv6(net, on=MEMBERS):
-    """The names host1 and host2 get both families."""
-    net.ip_each("address add fd00::{}/64 dev eth0 nodad", on=on)
-    for number in (1, 2):
-        net.name(f"host{number}", PRIVATE.format(number), UNIQUE_LOCAL.format(number))
-
-
-def name_all(net, pattern):
-    net.name("all", *each(pattern).values())
 
 
 class Short(test_histories.Short, History):
     pass
-
-
-class OneNetwork(History):
-    """Most sites. Nothing may be slow, and nothing is worth a warning."""
-
-    def check_routine(self):
-        self.boot("a")
-        self.start("bc")
-        self.assert_joins(PRIVATE)
-        self.assert_after(FORMED_S, PRIVATE)
-        self.assert_no_complaints()
-        self.restart_in_turn()
-        self.assert_after(8, PRIVATE)
-        self.assert_no_complaints()
-        self.cut_power()
-        self.start("cba")
-        self.assert_joins(PRIVATE)
-        self.assert_after(12, PRIVATE)
-        self.assert_no_complaints()
-        self.assert_logs_are_quiet()
-
-    def test_the_same_two_seeds(self):
-        build.flat(self.net)
-        self.net.join_all(SEEDS)
-        self.check_routine()
-
-    def test_lan_on_hosts_of_docker(self):
-        build.flat(self.net)
-        self.net.nic_each("docker0", "docker{}", "172.17.0.1/16")
-        self.net.nic_each("br-0123456789ab", "compose{}", "172.18.0.1/16")
-        self.net.join_all("lan")
-        self.check_routine()
-
-    def test_a_seed_without_join_whose_name_has_both_families(self):
-        build.flat(self.net)
-        add_ipv6(self.net)
-        self.check_routine()
-
-    def test_no_snapshots_and_one_name_for_all(self):
-        build.flat(self.net)
-        name_all(self.net, PRIVATE)
-        self.net.join_all("all")
-        self.has_snapshots = False
-        self.check_routine()
-
-    @usually("credential/first")
-    def test_a_lease_is_late_after_a_reboot(self):
-        build.flat(self.net)
-        self.form(f"lan,{SEEDS}", PRIVATE)
-        self.assert_no_complaints()
-        self.stop("c")
-        self.net.ip("c", "address delete 10.0.0.3/24 dev eth0")
-        self.boot("c")
-        time.sleep(8)
-        self.net.ip("c", "address add 10.0.0.3/24 dev eth0", "route replace default via 10.0.0.254")
-        self.assert_joins(PRIVATE)
-        self.assert_after(10, PRIVATE)
-        self.assert_no_complaints()
-        self.assert_logs_are_quiet()
-
-    def test_a_machine_moves_to_another_vlan_and_the_only_seed_is_retired(self):
-        build.flat(self.net)
-        self.net.router("router", lan="10.0.0.254/24", vlan="10.1.0.254/24")
-        self.form("lan,10.0.0.1", PRIVATE)
-        self.stop("c")
-        self.net.ip("c", "address delete 10.0.0.3/24 dev eth0")
-        self.net.connect("c", "eth0", "vlan")
-        self.net.ip("c", "address add 10.1.0.3/24 dev eth0", "route replace default via 10.1.0.254")
-        self.boot("c")
-        self.assert_joins(PRIVATE, c="10.1.0.3")
-        time.sleep(FORMED_S)
-        self.assertEqual(self.agents["a"].run("drain", "--all")[0], 0)
-        self.assertEqual(self.agents.pop("a").run("leave")[0], 0)
-        time.sleep(5)
-        self.restart_in_turn("c")
-        self.assert_after(20, b="10.0.0.2", c="10.1.0.3")
-        self.assert_no_complaints()
-        self.assert_logs_are_quiet()
-
-    def give_pod_address(self, pod, address):
-        """As Calico does."""
-        self.net.ip("node", f"route add {address} dev to-{pod}")
-        routes = "route replace 169.254.1.1 dev eth0", "route replace default via 169.254.1.1"
-        self.net.ip(pod, f"address add {address}/32 dev eth0", *routes)
-
-    def test_a_pod_returns_with_its_volume_in_another_subnet(self):
-        for pod, address in each(PRIVATE).items():
-            self.net.nic("node", f"to-{pod}", f"link-{pod}", "169.254.1.1/32")
-            self.net.nic(pod, "eth0", f"link-{pod}")
-            self.give_pod_address(pod, address)
-        self.net.forward("node")
-        name_all(self.net, PRIVATE)
-        self.form("all", PRIVATE)
-        self.assert_no_complaints()
-        self.stop("c")
-        self.net.ip("c", "address delete 10.0.0.3/32 dev eth0")
-        self.give_pod_address("c", "10.7.3.9")
-        self.start("c")
-        self.assert_joins(PRIVATE, c="10.7.3.9")
-        self.net.name("all", "10.0.0.1", "10.0.0.2", "10.7.3.9")
-        self.assert_after(15, PRIVATE, c="10.7.3.9")
-        self.assert_no_complaints()
-        self.restart_in_turn("c")
-        self.assert_after(5, PRIVATE, c="10.7.3.9")
-        self.assert_no_complaints()
-        self.assert_logs_are_quiet()
 
 
 class FirstStarts(History):
@@ -173,7 +55,7 @@ class FirstStarts(History):
     def test_a_machine_with_only_ipv6_joins_first(self):
         self.net.nic_each("eth0", "lan", "10.0.0.{}/24", via="10.0.0.254", on="ac")
         self.net.nic("b", "eth0", "lan")
-        add_ipv6(self.net)
+        build.add_ipv6(self.net)
         time.sleep(2)
         self.net.join_all("lan,host1")
         self.boot("ab")
@@ -242,7 +124,7 @@ class FirstStarts(History):
         self.check_late_private_network(SEEDS)
 
     def test_the_private_network_is_late_and_has_one_name_for_all(self):
-        name_all(self.net, PRIVATE)
+        build.name_all(self.net, PRIVATE)
         self.accepts_notice = True
         self.check_late_private_network("all")
 
@@ -298,7 +180,7 @@ class PowerCuts(History):
 
     def check_late_ipv4(self, seeds):
         build.flat(self.net)
-        add_ipv6(self.net)
+        build.add_ipv6(self.net)
         self.form(seeds, PRIVATE)
         self.cut_power()
         self.net.ip_each("address delete 10.0.0.{}/24 dev eth0")
@@ -350,7 +232,7 @@ class PowerCuts(History):
 
     def test_a_stray_router_hands_out_leases_before_the_real_server(self):
         build.flat(self.net)
-        add_ipv6(self.net)
+        build.add_ipv6(self.net)
         self.add_election()
         self.form("lan", PRIVATE)
         self.cut_power()
@@ -400,6 +282,17 @@ class Outages(History):
         self.assert_after(50, PRIVATE)
         self.restart_together()
         self.assert_after(12, PRIVATE)
+
+    def test_the_private_switch_has_link_long_before_it_forwards(self):
+        build.public_and_private(self.net)
+        self.form(f"lan,{SEEDS}", PRIVATE)
+        self.net.unplug(MEMBERS, "eth1")
+        self.assert_after(45, PUBLIC)
+        self.net.isolate(MEMBERS, "eth1")
+        self.net.plug(MEMBERS, "eth1")
+        self.assert_after(20, PUBLIC)
+        self.net.connect(MEMBERS, "eth1", "private")
+        self.assert_after(50, PRIVATE)
 
     def test_a_member_without_a_snapshot_restarts_while_the_private_switch_is_off(self):
         build.public_and_private(self.net)
@@ -517,6 +410,26 @@ class Machines(History):
         self.restart_in_turn("c")
         self.assert_after(40, PRIVATE)
 
+    def test_advertise_is_removed_after_it_has_moved_the_cluster(self):
+        build.public_and_private(self.net)
+        self.form("lan", PUBLIC)
+        self.net.advertise = dict.fromkeys(MEMBERS, "interface:eth1")
+        self.restart_in_turn()
+        self.assert_after(15, PRIVATE)
+        self.net.advertise = {}
+        self.restart_in_turn()
+        self.assert_after(40, PRIVATE)
+
+    def test_a_second_card_in_the_same_subnet_takes_over_the_route(self):
+        build.flat(self.net)
+        self.form(SEEDS, PRIVATE)
+        self.net.nic("c", "eth1", "lan", "10.0.0.13/24")
+        self.net.ip("c", "route delete 10.0.0.0/24 dev eth0", "route add 10.0.0.0/24 dev eth0 metric 100")
+        self.assert_after(15, PRIVATE)
+        self.assert_no_complaints()
+        self.restart_in_turn("c")
+        self.assert_after(15, PRIVATE)
+
     def test_a_disk_is_copied(self):
         build.flat(self.net)
         self.net.nic("d", "eth0", "lan", "10.0.0.4/24", via="10.0.0.254")
@@ -605,11 +518,11 @@ class Migrations(History):
 
     def test_by_new_records_of_one_name_for_all(self):
         build.private_and_uplinks(self.net)
-        name_all(self.net, PRIVATE)
+        build.name_all(self.net, PRIVATE)
         self.form("all", PRIVATE)
         self.accepts_notice = True
         self.add_new_network()
-        name_all(self.net, NEW)
+        build.name_all(self.net, NEW)
         self.restart_in_turn("cba")
         self.assert_after(45, NEW)
 

@@ -2,6 +2,7 @@
 
 import pathlib
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 import _address_case  # noqa: E402
@@ -56,6 +57,17 @@ class Upgrades(History):
         self.form(SEEDS, PRIVATE)
         self.net.nft("c", "input", "ct state established accept", "iifname eth0 udp dport { 7946, 17946 } drop")
         self.check_seeds_that_0_7_ignores(PUBLIC_SEEDS)
+
+    def test_a_member_whose_seeds_contradict_its_address_boots_long_before_the_others(self):
+        self.form("lan", PUBLIC)
+        self.net.join_all(f"lan,{SEEDS}")
+        self.stop("abc")
+        self.is_upgraded = True
+        self.boot("c")
+        time.sleep(45)
+        self.assertEqual(self.own_address("c"), "198.51.100.3")
+        self.boot("ab")
+        self.assert_after(15, PUBLIC)
 
     def test_private_seeds_are_added_after_the_upgrade(self):
         self.form("lan", PUBLIC)
