@@ -46,7 +46,7 @@ selkie_test_set(manual 7200 ".*/(${large}|convergence/large_.*)") # too slow in 
 # The fallbacks of other systems, on Linux. `run --leader` refuses there, as agent/test_leader_command checks. The
 # completions and manual pages are the same in all builds, and need the lab.
 # Only Linux reports the states of IPv6 addresses.
-selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|kv_bulk|completions|pages|ipv6_addresses)")
+selkie_test_set(manual 900 "portable/agent/test_(supervised_failover|kv_bulk|completions|pages)")
 selkie_test_set(portable 900 "portable/(agent|thread|uv)/.*")
 selkie_test_set(manual 900 portable/.*)
 

@@ -1,20 +1,18 @@
 """Of the IPv6 addresses of a machine, an agent advertises one that works and lasts, even if no route decides."""
 
-import os
 import subprocess
 import unittest
 
-import _agents
+import _network
 from _agents import until
 
 
 class Choice(unittest.TestCase):
     def setUp(self):
-        self.namespace = f"selkie-ipv6-{os.getpid()}"
-        if subprocess.run(["sh", "-c", f"ip netns add {self.namespace}"], capture_output=True).returncode != 0:
-            self.skipTest("needs a network namespace")
+        self.namespace = "machine"
+        _network.run("ip", "netns", "add", self.namespace)
         self.addCleanup(subprocess.run, ["ip", "netns", "delete", self.namespace], check=True)
-        self.agents = self.enterContext(_agents.Agents())
+        self.agents = self.enterContext(_network._agents.Agents())
         self.shell("ip link add eth0 up type veth peer name other; ip link set other up")
         until(lambda: "state UP" in self.shell("ip link show eth0"))
 
@@ -47,4 +45,4 @@ class Choice(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    _network.main()
