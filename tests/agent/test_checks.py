@@ -11,6 +11,7 @@ import _agents
 from _agents import _selkie, until
 
 OFTEN = ("--check-every", "100ms")
+NEVER_AGAIN = "check-every 365d"  # the second run of a program comes at any point of the interval
 NEEDS_FILE = '#!/bin/sh\n[ -e "$0.good" ] || { echo "no file"; echo "another line"; exit 3; }\n'
 
 
@@ -121,21 +122,21 @@ class Checks(unittest.TestCase):
         self.program("hang.child", "#!/bin/sh\nwhile [ -e $0 ]; do sleep 0.1; done\n")
         bad = self.program("bad", "#!/bin/sh\nexit 1\n")
         web, db = ["service web:1", f"check web={once}"], ["service db:2", f'check db="{hang}"']
-        config = self.settings("check-every 1h", *web, *db)
+        config = self.settings(NEVER_AGAIN, *web, *db)
         agent = self.agents.start("--config", config)
         until(lambda: states(agent) == {"web": "passing", "db": "failing"} and is_running(f"{hang}.child"), agent)
 
         runs = pathlib.Path(f"{once}.runs").read_text()
 
-        self.settings("check-every 1h", *web, "service db:2", "service api:3", f"check api={bad}")
+        self.settings(NEVER_AGAIN, *web, "service db:2", "service api:3", f"check api={bad}")
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertEqual(states(agent), {"web": "passing", "db": "passing", "api": "failing"})
         until(lambda: not is_running(f"{hang}.child"), agent)
         self.wait_for_log(agent, "the service api is failing")
 
-        self.settings("check-every 1h", *web, f"check other={bad}")
+        self.settings(NEVER_AGAIN, *web, f"check other={bad}")
         self.assertEqual(agent.run("reload")[0], 1)
-        self.settings("check-every 1h", *web)
+        self.settings(NEVER_AGAIN, *web)
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertEqual(states(agent), {"web": "passing"})
         self.assertEqual(pathlib.Path(f"{once}.runs").read_text(), runs)

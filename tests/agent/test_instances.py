@@ -11,7 +11,7 @@ import _agents
 from _agents import until
 
 OFTEN = ("--check-every", "100ms")
-RARELY = ("--check-every", "1h")
+RARELY = ("--check-every", "365d")  # the second run of a program comes at any point of the interval
 
 
 def instances(agent):

@@ -137,7 +137,7 @@ class Maintenance(unittest.TestCase):
     def test_undrain_waits_for_a_new_check(self):
         healthy = self.agents.folder / "healthy"
         healthy.touch()
-        a = self.start("a", "--service", "web:80", "--check", f"web=test -e {healthy}", "--check-every", "1h")
+        a = self.start("a", "--service", "web:80", "--check", f"web=test -e {healthy}", "--check-every", "365d")
         until(lambda: instances(a) == {"web:80": "passing"}, a)
         set_maintenance(a, True)
         healthy.unlink()
