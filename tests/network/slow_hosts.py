@@ -69,14 +69,20 @@ class Hosts(unittest.TestCase):
             self.assertEqual(member.text(), log, "the log has warnings about packets to oneself")
 
     def test_a_host_that_has_only_ipv6_for_a_while(self):
-        """The member waits for its next IPv4 address, because others may not have IPv6."""
-        host = self.network.add_host("10.0.0.5/24", "fd00::5/64")
-        member = self.network.start_member(host)
-        change_address(member, "delete", "10.0.0.5")
+        """Others may not have IPv6. So a member of a cluster waits for its next IPv4 address, and a member that nobody
+        knows returns to IPv4 when it can."""
+        lone = self.network.start_member(self.network.add_host("10.0.0.5/24", "fd00::5/64"))
+        seed = self.network.start_member(self.network.add_host("10.0.0.1/24"))
+        known = self.network.start_member(self.network.add_host("10.0.0.6/24", "fd00::6/64"), "--join", "10.0.0.1")
+        _agents.until(lambda: "10.0.0.6:7946" in seed.run("members")[1], seed)
+        change_address(lone, "delete", "10.0.0.5")
+        change_address(known, "delete", "10.0.0.6")
         time.sleep(12)
-        self.assertEqual(member.address, "10.0.0.5:7946")
-        change_address(member, "add", "10.0.0.55")
-        _agents.until(lambda: member.address == "10.0.0.55:7946", member)
+        self.assertEqual(known.address, "10.0.0.6:7946")
+        change_address(lone, "add", "10.0.0.55")
+        change_address(known, "add", "10.0.0.66")
+        _agents.until(lambda: lone.address == "10.0.0.55:7946", lone)
+        _agents.until(lambda: known.address == "10.0.0.66:7946", known)
 
     def test_a_member_behind_nat(self):
         self.network.start(9)
