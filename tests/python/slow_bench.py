@@ -13,7 +13,8 @@ class Requests(unittest.TestCase):
     def test_a_blocking_request_takes_little_more_cpu_time_than_with_grpcio(self):
         python = _install.install(_install.find_python("zmq grpc"), _install.copy_tree(), _install.PREBUILT)
         table = _install.run(f"{_install.SOURCE}/bench/requests", python, "--style", "blocking")
-        ratios = {row[1]: float(row[-1]) for row in map(str.split, table.splitlines()[1:])}
+        rows = [line.split() for line in table.splitlines() if line.startswith("blocking")]  # not the members' logs
+        ratios = {row[1]: float(row[-1]) for row in rows}
         self.assertEqual(list(ratios), ["selkie", "pyzmq", "grpcio"], table)
         self.assertLessEqual(ratios["selkie"], 1.3, table)
 
