@@ -22,6 +22,7 @@ add_library(selkie SHARED second.c)
 add_dependencies(selkie first)
 set_target_properties(selkie PROPERTIES C_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/gate")
 install(TARGETS selkie DESTINATION lib/deep)
+install(CODE "file(WRITE \\"${PROJECT_BINARY_DIR}/units/unit\\" text)") # as the real project does
 """
 GATE = '#!/bin/sh\nwhile [ -e "$(dirname "$0")/closed" ]; do sleep 0.05; done\nexec "$@"\n'
 NOBODY = 65534
