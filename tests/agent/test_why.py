@@ -19,7 +19,11 @@ class Why(unittest.TestCase):
         they do not."""
         first = self.start("one")
         others = [self.start(name, join=first) for name in ("two", "three", "four", "five", "six", "seven")]
-        until(lambda: all(len(agent.members()) == 7 for agent in self.agents.all), *self.agents.all)
+
+        def has_all_names(agent):  # a name arrives after its member has joined
+            return len([member for member in agent.json("members")["members"] if member["name"]]) == 7
+
+        until(lambda: all(map(has_all_names, self.agents.all)), *self.agents.all)
         addresses = {agent.address for agent in self.agents.all}
         stopped, stopped_address = others[0], others[0].address
         stopped.signal(signal.SIGSTOP)
