@@ -188,6 +188,7 @@ EXEMPT = {
     "src/uv/advertise.c": "a constant address",
     "src/uv/lan.c": "a constant address",
     "src/uv/local_address.c:is_docker_network": "the name of an interface of this machine",
+    "src/uv/local_address.c:have_same_device": "the names of two interfaces of this machine",
     "src/uv/start.c:name_in_group": "the host name of this machine",
     "src/uv/srv_posix.c:read_search_list": "the machine's /etc/resolv.conf",
     "src/uv/srv_posix.c:srv_look_up": "the search list of /etc/resolv.conf",

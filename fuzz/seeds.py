@@ -744,6 +744,8 @@ def snapshot() -> Seeds:
     terms = b"".join(bytes([len(name)]) + name + struct.pack("<QQ", 9, 7) for name in (b"", b"db", b"*"))
     yield "terms", b"\1" + head + own + section(7, terms)
     yield "shares", b"\1" + head + own + section(7, terms) + section(9, b"\1" * 20)
+    yield "other-cluster", b"\1" + head + own + section(10, b"\xffname") + section(5, bytes(8))
+    yield "host-note", b"\1" + head + own + section(11, b"\2" + bytes(31))
     yield "terms-too-high", b"\1" + head + own + section(7, bytes(1) + b"\xff" * 16)
     yield "empty", b"\0"
 
