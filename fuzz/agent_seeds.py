@@ -417,7 +417,7 @@ def answers() -> Seeds:
     yield "rtt", b"\x021500 unknown"
     yield "rtt-wrong", b"\2soon"
     away = [{"name": "", "address": "10.0.0.3:1", "for_s": 5, "keys": [0, 1, 7]}, {"address": "10.0.0.2:1"}]
-    first = {"keys": ["0000aaaa", "0000bbbb"], "away": away, "away_count": 2}
+    first = {"keys": ["0000aaaa", "0000bbbb"], "away": away, "away_count": 2, "forgotten_count": 3}
     second = {"keys": ["0000bbbb"], "away": [{"name": "c", "address": "10.0.0.3:1", "keys": [0]}]}
     yield "keys", b"\3" + RESTART.join(map(json.dumps, (first, second))).encode()
     yield "keys-error", b'\3{"error": "it cannot store keys"}'

@@ -1,5 +1,6 @@
-/* Fuzzes the local problem in member data. The input is first the data of another member, which then leaves. After that
- * it is a list of calls for two nodes, of which only one has problems: that must not change the result of any call. */
+/* Fuzzes the local problem and `forget-after` in member data. The input is first the data of another member, which then
+ * leaves. After that it is a list of calls for two nodes, of which only one has problems: that must not change the
+ * result of any call. */
 #include "fuzz/host.h"
 #include "fuzz/input.h"
 #include "node/call.h"
@@ -46,7 +47,10 @@ static void receive_data(const uint8_t *data, size_t size) {
     deliver_data(host.node, &other, data, size);
     FUZZ_MUST(selkie_node_problem(host.node, &other) == (has_code ? section.next[0] : 0));
     FUZZ_MUST(!selkie_node_is_expected_back(host.node, &other, &election));
+    const uint64_t forget_after_us = selkie_node_forget_after(host.node, &other);
+    FUZZ_MUST(forget_after_us <= SELKIE_S(86400));
     FUZZ_MUST(selkie_node_force_leave(host.node, &other) == 0);
+    FUZZ_MUST(selkie_node_forget_after(host.node, &other) == forget_after_us);
     FUZZ_MUST(selkie_node_problem(host.node, &other) == 0);
     if (selkie_node_is_expected_back(host.node, &other, &election) && election != NULL) {
         FUZZ_MUST(election[0] != '\0' && entry_is_name(election));

@@ -51,7 +51,9 @@ def kv_requests() -> Seeds:
     wrong = ("/get", "?stale=1", "?x", "?prefix=%ff", "/watch?prefix=%0a")
     record = json.dumps(dict.fromkeys(("name", "id", "state", "member", "member_address", "cause", "since"), "web"))
     lost = (f"web/10.0.0.2:7946/web\n{record}", "web/x/y\n{}", "web/x/z\n[", "web\n{}", f"{'w' * 99}/x\n")
-    entries = [*(f"7selkie/lost/{text}".encode() for text in lost), b"7other\n"]
+    disposable = {**json.loads(record), "member_address": "10.0.0.3:7946", "forget_after_s": 1}
+    more = (f"web/10.0.0.3:7946/web\n{json.dumps(disposable)}", "web/x/w\nforget_after_s")
+    entries = [*(f"7selkie/lost/{text}".encode() for text in (*lost, *more)), b"7other\n"]
     groups = {
         "lost": [*entries, get("?stale=true").replace(b"/kv", b"/services"), get("").replace(b"v1/kv", b"metrics")],
         "write": [get("/watch?stale=true"), *writes, *reads],

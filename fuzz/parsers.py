@@ -89,6 +89,7 @@ WHOLE_FILES = {
 # Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
 PARTLY = {
     "src/node/members/slots.c": "",
+    "src/node/members/forgetting.c": "read_section forgetting_read_time",
     "src/node/members/signed_data.c": "verify_data",
     "src/node/events/events.c": "validate_event_body",
     "src/node/queries/builtin/inspect.c": "format_rtt rtt_query_answer format_member_hash view_query_answer",
@@ -152,11 +153,11 @@ PARTLY = {
     "agent/checks/connection.c": "evaluate_response",
     "commands/credential_view.c": "",
     "commands/credentials_check.c": "",
-    "commands/keys.c": "keys_of keep_common add_away add_all_away",
+    "commands/key_members.c": "keys_of keep_common add_away add_all_away",
     "commands/query.c": "",
     "commands/rtt.c": "",
     "commands/services.c": "",
-    "agent/discovery/lost.c": "is_valid_record",
+    "agent/discovery/lost.c": "is_valid_record is_left_behind",
     "src/node/core/codec.c": "codec_get_identity codec_get_marked_identity skip_bytes skip_extension decode_start "
     "decode_header codec_read_source is_valid_member decode_member",
     "agent/consul/call.c": "consul_parse_duration",

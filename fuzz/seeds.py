@@ -805,6 +805,10 @@ def problem() -> Seeds:
     yield "empty", agent + b"\x08\0\0"
     yield "truncated", agent + b"\x08\2\0\1"
     yield "voter", agent + b"\2\x12\0db\0\0" + bytes(14) + b"\x08\1\0\1"
+    yield "disposable", agent + b"\x09\4\0\xe8\3\0\0"
+    yield "disposable-longer", agent + b"\x09\5\0\xff\xff\xff\xff\1"
+    yield "disposable-shorter", agent + b"\x09\3\0\0\0\1"
+    yield "disposable-voter", agent + b"\2\x12\0db\0\0" + bytes(14) + b"\x09\4\0\1\0\0\0"
     set_problem, set_tag, set_instance, remove, maintenance, records = range(6)
 
     def steps(*pairs: tuple[int, int]) -> bytes:
