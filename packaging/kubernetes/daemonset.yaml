@@ -57,6 +57,7 @@ spec:
             - --key=/etc/selkie/cluster.key
             - --cluster=nodes
             - --join=selkie
+            - --forget-after=1h # nodes come and go, and Kubernetes reports those that fail. See docs/maintenance.md
             - --socket=/run/selkie/agent.sock
             - --http=127.0.0.1:9746
             - --dns=127.0.0.1:8600
