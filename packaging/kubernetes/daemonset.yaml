@@ -8,6 +8,9 @@
 # and its own name in --cluster: agents that share both merge into one cluster. Read CHANGELOG.md before you
 # apply this over an installation of version 0.4.
 #
+# Nodes come and go, and Kubernetes reports those that fail. So --forget-after lets the agents forget a node an hour
+# after it has gone. Remove that flag if your nodes are permanent. See docs/maintenance.md.
+#
 # With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/discovery.md.
 #
 #     selkie credential new --group nodes --allow 'service:*,store-read' >credential
@@ -57,7 +60,7 @@ spec:
             - --key=/etc/selkie/cluster.key
             - --cluster=nodes
             - --join=selkie
-            - --forget-after=1h # nodes come and go, and Kubernetes reports those that fail. See docs/maintenance.md
+            - --forget-after=1h
             - --socket=/run/selkie/agent.sock
             - --http=127.0.0.1:9746
             - --dns=127.0.0.1:8600
