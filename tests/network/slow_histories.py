@@ -273,6 +273,17 @@ class Outages(History):
         self.assert_after(200, PUBLIC)
         self.assert_elects_and_writes()
 
+    def test_a_network_that_drops_all_packets_returns_with_new_leases(self):
+        build.public_and_private(self.net)
+        self.form("lan", PUBLIC)
+        self.net.isolate(MEMBERS, "eth0")
+        self.assert_after(70, PRIVATE)
+        for machine in MEMBERS:
+            self.net.sysctl(machine, "ipv4/conf/all/promote_secondaries", 1)
+        self.net.ip_each("address add 198.51.100.1{}/24 dev eth0", "address delete 198.51.100.{}/24 dev eth0")
+        self.net.connect(MEMBERS, "eth0", "public")
+        self.assert_within(260, lambda: self.find_wrong_list(each("198.51.100.1{}")))  # at the next search of `lan`
+
     def test_the_private_switch_reboots(self):
         build.public_and_private(self.net)
         self.form(f"lan,{SEEDS}", PRIVATE)
