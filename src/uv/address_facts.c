@@ -152,7 +152,6 @@ struct seed_summary facts_summarize_seeds(const struct address_facts *facts) {
         summary.is_any_remote |= is_seed_remote(facts, seed);
         summary.is_any_undecided |= seed->is_silent || (seed->address_count != 1 && !seed->is_self);
         summary.is_any_resolving |= seed->is_resolving;
-        summary.is_any_member |= seed->is_member;
         summary.is_any_advertised |= seed->is_advertised;
         summary.is_any_on_link |= is_seed_on_link(facts, seed);
         summary.leave_choice |= seed->address_count > 1;

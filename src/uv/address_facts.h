@@ -87,7 +87,7 @@ bool facts_does_contact_arrive_on(const struct address_facts *facts, const struc
 struct seed_summary {
     bool is_any_remote;    /* on another machine */
     bool is_any_undecided; /* it may yet lead to another machine */
-    bool is_any_resolving, is_any_member, is_any_advertised;
+    bool is_any_resolving, is_any_advertised;
     bool is_any_on_link; /* on another machine, with no router in between */
     bool leave_choice;   /* they name no network, or a name has several addresses */
 };

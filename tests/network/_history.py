@@ -101,6 +101,14 @@ class History(_address_case.Case):
         time.sleep(seconds)
         self.assert_within(self.grace_s, lambda: self.find_wrong_address(addresses))
 
+    def assert_stays(self, seconds, pattern):
+        """No member moves during this time, not even for a moment."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            self.assertEqual({machine: self.own_address(machine) for machine in MEMBERS}, each(pattern))
+            time.sleep(2)
+        self.assert_after(0, pattern)
+
     def assert_joins(self, pattern=None, **addresses):
         """Without waiting for a member to give up an address, which takes 30 s."""
         addresses = {**(each(pattern) if pattern else {}), **addresses}

@@ -294,16 +294,31 @@ class Outages(History):
         self.restart_together()
         self.assert_after(12, PRIVATE)
 
-    def test_the_private_switch_has_link_long_before_it_forwards(self):
+    def check_link_before_forwarding(self, seeds, switch):
+        device, home, other = {"public": ("eth0", PUBLIC, PRIVATE), "private": ("eth1", PRIVATE, PUBLIC)}[switch]
         build.public_and_private(self.net)
-        self.form(f"lan,{SEEDS}", PRIVATE)
-        self.net.unplug(MEMBERS, "eth1")
-        self.assert_after(45, PUBLIC)
-        self.net.isolate(MEMBERS, "eth1")
-        self.net.plug(MEMBERS, "eth1")
-        self.assert_after(20, PUBLIC)
-        self.net.connect(MEMBERS, "eth1", "private")
-        self.assert_after(50, PRIVATE)
+        self.form(seeds, home)
+        self.net.unplug(MEMBERS, device)
+        self.assert_after(45, other)
+        self.net.isolate(MEMBERS, device)
+        self.net.plug(MEMBERS, device)
+        self.assert_stays(20, other)
+        self.restart_in_turn("c")
+        self.assert_stays(42, other)
+        self.net.connect(MEMBERS, device, switch)
+        self.assert_after(15, home)
+
+    def test_a_switch_has_link_long_before_it_forwards_with_lan_and_seeds(self):
+        self.check_link_before_forwarding(f"lan,{SEEDS}", "private")
+
+    def test_a_switch_has_link_long_before_it_forwards_with_only_lan(self):
+        self.check_link_before_forwarding("lan", "public")
+
+    def test_a_switch_has_link_long_before_it_forwards_with_lan_and_one_seed(self):
+        self.check_link_before_forwarding("lan,10.0.0.1", "private")
+
+    def test_a_switch_has_link_long_before_it_forwards_with_seeds_on_both_networks(self):
+        self.check_link_before_forwarding(f"198.51.100.1,198.51.100.2,{SEEDS}", "public")
 
     def test_a_member_without_a_snapshot_restarts_while_the_private_switch_is_off(self):
         build.public_and_private(self.net)

@@ -273,6 +273,26 @@ static bool ask(struct site *site, unsigned machine, struct selkie_inet to) {
     return true;
 }
 
+static void search_lan(struct site *site, unsigned machine) {
+    for (enum site_network network = 0; network < NETWORK_VPN; network++) {
+        for (unsigned i = 0; i < site->machine_count; i++) {
+            struct selkie_inet address;
+            if (find_card_address(site, i, network, &address)) {
+                (void)ask(site, machine, address);
+            }
+        }
+    }
+}
+
+static void probe_seeds(struct site *site, unsigned machine) {
+    for (unsigned i = 0; i < count_seeds(site, machine); i++) {
+        (void)ask(site, machine, site_address(site, i, site->seed_network));
+    }
+    if (site->searches_lan) {
+        search_lan(site, machine);
+    }
+}
+
 static void check(struct site *site, unsigned machine) {
     struct site_machine *self = &site->machines[machine];
     struct gathered gathered;
@@ -286,6 +306,10 @@ static void check(struct site *site, unsigned machine) {
             self->check_at_ms = site->now_ms + CHECK_SOON_MS;
             (void)ask(site, machine, facts->members[i].to);
         }
+    }
+    if (address_is_testing_home(&choice, facts)) {
+        self->check_at_ms = site->now_ms + CHECK_SOON_MS;
+        probe_seeds(site, machine);
     }
 }
 
@@ -324,17 +348,6 @@ static void ask_seeds(struct site *site, unsigned machine) {
         if (!describe_seed(site, machine, i).is_member) {
             const bool has_answered = ask(site, machine, site_address(site, i, site->seed_network));
             site->machines[machine].has_seed_answered[i] = has_answered;
-        }
-    }
-}
-
-static void search_lan(struct site *site, unsigned machine) {
-    for (enum site_network network = 0; network < NETWORK_VPN; network++) {
-        for (unsigned i = 0; i < site->machine_count; i++) {
-            struct selkie_inet address;
-            if (find_card_address(site, i, network, &address)) {
-                (void)ask(site, machine, address);
-            }
         }
     }
 }

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "selkie/services.h"
+
 #include "common/test.h"
 
 enum { QUESTION = 3 }; /* the first byte of a discovery request */
@@ -151,6 +153,22 @@ static void members_do_not_answer_each_other(void **state) {
     assert_int_equal(greetings_sent(), greetings);
 }
 
+/* Rules: P31.33 */
+static void members_that_all_probe_their_seeds_search_once_a_second_together(void **state) {
+    (void)state;
+    begin(10, 1);
+    start(0, 10, "lan");
+    network_run(&network, SELKIE_S(70)); /* the next regular search is at 255 s */
+    network.searches = 0;
+    for (unsigned second = 0; second < 100; second++) {
+        for (unsigned i = 0; i < 10; i++) {
+            selkie_node_probe_seeds(network.members[i].node);
+        }
+        network_run(&network, SELKIE_S(1));
+    }
+    assert_in_range(network.searches, 70, 130);
+}
+
 /* ---- Others on the network ---- */
 
 /* Rules: P31.29 */
@@ -279,6 +297,7 @@ int main(void) {
         NETWORK_TEST(a_replayed_reply_is_not_amplified),
         NETWORK_TEST(a_node_asks_often_while_alone_and_rarely_afterwards),
         NETWORK_TEST(members_do_not_answer_each_other),
+        NETWORK_TEST(members_that_all_probe_their_seeds_search_once_a_second_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
