@@ -1,5 +1,7 @@
 #include "uv/address_facts.h"
 
+#include <string.h>
+
 #include "uv/address.h"
 
 /* ---- Interfaces ---- */
@@ -52,6 +54,18 @@ const struct local_address *facts_find_best_rated(const struct address_facts *fa
         }
     }
     return best;
+}
+
+const struct local_address *facts_prefer_stable(const struct address_facts *facts, const struct local_address *local) {
+    for (size_t i = 0; local->is_transient && i < facts->interface_count; i++) {
+        const struct local_address *other = &facts->interfaces[i];
+        /* The same prefix length excludes floating addresses without a subnet. */
+        const bool is_beside = local_address_is_on_network(other, local) && local_address_has_same_subnet(other, local);
+        if (is_beside && !other->is_transient && address_filter_matches(&facts->filter, other)) {
+            return other;
+        }
+    }
+    return local;
 }
 
 /* ---- Routes ---- */
@@ -157,6 +171,15 @@ struct seed_summary facts_summarize_seeds(const struct address_facts *facts) {
         summary.leave_choice |= seed->address_count > 1;
     }
     return summary;
+}
+
+bool facts_has_seed_at(const struct address_facts *facts, const struct selkie_inet *ip) {
+    for (size_t i = 0; i < facts->seed_count; i++) {
+        if (memcmp(facts->seeds[i].route.to.ip, ip->ip, sizeof ip->ip) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool facts_do_seeds_allow(const struct address_facts *facts, const struct local_address *network) {

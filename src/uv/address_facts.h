@@ -64,6 +64,9 @@ bool facts_is_candidate(const struct address_facts *facts, const struct local_ad
 /* Returns the best-rated candidate. Unless `lost` is NULL, only those count that can replace it. */
 const struct local_address *facts_find_best_rated(const struct address_facts *facts, const struct local_address *lost);
 
+/* Returns `local`, unless it is transient and its network also has a usable address that is stable. */
+const struct local_address *facts_prefer_stable(const struct address_facts *facts, const struct local_address *local);
+
 /* ---- Routes. Of several routes, one from the network `preferred` wins, and otherwise the first ---- */
 
 /* Returns the address from which a route leaves, or NULL if the route does not count. */
@@ -93,6 +96,8 @@ struct seed_summary {
 };
 
 struct seed_summary facts_summarize_seeds(const struct address_facts *facts);
+
+bool facts_has_seed_at(const struct address_facts *facts, const struct selkie_inet *ip);
 
 /* Returns true if the seeds leave a choice, or the route to one of them leaves from this network. */
 bool facts_do_seeds_allow(const struct address_facts *facts, const struct local_address *network);

@@ -456,6 +456,18 @@ class Machines(History):
         self.restart_in_turn("c")
         self.assert_after(15, PRIVATE)
 
+    def test_an_ipv6_address_is_deprecated_beside_its_successor(self):
+        self.net.nic_each("eth0", "lan", "fd00::{}/64")
+        time.sleep(2)
+        self.form("fd00::1,fd00::2", UNIQUE_LOCAL)
+        self.net.ip_each("address add fd00::1{}/64 dev eth0 nodad")
+        self.assert_stays(7, UNIQUE_LOCAL)
+        self.net.ip_each("address change fd00::{}/64 dev eth0 nodad preferred_lft 0", on="bc")
+        self.assert_after(7, UNIQUE_LOCAL, c="fd00::13")  # `join` names the address of `b`
+        self.restart_in_turn("bc")
+        self.assert_after(7, UNIQUE_LOCAL, c="fd00::13")
+        self.assert_no_complaints()
+
     def test_a_disk_is_copied(self):
         build.flat(self.net)
         self.net.nic("d", "eth0", "lan", "10.0.0.4/24", via="10.0.0.254")

@@ -9,7 +9,7 @@ import _address_case  # noqa: E402
 import _earlier  # noqa: E402
 import _topologies as build  # noqa: E402
 from _history import SEEDS, History  # noqa: E402
-from _topologies import PRIVATE, PUBLIC  # noqa: E402
+from _topologies import PRIVATE, PUBLIC, UNIQUE_LOCAL  # noqa: E402
 
 VERSION_0_7 = "2e01496e"
 PUBLIC_SEEDS = "198.51.100.1,198.51.100.2"
@@ -68,6 +68,16 @@ class Upgrades(History):
         self.assertEqual(self.own_address("c"), "198.51.100.3")
         self.boot("ab")
         self.assert_after(15, PUBLIC)
+
+    def test_a_member_advertises_a_deprecated_address(self):
+        self.net.nic_each("eth2", "ipv6", "fd00::{}/64")
+        time.sleep(2)
+        self.form("fd00::1,fd00::2", UNIQUE_LOCAL)
+        self.net.ip("c", "address add fd00::13/64 dev eth2 nodad")
+        self.net.ip("c", "address change fd00::3/64 dev eth2 nodad preferred_lft 0")
+        self.assert_stays(7, UNIQUE_LOCAL)
+        self.upgrade()
+        self.assert_stays(15, UNIQUE_LOCAL)
 
     def test_private_seeds_are_added_after_the_upgrade(self):
         self.form("lan", PUBLIC)
