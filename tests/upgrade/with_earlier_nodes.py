@@ -23,7 +23,8 @@ class MixedCluster(unittest.TestCase):
         versions = _earlier.PROGRAMS / "versions.c"
         calls = re.findall(r"\bX\(\w+, (\w+),", versions.read_text())
         wrapped = ["selkie_schedule_push", *(f"selkie_node_{call}" for call in calls)]
-        sources = [_earlier.PROGRAMS / f"{name}.c", versions, _earlier.ROOT / "tests/common/network.c"]
+        common = _earlier.ROOT / "tests/common"
+        sources = [_earlier.PROGRAMS / f"{name}.c", versions, common / "network.c", common / "authority.c"]
         flags = [f"-Wl,--wrap={function}" for function in wrapped]
         program = _earlier.link(self.folder / name, self.prefix, ["selkie-node", "selkie"], *sources, *flags)
         output = ""
@@ -48,6 +49,11 @@ class MixedCluster(unittest.TestCase):
 
     def test_the_store_survives_an_upgrade_and_a_rollback_with_faults(self):
         self.run_seeds("mixed_store", range(1, 101))
+
+    def test_writes_and_deletes_reach_all_full_stores_and_the_traffic_at_rest_has_not_grown(self):
+        mixtures = 0b0001, 0b0010, 0b0111, 0b1010, 0b1110, 0b1111
+        with_credentials = 0b1_0101, 0b1_1010
+        print(self.run_seeds("mixed_full_store", (*mixtures, *with_credentials)), end="")
 
     def test_there_is_a_leader_apart_from_handovers(self):
         gaps = [int(gap) for gap in re.findall(r"handover (\d+) ms", self.run_seeds("mixed_leader", range(1, 201)))]
