@@ -27,13 +27,14 @@ class Machine:
     def __init__(self, cluster, number, *flags):
         self.cluster, self.number, self.flags = cluster, number, flags
         self.name, self.ip = f"m{number}", f"127.0.0.{number}"
-        self.program, self.agent = _selkie.SELKIE, None
+        self.program, self.key, self.agent = _selkie.SELKIE, cluster.key, None
 
     def start(self):
         files = self.cluster.agents.folder / self.name
         flags = "--snapshot", f"{files}.snapshot", "--kv-file", f"{files}.kv", "--dns", f"{self.ip}:8600"
         flags += "--consul-api", f"127.0.0.1:{8500 + self.number}", *_consul_api.EVERYTHING
-        self.agent = self.cluster.start_agent(self.name, self.ip, *flags, *self.flags, program=self.program)
+        flags += self.flags
+        self.agent = self.cluster.start_agent(self.name, self.ip, *flags, key=self.key, program=self.program)
         self.agent.consul_port = 8500 + self.number
 
     def request(self, path, **body):
@@ -78,9 +79,10 @@ class Cluster:
         self.machines += [Machine(self, number, *flags) for number in range(first, first + count)]
         return self.machines[-count:]
 
-    def start_agent(self, name, ip, *flags, **options):
-        flags = "--name", name, "--key", self.key, "--join", SEEDS, *flags
-        environment = self.clock.environment(name)
+    def start_agent(self, name, ip, *flags, key=None, wall_clock=None, **options):
+        """Agents can share a `wall_clock`, because each further clock costs a descriptor and slows every turn."""
+        flags = "--name", name, "--key", key or self.key, "--join", SEEDS, *flags
+        environment = self.clock.environment(wall_clock or name)
         self.running.append(self.agents.start(*flags, name=name, bind=ip, environment=environment, **options))
         return self.running[-1]
 
@@ -122,6 +124,16 @@ class Cluster:
         for _ in range(seconds):
             self.clock.run(1)
             self.wait_for_disks()
+
+    def run_slowly_until(self, condition):
+        """For commands, which run in real time, and whose requests may need timers."""
+
+        def step():
+            self.clock.run(0.1)
+            self.wait_for_disks()
+            return condition()
+
+        _agents.until(step)
 
     def ask(self, machines, service):
         """Returns the answers of each machine. All requests share their turns, which is faster on a busy machine."""
