@@ -61,14 +61,14 @@ def jobs(agent):
     return {job["name"]: job for job in request(agent, "GET", "jobs")[1]["jobs"]}
 
 
-def import_record(agent, name, interval_s, started_ago_s, state="succeeded"):
-    """Give the store a job that was first seen a day ago, and ran once."""
+def import_record(agent, name, interval_s, started_ago_s, state="succeeded", **fields):
+    """Give the store a job that was first seen a day ago, and ran once. The fields are added to that run."""
     key = 0xCBF29CE484222325
     for byte in name.encode():
         key = (key ^ byte) * 0x100000001B3 % 2**64
     now_ms = int(time.time() * 1000)
     started_ms = now_ms - 1000 * started_ago_s
-    run = {"id": 16 * "1", "state": state, "member": "m0", "address": "127.0.0.1:1", "generation": 1}
+    run = {"id": 16 * "1", "state": state, "member": "m0", "address": "127.0.0.1:1", "generation": 1, **fields}
     run |= {"started_ms": started_ms, "latest_start_ms": started_ms, "exit_status": int(state != "succeeded")}
     records = {"job": {"name": name, "first_seen_ms": now_ms - 86400000, "interval_s": interval_s}, "last": run}
     records |= {"success": run} if state == "succeeded" else {}

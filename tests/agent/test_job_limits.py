@@ -1,12 +1,13 @@
 """Jobs with a store that is off, a full reserved space, and the limit on their number."""
 
 import json
+import re
 import socket
 import time
 import unittest
 
 import _agents
-from _jobs import PATIENT, Run, jobs, until_state
+from _jobs import PATIENT, Run, import_record, jobs, until_state
 from _registration import request
 from _space import fill_reserved_space
 
@@ -93,9 +94,12 @@ class Limits(unittest.TestCase):
         announce("ran last", 0)
         announce("unwatched", 0)
         agent.run("run", "--one", "ran last", "true")
+        import_record(agent, "failed there", 0, 600, "failed", forget_after_s=60)  # its member is forgotten
+        import_record(agent, "left behind", 0, 600, forget_after_s=60)
         for number in range(1000):
             self.assertIsNone(announce(f"job {number}"))
-        self.assertRegex(agent.text(), "(?s)forgetting the job unwatched.*forgetting the job ran last")
+        evicted = re.findall("forgetting the job (.*?):", agent.text())
+        self.assertEqual(evicted, ["left behind", "unwatched", "ran last", "failed there"])
         code, out, err = agent.run("run", "--one", "one more", "echo", "x")
         self.assertEqual((code, out, "the limit of 1000 jobs" in err), (0, "x\n", True), err)
         self.assertEqual(set(jobs(agent)), {f"job {number}" for number in range(1000)})
