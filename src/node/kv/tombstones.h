@@ -15,9 +15,11 @@ struct kv_entry;
 
 #define KV_LASTING_US (30 * SELKIE_S(86400)) /* the lifetime of a lasting tombstone */
 #define KV_BRIEF_US SELKIE_S(3600)           /* and of any other */
+#define KV_RESERVE_MIN (UINT64_C(1) << 20)   /* the bytes that each kind may use, however small the store is */
 
 struct kv_tombstones {
     uint64_t lasting_us, brief_us; /* as above, except in tests */
+    uint64_t reserve_min;          /* likewise */
     uint64_t horizon;              /* the latest time of a lasting tombstone that was collected */
     uint64_t claimed_horizon;      /* the highest of a neighbour without `store:*`. It only serves against replays */
 };
