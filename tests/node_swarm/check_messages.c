@@ -69,6 +69,9 @@ static uint64_t live_receivers(const struct process *sender) {
     struct selkie_node_member member;
     uint64_t addresses = 0;
     while (selkie_node_next(sender->node, &cursor, &member)) {
+        if (is_visitor(&member.address)) {
+            continue;
+        }
         unsigned address = network_address(&member.address);
         const struct machine *machine = sender->world->network.machine_at[address];
         if (!member.is_self && members_is_live(member.status) && machine->plan->role == ROLE_RECEIVER &&

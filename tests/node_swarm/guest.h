@@ -5,6 +5,8 @@
 
 #include "plan.h"
 
+struct visitor;
+
 enum { GUEST_COUNTERS_MAX = 48 };
 
 /* A line of the summary. */
@@ -32,6 +34,10 @@ struct guest {
     void (*on_change)(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
     bool (*on_entry)(struct process *process, const struct selkie_kv_entry *entry); /* true: the key is the guest's */
     void (*stop)(struct process *process);
+
+    /* With --aged; both may be NULL. Each twin is a run of its own, and `on_change` also reports visitors. */
+    void (*start_visitor)(struct visitor *visitor); /* before it joins */
+    bool (*run_drills)(struct world *world);        /* with drills_run, and returns false as soon as that does */
 };
 
 /* Each program defines it. NULL: the nodes run alone. */

@@ -42,9 +42,15 @@ static uint64_t read_wall_clock(void *ctx) {
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     struct process *process = ctx;
     process->datagrams_sent++;
+    process->bytes_sent += size;
+    process->world->drills.work.of[WORK_DATAGRAMS]++;
+    process->world->drills.work.of[WORK_SENT_BYTES] += size;
+    if (is_visitor(to)) {
+        visitors_receive(process, to, bytes, size);
+        return 0;
+    }
     const bool is_gated = size > 0 && *(const unsigned char *)bytes == SEALED_GATED; /* P40.2: it has no payload */
     process->gated_to_intruders += is_gated && intruder_at(process->world, network_address(to)) != NULL;
-    process->bytes_sent += size;
     network_send(process, to, bytes, size);
     return 0;
 }
@@ -99,6 +105,7 @@ static void store_snapshot(void *ctx, const void *bytes, size_t size) {
     struct world *world = process->world;
     uint64_t within_us = process->machine->plan->store_within_us;
     process->notifications++;
+    world->drills.work.of[WORK_SNAPSHOT_BYTES] += size;
     snapshot_set(&process->machine->unwritten, bytes, size);
     if (within_us == 0) {
         write_snapshot(world, process->machine);
@@ -124,10 +131,12 @@ static void write_log(void *ctx, enum selkie_log_level level, const char *line) 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct process *process = ctx;
     process->notifications++;
-    members_on_change(process, change, member);
-    rights_on_change(process, member);
-    events_on_change(process, change, member);
-    kv_ephemeral_on_member_change(process, change, member);
+    if (!is_visitor(&member->address)) {
+        members_on_change(process, change, member);
+        rights_on_change(process, member);
+        events_on_change(process, change, member);
+        kv_ephemeral_on_member_change(process, change, member);
+    }
     if (guest != NULL) {
         guest->on_change(process, change, member);
     }
@@ -312,6 +321,7 @@ static int create_node(struct process *process) {
         .key_count = machine->key_count,
         .trusted_network = true,
         .max_datagram_size = plan->max_datagram_size,
+        .max_members = plan->ageing.max_members,
         .allocator = &allocator,
         .failed_after_us = plan_failed_after_us(plan, machine->index),
         .max_outgoing_bytes = plan->max_outgoing_bytes,

@@ -32,4 +32,7 @@ void run_plan(const struct plan *plan, const struct trace_filter *filter, struct
 /* Runs without faults until the cluster has settled. Returns false if it does not. */
 bool run_recovery(struct world *world);
 
+/* The same within the present phase, and without waiting to see whether the cluster stays settled. */
+bool run_until_settled(struct world *world);
+
 #endif

@@ -148,6 +148,11 @@ static void send_event(struct process *sender, uint32_t size) {
     events_after_send(sender, number, selkie_node_send_event(sender->node, name, payload_of(number), size));
 }
 
+void workload_send_small_event(struct process *sender) {
+    send_event(sender, 1);
+    process_after_call(sender);
+}
+
 /* action.number events remain. They follow each other at the documented rate of 200 a second. */
 static void continue_event_flood(struct world *world, const struct action *action) {
     if (action->number == 0 || world->phase != PHASE_FAULTS || !process_can_call(action->process)) {

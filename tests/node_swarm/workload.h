@@ -10,6 +10,8 @@ void workload_start(struct world *world, uint64_t until_us);
 /* Lets every process make each kind of call once. */
 void workload_call_everything(struct world *world);
 
+void workload_send_small_event(struct process *sender);
+
 /* Every member sets a tag to the longest value that fits. */
 void workload_fill_data(struct world *world);
 

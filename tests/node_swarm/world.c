@@ -145,6 +145,8 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
     }
     kv_history_init(world);
     operator_init(world);
+    visitors_init(world);
+    load_init(world);
     return world;
 }
 

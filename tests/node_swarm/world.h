@@ -8,6 +8,9 @@
 #include "check_owners.h"
 #include "check_requests.h"
 #include "network.h"
+#include "node_swarm/aged/drills.h"
+#include "node_swarm/aged/load.h"
+#include "node_swarm/aged/visitors.h"
 #include "node_swarm/credentials/check_secrecy.h"
 #include "node_swarm/credentials/intruder.h"
 #include "node_swarm/credentials/outsider.h"
@@ -79,7 +82,8 @@ enum phase {
     PHASE_RECOVERY, /* neither; the cluster has to settle */
     PHASE_CALM,     /* the workload runs in the settled cluster, which must not be disturbed by it */
     PHASE_BREAKAGE, /* one machine or one path stays broken, and no operator helps */
-    PHASE_GUEST     /* instead of that, the guest injects its own faults */
+    PHASE_GUEST,    /* instead of that, the guest injects its own faults */
+    PHASE_AGEING    /* before all others, with --aged: the *prelude* of the past and the drills */
 };
 
 struct world {
@@ -127,6 +131,11 @@ struct world {
     uint64_t intruder_relayed_us; /* the latest time at which one could; 0: never */
     uint16_t marks;               /* that intruders have made */
     struct outsider outsider;
+
+    uint64_t prelude_us; /* how long it took */
+    struct visitors visitors;
+    struct load load;
+    struct drills drills;
 
     struct guest_world *guest;
 };

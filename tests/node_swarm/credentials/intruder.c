@@ -92,7 +92,9 @@ static uint64_t read_wall_clock(void *ctx) {
 
 static int send_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     const struct intruder *intruder = ctx;
-    network_inject(intruder->world, intruder->machine->address, network_address(to), bytes, size, NEVER);
+    if (!is_visitor(to)) { /* they have all gone */
+        network_inject(intruder->world, intruder->machine->address, network_address(to), bytes, size, NEVER);
+    }
     return 0;
 }
 
@@ -336,7 +338,7 @@ void intruders_init(struct world *world) {
         }
     }
     if (kinds[0] != INTRUDER_NONE) {
-        world_schedule(world, draw_between(&world->intruder_draw, 0, world->plan->faults_from_us),
+        world_schedule(world, draw_between(&world->intruder_draw, world->now_us, world->plan->faults_from_us),
                        (struct action){.run = start_amid_faults});
     }
 }

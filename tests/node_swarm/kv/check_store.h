@@ -63,6 +63,9 @@ void kv_history_free(struct world *world);
 struct selkie_kv_status kv_status(const struct process *process);
 uint64_t kv_generation(const struct process *process);
 
+/* Returns NULL if no process has a store. */
+struct process *kv_first_process_with_store(struct world *world);
+
 /* Returns true if `other` runs with a store, and `process` lists its present identity as live. */
 bool kv_lists_store(const struct process *process, const struct process *other);
 

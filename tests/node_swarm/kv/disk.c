@@ -288,6 +288,7 @@ void kv_disk_write(struct process *process, const struct selkie_kv_write *write)
         return;
     }
     file->is_writing = true;
+    world->drills.work.of[WORK_FILE_BYTES] += write->size;
     begin_write(process, write);
     if (file->hangs) {
         return;

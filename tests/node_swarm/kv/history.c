@@ -26,7 +26,7 @@ struct kv_write *kv_write_of(const struct world *world, unsigned key, uint64_t n
 }
 
 uint64_t kv_time_tolerance_us(const struct world *world) {
-    return KV_TTL_ROUNDING_US + (world->kv.clocks_drift ? world->now_us / 16 : 0);
+    return KV_TTL_ROUNDING_US + (world->kv.clocks_drift ? (world->now_us - world->prelude_us) / 16 : 0);
 }
 
 /* ---- Order ---- */

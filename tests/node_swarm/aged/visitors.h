@@ -1,0 +1,46 @@
+/* A *visitor* is a short-lived member of the past: a real node with its own name, address and certificate, which joins
+ * and then leaves or crashes. Its address is outside the numbered ones, and its links have no faults. The checks skip
+ * what a process is told of visitors, and require only this:
+ *
+ *   members-converge  In a settled cluster, no process considers a visitor active. */
+#ifndef NODE_SWARM_AGED_VISITORS_H
+#define NODE_SWARM_AGED_VISITORS_H
+
+#include "node_swarm/basics.h"
+
+enum { VISITORS_MAX = 512 };
+
+struct visitor {
+    struct world *world;
+    unsigned number;
+    selkie_node *node; /* NULL: it has gone */
+    uint64_t wake_us;
+    char name[8]; /* "v12" */
+};
+
+struct visitors {
+    struct draw draw;
+    struct visitor items[VISITORS_MAX];
+    unsigned count;
+};
+
+static inline bool is_visitor(const struct selkie_inet *address) {
+    return address->ip[13] != 0;
+}
+
+void visitors_init(struct world *world);
+
+/* Starts a visitor, which ends by itself. */
+void visitors_begin_visit(struct world *world);
+
+/* Runs a visitor that renews its credential `count` times, and deletes a key with each. That leaves as many signers in
+ * the stores as `count` visitors would, at a fraction of the cost. */
+void visitors_sign_deletes(struct world *world, unsigned count);
+
+/* Carries a datagram of a process to a visitor. */
+void visitors_receive(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
+
+void visitors_check_settled(struct world *world);
+void visitors_stop(struct world *world);
+
+#endif
