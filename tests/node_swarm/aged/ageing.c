@@ -74,6 +74,12 @@ void ageing_delete(struct world *world, selkie_node *node, const char *key, bool
     }
 }
 
+void ageing_delete_long_key(struct world *world, selkie_node *node, unsigned number) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    snprintf(key, sizeof key, AGEING_KEYS "%0*u", (int)(SELKIE_KV_KEY_MAX - strlen(AGEING_KEYS)), number);
+    ageing_delete(world, node, key, false);
+}
+
 uint64_t ageing_store_bytes(const struct plan *plan) {
     const struct past_plan *past = &plan->ageing.past;
     return (uint64_t)past->deletes * DELETE_BYTES + (uint64_t)(past->signers + past->visitors) * CERTIFICATE_BYTES;
@@ -96,10 +102,7 @@ static void delete_long_keys(struct world *world, unsigned count) {
             process = kv_first_process_with_store(world);
         }
         for (unsigned i = 0; process != NULL && i < DELETES_AT_ONCE; i++) {
-            char key[SELKIE_KV_KEY_MAX + 1];
-            const int digits = (int)(SELKIE_KV_KEY_MAX - strlen(AGEING_KEYS));
-            snprintf(key, sizeof key, AGEING_KEYS "%0*u", digits, round * DELETES_AT_ONCE + i);
-            ageing_delete(world, process->node, key, false);
+            ageing_delete_long_key(world, process->node, round * DELETES_AT_ONCE + i);
             process_after_call(process);
         }
         world_run_until(world, world->now_us + DELETE_EVERY_US);
@@ -116,8 +119,9 @@ void ageing_run_past(struct world *world) {
         world_run_until(world, world->now_us + VISIT_EVERY_US);
     }
     if (past->signers != 0) {
-        visitors_sign_deletes(world, past->signers);
+        visitors_sign_deletes(world, past->signers, past->deletes);
+    } else {
+        delete_long_keys(world, past->deletes);
     }
-    delete_long_keys(world, past->deletes);
     world_run_until(world, world->now_us + REST_US);
 }

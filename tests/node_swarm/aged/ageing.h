@@ -17,8 +17,8 @@ struct plan;
 /* All zeros in the young twin. */
 struct past_plan {
     unsigned visitors, crash_percent;
-    unsigned signers; /* the certificates with which one more visitor deletes a key each */
-    unsigned deletes; /* of long keys, by the machines */
+    unsigned signers; /* the certificates that one more visitor leaves in the stores */
+    unsigned deletes; /* of long keys: by those signers, or else by the machines */
 };
 
 struct ageing_plan {
@@ -37,6 +37,9 @@ void ageing_run_past(struct world *world);
 
 /* Deletes a key under AGEING_KEYS at any node with a store. */
 void ageing_delete(struct world *world, selkie_node *node, const char *key, bool is_ephemeral);
+
+/* Deletes a key of the maximum length, which has this number. */
+void ageing_delete_long_key(struct world *world, selkie_node *node, unsigned number);
 
 /* Returns about what the past leaves in the file of a store. */
 uint64_t ageing_store_bytes(const struct plan *plan);

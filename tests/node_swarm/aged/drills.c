@@ -46,8 +46,12 @@ static void cut_off_briefly(struct world *world) {
     fault_impair(&fault, victim, others, LINK_CUT, 1);
     fault_impair(&fault, others, victim, LINK_CUT, 1);
     workload_send_small_event(fault_draw_other_machine(&fault)->process);
-    load_start_for_drill(world, LOAD_US, false);
-    world_run_until(world, world->now_us + LOAD_US);
+    world_run_until(world, fault.until_us);
+}
+
+static void cut_off_under_load(struct world *world) {
+    load_start_for_drill(world, CUT_US, false);
+    cut_off_briefly(world);
 }
 
 static void restart_under_load(struct world *world) {
@@ -119,8 +123,12 @@ bool drills_run(struct world *world, const struct drill *drill) {
 
 bool drills_run_all(struct world *world) {
     static const struct drill drills[] = {
-        {.name = "idle", .run = stay_idle},       {.name = "load", .run = run_under_load},
-        {.name = "cut", .run = cut_off_briefly},  {.name = "restart", .run = restart_under_load, .restarts = true},
+        {.name = "idle", .run = stay_idle},
+        {.name = "load", .run = run_under_load},
+        {.name = "cut", .run = cut_off_briefly},
+        {.name = "cut under load", .run = cut_off_under_load},
+        {.name = "cut again", .run = cut_off_briefly},
+        {.name = "restart", .run = restart_under_load, .restarts = true},
         {.name = "idle again", .run = stay_idle},
     };
     world->drills.draw = draw_stream(world->plan->seed, STREAM_DRILLS);

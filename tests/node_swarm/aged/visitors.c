@@ -10,11 +10,12 @@
 
 #define LATENCY_US SELKIE_MS(1)
 #define STAY_US SELKIE_MS(500)
+#define SIGNER_STAY_US SELKIE_S(5) /* until its deletes have spread */
 #define LEAVE_TIMEOUT_US SELKIE_S(1)
 #define RENEW_EVERY_US SELKIE_MS(50)
 
 enum { WITH_STORE_PERCENT = 20, STORE_SIZE = 1 << 20 };
-enum { LONG_RIGHTS_SIZE = 390 };
+enum { LONG_RIGHTS_SIZE = 390, RENEWALS_AT_ONCE = 20 };
 
 /* ---- Addresses and datagrams. Here, the addresses from ADDRESSES_MAX on are those of the visitors ---- */
 
@@ -214,7 +215,7 @@ void visitors_begin_visit(struct world *world) {
     world_schedule(world, world->now_us + STAY_US, (struct action){.run = end_visit, .subject = visitor->number});
 }
 
-void visitors_sign_deletes(struct world *world, unsigned count) {
+void visitors_sign_deletes(struct world *world, unsigned signers, unsigned long_keys) {
     /* Long rights make fewer certificates take the same space. */
     char rights[LONG_RIGHTS_SIZE + sizeof ",event:e000"] = "store:*";
     for (unsigned i = 0; strlen(rights) < LONG_RIGHTS_SIZE; i++) {
@@ -222,17 +223,21 @@ void visitors_sign_deletes(struct world *world, unsigned count) {
     }
     struct visitor *visitor = start_visitor(world, true);
     join_cluster(visitor);
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < signers; i++) {
         char credential[CREDENTIAL_TEXT_SIZE], key[KV_KEY_TEXT_SIZE];
         make_credential(visitor, rights, operator_next_serial(world), credential);
         expect_success(visitor, "reload", selkie_node_set_credential(visitor->node, credential));
         snprintf(key, sizeof key, AGEING_KEYS "r%u", i);
         ageing_delete(world, visitor->node, key, false);
-        if (i % 20 == 0) {
+        for (unsigned number = i; number < long_keys; number += signers) {
+            ageing_delete_long_key(world, visitor->node, number);
+        }
+        if (i % RENEWALS_AT_ONCE == 0) {
             world_run_until(world, world->now_us + RENEW_EVERY_US);
         }
     }
-    world_schedule(world, world->now_us + SELKIE_S(5), (struct action){.run = end_visit, .subject = visitor->number});
+    world_schedule(world, world->now_us + SIGNER_STAY_US,
+                   (struct action){.run = end_visit, .subject = visitor->number});
 }
 
 /* ---- The run ---- */

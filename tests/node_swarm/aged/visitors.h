@@ -33,9 +33,9 @@ void visitors_init(struct world *world);
 /* Starts a visitor, which ends by itself. */
 void visitors_begin_visit(struct world *world);
 
-/* Runs a visitor that renews its credential `count` times, and deletes a key with each. That leaves as many signers in
- * the stores as `count` visitors would, at a fraction of the cost. */
-void visitors_sign_deletes(struct world *world, unsigned count);
+/* Runs a visitor that renews its credential `signers` times. With each, it deletes a short key and its share of
+ * `long_keys`. That leaves the same in the stores as so many visitors would, at a fraction of the cost. */
+void visitors_sign_deletes(struct world *world, unsigned signers, unsigned long_keys);
 
 /* Carries a datagram of a process to a visitor. */
 void visitors_receive(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
