@@ -9,6 +9,7 @@
 
 #define VISIT_EVERY_US SELKIE_MS(300)
 #define DELETE_EVERY_US SELKIE_MS(100)
+#define SHORT_FAULTS_US SELKIE_S(20)
 #define REST_US SELKIE_S(65) /* until a tombstone is no longer recent, and can be evicted */
 
 enum { STORE_SIZE = 2 * AGEING_TOMBSTONE_RESERVE };
@@ -38,15 +39,20 @@ static void adapt_stores(struct plan *plan) {
 void ageing_draw(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_AGEING_PLAN);
     struct ageing_plan *ageing = &plan->ageing;
-    ageing->past.visitors = DRAW_ONE_OF(&draw, 10, 10, 40, 40, 80);
+    ageing->past.visitors = DRAW_ONE_OF(&draw, 5, 10, 10, 40, 80);
     ageing->past.crash_percent = DRAW_ONE_OF(&draw, 0, 10, 10, 50);
     ageing->max_members = DRAW_ONE_OF(&draw, 0, 0, 32);
+    plan->is_encrypted = true;
+    plan->credentials.outlasts_sessions = false;
+    if (draw_chance(&draw, 85)) { /* long runs are expensive */
+        plan->faults_until_us = smaller(plan->faults_until_us, plan->faults_from_us + SHORT_FAULTS_US);
+    }
     if (plan->kv.key_count == 0) {
         return;
     }
     adapt_stores(plan);
     ageing->has_steady_load = draw_chance(&draw, 50);
-    const bool has_signers = plan->credentials.is_on && !plan->credentials.starts_with_key && draw_chance(&draw, 30);
+    const bool has_signers = plan->credentials.is_on && !plan->credentials.starts_with_key && draw_chance(&draw, 20);
     ageing->past.signers = has_signers ? MANY_SIGNERS : 0;
     if (has_signers) {
         plan->max_datagram_size = (uint32_t)larger(plan->max_datagram_size, LONG_CERTIFICATE_DATAGRAM_SIZE);

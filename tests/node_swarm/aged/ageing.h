@@ -12,6 +12,8 @@
 /* What each kind of tombstones may always use, instead of a mebibyte. So a few hundred deletes fill the space. */
 enum { AGEING_TOMBSTONE_RESERVE = 64 << 10 };
 
+enum { AGEING_MACHINES_MAX = 5 }; /* because every machine pays for the past */
+
 struct plan;
 
 /* All zeros in the young twin. */

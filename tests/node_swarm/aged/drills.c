@@ -34,6 +34,7 @@ static void stay_idle(struct world *world) {
 }
 
 static void run_under_load(struct world *world) {
+    load_begin_burst(world);
     load_start_for_drill(world, LOAD_US, true);
     world_run_until(world, world->now_us + LOAD_US);
 }
@@ -67,15 +68,17 @@ static void restart_under_load(struct world *world) {
 
 /* ---- Work ---- */
 
-/* The slack of one machine. Only a restart may cost as much as the store is large. */
+/* The slack of one machine. Members evict the tombstones of a burst in different orders, so a reconciliation (P39.15)
+ * can send many of them again, and the receiver may append some to its file. */
 static uint64_t slack_of(const struct world *world, const struct drill *drill, enum work_kind kind) {
-    const uint64_t copied = drill->restarts ? ageing_store_bytes(world->plan) : 0;
+    const uint64_t store_bytes = drill->is_idle ? 0 : ageing_store_bytes(world->plan);
     switch (kind) {
     case WORK_DATAGRAMS:
-        return SLACK_DATAGRAMS + 2 * copied / world->plan->max_datagram_size;
+        return SLACK_DATAGRAMS + 2 * store_bytes / world->plan->max_datagram_size;
     case WORK_SENT_BYTES:
+        return SLACK_BYTES + store_bytes;
     case WORK_FILE_BYTES:
-        return SLACK_BYTES + copied;
+        return SLACK_BYTES + (drill->restarts ? store_bytes : store_bytes / 4);
     case WORK_SNAPSHOT_BYTES:
         return SLACK_BYTES + (uint64_t)SLACK_SNAPSHOTS * world->visitors.count * SNAPSHOT_BYTES_PER_MEMBER;
     case WORK_KIND_COUNT:
@@ -123,13 +126,13 @@ bool drills_run(struct world *world, const struct drill *drill) {
 
 bool drills_run_all(struct world *world) {
     static const struct drill drills[] = {
-        {.name = "idle", .run = stay_idle},
+        {.name = "idle", .run = stay_idle, .is_idle = true},
         {.name = "load", .run = run_under_load},
         {.name = "cut", .run = cut_off_briefly},
         {.name = "cut under load", .run = cut_off_under_load},
         {.name = "cut again", .run = cut_off_briefly},
         {.name = "restart", .run = restart_under_load, .restarts = true},
-        {.name = "idle again", .run = stay_idle},
+        {.name = "idle again", .run = stay_idle, .is_idle = true},
     };
     world->drills.draw = draw_stream(world->plan->seed, STREAM_DRILLS);
     for (size_t i = 0; i < COUNT_OF(drills); i++) {

@@ -28,7 +28,8 @@ struct young_work {
 struct drill {
     const char *name;
     void (*run)(struct world *world);
-    bool restarts; /* a process, which may copy the store and rewrite its file */
+    bool is_idle;  /* no program writes, so the stores have no reason to reconcile */
+    bool restarts; /* a process, which rewrites its file */
 };
 
 struct drills {

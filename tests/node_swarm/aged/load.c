@@ -13,7 +13,7 @@ enum session_kind { SESSION_WITH_TTL, SESSION_EPHEMERAL, SESSION_SHARED, SESSION
 
 /* With the workload's, their tombstones stay within what each signer may always keep: a quarter of the reserve. */
 enum { SESSIONS_AMID_FAULTS = 120 };
-enum { WAIT_PERCENT = 20 };
+enum { SESSIONS_OF_BURST = 48, WAIT_PERCENT = 20 };
 
 static const char *key_of(unsigned session, char key[KV_KEY_TEXT_SIZE]) {
     snprintf(key, KV_KEY_TEXT_SIZE, SESSION_KEYS "%u", session);
@@ -95,6 +95,14 @@ void load_start_for_drill(struct world *world, uint64_t duration_us, bool is_cal
 void load_start_amid_faults(struct world *world) {
     const uint64_t until_us = world->plan->faults_until_us;
     start_load(world, (until_us - world->now_us) / SESSIONS_AMID_FAULTS, until_us, false);
+}
+
+void load_begin_burst(struct world *world) {
+    struct process *process = kv_first_process_with_store(world);
+    world->load.is_calm = true;
+    for (unsigned i = 0; process != NULL && i < SESSIONS_OF_BURST; i++) {
+        begin_session(process);
+    }
 }
 
 void load_check_settled(struct world *world) {

@@ -21,6 +21,9 @@ void load_init(struct world *world);
 void load_start_for_drill(struct world *world, uint64_t duration_us, bool is_calm);
 void load_start_amid_faults(struct world *world);
 
+/* Begins many sessions at one process of the settled cluster. They also end at once. */
+void load_begin_burst(struct world *world);
+
 void load_check_settled(struct world *world);
 
 #endif
