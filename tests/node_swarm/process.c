@@ -368,6 +368,10 @@ static void join_cluster(struct process *process) {
     if (process->machine->plan->is_candidate) {
         UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
     }
+    const struct ageing_plan *ageing = &process->world->plan->ageing;
+    if ((ageing->disposable_machines & bit(process->machine->index)) != 0) {
+        UNTIL_MEMORY_SUFFICES(process, selkie_node_set_forget_after(node, ageing->forget_after_us));
+    }
     elections_join(process);
     UNTIL_MEMORY_SUFFICES(process, selkie_node_join(node, SEED_NAME));
     if (guest != NULL) {

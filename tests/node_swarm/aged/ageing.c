@@ -36,12 +36,22 @@ static void adapt_stores(struct plan *plan) {
     }
 }
 
+static void draw_disposable_members(struct plan *plan) {
+    struct draw draw = draw_stream(plan->seed, STREAM_DISPOSABLE);
+    struct ageing_plan *ageing = &plan->ageing;
+    ageing->past.forget_after_us = SELKIE_S(DRAW_ONE_OF(&draw, 0, 0, 1, 20));
+    ageing->forget_after_us = SELKIE_S(DRAW_ONE_OF(&draw, 1, 1, 5, 20));
+    const uint64_t machines = draw_number(&draw) % bit(MACHINES_MAX);
+    ageing->disposable_machines = draw_chance(&draw, 40) ? machines : 0;
+}
+
 void ageing_draw(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_AGEING_PLAN);
     struct ageing_plan *ageing = &plan->ageing;
     ageing->past.visitors = DRAW_ONE_OF(&draw, 5, 10, 10, 40, 80);
     ageing->past.crash_percent = DRAW_ONE_OF(&draw, 0, 10, 10, 50);
     ageing->max_members = DRAW_ONE_OF(&draw, 0, 0, 32);
+    draw_disposable_members(plan);
     plan->is_encrypted = true;
     plan->credentials.outlasts_sessions = false;
     if (draw_chance(&draw, 85)) { /* long runs are expensive */
@@ -66,6 +76,8 @@ void ageing_print(const struct plan *plan) {
         printf("  aged: %u visitors, of which %u%% crash; %u signers; %u deletes; max_members %" PRIu32 "%s\n",
                ageing->past.visitors, ageing->past.crash_percent, ageing->past.signers, ageing->past.deletes,
                ageing->max_members, ageing->has_steady_load ? "; a steady load amid the faults" : "");
+        printf("  forget-after: %.0f s for visitors, %.0f s for the machines %" PRIx64 " (as bits)\n",
+               seconds(ageing->past.forget_after_us), seconds(ageing->forget_after_us), ageing->disposable_machines);
     }
 }
 

@@ -19,15 +19,18 @@ struct plan;
 /* All zeros in the young twin. */
 struct past_plan {
     unsigned visitors, crash_percent;
-    unsigned signers; /* the certificates that one more visitor leaves in the stores */
-    unsigned deletes; /* of long keys: by those signers, or else by the machines */
+    uint64_t forget_after_us; /* of the visitors; 0: never */
+    unsigned signers;         /* the certificates that one more visitor leaves in the stores */
+    unsigned deletes;         /* of long keys: by those signers, or else by the machines */
 };
 
 struct ageing_plan {
     bool is_on;
     struct past_plan past;
-    uint32_t max_members; /* 0: the default */
-    bool has_steady_load; /* during the random faults */
+    uint32_t max_members;         /* 0: the default */
+    uint64_t disposable_machines; /* a set */
+    uint64_t forget_after_us;     /* of these */
+    bool has_steady_load;         /* during the random faults */
 };
 
 /* Draws plan.ageing, and adapts the stores to it. A guest may change both afterwards. */

@@ -78,7 +78,7 @@ static uint64_t slack_of(const struct world *world, const struct drill *drill, e
     case WORK_SENT_BYTES:
         return SLACK_BYTES + store_bytes;
     case WORK_FILE_BYTES:
-        return SLACK_BYTES + (drill->restarts ? store_bytes : store_bytes / 4);
+        return SLACK_BYTES + (drill->restarts ? store_bytes : store_bytes / 16);
     case WORK_SNAPSHOT_BYTES:
         return SLACK_BYTES + (uint64_t)SLACK_SNAPSHOTS * world->visitors.count * SNAPSHOT_BYTES_PER_MEMBER;
     case WORK_KIND_COUNT:

@@ -170,6 +170,8 @@ static struct visitor *start_visitor(struct world *world, bool has_store) {
     if (selkie_node_new(&visitor->node, &options) != 0) {
         abort(); /* its allocator does not fail */
     }
+    const uint64_t forget_after_us = world->plan->ageing.past.forget_after_us;
+    expect_success(visitor, "be disposable", selkie_node_set_forget_after(visitor->node, forget_after_us));
     return visitor;
 }
 
@@ -246,20 +248,38 @@ void visitors_init(struct world *world) {
     world->visitors.draw = draw_stream(world->plan->seed, STREAM_VISITORS);
 }
 
-void visitors_check_settled(struct world *world) {
-    if (world->visitors.count == 0) {
-        return;
+static void check_none_is_active(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_member member = {.struct_size = sizeof member};
+    while (selkie_next(selkie_node_engine(process->node), &cursor, &member)) {
+        struct selkie_inet identity;
+        memcpy(&identity, member.identity, sizeof identity);
+        if (member.state != SELKIE_DOWN && is_visitor(&identity)) {
+            report_unsettled(process->world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s considers v%u active", process->name,
+                             address_of(&identity) - ADDRESSES_MAX);
+        }
     }
+}
+
+static void check_all_are_forgotten(const struct process *process) {
+    struct selkie_cursor cursor = {0};
+    struct selkie_node_member member;
+    while (selkie_node_next(process->node, &cursor, &member)) {
+        if (is_visitor(&member.address) && member.status == SELKIE_MEMBER_FAILED && member.name[0] != '\0') {
+            report_unsettled(process->world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s does not forget %s", process->name,
+                             member.name);
+        }
+    }
+}
+
+void visitors_check_settled(struct world *world) {
+    const struct past_plan *past = &world->plan->ageing.past;
     FOR_EACH_PROCESS(world, process) {
-        struct selkie_cursor cursor = {0};
-        struct selkie_member member = {.struct_size = sizeof member};
-        while (selkie_next(selkie_node_engine(process->node), &cursor, &member)) {
-            struct selkie_inet identity;
-            memcpy(&identity, member.identity, sizeof identity);
-            if (member.state != SELKIE_DOWN && is_visitor(&identity)) {
-                report_unsettled(world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s considers v%u active", process->name,
-                                 address_of(&identity) - ADDRESSES_MAX);
-            }
+        if (world->visitors.count != 0) {
+            check_none_is_active(process);
+        }
+        if (past->forget_after_us != 0) {
+            check_all_are_forgotten(process);
         }
     }
 }

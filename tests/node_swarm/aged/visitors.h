@@ -2,7 +2,8 @@
  * and then leaves or crashes. Its address is outside the numbered ones, and its links have no faults. The checks skip
  * what a process is told of visitors, and require only this:
  *
- *   members-converge  In a settled cluster, no process considers a visitor active. */
+ *   members-converge  In a settled cluster, no process considers a visitor active, or lists a disposable visitor as
+ *                     failed although it has its data. */
 #ifndef NODE_SWARM_AGED_VISITORS_H
 #define NODE_SWARM_AGED_VISITORS_H
 
