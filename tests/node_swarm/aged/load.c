@@ -31,6 +31,7 @@ static void end_session(struct world *world, const struct action *action) {
     const bool needs_delete = kind == SESSION_SHARED || (kind == SESSION_EPHEMERAL && process->node != NULL);
     if (needs_delete && process_can_call(process)) {
         char key[KV_KEY_TEXT_SIZE];
+        process->kv.has_written_before_sync |= !selkie_node_kv_is_synced(process->node);
         ageing_delete(world, process->node, key_of(action->subject, key), kind == SESSION_EPHEMERAL);
         process_after_call(process);
     } else if (needs_delete && !action->process->machine->is_lost) {
@@ -52,6 +53,7 @@ static void begin_session(struct process *process) {
                                           .ttl_us = kind_of(session) == SESSION_WITH_TTL ? SESSION_US : 0,
                                           .is_ephemeral = kind_of(session) == SESSION_EPHEMERAL};
     world->kv.bytes += SELKIE_KV_ENTRY_COST + sizeof key;
+    process->kv.has_written_before_sync |= !selkie_node_kv_is_synced(process->node);
     const int error = selkie_node_kv_set(process->node, &entry);
     if (error != 0 && error != SELKIE_NODE_E_NO_MEMORY) {
         violate(world, KV_LIMIT, NO_SUBJECTS, "%s cannot set %s: %s", process->name, key,
