@@ -62,6 +62,22 @@ static bool has_missed(const struct process *reader, uint64_t at_us) {
     return at_us + ABSENCE_STORED_US > stopped_us && at_us < reader->started_us;
 }
 
+/* A machine that has moved can be failed at one address, and alive at another. */
+static bool is_reported_as_failed(const struct process *reader, const struct machine *machine) {
+    bool has_failed = false;
+    for (unsigned address = 0; address < ADDRESSES_MAX; address++) {
+        const struct reported_member *member = &reader->members.reported[address];
+        if (reader->world->network.machine_at[address] != machine || !member->is_listed) {
+            continue;
+        }
+        if (member->status != SELKIE_MEMBER_FAILED) {
+            return false;
+        }
+        has_failed = true;
+    }
+    return has_failed;
+}
+
 /* ---- The exception failed-first ---- */
 
 static uint64_t failed_after_us(const struct process *reader) {
@@ -81,10 +97,36 @@ static bool probes_slowly_for_its_timeout(const struct process *reader, uint64_t
     return failed_after_us(reader) < FAILED_AFTER_US;
 }
 
+static void note_failures(const struct process *reader) {
+    struct world *world = reader->world;
+    struct history *history = &world->guest->episode.histories[reader->machine->index];
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        if (!reaches(reader, i) && is_reported_as_failed(reader, &world->machines[i])) {
+            history->saw_failure_us[i] = smaller(history->saw_failure_us[i], world->now_us);
+        }
+    }
+}
+
+/* Returns true if the reader has seen another member fail that went with this one, and cannot have lost that. */
+static bool knows_of_second_failure(const struct process *reader, unsigned machine) {
+    const struct history *history = history_of(reader->world, reader->machine->index);
+    for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
+        const uint64_t seen_us = history->saw_failure_us[i];
+        if (seen_us != NEVER && has_gone_with(reader, machine, i) &&
+            seen_us + ABSENCE_STORED_US <= history->first_stopped_us) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can
- * happen to only one of them, so the first that needs the exception gets it. */
+ * happen to only one of them, so the first that needs the exception gets it, until the next has failed too. */
 static bool claim_failed_first(const struct process *reader, unsigned machine) {
     uint64_t *excused = &reader->world->guest->episode.histories[reader->machine->index].failed_first;
+    if (knows_of_second_failure(reader, machine)) {
+        return false;
+    }
     if ((*excused & bit(machine)) != 0) {
         return true; /* the slow agent may have stopped since */
     }
@@ -194,22 +236,6 @@ static void check_crashed_are_out(struct process *reader) {
 }
 
 /* ---- A strict service is never kept ---- */
-
-/* A machine that has moved can be failed at one address, and alive at another. */
-static bool is_reported_as_failed(const struct process *reader, const struct machine *machine) {
-    bool has_failed = false;
-    for (unsigned address = 0; address < ADDRESSES_MAX; address++) {
-        const struct reported_member *member = &reader->members.reported[address];
-        if (reader->world->network.machine_at[address] != machine || !member->is_listed) {
-            continue;
-        }
-        if (member->status != SELKIE_MEMBER_FAILED) {
-            return false;
-        }
-        has_failed = true;
-    }
-    return has_failed;
-}
 
 static void check_strict_service(struct process *reader) {
     struct world *world = reader->world;
@@ -548,6 +574,7 @@ void absence_check_process(struct process *process) {
         return;
     }
     note_contacts(process);
+    note_failures(process);
     check_cut(process);
     if (history_of(world, process->machine->index)->first_stopped_us == NEVER) {
         return;

@@ -17,10 +17,11 @@
 /* What happened to a machine in the episode. A time is NEVER if there was no such event. */
 struct history {
     uint64_t first_stopped_us;
-    uint64_t left_us;                   /* when it began to leave, unless it has started again */
-    uint64_t failed_first;              /* the set of machines to which that exception applies on this machine */
-    uint64_t changed_before_cut_us;     /* the latest change of its instances */
-    uint64_t passing_us[SERVICE_COUNT]; /* since when each service had passed on it, at the time of the cut */
+    uint64_t left_us;                      /* when it began to leave, unless it has started again */
+    uint64_t failed_first;                 /* the set of machines to which that exception applies on this machine */
+    uint64_t saw_failure_us[MACHINES_MAX]; /* when its node first listed each unreachable machine as failed */
+    uint64_t changed_before_cut_us;        /* the latest change of its instances */
+    uint64_t passing_us[SERVICE_COUNT];    /* since when each service had passed on it, at the time of the cut */
 };
 
 struct episode {
