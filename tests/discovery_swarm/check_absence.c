@@ -7,7 +7,8 @@
 #define FAILED_AFTER_US SELKIE_S(5) /* the default */
 #define OUT_US SELKIE_MS(3500)
 #define SUSPECT_AT_LATEST_US SELKIE_MS(4500) /* with the exception probe-order */
-#define REVIEW_US SELKIE_MS(150)             /* the catalog looks at its suspects every 100 ms */
+#define FAILED_AT_LATEST_US SELKIE_S(10) /* plus failed-after. That exception ends then, however slow the probes are */
+#define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
 #define CALM_US SELKIE_S(20)
 #define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
 #define DOUBT_US SELKIE_S(10)         /* after that, the agent does not trust its suspicions */
@@ -207,6 +208,21 @@ static bool has_probed_slowly_since(struct world *world, uint64_t since_us) {
     return false;
 }
 
+static bool does_probe_order_excuse(const struct process *reader, const struct selkie_inet *address,
+                                    uint64_t crashed_us) {
+    struct world *world = reader->world;
+    if (world->now_us >= crashed_us + FAILED_AT_LATEST_US + failed_after_us(reader)) {
+        return false;
+    }
+    if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
+        return true; /* probes that are slow, or go to the crashed member, look like a cut */
+    }
+    const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;
+    const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us &&
+                            !has_probed_slowly_since(world, crashed_us);
+    return !is_overdue && is_probe_late(reader, address);
+}
+
 static void check_crashed_are_out(struct process *reader) {
     struct world *world = reader->world;
     for (const struct machine *dead = world->machines; dead < world->machines + world->plan->machine_count; dead++) {
@@ -221,12 +237,7 @@ static void check_crashed_are_out(struct process *reader) {
         if (member == NULL || member->is_failed || member->is_unresponsive) {
             continue;
         }
-        const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;
-        const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us &&
-                                !has_probed_slowly_since(world, crashed_us);
-        if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
-            count(world, EXCUSE_PROBE_ORDER); /* probes that are slow, or go to the crashed member, look like a cut */
-        } else if (!is_overdue && is_probe_late(reader, &address)) {
+        if (does_probe_order_excuse(reader, &address, crashed_us)) {
             count(world, EXCUSE_PROBE_ORDER);
         } else {
             violate(world, CRASHED_ARE_OUT, NO_SUBJECTS, "%s has %s in rotation %.2f s after its crash", reader->name,
