@@ -12,7 +12,7 @@ enum { GUEST_COUNTERS_MAX = 48 };
 /* A line of the summary. */
 struct guest_counter {
     const char *group, *name;
-    enum { NEEDED_ALWAYS, NEEDED_WITH_CREDENTIALS, NEEDED_NEVER } need; /* by --require-coverage */
+    enum { NEEDED_ALWAYS, NEEDED_WITH_CREDENTIALS, NEEDED_WHEN_AGED, NEEDED_NEVER } need; /* by --require-coverage */
 };
 
 struct guest {
@@ -35,8 +35,9 @@ struct guest {
     bool (*on_entry)(struct process *process, const struct selkie_kv_entry *entry); /* true: the key is the guest's */
     void (*stop)(struct process *process);
 
-    /* With --aged; both may be NULL. Each twin is a run of its own, and `on_change` also reports visitors. */
+    /* With --aged; each may be NULL. Each twin is a run of its own, and `on_change` also reports visitors. */
     void (*start_visitor)(struct visitor *visitor); /* before it joins */
+    void (*end_past)(struct world *world);          /* before the first sample */
     bool (*run_drills)(struct world *world);        /* with drills_run, and returns false as soon as that does */
 };
 

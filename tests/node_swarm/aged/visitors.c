@@ -33,6 +33,10 @@ static unsigned address_of(const struct selkie_inet *inet) {
     return is_visitor(inet) ? (inet->ip[13] - 1u) * 256 + inet->ip[14] : network_address(inet);
 }
 
+unsigned visitors_number(const struct selkie_inet *address) {
+    return address_of(address) - ADDRESSES_MAX;
+}
+
 static selkie_node *visiting_node_at(const struct world *world, unsigned address) {
     return world->visitors.items[address - ADDRESSES_MAX].node;
 }

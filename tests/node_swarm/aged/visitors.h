@@ -29,6 +29,9 @@ static inline bool is_visitor(const struct selkie_inet *address) {
     return address->ip[13] != 0;
 }
 
+/* Returns the number of the visitor at this address. */
+unsigned visitors_number(const struct selkie_inet *address);
+
 void visitors_init(struct world *world);
 
 /* Starts a visitor, which ends by itself. */
