@@ -341,6 +341,18 @@ static void check_dead_leave(struct process *reader) {
     }
 }
 
+/* The workers left, were forgotten, or failed over an hour before the faults began. */
+static void check_workers_are_gone(struct process *reader) {
+    const struct catalog_members members = catalog_view(reader->guest->catalog)->members;
+    for (size_t i = 0; i < members.count && reader->world->guest->aged.is_past_over; i++) {
+        const struct catalog_member *member = members.items[i];
+        if (is_visitor(&member->address) && member->instances.count > 0 &&
+            (!member->is_failed || member->may_be_partitioned)) {
+            violate(reader->world, DEAD_LEAVE, NO_SUBJECTS, "%s may offer the worker %s", reader->name, member->name);
+        }
+    }
+}
+
 /* ---- Nothing returns ---- */
 
 static void note_contacts(struct process *witness) {
@@ -405,6 +417,9 @@ static void check_cut_member(struct process *reader, const struct machine *owner
     struct world *world = reader->world;
     const struct history *history = history_of(world, owner->index);
     const uint64_t cut_us = world->guest->episode.cut_us;
+    if (forgetting_has_forgotten(reader, owner->index)) {
+        return;
+    }
     const uint64_t heard_until_us = smaller(cut_us, history_of(world, reader->machine->index)->first_stopped_us);
     for (enum service service = 0; service < SERVICE_COUNT; service++) {
         if (service == DB || history->passing_us[service] > heard_until_us - ABSENCE_SPREAD_US) {
@@ -528,16 +543,29 @@ static enum counter find_fallback_excuse(const struct process *reader, const str
     return COUNTER_COUNT;
 }
 
+/* Each agent has its own time for forgetting a member, and check_forgetting.h judges it. */
+static bool differs_in_forgotten_member(const struct process *reader, const struct process *neighbour, unsigned machine,
+                                        const struct answer *ours, const struct answer *theirs) {
+    const bool we_offer_more = (ours->endpoints[machine] & ~theirs->endpoints[machine]) != 0;
+    return ours->endpoints[machine] != theirs->endpoints[machine] && !reaches(reader, machine) &&
+           forgetting_has_forgotten(we_offer_more ? neighbour : reader, machine);
+}
+
 /* A difference is a violation only if it outlasts the time that a change takes to reach both agents. */
 static bool check_same_answer(struct process *reader, struct process *neighbour, enum service service) {
     struct world *world = reader->world;
     const struct answer *ours = readers_answer(reader, service), *theirs = readers_answer(neighbour, service);
+    uint64_t forgotten = 0;
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        if (ours->endpoints[i] == theirs->endpoints[i]) {
-            continue;
-        }
+        forgotten |= differs_in_forgotten_member(reader, neighbour, i, ours, theirs) ? bit(i) : 0;
+    }
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
         const bool offers_more = (ours->endpoints[i] & ~theirs->endpoints[i]) != 0;
         const bool is_fallback = reaches(reader, i) && !has_passing_instance(world, i, service);
+        const bool follows_forgetting = is_fallback ? forgotten != 0 : (forgotten & bit(i)) != 0;
+        if (ours->endpoints[i] == theirs->endpoints[i] || follows_forgetting) {
+            continue;
+        }
         const enum counter excuse = is_fallback ? find_fallback_excuse(reader, neighbour, ours, theirs)
                                                 : find_excuse(reader, neighbour, i, offers_more);
         if (excuse != COUNTER_COUNT) {
@@ -581,6 +609,7 @@ void absence_check_process(struct process *process) {
     note_answered_probes(process); /* only now, because the catalog may not have seen the latest answer yet */
     check_strict_service(process);
     check_dead_leave(process);
+    check_workers_are_gone(process);
     if (world->phase != PHASE_GUEST || process->is_leaving) {
         return;
     }

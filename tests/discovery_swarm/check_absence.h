@@ -6,7 +6,8 @@
  *                            checks that its instances are then left out, unless they are needed.
  *   strict-is-never-kept     No agent offers a strict instance of a member that its node has reported as failed.
  *   dead-leave               A member that has been dead for 30 s is not offered, while the agent reaches a passing
- *                            instance of that service and has had no trouble of its own for a minute.
+ *                            instance of that service and has had no trouble of its own for a minute. Nor is a
+ *                            worker of the past.
  *   nothing-returns          Once a healthy member that keeps running has seen a drain, a deregistration or a leave, no
  *                            agent that starts later and reaches only such members offers that instance.
  *   cut-empties-nothing      Two or more members are cut off at once. For 14 minutes, no agent with a store that had a
@@ -14,7 +15,8 @@
  *   restart-changes-nothing  35 s after the last start or fault, an agent that reaches most members refuses nothing,
  *                            and offers the same instances as a neighbour that kept running.
  *
- * The first three apply in all phases. The others apply in episodes, where agents keep their files. */
+ * The first three apply in all phases. The others apply in episodes, where agents keep their files. The last two do not
+ * expect an agent to offer a member that it has forgotten; check_forgetting.h says when it may and must do that. */
 #ifndef DISCOVERY_SWARM_CHECK_ABSENCE_H
 #define DISCOVERY_SWARM_CHECK_ABSENCE_H
 

@@ -286,6 +286,9 @@ void operator_withdraw(struct process *process) {
 static void continue_operations(struct world *world, const struct action *action) {
     struct draw *draw = &world->guest->draw;
     struct process *process = world->machines[draw_below(draw, world->plan->machine_count)].process;
+    if (world->phase == PHASE_AGEING) {
+        world_schedule(world, world->now_us + SELKIE_S(1), *action);
+    }
     if (world->phase != PHASE_FAULTS) {
         return;
     }

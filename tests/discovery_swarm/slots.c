@@ -42,6 +42,15 @@ unsigned slot_endpoint(uint16_t port) {
     return port != 0 ? port % PORTS_PER_MACHINE : ENDPOINT_COUNT - 1;
 }
 
+static struct instance_spec read_spec(const char *words) {
+    struct instance_spec spec;
+    struct error error;
+    if (!instance_spec_read(&spec, words, &error)) {
+        selkie_panic(error.text);
+    }
+    return spec;
+}
+
 struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned variant) {
     const struct slot *kind = &slots[slot];
     char words[512], port[8] = "none";
@@ -60,12 +69,14 @@ struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned var
     for (unsigned i = 0; kind->service == BULK && i < BULK_TAGS; i++) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=t%059u", slot * BULK_TAGS + i);
     }
-    struct instance_spec spec;
-    struct error error;
-    if (!instance_spec_read(&spec, words, &error)) {
-        selkie_panic(error.text);
-    }
-    return spec;
+    return read_spec(words);
+}
+
+struct instance_spec slot_describe_job(const char *worker, unsigned owner, bool has_record) {
+    char words[100];
+    snprintf(words, sizeof words, "job-%s:%u%s", worker, slot_port(SLOT_COUNT - 1, owner, 0),
+             has_record ? " id=job meta=queue=builds" : "");
+    return read_spec(words);
 }
 
 unsigned slot_find(const char *id, uint16_t port) {

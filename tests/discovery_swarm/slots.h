@@ -9,6 +9,9 @@
 enum service { WEB, DB, API, TWINS, EXPORTER, BACKUP, BILLING, PAY, BULK, SERVICE_COUNT };
 enum { SLOT_COUNT = 16, VARIANT_COUNT = 3, ENDPOINT_COUNT = 2 * SLOT_COUNT + 1 };
 
+/* The *owner* of a port is a machine or, from MACHINES_MAX on, a worker of an aged run. */
+enum { WORKERS_MAX = 128, OWNERS_MAX = MACHINES_MAX + WORKERS_MAX };
+
 struct slot {
     const char *id; /* NULL: member data can describe the instance, if it has space */
     enum service service;
@@ -27,6 +30,9 @@ unsigned slot_endpoint(uint16_t port);
 
 /* The caller frees the description. */
 struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned variant);
+
+/* Describes the service that only this worker has. It uses the port of the last slot. */
+struct instance_spec slot_describe_job(const char *worker, unsigned owner, bool has_record);
 
 /* `id` may be a default ID. */
 unsigned slot_find(const char *id, uint16_t port);
