@@ -5,6 +5,9 @@
 
 #include "selkie/node.h"
 
+/* Starts the reviews if the snapshot has a disposable member. Gossip may name it as down, and bring no data. */
+void overdue_init(selkie_node *node);
+
 /* Handles DEADLINE_DISPOSABLE. */
 void overdue_run(selkie_node *node);
 
