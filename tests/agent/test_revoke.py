@@ -109,6 +109,25 @@ class Revoke(CertifiedCase):
         with self.subTest("revoke"):
             self.refuse(self.revoke("old-1", "--force", agent=last), "all other members have failed")
 
+    def test_an_agent_that_is_alone_with_a_forgotten_member_passes_no_check_until_that_is_forced_to_leave(self):
+        config = self.folder / "last.conf"
+        config.write_text(f"key {self.key_file()}\n")
+        last = self.start("last-1", "all", "--config", config, join=self.ops)
+        worker = self.start("worker-1", "all", "--forget-after", "1s", join=self.ops)
+        until_joined(self.ops, last, worker)
+        worker.signal(signal.SIGKILL)
+        last.until_prints("worker-1 .* left", "members")
+        self.succeed(self.ops.run("leave"))
+        last.until_prints("ops-1 .* left", "members")
+        config.write_text("name last-1\n")
+        with self.subTest("reload"):
+            self.refuse(last.run("reload"), "all other members have failed")
+        with self.subTest("revoke"):
+            self.refuse(self.revoke("old-1", "--force", agent=last), "all other members have failed")
+        self.succeed(last.run("force-leave", "worker-1"))
+        self.succeed(last.run("reload"))
+        self.succeed(self.revoke("old-1", "--force", agent=last))
+
     def test_an_agent_that_has_not_joined_passes_no_check(self):
         other, config = Authority(self.folder, "other"), self.folder / "late.conf"
         config.write_text(f"key {self.key_file()}\n")
