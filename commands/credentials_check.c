@@ -255,7 +255,8 @@ static void check_jobs(const struct migration *migration, json_t *lines) {
     struct error line;
     json_array_foreach(json_object_get(migration->jobs, "jobs"), i, job) {
         const char *name = json_text_of(job, "name");
-        if (json_is_false(json_object_get(job, "allowed")) && count++ < JOB_LINES_MAX) {
+        const bool needs_right = json_is_false(json_object_get(job, "allowed")) && !json_flag_of(job, "left_behind");
+        if (needs_right && count++ < JOB_LINES_MAX) {
             error_set(&line,
                       "no live member may run the job %s: add the right job:%s to the credentials of its machines, or "
                       "remove the job with `selkie jobs forget`",

@@ -104,6 +104,9 @@ class Disposable(unittest.TestCase):
         worker.signal(signal.SIGKILL)
         until(lambda: status_of(server, "worker") == "left", server)
         until_healthy(server)
+        report = "".join(server.run("credentials", "--check")[1:])
+        self.assertIn("complete", report)
+        self.assertNotIn("job:build", report)
 
     def test_a_key_rotation_counts_the_forgotten_members_and_waits_for_the_others(self):
         server, other = self.start("server"), self.start("other")
@@ -153,6 +156,8 @@ class Disposable(unittest.TestCase):
 
         self.assertTrue(is_valid("--forget-after", "24h"))
         self.assertFalse(is_valid("--forget-after", "25h"))
+        default = re.search(r"`forget-after TIME` \| (\S+) \|", (_manual.SOURCE / "docs/settings.md").read_text())[1]
+        self.assertTrue(is_valid("--forget-after", default))
         full = "--tag", "a=" + 989 * "x"
         self.assertTrue(is_valid(*full))
         self.assertFalse(is_valid(*full, "--forget-after", "1m"))
