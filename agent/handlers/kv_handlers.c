@@ -64,9 +64,6 @@ static const char *next_input(void *context) {
     struct kv_handler *handler = context;
     struct kv_run *run = &handler->run;
     run->chunk.size = 0;
-    if (handler->handlers->has_stopped) {
-        return NULL;
-    }
     if (run->is_full) {
         kv_chunk_add_walk(&run->chunk, &handler->walk, handler->handlers->store);
     } else {
@@ -178,7 +175,7 @@ static void retire_kv_handlers(struct list *list) {
 #define OUTPUT_WITHHELD ". Its output is withheld, since it may quote values of the store: redirect it to a file"
 
 static void record_result(struct kv_handler *handler, const struct program_end *end) {
-    if (end->error == 0 && end->exit_code == 0 && end->signal == 0 && !end->was_stopped) {
+    if (end->outcome == PROGRAM_SUCCEEDED) {
         handler->has_all_entries = true;
         handler->retry_ms = 0;
         return;

@@ -20,6 +20,12 @@ class Failures(Case):
         self.assertEqual([run for run in self.runs() if run.startswith("m1  ")], ["m1  start"])  # the unnamed one stays
         self.assertRegex(first.run("stats", "--prometheus")[1], r'selkie_election_failures_total{election="db"} [23]')
 
+    def test_a_start_that_times_out_has_failed_whatever_its_exit_status(self):
+        hang = "sh -c 'trap \"exit 0\" TERM; [ $SELKIE_IS_LEADER = no ] || { sleep 1000 & wait; }'"
+        member = self.start("m1", "election db quorum=1", "handler-timeout 500ms", f"on leader:db={hang}", on="event")
+        until(lambda: "election db: stepping down and backing off" in member.text(), member)
+        self.assertIn("stopped the handler sh: it timed out", member.text())
+
     def test_a_service_that_matches_no_instance_is_reported(self):
         member = self.start("m1", "election db service=bd", "service db:1")
         until(lambda: "service=bd must match exactly one of its instances, and matches none" in member.text(), member)

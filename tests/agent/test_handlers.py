@@ -180,6 +180,13 @@ class Handlers(Case):
         self.assertNotIn("  12\n", text)
         self.assertIn("cannot run the handler /nosuch: no such file or directory", text)
 
+    def test_a_handler_that_ends_during_a_pause_of_the_agent_has_not_timed_out(self):
+        pause = self.program("pause", '#!/bin/sh\nkill -STOP $PPID\n(sleep 1.5; kill -CONT $PPID; touch "$0.done") &\n')
+        agent = self.agents.start("--on", f"event={pause}", "--handler-timeout", "1s")
+        agent.run("event", "any")
+        until(lambda: pathlib.Path(f"{pause}.done").exists() and agent.is_listening(), agent)
+        self.assertNotIn("timed out", agent.text())
+
     def test_an_agent_does_not_wait_for_its_handlers(self):
         hang = self.program("hang", "#!/bin/sh\necho $$ >$0.pid\nexec sleep 1000\n")
         agent = self.agents.start("--on", f"event={hang}")

@@ -32,6 +32,24 @@ class Handlers(unittest.TestCase):
         self.config.write_text("".join(f"{line}\n" for line in lines))
         self.assertEqual(self.agent.run("reload")[0], 0)
 
+    def test_a_stop_of_the_agent_does_not_end_the_input_early(self):
+        state, program = self.agents.folder / "state", self.agents.folder / "replace"
+        program.write_text(
+            f"#!/bin/sh\ncd {state.parent}\ntrap 'cat >new && mv new state; exit' TERM\ntouch began\nsleep 1000 & wait\n"
+        )
+        program.chmod(0o755)
+        config = self.agents.folder / "stopping.conf"
+        config.write_text("kv on\n")
+        agent = self.agents.start("--config", config)
+        for number in range(200):  # more than a pipe holds
+            put(agent, f"ban/{number}", 1000 * "x-")
+        config.write_text(f"kv on\non kv:ban/={program}\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        until((self.agents.folder / "began").exists, agent)
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
+        self.assertFalse(state.exists())
+
     def test_the_first_run_has_all_entries_of_the_cluster(self):
         put(self.other, "first/a", "$(reboot)\n\x1b")
         put(self.other, "first/b", "2")
