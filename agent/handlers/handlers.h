@@ -1,7 +1,7 @@
 /* Event handlers: programs that the agent runs on events (--on).
  *
- * Each handler has its own queue, and receives one event at a time. Queries bypass that queue. With --serf-handlers,
- * only one program runs at a time, in event order, as in Serf. */
+ * Each handler receives one event at a time, and queries beside them. With --serf-handlers, the events that Serf has
+ * take Serf's form: only one of those runs at a time, in event order. All other events are native. */
 #ifndef SELKIE_AGENT_HANDLERS_HANDLERS_H
 #define SELKIE_AGENT_HANDLERS_HANDLERS_H
 
@@ -31,7 +31,7 @@ struct handlers {
     struct list list;        /* in the order of the settings */
     struct list kv_handlers; /* kv_handlers.h */
     struct list runs;
-    unsigned running;
+    unsigned running, running_for_serf;
     uint64_t event_count; /* the number of events so far */
     uv_timer_t starter;   /* defers starting programs until simultaneous events are queued */
     uv_signal_t reaper;
@@ -46,7 +46,7 @@ struct handlers {
 void handlers_use_settings(struct handlers *handlers);
 
 /* Returns the timeout of a handler's program, except for queries; 0: none. */
-uint64_t handlers_timeout_ms(const struct handlers *handlers);
+uint64_t handlers_timeout_ms(const struct handlers *handlers, bool for_serf);
 
 /* Queues the event for the matching handlers. Returns their number. */
 unsigned handlers_run(struct handlers *handlers, const struct agent_event *event);

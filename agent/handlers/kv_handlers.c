@@ -262,7 +262,7 @@ static void on_time_to_run(uv_timer_t *timer) {
                                     .environment = run->environment.variables,
                                     .input = "",
                                     .more_input = next_input,
-                                    .timeout_ms = handlers_timeout_ms(handlers),
+                                    .timeout_ms = handlers_timeout_ms(handlers, run->invocation.uses_shell),
                                     .dies_with_agent = true, /* or it could undo the next start's full run */
                                     .ended = on_run_ended,
                                     .context = handler};

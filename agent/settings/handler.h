@@ -28,6 +28,9 @@ struct election_settings;
 bool handler_find_other_election(const char *text, const struct election_settings *known,
                                  char name[ELECTION_NAME_SIZE]);
 
+/* Returns true if the handler lists this type of event itself, and not only through `*`. */
+bool handler_names_kind(const char *text, const char *kind);
+
 /* Returns the program of a handler, with its arguments, if the handler matches this event. Otherwise NULL. */
 const char *handler_match(const char *text, const struct agent_event *event);
 

@@ -320,6 +320,34 @@ class HandlersOfSerf(Case):
         self.assertEqual(agent.run("query", "both"), (0, "a:\n  one\n  two\n  three\n", ""))
         self.assertEqual(agent.run("query", "quiet")[1], f"no answer from:\n  a {agent.address}: it has none\n")
 
+    def test_a_queued_event_keeps_its_form_in_a_reload(self):
+        log, config = self.agents.folder / "log", self.agents.folder / "agent.conf"
+        wait = 'until [ -e "$0.go" ]; do sleep 0.05; done'
+        note = self.program("note", f'#!/bin/sh\n{wait}\necho "$SELKIE_EVENT/$SERF_EVENT" >>{log}\n')
+        native = f"on service,event={note}\nservice web:80\nservice db:5432\n"
+        config.write_text(native)
+        agent = self.agents.start("--config", config)
+        for text in native, f"{native}serf-handlers\n", native:
+            config.write_text(text)
+            self.assertEqual(agent.run("reload")[0], 0)
+            agent.run("event", "deploy")
+        config.write_text(f"{native}serf-handlers\nservice api:81\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        pathlib.Path(f"{note}.go").touch()
+        runs = ["service-passing/", "service-passing/", "event/", "/user", "event/", "service-passing/"]
+        until(lambda: read(log).split() == runs, agent)
+
+    def test_only_handlers_that_name_it_get_a_member_event_that_serf_lacks(self):
+        named, every = self.program("named"), self.program("every")
+        flags = ("--profile", "local", "--serf-handlers", "--on", f"member-suspect={named}", "--on", f"*={every}")
+        agent = self.agents.start(*flags)
+        other = self.agents.start("--profile", "local", join=agent)
+        self.form(agent, other)
+        other.signal(signal.SIGKILL)
+        until(pathlib.Path(f"{every}.member-failed.input").exists, agent)
+        until(pathlib.Path(f"{named}.member-suspect.input").exists, agent)
+        self.assertFalse(pathlib.Path(f"{every}.member-suspect.input").exists())
+
     def test_the_log_names_the_script(self):
         agent = self.agents.start("--serf-handlers", "--on", "user=/no/such script", "--on", "user=exit 7")
         self.assertIn("the handler /no/such will fail: no such file or directory", agent.text())

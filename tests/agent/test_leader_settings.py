@@ -65,6 +65,67 @@ class Settings(Case):
         self.reload(member, "lead")
         until(lambda: self.read("m1.state") == "stop 0 \n", member)
 
+    def hold_stops(self):
+        """Handlers do not finish a stop until the file that this returns is removed."""
+        hold = self.folder / "hold"
+        wait = f'while [ $do = stop ] && [ -e {hold} ]; do sleep 0.05; done; [ $do = start ] || sleep "$2"'
+        (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
+        return hold
+
+    def last_runs(self, count):
+        return [line.removeprefix("m1 ") for line in self.read("runs").splitlines()[-count:]]
+
+    def test_further_reloads_do_not_repeat_the_stop_of_a_replaced_handler(self):
+        hold = self.hold_stops()
+        old, new = f"on {self.handler(seconds=0.2)}", f"on {self.handler()}"
+        member = self.start_with_file("lead", old)
+        self.leader([member])
+        hold.touch()
+        self.reload(member, "lead", new)
+        until(lambda: self.last_runs(1) == ["begins to stop"], member)
+        for lines in [new], [old, new], [new]:
+            self.reload(member, "lead", *lines)
+        hold.unlink()
+        runs = ["has done start", "begins to stop", "has done stop", "begins to start", "has done start"]
+        until(lambda: self.last_runs(5) == runs, member)
+
+    def test_a_start_waits_for_a_removed_handler_that_has_never_started_the_service(self):
+        hold = self.hold_stops()
+        hold.touch()
+        member = self.start_with_file(f"on {self.handler(seconds=0.5)}")
+        until(lambda: self.last_runs(1) == ["begins to stop"], member)
+        (self.folder / "quick").write_text(SERVICE)
+        self.reload(member, "lead", f"on leader=sh {self.folder}/quick {self.folder} 0")
+        until(lambda: member.json("leader")["leader"], member)
+        hold.unlink()
+        until(lambda: self.last_runs(3) == ["has done stop", "begins to start", "has done start"], member)
+
+    def test_the_service_stops_and_starts_after_a_reload_adds_serf_handlers(self):
+        handler = f"on {self.handler()}"
+        member = self.start_with_file("lead", handler)
+        self.leader([member])
+        self.reload(member, handler, "serf-handlers")
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)
+        self.reload(member, "lead", handler, "serf-handlers")
+        self.leader([member])
+
+    def test_a_shell_command_that_has_started_the_service_also_stops_it(self):
+        member = self.start_with_file("lead", "serf-handlers", f"on {self.handler().replace('=', '=true && ', 1)}")
+        self.leader([member])
+        self.reload(member, "lead")
+        until(lambda: self.read("m1.state") == "stop 0 \n", member)
+
+    def test_the_service_does_not_wait_for_a_serf_handler(self):
+        """Not even if that is the same handler."""
+        busy = f'[ -z "$SERF_EVENT" ] || {{ touch {self.folder}/busy; while [ -e {self.folder} ]; do sleep 0.2; done; }}'
+        handler = f"on user,{self.handler().replace('=', f'={busy}; ', 1)}"
+        member = self.start_with_file("serf-handlers", handler)
+        for _ in range(2):  # one runs, and one is queued
+            member.run("event", "deploy")
+        until((self.folder / "busy").exists, member)
+        self.reload(member, "lead", "serf-handlers", handler)
+        self.leader([member])
+
     def test_settings_that_make_no_sense_are_refused(self):
         for flags, complaint in (
             (("--quorum", "2"), "--quorum only applies to leader candidates: add --lead"),

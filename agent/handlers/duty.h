@@ -1,0 +1,23 @@
+/* The duties of a handler: the elections in which the leader's work that it started may be running. A duty begins when
+ * the handler is run with SELKIE_IS_LEADER=yes, and ends when its next run for that election has exited. */
+#ifndef SELKIE_AGENT_HANDLERS_DUTY_H
+#define SELKIE_AGENT_HANDLERS_DUTY_H
+
+#include "agent/events/event.h"
+#include "base/list.h"
+
+struct duty {
+    struct list_link link;
+    char election[ELECTION_NAME_SIZE];
+    bool uses_shell; /* the command that has started the work also stops it, whatever a reload says meanwhile */
+};
+
+/* Returns NULL if there is none. */
+struct duty *duty_find(const struct list *duties, const char *election);
+
+/* Returns the duty, which may have begun before. */
+struct duty *duty_begin(struct list *duties, const char *election, bool uses_shell);
+
+void duty_end(struct list *duties, struct duty *duty);
+
+#endif
