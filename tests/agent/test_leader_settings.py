@@ -98,7 +98,8 @@ class Settings(Case):
         self.reload(member, "lead", f"on leader=sh {self.folder}/quick {self.folder} 0")
         until(lambda: member.json("leader")["leader"], member)
         hold.unlink()
-        until(lambda: self.last_runs(3) == ["has done stop", "begins to start", "has done start"], member)
+        until(lambda: self.read("runs").count("has done stop") == 2, member)  # one of each handler
+        until(lambda: self.last_runs(1) == ["has done start"], member)
 
     def test_the_service_stops_and_starts_after_a_reload_adds_serf_handlers(self):
         handler = f"on {self.handler()}"
