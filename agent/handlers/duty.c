@@ -28,5 +28,6 @@ struct duty *duty_begin(struct list *duties, const char *election, bool uses_she
 
 void duty_end(struct list *duties, struct duty *duty) {
     list_remove(duties, &duty->link);
+    spare_files_release(&duty->spare);
     free(duty);
 }

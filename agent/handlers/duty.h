@@ -4,12 +4,14 @@
 #define SELKIE_AGENT_HANDLERS_DUTY_H
 
 #include "agent/events/event.h"
+#include "agent/programs/spare_files.h"
 #include "base/list.h"
 
 struct duty {
     struct list_link link;
     char election[ELECTION_NAME_SIZE];
     bool uses_shell; /* the command that has started the work also stops it, whatever a reload says meanwhile */
+    struct spare_files spare; /* for the stop: in a partition, hanging connections can take all other descriptors */
 };
 
 /* Returns NULL if there is none. */

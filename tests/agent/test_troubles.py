@@ -105,7 +105,7 @@ class Machines(unittest.TestCase):
         self.assertEqual(result, (1, "", "selkie agent: cannot start: too many open files\n"))
 
     def test_no_free_descriptors(self):
-        """Handlers fail until there are some. All else goes on, and one command at a time gets its answer."""
+        """Handlers wait until there are some. All else goes on, and one command at a time gets its answer."""
         ran = self.agents.folder / "ran"
         agent = self.agents.start("--profile", "local", "--on", f"event=touch {ran}")
         process = agent.process.pid

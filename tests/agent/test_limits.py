@@ -1,0 +1,92 @@
+"""An agent at the real limits of descriptors, tasks and memory."""
+
+import contextlib
+import os
+import resource
+import signal
+import socket
+import unittest
+
+import _agents
+from _agents import _selkie, until
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.folder = self.agents.folder
+
+    def script(self, name, text):
+        path = self.folder / name
+        path.write_text(f"#!/bin/sh\n{text}\n")
+        path.chmod(0o755)
+        return path
+
+    def start_limited(self, limit, *flags, **options):
+        """`limit`: an option of prlimit."""
+        launcher = self.script("launcher", f'exec prlimit {limit} {_selkie.SELKIE} "$@"')
+        return self.agents.start(*flags, program=launcher, **options)
+
+    def read(self, name):
+        path = self.folder / name
+        return path.read_text() if path.exists() else ""
+
+    def role_handler(self):
+        return self.script("handler", f"echo $SELKIE_IS_LEADER >{self.folder}/role")
+
+    @contextlib.contextmanager
+    def lowered(self, agent, kind, soft):
+        usual = resource.prlimit(agent.process.pid, kind)
+        resource.prlimit(agent.process.pid, kind, (soft, usual[1]))
+        yield
+        resource.prlimit(agent.process.pid, kind, usual)
+
+
+class Descriptors(Case):
+    def test_a_leader_stops_its_service_when_clients_have_taken_all_descriptors(self):
+        flags = ("--profile", "local", "--election", "db quorum=2", "--on", f"leader:db={self.role_handler()}")
+        leader = self.start_limited("--nofile=60", *flags)
+        witness = self.agents.start("--profile", "local", "--election", "db quorum=2 witness", join=leader)
+        until(lambda: self.read("role") == "yes\n", leader)
+        for _ in range(60):
+            client = self.enterContext(socket.socket(socket.AF_UNIX))
+            client.connect(str(leader.socket))
+            client.sendall(b"GET /v1/monitor HTTP/1.1\r\nHost: agent\r\n\r\n")
+        until(lambda: "too many open files" in leader.text(), leader)
+        witness.signal(signal.SIGKILL)
+        until(lambda: self.read("role") == "no\n", leader)
+
+    def test_an_event_waits_for_the_end_of_a_shortage(self):
+        note = self.script("note", f"echo $SELKIE_EVENT $SELKIE_MEMBER_NAME >>{self.folder}/events")
+        agent = self.agents.start("--on", f"member-left,event={note}")
+        other = self.agents.start("--name", "other", join=agent)
+        until(lambda: "other" in agent.text(), agent)
+        with self.lowered(agent, resource.RLIMIT_NOFILE, 10):
+            other.run("event", "last")
+            until(lambda: f"cannot run the handler {note}: too many open files" in agent.text(), agent)
+            other.run("leave")
+            until(lambda: " left\n" in agent.text(), agent)
+        until(lambda: self.read("events") == "event other\nmember-left other\n", agent)
+        self.assertEqual(agent.text().count("cannot run"), 1)
+
+    def test_a_leader_that_cannot_start_its_service_steps_down(self):
+        flags = ("--profile", "local", "--election", "db quorum=2", "--on", f"leader:db={self.role_handler()}")
+        leader = self.agents.start(*flags)
+        address = leader.address
+        until(lambda: self.read("role") == "no\n", leader)
+        with self.lowered(leader, resource.RLIMIT_NOFILE, 10):
+            self.agents.start("--profile", "local", "--election", "db quorum=2 witness", "--join", address)
+            until(lambda: "stepping down and backing off" in leader.text(), leader)
+
+    def test_an_agent_stops_while_a_handler_waits(self):
+        agent = self.agents.start("--on", "event=true")
+        few = len(os.listdir(f"/proc/{agent.process.pid}/fd")) + 3
+        resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, (few, few))
+        agent.run("event", "any")
+        until(lambda: "too many open files: retrying" in agent.text(), agent)
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
