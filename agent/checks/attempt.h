@@ -7,6 +7,10 @@
 
 struct attempt;
 
+/* Returns false if the checks that are running have used up their budget of descriptors. In a partition, all checks hang
+ * at once, and the agent still has to serve commands, run handlers and write its files. */
+bool attempt_fits_budget(const struct target *target);
+
 /* Starts a TCP, HTTP or gRPC check. `ended` is called once, later; the target must stay valid until then. */
 struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 

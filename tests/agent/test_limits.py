@@ -51,10 +51,24 @@ class Descriptors(Case):
         for _ in range(60):
             client = self.enterContext(socket.socket(socket.AF_UNIX))
             client.connect(str(leader.socket))
-            client.sendall(b"GET /v1/monitor HTTP/1.1\r\nHost: agent\r\n\r\n")
+            client.sendall(b"POST /v1/monitor HTTP/1.1\r\nHost: agent\r\nContent-Length: 2\r\n\r\n{}")
         until(lambda: "too many open files" in leader.text(), leader)
         witness.signal(signal.SIGKILL)
         until(lambda: self.read("role") == "no\n", leader)
+
+    def test_hanging_checks_leave_descriptors_for_other_work(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=200))
+        check = f"check-path=/ check-port={silent.getsockname()[1]} check-timeout=10m"
+        services = [f"--service=web:127.0.0.1:{1000 + number} {check}" for number in range(100)]
+        flags = ("--check-every", "1s", "--on", "query=echo here")
+        agent = self.start_limited("--nofile=80", "--name", "one", *flags, *services)
+        until(lambda: "which keeps its state for now: too many open files" in agent.text(), agent)
+        self.assertEqual(agent.run("query", "any"), (0, "one: here\n", ""))
+
+    def test_the_agent_raises_its_own_limit_and_not_that_of_its_handlers(self):
+        agent = self.start_limited("--nofile=100:200", "--name", "one", "--on", "query=sh -c 'ulimit -Sn'")
+        self.assertEqual(resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE), (200, 200))
+        self.assertEqual(agent.run("query", "any"), (0, "one: 100\n", ""))
 
     def test_an_event_waits_for_the_end_of_a_shortage(self):
         note = self.script("note", f"echo $SELKIE_EVENT $SELKIE_MEMBER_NAME >>{self.folder}/events")
