@@ -61,7 +61,7 @@ struct child_search {
 
 static void add_if_child(void *context, pid_t process) {
     const struct child_search *search = context;
-    if (is_child(process, search->parent)) {
+    if (is_child(process, search->parent) && !process_list_has(search->list, process)) {
         process_list_add(search->list, process);
     }
 }
@@ -82,9 +82,26 @@ void process_list_add_descendants(struct process_list *list) {
     }
 }
 
-void process_list_freeze_descendants(struct process_list *list) {
+struct orphan_search {
+    struct process_list *list;
+    pid_t owner;
+};
+
+static void add_if_marked(void *context, pid_t process) {
+    const struct orphan_search *search = context;
+    const bool is_in_our_group = getpgid(process) == getpgrp();
+    if (is_in_our_group && process_has_mark(process, search->owner) && !process_list_has(search->list, process)) {
+        process_list_add(search->list, process);
+    }
+}
+
+/* An orphan can fork and exit before it is frozen, so the search goes on until it finds no more. */
+void process_list_freeze_descendants(struct process_list *list, pid_t owner) {
     for (size_t i = 0; i < list->count && process_table_is_ours(); i++) {
         freeze(list->pids[i]);
         add_children(list, list->pids[i]);
+        if (i + 1 == list->count) {
+            process_table_each(add_if_marked, &(struct orphan_search){list, owner});
+        }
     }
 }

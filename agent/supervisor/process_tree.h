@@ -24,7 +24,8 @@ struct process_list process_list_children(void);
 /* Appends the descendants of the listed processes. Parents come before their children. */
 void process_list_add_descendants(struct process_list *list);
 
-/* The same, but it stops each process first as far as that is permitted, so that none can start another. */
-void process_list_freeze_descendants(struct process_list *list);
+/* The same, but it stops each process first as far as that is permitted, so that none can start another. It also
+ * appends the processes in our group that have the mark of `owner`. */
+void process_list_freeze_descendants(struct process_list *list, pid_t owner);
 
 #endif

@@ -52,7 +52,15 @@ bool process_table_is_ours(void);
 bool process_table_find(pid_t process, struct process_info *info);
 void process_table_each(void (*visit)(void *context, pid_t process), void *context);
 
-/* ---- A timer with which the kernel kills this process, even if it is stopped ---- */
+/* ---- Marks, which show whose descendant an orphan is. The fallback has none ---- */
+
+/* The later descendants of the process inherit the mark. It replaces any other mark. */
+void process_mark(pid_t process, pid_t owner);
+bool process_has_mark(pid_t process, pid_t owner);
+
+/* ---- A timer with which the kernel kills this process, even if it is stopped ----
+ *
+ * Process 1 of a container is continued instead, and has to act on its deadline itself. */
 
 /* Returns 0 or an errno. The fallback returns ENOSYS. The timer lasts as long as the process. */
 int kill_timer_init(void);

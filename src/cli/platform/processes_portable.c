@@ -48,6 +48,15 @@ void process_table_each(void (*visit)(void *context, pid_t process), void *conte
     (void)visit, (void)context;
 }
 
+void process_mark(pid_t process, pid_t owner) {
+    (void)process, (void)owner;
+}
+
+bool process_has_mark(pid_t process, pid_t owner) {
+    (void)process, (void)owner;
+    return false;
+}
+
 int kill_timer_init(void) {
     return ENOSYS;
 }
