@@ -9,24 +9,24 @@
 
 enum { WAIT_MS = 200 };
 
-/* The result has one byte if the disk is full, and otherwise none. */
-static size_t check_directory(const char *directory, void *result) {
+static void check_directory(void *context) {
+    struct disk_check *check = context;
     struct statvfs disk;
-    if (statvfs(directory, &disk) != 0) {
-        return 0;
+    check->job.is_full = false;
+    if (statvfs(check->job.directory, &disk) != 0) {
+        return;
     }
     /* Some file systems report no totals. */
     const bool lacks_blocks = disk.f_blocks > 0 && disk.f_bavail == 0;
     const bool lacks_inodes = disk.f_files > 0 && disk.f_favail == 0;
-    *(char *)result = 1;
-    return lacks_blocks || lacks_inodes ? 1 : 0;
+    check->job.is_full = lacks_blocks || lacks_inodes;
 }
 
-static void on_checked(void *context, const void *result, size_t size) {
+static void on_checked(void *context) {
     struct disk_check *check = context;
-    (void)result;
     check->is_running = false;
-    check->is_full = size > 0;
+    check->is_full = check->job.is_full;
+    free(check->job.directory);
 }
 
 void disk_check_start(struct disk_check *check, uv_loop_t *loop, const char *path) {
@@ -34,10 +34,12 @@ void disk_check_start(struct disk_check *check, uv_loop_t *loop, const char *pat
         return;
     }
     const char *slash = strrchr(path, '/');
-    char *directory = slash != NULL ? memory_copy_part(path, (size_t)(slash - path) + 1) : memory_copy(".");
-    check->is_running = background_start(loop, check_directory, directory, on_checked, check) == 0;
+    check->job.directory = slash != NULL ? memory_copy_part(path, (size_t)(slash - path) + 1) : memory_copy(".");
+    check->is_running = background_try(loop, (struct background_job){check_directory, on_checked, check}) == 0;
     check->started_ms = uv_now(loop);
-    free(directory);
+    if (!check->is_running) {
+        free(check->job.directory);
+    }
 }
 
 bool disk_check_ends_soon(const struct disk_check *check, const uv_loop_t *loop) {

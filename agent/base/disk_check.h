@@ -10,6 +10,10 @@ struct disk_check {
     bool is_running;
     bool is_full;        /* the result of the latest check that has ended */
     uint64_t started_ms; /* in loop time */
+    struct {
+        char *directory;
+        bool is_full;
+    } job; /* belongs to the thread while the check is running */
 };
 
 /* Has no effect while a check is running, or if the path is "". The file need not exist. */

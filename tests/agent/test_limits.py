@@ -2,9 +2,11 @@
 
 import contextlib
 import os
+import pathlib
 import resource
 import signal
 import socket
+import subprocess
 import unittest
 
 import _agents
@@ -100,6 +102,55 @@ class Descriptors(Case):
         until(lambda: "too many open files: retrying" in agent.text(), agent)
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
+
+
+class Stored(Case):
+    """An agent with all the files that threads write."""
+
+    def start_with_files(self, launcher):
+        self.key = self.folder / "key"
+        self.key.write_text(_selkie.run("keygen")[1])
+        self.key.chmod(0o666)
+        files = ("--key", self.key, "--snapshot", self.folder / "snapshot", "--kv-file", self.folder / "kv")
+        return self.agents.start(*files, "--service", "web:80", "--check", "web=every=200ms true", program=launcher)
+
+    def write_files(self, agent):
+        self.assertEqual(agent.run("register", "api:81")[0], 0)
+        self.assertIn("api:81", self.read("snapshot.registrations"))
+        self.assertEqual(agent.run("kv", "set", "key", "stored-value", "--wait")[0], 0)
+        (self.folder / "new").write_text(new := _selkie.run("keygen")[1])
+        self.assertEqual(agent.run("keys", "install", self.folder / "new")[0], 0)
+        self.assertIn(new.split()[-1], self.key.read_text())
+
+    def stop(self, agent):
+        agent.signal(signal.SIGTERM)
+        self.assertEqual(agent.exit_code(), 0)
+        self.assertIn(b"stored-value", (self.folder / "kv").read_bytes())
+
+    def test_files_are_written_without_threads(self):
+        """The limit of tasks does not apply to root."""
+        self.folder.chmod(0o777)
+        user = "setpriv --reuid 65533 --regid 65533 --clear-groups" if os.geteuid() == 0 else ""
+        if subprocess.run([*user.split(), "true"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
+            self.skipTest("no right to run setpriv like this")
+        program = _selkie.copy_for_others(self.folder)
+        no_leak_check = 'export ASAN_OPTIONS="$ASAN_OPTIONS:detect_leaks=0"'  # which needs a thread
+        agent = self.start_with_files(
+            self.script("launcher", f'{no_leak_check}\nexec {user} prlimit --nproc=1 {program} "$@"')
+        )
+        until(lambda: "cannot check the service web" in agent.text(), agent)
+        self.assertEqual(len(os.listdir(f"/proc/{agent.process.pid}/task")), 1)
+        self.write_files(agent)
+        self.stop(agent)
+
+    def test_files_are_written_without_memory_for_a_stack(self):
+        if "san" in _selkie.BUILD.name:
+            self.skipTest("sanitizers need unlimited address space")
+        launcher = self.script("launcher", f'exec prlimit --as={200 << 20} --stack={256 << 20} {_selkie.SELKIE} "$@"')
+        agent = self.start_with_files(launcher)
+        self.assertEqual(len(os.listdir(f"/proc/{agent.process.pid}/task")), 1)
+        self.write_files(agent)
+        self.stop(agent)
 
 
 if __name__ == "__main__":
