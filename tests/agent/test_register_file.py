@@ -17,6 +17,15 @@ COPY = r"""{"version": 1, "registrations": [],
  "definitions": [{"definition": "{\"service\":\"web:80\",\"id\":\"a\"}"}]}"""
 
 
+class ReadErrors(Case):
+    def test_a_file_that_cannot_be_read_is_not_taken_for_damaged(self):
+        path = self.agents.folder / "snapshot.registrations"
+        path.symlink_to("/proc/self/mem")  # a regular file whose first byte gives EIO
+        agent = self.start()
+        self.assertIn(f"cannot use {path}: Input/output error", agent.text())
+        self.assertTrue(path.is_symlink())
+
+
 class Sharing(Case):
     def test_a_second_agent_neither_reads_nor_writes_the_files_of_the_first(self):
         first = self.start()
