@@ -134,9 +134,6 @@ static void on_left(void *ctx, bool heard) {
     discovery_close(&agent->discovery);
     own_table_free(&agent->services.table);
     watchdog_stop(agent->watchdog);
-    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
-        uv_close((uv_handle_t *)&agent->signals[i], NULL);
-    }
     revocations_stop(agent);
     selkie_uv_close(&agent->member, NULL);
 }

@@ -9,8 +9,8 @@ bool serve(struct agent *agent, struct error *error);
 /* Stops accepting requests. Requests already received still get their responses. */
 void serve_stop(struct agent *agent);
 
-/* The part of serve_stop that also removes files: for an agent that exits at once. */
-void serve_close_client_sockets(struct agent *agent);
+/* The part of serve_stop that removes the files of sockets: for an agent that exits at once. */
+void serve_remove_sockets(struct agent *agent);
 
 /* The parts of `serve` that connect the Consul-compatible API, which the fuzzer uses without listeners. */
 struct http_request;

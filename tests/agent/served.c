@@ -109,9 +109,6 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     agent->services.check_host.loop = &served->check_loop;
     discovery_start(&agent->discovery);
     serve(served);
-    for (size_t i = 0; i < SIGNAL_COUNT; i++) {
-        (void)uv_signal_init(&agent->loop, &agent->signals[i]);
-    }
     notify_start(agent);
 }
 
