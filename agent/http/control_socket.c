@@ -93,14 +93,25 @@ static int connect_to(const struct sockaddr_un *address) {
     return file;
 }
 
-/* Remove the socket of a dead agent. */
-static void remove_stale(const struct sockaddr_un *address) {
-    int file = is_socket(address->sun_path) ? connect_to(address) : -1;
+/* Removes the socket of a dead agent. Returns false, and sets errno, if there may be one that stays. Whatever else has
+ * the path is left for `bind` to report. */
+static bool remove_stale(const struct sockaddr_un *address) {
+    struct stat about;
+    if (lstat(address->sun_path, &about) != 0) {
+        return errno == ENOENT;
+    }
+    if (!S_ISSOCK(about.st_mode)) {
+        return true;
+    }
+    const int file = connect_to(address);
     if (file >= 0) {
         close(file);
-    } else if (errno == ECONNREFUSED) {
-        (void)unlink(address->sun_path);
+        return true;
     }
+    if (errno == ECONNREFUSED) {
+        return unlink(address->sun_path) == 0 || errno == ENOENT;
+    }
+    return errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS;
 }
 
 /* Returns false if there is no such group, or the socket cannot be given to it. */
@@ -123,8 +134,9 @@ static void give_to_group(const char *path) {
 
 /* Returns a socket whose file has this mode from the start. On error, returns -1 and sets errno. */
 static int bind_to(const struct sockaddr_un *address, mode_t mode) {
-    errno = 0;
-    remove_stale(address);
+    if (!remove_stale(address)) {
+        return -1;
+    }
     int file = socket(AF_UNIX, SOCK_STREAM, 0);
     if (file < 0) {
         return -1;
