@@ -16,13 +16,13 @@ struct duty *duty_find(const struct list *duties, const char *election) {
 }
 
 struct duty *duty_begin(struct list *duties, const char *election, bool uses_shell) {
-    struct duty *duty = duty_find(duties, election);
-    if (duty == NULL) {
-        duty = memory_zeroed(1, sizeof *duty);
-        snprintf(duty->election, sizeof duty->election, "%s", election);
-        duty->uses_shell = uses_shell;
-        list_prepend(duties, &duty->link);
+    if (duty_find(duties, election) != NULL) {
+        return NULL;
     }
+    struct duty *duty = memory_zeroed(1, sizeof *duty);
+    snprintf(duty->election, sizeof duty->election, "%s", election);
+    duty->uses_shell = uses_shell;
+    list_prepend(duties, &duty->link);
     return duty;
 }
 

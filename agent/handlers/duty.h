@@ -17,7 +17,7 @@ struct duty {
 /* Returns NULL if there is none. */
 struct duty *duty_find(const struct list *duties, const char *election);
 
-/* Returns the duty, which may have begun before. */
+/* Returns NULL if the duty has begun before. */
 struct duty *duty_begin(struct list *duties, const char *election, bool uses_shell);
 
 void duty_end(struct list *duties, struct duty *duty);

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import pathlib
 import resource
 import signal
 import socket
@@ -85,14 +84,16 @@ class Descriptors(Case):
         until(lambda: self.read("events") == "event other\nmember-left other\n", agent)
         self.assertEqual(agent.text().count("cannot run"), 1)
 
-    def test_a_leader_that_cannot_start_its_service_steps_down(self):
+    def test_a_leader_that_cannot_start_its_service_steps_down_in_each_term(self):
+        """In the second term, the start is queued behind a run that waits for descriptors."""
         flags = ("--profile", "local", "--election", "db quorum=2", "--on", f"leader:db={self.role_handler()}")
         leader = self.agents.start(*flags)
         address = leader.address
         until(lambda: self.read("role") == "no\n", leader)
         with self.lowered(leader, resource.RLIMIT_NOFILE, 10):
             self.agents.start("--profile", "local", "--election", "db quorum=2 witness", "--join", address)
-            until(lambda: "stepping down and backing off" in leader.text(), leader)
+            until(lambda: leader.text().count("stepping down and backing off") == 2, leader)
+        self.assertNotIn("may still run", leader.text())  # the term has not waited for a stop
 
     def test_an_agent_stops_while_a_handler_waits(self):
         agent = self.agents.start("--on", "event=true")
