@@ -34,9 +34,8 @@ class Handlers(unittest.TestCase):
 
     def test_a_stop_of_the_agent_does_not_end_the_input_early(self):
         state, program = self.agents.folder / "state", self.agents.folder / "replace"
-        program.write_text(
-            f"#!/bin/sh\ncd {state.parent}\ntrap 'cat >new && mv new state; exit' TERM\ntouch began\nsleep 1000 & wait\n"
-        )
+        trap = "trap 'cat >new && mv new state; exit' TERM"
+        program.write_text(f"#!/bin/sh\ncd {state.parent}\n{trap}\ntouch began\nsleep 1000 & wait\n")
         program.chmod(0o755)
         config = self.agents.folder / "stopping.conf"
         config.write_text("kv on\n")

@@ -118,7 +118,8 @@ class Settings(Case):
 
     def test_the_service_does_not_wait_for_a_serf_handler(self):
         """Not even if that is the same handler."""
-        busy = f'[ -z "$SERF_EVENT" ] || {{ touch {self.folder}/busy; while [ -e {self.folder} ]; do sleep 0.2; done; }}'
+        wait = f"while [ -e {self.folder} ]; do sleep 0.2; done"
+        busy = f'[ -z "$SERF_EVENT" ] || {{ touch {self.folder}/busy; {wait}; }}'
         handler = f"on user,{self.handler().replace('=', f'={busy}; ', 1)}"
         member = self.start_with_file("serf-handlers", handler)
         for _ in range(2):  # one runs, and one is queued
