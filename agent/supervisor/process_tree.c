@@ -31,7 +31,7 @@ bool process_is_stopped(pid_t process) {
 
 static bool can_run(pid_t process) {
     struct process_info info;
-    return process_table_find(process, &info) && !info.is_stopped && !info.is_zombie;
+    return process_table_is_ours() && process_table_find(process, &info) && !info.is_stopped && !info.is_zombie;
 }
 
 /* A process completes a fork that it has begun before it stops. One that waits for a disk may not stop for long. */
@@ -97,9 +97,11 @@ static void add_if_marked(void *context, pid_t process) {
 
 /* An orphan can fork and exit before it is frozen, so the search goes on until it finds no more. */
 void process_list_freeze_descendants(struct process_list *list, pid_t owner) {
-    for (size_t i = 0; i < list->count && process_table_is_ours(); i++) {
+    for (size_t i = 0; i < list->count; i++) {
         freeze(list->pids[i]);
-        add_children(list, list->pids[i]);
+        if (process_table_is_ours()) {
+            add_children(list, list->pids[i]);
+        }
         if (i + 1 == list->count) {
             process_table_each(add_if_marked, &(struct orphan_search){list, owner});
         }

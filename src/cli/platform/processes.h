@@ -50,6 +50,8 @@ struct process_info {
 bool process_table_is_ours(void);
 
 bool process_table_find(pid_t process, struct process_info *info);
+
+/* In the table of an outer PID namespace, it visits the IDs of ours, but also repeats some and adds others. */
 void process_table_each(void (*visit)(void *context, pid_t process), void *context);
 
 /* ---- Marks, which show whose descendant an orphan is. The fallback has none ---- */
