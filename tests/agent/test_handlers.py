@@ -181,8 +181,10 @@ class Handlers(Case):
         self.assertIn("cannot run the handler /nosuch: no such file or directory", text)
 
     def test_a_handler_that_ends_during_a_pause_of_the_agent_has_not_timed_out(self):
-        pause = self.program("pause", '#!/bin/sh\nkill -STOP $PPID\n(sleep 1.5; kill -CONT $PPID; touch "$0.done") &\n')
-        agent = self.agents.start("--on", f"event={pause}", "--handler-timeout", "1s")
+        """The pause begins while the agent sleeps, so its timers come first afterwards."""
+        freeze = "until grep -q ') S ' /proc/$PPID/stat; do :; done; kill -STOP $PPID"
+        pause = self.program("pause", f'#!/bin/sh\n{freeze}\n(sleep 3.1; kill -CONT $PPID; touch "$0.done") &\n')
+        agent = self.agents.start("--on", f"event={pause}", "--handler-timeout", "3s")
         agent.run("event", "any")
         until(lambda: pathlib.Path(f"{pause}.done").exists() and agent.is_listening(), agent)
         self.assertNotIn("timed out", agent.text())
