@@ -9,7 +9,11 @@ static void deliver_event(void *agent, const struct agent_event *event) {
 
 static bool free_member_data(void *host) {
     struct agent *agent = host;
-    return own_table_make_room(&agent->services.table);
+    const bool has_made_room = own_table_make_room_for_settings(&agent->services.table);
+    if (has_made_room) {
+        services_commit_soon(&agent->services);
+    }
+    return has_made_room;
 }
 
 void agent_init(struct agent *agent) {

@@ -7,11 +7,11 @@
 /* Creates the node, opens the control socket, and joins. `host` has the callbacks of the node. */
 bool start_agent(struct agent *agent, const struct selkie_host *host, struct error *error);
 
-/* The first part of start_agent: creates the node at `bind`, and gives it the settings. `selkie validate` calls this,
- * too, without a snapshot and without running the loop, so it must not send, write or start anything. */
+/* The first part of start_agent: creates the node at `bind`, and decides whether the settings are valid. `selkie
+ * validate` calls this, too, without running the loop, so it must not send, write or start anything. */
 bool start_member(struct agent *agent, const struct selkie_host *host, const char *bind, struct error *error);
 
-/* The step of start_member that makes the node offer the instances of the settings. */
-bool start_services(struct agent *agent, struct error *error);
+/* The step of start_agent that sets up the empty table of own instances, and reads their file. */
+void start_services(struct agent *agent);
 
 #endif

@@ -17,6 +17,9 @@ void own_records_withdraw(struct own_table *table, const struct own_instance *in
 /* Puts the digest into member data. Only the first digest needs room. Returns an error of the node. */
 int own_records_announce(const struct own_table *table);
 
+/* Returns true if member data has the current digest. */
+bool own_records_are_announced(const struct own_table *table);
+
 /* Withdraws nothing. */
 void own_records_free(struct own_records *own);
 

@@ -9,4 +9,8 @@
 bool dependents_check(const struct agent *agent, const struct selkie_credential_info *credential, bool has_key,
                       struct error *error);
 
+/* Returns false if these rights of a new credential lack one that this member uses, and that the reload cannot give up
+ * before the credential changes. */
+bool dependents_check_rights(const struct agent *agent, const char *rights, struct error *error);
+
 #endif

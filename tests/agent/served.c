@@ -103,8 +103,7 @@ void served_init_with_store(struct served *served, uint64_t kv_size) {
     agent->member.data = agent; /* the first field of *served */
     history_init(&agent->history);
     start_node(served);
-    struct error error;
-    demand(start_services(agent, &error), "the services");
+    start_services(agent);
     demand(uv_loop_init(&served->check_loop) == 0, "the loop of the checks");
     agent->services.check_host.loop = &served->check_loop;
     discovery_start(&agent->discovery);
