@@ -23,10 +23,6 @@ void own_index_set_pending(struct own_table *table, struct own_instance *row, bo
 /* Returns the row that a new row replaces, or NULL. */
 struct own_instance *own_index_predecessor(const struct own_instance *row);
 
-/* Returns true if the tentative changes remove instances of the row's service from the settings or the tags, and all
- * the removed instances are drained. */
-bool own_index_are_removed_settings_drained(const struct own_instance *row);
-
 /* All rows that have the same key as this row, which is among them. */
 #define OWN_PEERS_EACH(each, row, index) OWN_LINKS_EACH (each, own_index_first_peer(row, index), own_link_itself)
 const struct own_link *own_index_first_peer(const struct own_instance *row, enum own_index index);

@@ -34,46 +34,62 @@ static bool read_instance(struct definition *definition, const json_t *entry, st
     return good;
 }
 
-static bool deliver_entry(const json_t *entry, registry_on_entry *on_entry, void *context, struct error *error) {
+/* One pass over the entries. */
+struct delivery {
+    registry_on_entry *on_entry;
+    void *context;
+    const json_t *inactive; /* the field of the file */
+    bool wants_inactive;
+    size_t number; /* counts the entries of the file */
+};
+
+static bool deliver_entry(const json_t *entry, const struct delivery *delivery, struct error *error) {
     struct definition definition = {.ttl_us = 0};
+    char id[INSTANCE_ID_SIZE];
     const bool good = read_instance(&definition, entry, error) &&
                       read_owner(&definition, json_object_get(entry, "client_socket"), error) &&
                       definition_read_ttl(json_object_get(entry, "ttl_s"), &definition.ttl_us, error);
-    if (good) {
+    if (good &&
+        json_flag_of(delivery->inactive, instance_id_format(&definition.spec.id, id)) == delivery->wants_inactive) {
         definition.spec.is_strict_implied = definition.spec.is_strict && json_flag_of(entry, "strict_implied");
         definition.is_resumed = true;
         definition.is_attached = definition.reports_loss = false;
-        on_entry(context, &definition);
+        delivery->on_entry(delivery->context, &definition);
     }
     instance_spec_free(&definition.spec);
     return good;
 }
 
-/* `number` counts the entries of the file. */
-static bool deliver_entries(const json_t *entries, size_t *number, registry_on_entry *on_entry, void *context,
-                            struct error *error) {
+/* A damaged entry does not keep the others from being restored. */
+static bool deliver_entries(const json_t *contents, struct delivery delivery, struct error *error) {
+    static const char *const lists[] = {"registrations", "definitions"};
     bool good = true;
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        ++*number;
-        if (!deliver_entry(json_array_get(entries, i), on_entry, context, error)) {
-            error_prefix(error, "entry %zu: ", *number);
-            good = false;
+    for (size_t list = 0; list < sizeof lists / sizeof *lists; list++) {
+        const json_t *entries = json_object_get(contents, lists[list]);
+        for (size_t i = 0; i < json_array_size(entries); i++) {
+            delivery.number++;
+            if (!deliver_entry(json_array_get(entries, i), &delivery, error)) {
+                error_prefix(error, "entry %zu: ", delivery.number);
+                good = false;
+            }
         }
     }
     return good;
 }
 
+/* As at a reload, an inactive registration must not take the place of one that is in use. So it comes later. */
 bool registry_contents_read(const json_t *contents, registry_on_entry *on_entry, void *context, struct error *error) {
-    const json_t *entries = json_object_get(contents, "registrations");
-    size_t number = 0;
-    if (json_integer_value(json_object_get(contents, "version")) != REGISTRY_VERSION || !json_is_array(entries)) {
+    struct delivery delivery = {on_entry, context, json_object_get(contents, "inactive"), false, 0};
+    const bool has_entries = json_is_array(json_object_get(contents, "registrations"));
+    if (json_integer_value(json_object_get(contents, "version")) != REGISTRY_VERSION || !has_entries) {
         return error_set(error, "\"version\" and \"registrations\" are expected");
     }
-    /* A damaged entry does not keep the others from being restored. */
-    const json_t *definitions = json_object_get(contents, "definitions");
-    const bool are_entries_valid = deliver_entries(entries, &number, on_entry, context, error);
-    const bool are_definitions_valid = deliver_entries(definitions, &number, on_entry, context, error);
-    return are_entries_valid && are_definitions_valid;
+    const bool good = deliver_entries(contents, delivery, error);
+    if (json_object_size(delivery.inactive) > 0) {
+        delivery.wants_inactive = true;
+        (void)deliver_entries(contents, delivery, error); /* it finds the same damage */
+    }
+    return good;
 }
 
 /* ---- Writing ---- */
@@ -122,10 +138,23 @@ static char *put_entries(char *end, const struct own_table *table, bool are_basi
     return stpcpy(end, "\n ],\n");
 }
 
+/* Returns the value of "inactive", which the caller frees. */
+static char *format_inactive(const struct own_table *table) {
+    json_t *ids = json_object();
+    char id[INSTANCE_ID_SIZE];
+    OWN_ROWS_EACH (each, table) {
+        if (each->is_inactive && own_instance_is_registered(each)) {
+            json_put(ids, instance_id_format(own_id(each), id), json_true());
+        }
+    }
+    return json_line(ids);
+}
+
 /* Each change rewrites the file, so it is joined from texts that were encoded before, in one allocation. */
 char *registry_contents_format(struct own_table *table) {
     char *states = own_states_format(table);
-    size_t size = FRAME_SIZE + strlen(states);
+    char *inactive = format_inactive(table);
+    size_t size = FRAME_SIZE + strlen(inactive) + strlen(states);
     OWN_ROWS_EACH (each, table) {
         if (own_instance_is_registered(each) && !each->definition.is_attached) {
             if (each->file_entry == NULL) {
@@ -138,8 +167,12 @@ char *registry_contents_format(struct own_table *table) {
     char *end = text + snprintf(text, size, "{\n \"version\": %d,\n", REGISTRY_VERSION);
     end = put_entries(end, table, true);
     end = put_entries(end, table, false);
+    if (strcmp(inactive, "{}") != 0) {
+        end = stpcpy(stpcpy(stpcpy(end, " \"inactive\": "), inactive), ",\n");
+    }
     end = stpcpy(end, states);
     memcpy(end, "\n}", sizeof "\n}");
+    free(inactive);
     free(states);
     return text;
 }

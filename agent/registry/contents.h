@@ -2,6 +2,8 @@
  *
  *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
  *
+ * `"inactive": {"web:8080": true}` has the IDs of the registrations that are not in use, if there are any.
+ *
  * An entry that was registered through a client socket has that socket's path in `client_socket`.
  *
  * Entries that are not basic (instance_spec_is_basic) are in the list `definitions`, and have `definition` instead of

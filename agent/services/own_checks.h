@@ -9,7 +9,7 @@ void own_checks_init_host(struct services *services);
 /* own_table_put, with the checks that the instance is going to run. Its record lists them from the start: without them,
  * the instance would pass, and the store might have no room for them later. */
 enum service_result own_checks_put_instance(struct own_table *table, const struct agent_options *options,
-                                            const struct definition *definition, bool is_setting, struct error *error);
+                                            struct own_request request, struct error *error);
 
 /* The checks of many instances start one after another, within a second. They then also run at different times, and do
  * not stall the loop. Set `count` to the number of instances. */
