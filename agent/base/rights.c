@@ -51,6 +51,11 @@ bool own_rights_allow(const selkie_node *node, const char *right, const char *su
     return rights_require(own_rights(node).text, right, subject, &ignored);
 }
 
+bool own_has_store(const selkie_node *node) {
+    const struct selkie_inet self = own_member(node).address;
+    return !selkie_node_kv_is_off_at(node, &self) && selkie_rights_allow(own_rights(node).text, "store-read");
+}
+
 bool own_rights_require(const selkie_node *node, const char *right, const char *subject, struct error *error) {
     return own_is_revoked(node) ? error_set(error, REVOKED_TEXT)
                                 : rights_require(own_rights(node).text, right, subject, error);

@@ -30,6 +30,11 @@ const char *own_revocation_header(const selkie_node *node);
 /* Returns true if the agent's credential has the right, even if it is revoked. */
 bool own_rights_allow(const selkie_node *node, const char *right, const char *subject);
 
+/* Returns true if the node has a store, and the right to read it. A reload can take that right away from a running
+ * store. Nothing updates that store any more, although the node still has its entries and calls it synced. So every
+ * user of the store asks here. */
+bool own_has_store(const selkie_node *node);
+
 /* Returns false, and says why, if the credential lacks the right or is revoked. */
 bool own_rights_require(const selkie_node *node, const char *right, const char *subject, struct error *error);
 

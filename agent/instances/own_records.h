@@ -11,7 +11,7 @@
  * the limits of one member), NO_KV, NOT_ALLOWED, REVOKED, LEAVING, NO_MEMORY. */
 int own_records_write(struct own_table *table, struct own_instance *instance, struct error *error);
 
-/* Withdraws the record that this row has written, if any, unless the node is out of memory. */
+/* Withdraws the record that this row has written, if any, unless the node is out of memory or revoked. */
 void own_records_withdraw(struct own_table *table, const struct own_instance *instance);
 
 /* Puts the digest into member data. Only the first digest needs room. Returns an error of the node. */

@@ -199,7 +199,7 @@ void kv_feeds_record(struct kv_store *store, const struct selkie_kv_entry *entry
     notify_feeds(store);
 }
 
-void kv_feeds_notify_synced(struct kv_store *store) {
+void kv_feeds_notify_all(struct kv_store *store) {
     LIST_EACH (feed, &store->feeds, struct kv_feed, link) {
         feed->needs_notification = true;
     }

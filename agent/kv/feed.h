@@ -62,7 +62,8 @@ enum kv_feed_state {
 
 struct kv_feed {
     const char *prefix;
-    /* There are new changes, changes were lost, or the store has become synced. It may close this feed, but no other. */
+    /* There are new changes, changes were lost, or the store has become synced or unavailable. It may close this feed,
+     * but no other. */
     void (*notify)(void *context);
     void *context;
     /* The remaining fields are set by the functions below. The reader removes from `changes` what it has read. */
@@ -79,8 +80,8 @@ void kv_feed_close(struct kv_store *store, struct kv_feed *feed);
 /* The reader begins to read all entries: drops the changes so far, and records from now on. */
 void kv_feed_restart(struct kv_store *store, struct kv_feed *feed);
 
-/* For the node's callbacks. */
+/* For the node's callbacks, and for a reload that makes the store unavailable. */
 void kv_feeds_record(struct kv_store *store, const struct selkie_kv_entry *entry);
-void kv_feeds_notify_synced(struct kv_store *store);
+void kv_feeds_notify_all(struct kv_store *store);
 
 #endif

@@ -12,10 +12,12 @@
 
 enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, COPIES_MAX = 100 };
 
-/* A reload can take the right away from a running store. */
 bool kv_is_on(const struct kv_store *store) {
-    return store->context->options->kv.is_on &&
-           selkie_rights_allow(own_rights(store->context->member->node).text, "store-read");
+    return own_has_store(store->context->member->node);
+}
+
+bool kv_can_confirm(const struct kv_store *store, struct error *error) {
+    return own_rights_require(store->context->member->node, "store-read", "", error);
 }
 
 /* Loading, catching up, presence and the agents' own records would drown the changes that people make. */
