@@ -78,7 +78,8 @@ static void schedule_expiry(struct registry *registry, uint64_t due_ms) {
     }
 }
 
-/* Returns the time for the next call, or UINT64_MAX. */
+/* Returns the time for the next call, or UINT64_MAX. After a pause of the agent, a renewal that was sent in time is
+ * still waiting to be read. So this removes only what had expired at the previous call already. */
 static uint64_t remove_expired(struct registry *registry, uint64_t now_ms) {
     uint64_t next_ms = UINT64_MAX;
     size_t count = 0;
@@ -86,7 +87,7 @@ static uint64_t remove_expired(struct registry *registry, uint64_t now_ms) {
         if (!own_instance_is_registered(each) || each->definition.ttl_us == 0) {
             continue;
         }
-        if (each->expires_ms > now_ms) {
+        if (each->expires_ms > registry->reviewed_ms) {
             next_ms = min_u64(next_ms, each->expires_ms);
             continue;
         }
@@ -96,6 +97,7 @@ static uint64_t remove_expired(struct registry *registry, uint64_t now_ms) {
         remove_registration(registry, each, "ttl-expired", ": its TTL has expired");
         count++;
     }
+    registry->reviewed_ms = now_ms;
     return max_u64(next_ms, now_ms + EXPIRY_EVERY_MS);
 }
 

@@ -20,6 +20,7 @@ struct registry {
     struct registry_host host;
     struct registry_file *file;
     uint64_t expiry_due_ms; /* while the timer runs */
+    uint64_t reviewed_ms;   /* when it last looked at all TTLs */
     uv_timer_t expiry;
     bool holds_states; /* own_states_expire is still to come */
 };

@@ -1,16 +1,32 @@
 """`selkie register` and `selkie deregister`, and their routes."""
 
+import contextlib
+import json
+import signal
 import socket
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-from _agents import _selkie, until
+from _agents import Connection, _selkie, until
 from _registration import Case, instances, request
 
 
 class Registering(Case):
+    def test_a_renewal_that_waits_during_a_pause_of_the_agent_keeps_the_drain(self):
+        agent = self.start()
+        self.register(agent, "web:80", ttl_s=3600)
+        self.assertEqual(request(agent, "POST", "drain", {"service": "web"})[0], 200)
+        self.register(agent, "web:80", ttl_s=2, more=True)
+        agent.signal(signal.SIGSTOP)
+        with contextlib.closing(Connection(agent)) as connection:
+            connection.request("POST", "/v1/register", json.dumps({"service": "web:80", "ttl_s": 3600}))
+            time.sleep(2.2)  # the pause outlasts the TTL
+            agent.signal(signal.SIGCONT)
+            self.assertEqual(connection.getresponse().status, 200)
+        self.assertEqual(instances(agent), {"web:80": "draining"})
+
     def test_other_members_see_an_instance_until_it_is_deregistered(self):
         agent = self.start("--service", "web:80")
         other = self.agents.start(join=agent)
