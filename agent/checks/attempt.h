@@ -11,6 +11,10 @@ struct attempt;
  * at once, and the agent still has to serve commands, run handlers and write its files. */
 bool attempt_fits_budget(const struct target *target);
 
+/* A check that could not run shifts its schedule by this much. After a pause of the agent, all checks are due at once,
+ * and would otherwise exceed the budget in every later round. */
+enum { ATTEMPT_SHIFT_MS = 100 };
+
 /* Starts a TCP, HTTP or gRPC check. `ended` is called once, later; the target must stay valid until then. */
 struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 

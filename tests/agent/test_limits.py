@@ -1,11 +1,13 @@
 """An agent at the real limits of descriptors, tasks and memory."""
 
 import contextlib
+import json
 import os
 import resource
 import signal
 import socket
 import subprocess
+import time
 import unittest
 
 import _agents
@@ -65,6 +67,30 @@ class Descriptors(Case):
         agent = self.start_limited("--nofile=80", "--name", "one", *flags, *services)
         until(lambda: "which keeps its state for now: too many open files" in agent.text(), agent)
         self.assertEqual(agent.run("query", "any"), (0, "one: here\n", ""))
+
+    def test_more_checks_than_the_budget_take_turns_after_a_pause(self):
+        """After a pause, all checks are due at once, and named checks keep their rhythm."""
+        count = 60
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=1000))
+        server.settimeout(_agents.DEADLINE)
+        check = {"tcp": f"127.0.0.1:{server.getsockname()[1]}", "interval": "1s"}
+        services = [{"name": "web", "id": f"w{port}", "port": port, "check": check} for port in range(1, count + 1)]
+        (directory := self.folder / "consul.d").mkdir(mode=0o700)
+        (directory / "web.json").touch(mode=0o600)
+        (directory / "web.json").write_text(json.dumps({"services": services}))
+        agent = self.start_limited("--nofile=80", "--consul-config-dir", directory)
+        agent.signal(signal.SIGSTOP)
+        time.sleep(1.1)
+        agent.signal(signal.SIGCONT)
+        until(lambda: "cannot check" in agent.text(), agent)
+
+        def has_quiet_rounds():
+            errors = agent.text().count("cannot check")
+            for _ in range(3 * count):
+                server.accept()[0].close()
+            return agent.text().count("cannot check") == errors
+
+        until(has_quiet_rounds, agent)
 
     def test_the_agent_raises_its_own_limit_and_not_that_of_its_handlers(self):
         agent = self.start_limited("--nofile=100:200", "--name", "one", "--on", "query=sh -c 'ulimit -Sn'")
