@@ -73,6 +73,7 @@ static void use_handler(const char *text, bool for_serf) {
     for (size_t i = 0; i < sizeof event_count / sizeof *event_count; i++) {
         const char *program = handler_match(text, &event_count[i]);
         FUZZ_MUST(program == NULL || program == handler_program(text));
+        (void)handler_names_kind(text, event_count[i].kind);
     }
     use_command(handler_program(text), for_serf);
 }
