@@ -5,6 +5,7 @@ import importlib
 import os
 import pathlib
 import sys
+import time
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
@@ -34,9 +35,8 @@ def isolate() -> None:
 
 
 def cpu_seconds(pid: int) -> float:
-    """Of all threads, in user space and in the kernel."""
-    files = pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")
-    return sum(int(file.read_text().split()[0]) for file in files) / 1e9
+    """Of all threads, also those that have exited, in user space and in the kernel."""
+    return time.clock_gettime(~pid << 3 | 2)  # as clock_getcpuclockid does on Linux
 
 
 def resident_mib(pid: int) -> float:

@@ -10,7 +10,6 @@ import ctypes
 import dataclasses
 import http.client
 import json
-import pathlib
 import select
 import socket
 import struct
@@ -145,9 +144,8 @@ class Crowd:
 
 
 def cpu_ms(agent):
-    """Of all threads, without the programs that the agent starts."""
-    files = pathlib.Path(f"/proc/{agent.process.pid}/task").glob("*/schedstat")
-    return sum(int(file.read_text().split()[0]) for file in files) / 1e6
+    """Of all threads, also those that have exited, without the programs that the agent starts."""
+    return 1000 * time.clock_gettime(~agent.process.pid << 3 | 2)  # as clock_getcpuclockid does on Linux
 
 
 def connect_to_consul_api():
