@@ -11,6 +11,9 @@ class Seeds(_random_operations.Case):
         first, count = map(int, os.environ.get("SELKIE_SEEDS", "5 40").split())
         self.run_seeds(range(first, first + count))
 
+    def test_the_seeds_that_found_a_fault(self):
+        self.run_seeds([73, 102, 157, 162, 181, 188])
+
 
 if __name__ == "__main__":
     unittest.main()
