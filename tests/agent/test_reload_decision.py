@@ -94,6 +94,27 @@ class Agreement(Case):
         self.assertTrue(0 < len(fitting) < len(self.COUNTS), fitting)
 
 
+class RecordsBeyondLimits(Case):
+    def assert_only_a_start_exceeds(self, lines, limit, *flags):
+        agent = self.agents.start(*self.flags, *flags)
+        self.assertIn(limit, self.reload(agent, *lines)[1]["error"])
+        agent = self.restart(agent, *flags)
+        before = instances(agent)
+        status, answer = self.reload(agent, *lines, "tag role=web")
+        self.assertEqual(status, 200, answer)
+        self.assertEqual(agent.json("members")["members"][0]["tags"], {"role": "web"})
+        self.assertEqual(instances(agent), before)
+        self.assertIn("1,000", self.reload(agent, *lines, "tag pad=" + 990 * "p")[1]["error"])
+
+    def test_an_agent_that_has_started_beyond_the_size_of_its_store_can_reload(self):
+        lines = services(12, " meta=large=" + 800 * "x")
+        self.assert_only_a_start_exceeds(lines, "the reserved space of the store is full", "--kv-size", "8000")
+
+    def test_an_agent_that_has_started_beyond_the_limit_of_one_member_can_reload(self):
+        metadata = "".join(f" meta=k{number}=v" for number in range(60))
+        self.assert_only_a_start_exceeds(services(1000, metadata), "too many instances")
+
+
 class Room(Case):
     def test_an_instance_comes_before_tags_that_use_the_room_for_maintenance(self):
         pad = "tag pad=" + 900 * "p"
