@@ -1,5 +1,6 @@
 """A reload decides before it changes anything, and as a start and `selkie validate` do."""
 
+import bisect
 import contextlib
 import itertools
 import json
@@ -92,6 +93,25 @@ class Agreement(Case):
         fitting = self.assert_agreement("--kv", "off", options=" weight=2")
         self.assertEqual(fitting, sorted(self.COUNTS)[: len(fitting)])
         self.assertTrue(0 < len(fitting) < len(self.COUNTS), fitting)
+
+    def test_forget_after_counts_beside_full_member_data(self):
+        """It needs a restart, so only the trial of the next start sees it."""
+        agent = self.agents.start(*self.flags, "--name", "a")
+
+        def padded(size):
+            return "tag pad=" + size * "p"
+
+        largest = bisect.bisect(range(1000), 200, key=lambda size: self.reload(agent, padded(size))[0]) - 1
+        other = "--config", self.config, "--name", "a"
+        for size, fits in (largest, False), (largest - 20, True):
+            status, answer = self.reload(agent, padded(size), "forget-after 10m")
+            self.assertEqual(status == 200, fits, answer)
+            self.assertEqual(_selkie.run("validate", "--socket", self.folder / "socket", *other)[0] == 0, fits)
+            if fits:
+                self.assertEqual(answer, {"waiting_for_restart": ["forget-after"]})
+                self.agents.start(*other)
+            else:
+                self.assertRaisesRegex(AssertionError, "1,000", self.agents.start, *other)
 
 
 class RecordsBeyondLimits(Case):
