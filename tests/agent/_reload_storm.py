@@ -62,7 +62,7 @@ class Storm(unittest.TestCase):
         print(f"SELKIE_STORM_SEED={seed}", flush=True)
         self.random, self.settings, self.commands = random.Random(seed), settings(), []
         with _agents.Agents() as agents:
-            self.folder = agents.folder
+            self.folder, self.handlers = agents.folder, {}
             for name, text in ("service", SERVICE), ("slow", SLOW):
                 (self.folder / name).write_text(text)
                 (self.folder / name).chmod(0o755)
@@ -76,13 +76,21 @@ class Storm(unittest.TestCase):
 
     def start(self, agents, name, join):
         config = self.folder / f"{name}.conf"
-        config.write_text(f"election db quorum=2\n{self.draw_leader_handler()}\n")
+        self.handlers[name] = [self.draw_leader_handler()]
+        config.write_text(f"election db quorum=2\n{self.handlers[name][0]}\n")
         return agents.start("--name", name, "--profile", "local", "--config", config, name=name, join=join)
 
     def draw_leader_handler(self):
         events = self.random.choice(["leader:db", "leader:db", "leader:db,event"])
         seconds = self.random.choice(["0 0.3", "0.1 0.2", "0.2 0"])
         return f"on {events}={self.folder}/service {self.folder} {seconds}"
+
+    def change_leader_handlers(self, handlers):
+        """One or two lines control the service, and they can be identical."""
+        kept, new = self.random.choice(handlers), self.draw_leader_handler()
+        if len(handlers) == 2:
+            return self.random.choice([handlers, [kept], [kept], [kept, new]])
+        return self.random.choice([handlers, [new], [kept, kept], [kept, new], [new, kept]])
 
     def configure(self, member, *lines):
         for name, values in self.settings:
@@ -103,17 +111,18 @@ class Storm(unittest.TestCase):
         self.addCleanup(self.commands[-1].kill)
 
     def reload_often(self, leader):
-        """The election and its handler may be missing for a moment, but not at the end."""
+        """The election and its handlers may be missing for a moment, but not at the end."""
         member = leader if self.random.random() < 0.8 else self.random.choice(self.members)
-        handler = self.draw_leader_handler()
+        handlers = self.handlers[member.log.stem]
         for _ in range(self.random.randint(1, 5)):
             election = "election db quorum=2" if self.random.random() < 0.95 else ""
-            handler = self.random.choice([handler, self.draw_leader_handler()])
-            self.reload(member, election, handler if self.random.random() < 0.9 else "")
+            handlers = self.change_leader_handlers(handlers)
+            self.reload(member, election, *(handlers if self.random.random() < 0.9 else []))
             if self.random.random() < 0.5:
                 self.run_command(member)
             time.sleep(self.random.random() * 0.1)  # the next reload meets the handlers at a random point
-        until(lambda: self.reload(member, "election db quorum=2", handler), member)
+        until(lambda: self.reload(member, "election db quorum=2", *handlers), member)
+        self.handlers[member.log.stem] = handlers
 
     def is_service_handler_running(self):
         """A forked process has no command line for a moment."""

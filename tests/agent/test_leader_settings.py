@@ -101,6 +101,42 @@ class Settings(Case):
         until(lambda: self.read("runs").count("has done stop") == 2, member)  # one of each handler
         until(lambda: self.last_runs(1) == ["has done start"], member)
 
+    def test_the_remaining_handler_starts_the_service_that_a_removed_handler_has_stopped(self):
+        """Another program can control the same service."""
+        handler = f"on {self.handler()}"
+        member = self.start_with_file("lead", handler, f"on leader=sh {self.folder}/service {self.folder} 0.2")
+        until(lambda: self.read("runs").count("has done start") == 2, member)
+        (self.folder / "runs").write_text("")
+        self.reload(member, "lead", handler)
+        runs = ["begins to stop", "has done stop", "begins to start", "has done start"]
+        until(lambda: self.last_runs(5) == runs, member)
+
+    def runs_until_the_term_ends(self, member, *lines):
+        """Reloads and leaves. Runs start in event order, so those that the reload causes start before `mark`."""
+        mark = self.folder / "mark"
+        self.reload(member, "lead", *lines, f"on event:mark=touch {mark}")
+        member.run("event", "mark")
+        until(mark.exists, member)
+        self.assertEqual(member.run("leave"), (0, "", ""))
+        return self.last_runs(10)
+
+    def test_adding_and_removing_an_identical_line_leaves_the_service_alone(self):
+        handler = f"on {self.handler()}"
+        member = self.start_with_file("lead", handler)
+        self.leader([member])
+        (self.folder / "runs").write_text("")
+        self.reload(member, "lead", handler, handler)
+        self.assertEqual(self.runs_until_the_term_ends(member, handler), ["begins to stop", "has done stop"])
+
+    def test_removing_the_handler_of_another_election_does_not_repeat_the_start(self):
+        handler = f"on {self.handler()}"
+        member = self.start_with_file("lead", handler, "election db", "on leader:db=true")
+        self.leader([member])
+        until(lambda: member.run("leader", "db")[0] == 0, member)
+        (self.folder / "runs").write_text("")
+        runs = self.runs_until_the_term_ends(member, "election db", handler)
+        self.assertEqual(runs, ["begins to stop", "has done stop"])
+
     def test_the_service_stops_and_starts_after_a_reload_adds_serf_handlers(self):
         handler = f"on {self.handler()}"
         member = self.start_with_file("lead", handler)
