@@ -230,7 +230,7 @@ EXEMPT = {
     "agent/catalog/merge.c": "tags that src/node/members/instance_list.c has accepted, and a formatted address",
     "agent/dns/dns.c": "a name that directory.c has built",
     "agent/handlers/input.c": "tags that src/node/members/tags.c has accepted",
-    "commands/validate.c": "a constant address, and settings that were accepted",
+    "agent/runtime/preflight.c": "a constant address, and settings that were accepted",
     "agent/settings/consul_files.c": "an error that the agent has written; translate.c parses the files",
     "agent/settings/origins.c:report_override": "settings that were accepted",
     "agent/runtime/member_data.c:find_value": "tags that tag_list.c has accepted",

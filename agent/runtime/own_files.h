@@ -1,5 +1,5 @@
-/* Checks the paths of the files that the agent creates, before it creates any. The start and `selkie validate` both use
- * these checks. */
+/* Checks the paths of the files that the agent creates, before it creates any. The start, a reload and `selkie
+ * validate` all use these checks. */
 #ifndef SELKIE_AGENT_RUNTIME_OWN_FILES_H
 #define SELKIE_AGENT_RUNTIME_OWN_FILES_H
 
@@ -9,7 +9,10 @@
 #include <stdbool.h>
 
 /* Returns false if the agent cannot start with these paths. */
-bool own_files_check(const struct agent_options *options, struct error *error);
+bool own_files_check_paths(const struct agent_options *options, struct error *error);
+
+/* Returns false if a group or a directory that the paths need is missing. */
+bool own_files_check_prerequisites(const struct agent_options *options, struct error *error);
 
 /* Returns why the agent must run without its snapshot, as a static string, or NULL. */
 const char *own_files_snapshot_conflict(const struct agent_options *options);

@@ -61,12 +61,23 @@ class Agent:
     """An agent that runs, or ran: on loopback, or at the usual port in a network namespace."""
 
     def __init__(
-        self, folder, name, *flags, bind=None, namespace=None, environment=None, program=_selkie.SELKIE, **streams
+        self,
+        folder,
+        name,
+        *flags,
+        bind=None,
+        namespace=None,
+        environment=None,
+        program=_selkie.SELKIE,
+        has_defaults=True,
+        **streams,
     ):
         self.socket = folder / f"{name}.sock"
         self.log = folder / f"{name}.log"
         command = [program, "agent", "--socket", self.socket, *flags]
-        if namespace is None:
+        if not has_defaults:  # the flags would override the settings
+            command = [program, "agent", *flags]
+        elif namespace is None:
             command += ["--bind", bind or _loopback.member_address()]
         else:
             command = ["nsenter", f"--net=/run/netns/{namespace}", *command]

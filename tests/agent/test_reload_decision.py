@@ -2,15 +2,18 @@
 
 import bisect
 import contextlib
+import fcntl
 import itertools
 import json
+import os
 import random
 import socket
 import threading
 import unittest
 
 import _dns
-from _agents import Connection, _selkie, request, until
+import _loopback
+from _agents import Agent, Connection, _selkie, request, until
 from _certified import CertifiedCase
 from _credentials import write_secret
 from _registration import instances, stop
@@ -133,6 +136,103 @@ class RecordsBeyondLimits(Case):
     def test_an_agent_that_has_started_beyond_the_limit_of_one_member_can_reload(self):
         metadata = "".join(f" meta=k{number}=v" for number in range(60))
         self.assert_only_a_start_exceeds(services(1000, metadata), "too many instances")
+
+
+class NeedsRestart(Case):
+    """The settings have the addresses and paths, so that a reload can change them."""
+
+    def setUp(self):
+        super().setUp()
+        del os.environ["SELKIE_SOCKET"]  # it would override the settings; the fixture restores the environment
+        self.running = self.folder / "running"
+        self.base = ["bind 127.0.0.1:0", f"socket {self.running}.sock", f"snapshot {self.running}"]
+
+    def launch(self, name, *lines, **environment):
+        """Agents.start would override the address and the socket with flags."""
+        config = self.folder / f"{name}.conf"
+        config.write_text("\n".join(lines))
+        agent = Agent(self.folder, name, "--config", config, has_defaults=False, environment=environment)
+        self.agents.all.append(agent)
+        until(lambda: agent.process.poll() is not None or agent.is_listening(), agent)
+        return agent
+
+    def change(self, agent, *lines):
+        (self.folder / "running.conf").write_text("\n".join([*self.base, *lines]))
+        return request(agent, "POST", "reload", {})
+
+    def assert_neither_valid_nor_starting(self, lines, message):
+        next_agent = self.launch("next", "bind 127.0.0.1:0", f"socket {self.folder}/next.sock", *lines)
+        self.assertEqual(next_agent.process.poll(), 1)
+        code, _, err = _selkie.run("validate", self.folder / "next.conf")
+        self.assertEqual(code, 1, err)
+        self.assertIn(message, err)
+
+    def test_a_reload_refuses_what_validate_and_a_start_refuse(self):
+        agent = self.launch("running", *self.base)
+        folder, text, address = self.folder, self.folder / "text", _loopback.free_address()
+        text.write_text("This is neither a store nor a socket.\n")
+        for lines, message in (
+            (["bind 0.0.0.0:0"], "there is no key"),
+            (["advertise [::1]:7946"], "listens on IPv4 only"),
+            ([f"http {address}", f"consul-api {address}"], "--http already uses this port"),
+            ([f"http {address}", f"dns {address}"], "--http already uses this port"),
+            ([f"bind {address}", f"dns {address}"], "--bind already uses this port"),
+            ([f"client-socket {folder}/c", f"client-socket {folder}//c"], "another client socket"),
+            ([f"socket {folder}/s", f"client-socket {folder}/s"], "the control socket"),
+            ([f"socket {folder}/s", f"kv-file {folder}/s"], "is also the socket"),
+            ([f"kv-file {folder}"], "a regular file is expected"),
+            ([f"snapshot {folder}"], "a regular file is expected"),
+            ([f"revocations-file {folder}"], "a regular file is expected"),
+            ([f"kv-file {text}"], "not the file of a key-value store"),
+            ([f"socket {text}"], "not a socket"),
+            ([f"client-socket {text}"], "not a socket"),
+        ):
+            with self.subTest(lines):
+                self.assert_neither_valid_nor_starting(lines, message)
+                status, answer = self.change(agent, "service web:80", *lines)
+                self.assertEqual((status, instances(agent)), (400, {}), answer)
+                self.assertIn(message, answer["error"])
+
+    def test_a_reload_only_warns_of_what_the_machine_may_have_at_the_next_start(self):
+        agent = self.launch("running", *self.base)
+        for lines, message in (
+            (["http 192.0.2.1:9000"], "--http 192.0.2.1:9000"),
+            (["bind 192.0.2.1:7946", "trusted-network"], "--bind 192.0.2.1:7946"),
+            ([f"client-socket {self.folder}/c group=no-such-group"], "there is no group"),
+            ([f"client-socket {self.folder}/missing/c"], "must exist"),
+            ([f"socket {self.folder}/missing/s"], "must exist"),
+        ):
+            with self.subTest(lines):
+                self.assert_neither_valid_nor_starting(lines, message)
+                status, answer = self.change(agent, *lines)
+                self.assertEqual(status, 200, answer)
+                self.assertRegex(str(answer.get("warnings")), f"{message}.*The next start may fail")
+
+    def test_what_the_agent_holds_is_no_obstacle(self):
+        self.base += [f"kv-file {self.folder}/kv", f"client-socket {self.folder}/c"]
+        self.base += [f"{setting} {_loopback.free_address()}" for setting in ("http", "dns", "consul-api")]
+        agent = self.launch("running", *self.base)
+        self.base[0] = f"bind {agent.address}"
+        self.assertEqual(self.change(agent), (200, {"waiting_for_restart": ["bind"]}))
+
+    def test_the_agent_keeps_its_lock_if_the_next_store_has_that_path(self):
+        agent = self.launch("running", *self.base)
+        self.assertEqual(self.change(agent, f"kv-file {self.running}.lock")[0], 200)
+        with open(f"{self.running}.lock", "a") as lock:
+            self.assertRaises(OSError, fcntl.lockf, lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+    def test_a_client_socket_may_take_over_the_path_of_the_control_socket_under_systemd(self):
+        agent = self.launch("running", *self.base, RUNTIME_DIRECTORY=str(self.folder))
+        self.assertTrue((self.folder / "agent.sock").is_symlink())
+        status, answer = self.change(agent, f"socket {self.folder}/s", f"client-socket {agent.socket}")
+        self.assertEqual(status, 200, answer)
+
+    def test_other_reloads_do_not_check_the_paths(self):
+        self.base.append(f"client-socket {self.folder}/c")
+        agent = self.launch("running", *self.base)
+        (self.folder / "c").unlink()
+        (self.folder / "c").touch()
+        self.assertEqual(self.change(agent, "service web:80"), (200, {"waiting_for_restart": []}))
 
 
 class Room(Case):
