@@ -325,9 +325,9 @@ class Validate(Files):
         for bind in ("127.0.0.1", "127.0.0.1:7000", ":7000"):
             self.assertEqual(self.validate("--bind", bind), (0, ""))
 
-    def test_it_warns_of_a_missing_directory_that_systemd_may_create(self):
-        warning = "warning: a.conf:1: --socket: the directory /run/missing must exist when the agent starts\n"
-        self.assertEqual(self.validate(self.write("a.conf", "socket /run/missing/agent.sock")), (0, warning))
+    def test_it_warns_of_a_missing_directory(self):
+        warning = "warning: a.conf:1: --socket: the directory /missing must exist when the agent starts\n"
+        self.assertEqual(self.validate(self.write("a.conf", "socket /missing/agent.sock")), (0, warning))
 
 
 if __name__ == "__main__":

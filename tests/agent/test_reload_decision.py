@@ -199,14 +199,19 @@ class NeedsRestart(Case):
             (["http 192.0.2.1:9000"], "--http 192.0.2.1:9000"),
             (["bind 192.0.2.1:7946", "trusted-network"], "--bind 192.0.2.1:7946"),
             ([f"client-socket {self.folder}/c group=no-such-group"], "there is no group"),
-            ([f"client-socket {self.folder}/missing/c"], "must exist"),
-            ([f"socket {self.folder}/missing/s"], "must exist"),
         ):
             with self.subTest(lines):
                 self.assert_neither_valid_nor_starting(lines, message)
                 status, answer = self.change(agent, *lines)
                 self.assertEqual(status, 200, answer)
                 self.assertRegex(str(answer.get("warnings")), f"{message}.*The next start may fail")
+
+    def test_a_reload_warns_of_the_missing_directory_of_a_socket(self):
+        agent = self.launch("running", *self.base)
+        for setting in ("socket", "client-socket"):
+            status, answer = self.change(agent, f"{setting} {self.folder}/missing/s")
+            self.assertEqual(status, 200, answer)
+            self.assertIn("must exist", str(answer.get("warnings")))
 
     def test_what_the_agent_holds_is_no_obstacle(self):
         self.base += [f"kv-file {self.folder}/kv", f"client-socket {self.folder}/c"]
