@@ -10,6 +10,8 @@ void agent_on_stop(struct process *process);
 void agent_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
 bool agent_on_entry(struct process *process, const struct selkie_kv_entry *entry);
 
+void agent_reload_credential(struct process *process, const char *rights);
+
 /* Retries what is pending, and saves the catalog, if their time has come. */
 void agent_run_timers(struct process *process);
 

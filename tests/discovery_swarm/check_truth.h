@@ -8,6 +8,8 @@
  *                       accept changes. Within 30 s they serve the catalog, with exactly each other's instances and
  *                       impairments.
  *   catalog-converges   After the faults, the same holds for all agents, and they list no other member as live.
+ *                       This also holds 30 s after instances have ended in a transition. A revoked agent then refuses
+ *                       reads, and no other agent lists it as live.
  *   twins-have-records  If two instances of a healthy member share an endpoint, it has published a record for each.
  *   instance-rights     An agent lists no instance that its member's credential does not allow, once the agent has
  *                       data that the member has signed with that credential. */

@@ -35,6 +35,12 @@ struct episode {
 bool episodes_are_planned(const struct plan *plan);
 void episodes_adapt_plan(struct plan *plan, struct draw *draw);
 
+/* Steps that transitions also use. A set has a bit for each machine. */
+bool episodes_are_possible(struct world *world);
+void episodes_begin(struct world *world);
+void episodes_stop_somehow(struct world *world, uint64_t set);
+void episodes_start_machines(struct world *world, uint64_t set);
+
 /* Returns false if this run has no episode. */
 bool episodes_run(struct world *world);
 

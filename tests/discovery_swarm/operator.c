@@ -5,14 +5,11 @@
 #include "agent/base/own_member.h"
 #include "check_durable.h"
 
-#define RIGHTS_WITHOUT_PAY                                                                                             \
-    "service:web,service:db,service:api,service:t*,service:n*,service:b*,tag:*,tag:owner-id=*,operate,owner,job:*,"    \
-    "store:*"
-
 /* ---- The oracle ---- */
 
 bool operator_may_offer(const struct site *site, unsigned slot) {
-    return !site->lies && (site->demoted_us == 0 || slots[slot].service != PAY);
+    const bool may_offer_pay = site->demoted_us == 0 && site->loss != LOSS_OF_PAY;
+    return !site->lies && (may_offer_pay || slots[slot].service != PAY);
 }
 
 enum instance_health operator_expected_health(const struct site *site, unsigned slot) {
@@ -26,16 +23,32 @@ enum instance_health operator_expected_health(const struct site *site, unsigned 
     return intent->reported == STATUS_STARTING ? INSTANCE_STARTING : INSTANCE_FAILING;
 }
 
-static void note_change(struct process *process, unsigned slot) {
-    struct site *site = site_of(process);
+static void note_change_at(struct site *site, unsigned slot, uint64_t now_us) {
     struct intent *intent = &site->intents[slot];
     const bool passes = intent->is_registered && operator_expected_health(site, slot) == INSTANCE_PASSING;
-    intent->changed_us = process->world->now_us;
+    intent->changed_us = now_us;
     intent->passing_since_us = passes ? smaller(intent->passing_since_us, intent->changed_us) : NEVER;
     const bool is_withdrawn = !intent->is_registered || operator_expected_health(site, slot) == INSTANCE_DRAINING;
     intent->withdrawn_since_us = is_withdrawn ? smaller(intent->withdrawn_since_us, intent->changed_us) : NEVER;
     site->changed_us = intent->changed_us;
     durable_on_change(intent);
+}
+
+static void note_change(struct process *process, unsigned slot) {
+    note_change_at(site_of(process), slot, process->world->now_us);
+}
+
+void operator_switch_store(struct world *world, struct site *site, bool is_on) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        struct intent *intent = &site->intents[slot];
+        if (slots[slot].id != NULL && (intent->is_registered || intent->awaits_store)) {
+            intent->is_registered = is_on;
+            intent->awaits_store = !is_on;
+            note_change_at(site, slot, world->now_us);
+        }
+    }
+    durable_on_write(site);
+    durable_on_acknowledged(site);
 }
 
 /* Only a machine that is broken itself may refuse a change. */
@@ -78,13 +91,35 @@ static void register_slot(struct process *process, unsigned slot) {
     }
 }
 
-static void deregister_slot(struct process *process, unsigned slot) {
+static void end_slot(struct process *process, unsigned slot) {
     struct intent *intent = &site_of(process)->intents[slot];
-    if (!slots[slot].is_setting && check_accepted(process, slot, "is deregistered", agent_deregister(process, slot))) {
+    if (check_accepted(process, slot, "is deregistered", agent_deregister(process, slot))) {
         count(process->world, DID_DEREGISTER);
-        intent->is_registered = intent->is_drained = false;
+        intent->is_registered = intent->is_drained = intent->awaits_store = false;
         note_change(process, slot);
     }
+}
+
+static void deregister_slot(struct process *process, unsigned slot) {
+    if (!slots[slot].is_setting) {
+        end_slot(process, slot);
+    }
+}
+
+void operator_end_instances(struct process *process, uint64_t set) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        const struct intent *intent = &site_of(process)->intents[slot];
+        if ((set & bit(slot)) == 0 || (!intent->is_registered && !intent->awaits_store)) {
+            continue;
+        }
+        if (intent->awaits_store) {
+            count(process->world, DID_END_INACTIVE);
+        } else if (slots[slot].is_setting) {
+            count(process->world, DID_REMOVE_SETTING);
+        }
+        end_slot(process, slot);
+    }
+    agent_store_changes(process);
 }
 
 /* A drain stays in the table even if the node cannot publish it now. Its end starts the checks anew. */

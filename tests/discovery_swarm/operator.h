@@ -7,6 +7,10 @@
 /* Draws what each machine offers, and schedules the operations. */
 void operator_plan_sites(struct world *world);
 
+#define RIGHTS_WITHOUT_PAY                                                                                             \
+    "service:web,service:db,service:api,service:t*,service:n*,service:b*,tag:*,tag:owner-id=*,operate,owner,job:*,"    \
+    "store:*"
+
 void operator_on_start(struct process *process);
 void operator_run_checks(struct process *process);
 
@@ -15,6 +19,12 @@ void operator_deploy(struct process *process);
 
 /* Drains or deregisters some of the passing instances. */
 void operator_withdraw(struct process *process);
+
+/* Deregisters the instances in a set of slots, also inactive ones, or removes them from the settings. */
+void operator_end_instances(struct process *process, uint64_t set);
+
+/* Tells the oracle that the next start of a stopped machine deactivates or restores the registrations with an ID. */
+void operator_switch_store(struct world *world, struct site *site, bool is_on);
 
 bool operator_may_offer(const struct site *site, unsigned slot);
 enum instance_health operator_expected_health(const struct site *site, unsigned slot);

@@ -12,7 +12,13 @@ enum { GUEST_COUNTERS_MAX = 48 };
 /* A line of the summary. */
 struct guest_counter {
     const char *group, *name;
-    enum { NEEDED_ALWAYS, NEEDED_WITH_CREDENTIALS, NEEDED_WHEN_AGED, NEEDED_NEVER } need; /* by --require-coverage */
+    enum {
+        NEEDED_ALWAYS,
+        NEEDED_WITH_CREDENTIALS,
+        NEEDED_WHEN_AGED,
+        NEEDED_IN_TRANSITIONS,
+        NEEDED_NEVER
+    } need; /* by --require-coverage */
 };
 
 struct guest {

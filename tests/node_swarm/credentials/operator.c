@@ -143,6 +143,14 @@ static bool reload(struct process *process, enum pass pass) {
     return error != SELKIE_NODE_E_NO_MEMORY;
 }
 
+void operator_reload_credential(struct process *process, const char *rights) {
+    struct machine *machine = process->machine;
+    trace(process->world, TOPIC_FAULTS, process, "gets a new credential with the rights %s", rights);
+    machine->rights = rights;
+    machine->trust.signer.serial = operator_next_serial(process->world);
+    (void)reload(process, PASS_INSTALL);
+}
+
 /* Returns false if it has to be tried again. */
 static bool change_machine(struct world *world, struct machine *machine, enum pass pass) {
     static const char *const texts[] = {[PASS_TRUST] = "trusts the new authority",
@@ -197,7 +205,7 @@ bool operator_retires(const struct world *world, const struct signer *signer) {
         return signer->authority != kept->authority;
     }
     return signer->authority == kept->authority && strcmp(signer->name, kept->name) == 0 &&
-           signer->serial < kept->serial;
+           signer->serial < world->operator_state.serial;
 }
 
 /* Returns false if it has to be tried again. */
@@ -299,6 +307,17 @@ bool inject_reissue(const struct fault *fault) {
         is_in_group(world, fault->machine) ? world->plan->credentials.group : bit(fault->machine->index);
     world->operator_state.authority = fault->machine->trust.signer.authority;
     return begin_procedure(world, "a reissue", passes, machines);
+}
+
+void operator_revoke_machine(const struct machine *machine, struct process *through) {
+    static const enum pass passes[] = {PASS_REVOKE, PASS_END};
+    struct world *world = through->world;
+    struct operator_state *state = &world->operator_state;
+    state->machines = bit(machine->index);
+    state->serial = operator_next_serial(world) + 1; /* no certificate has it, so none is spared (P41.9) */
+    begin_pass(world, passes);
+    revocations_issue(world, through, &machine->trust.signer, state->serial);
+    state->pass = NULL;
 }
 
 bool inject_new_authority(const struct fault *fault) {

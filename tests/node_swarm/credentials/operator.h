@@ -76,6 +76,12 @@ void operator_begin_any_procedure(struct world *world);
 /* Returns true if the pass that begins ends the validity of this certificate, or of all that is not signed. */
 bool operator_retires(const struct world *world, const struct signer *signer);
 
+/* Gives a running process a new credential of its authority, by a reload. */
+void operator_reload_credential(struct process *process, const char *rights);
+
+/* Revokes the credential that a machine has, through a process, and gives it no new one. */
+void operator_revoke_machine(const struct machine *machine, struct process *through);
+
 /* Returns a serial above all earlier ones: the time in microseconds. */
 uint64_t operator_next_serial(struct world *world);
 
