@@ -89,6 +89,47 @@ static void members_without_files_do_not_overtake_the_sick_member_with_the_only_
     assert_true(!stores_status(0).is_synced && !stores_status(1).is_synced && stores_status(2).is_synced);
 }
 
+static struct { uint64_t bytes_per_s, free_at; } slow_line;
+
+/* Large datagrams to member 2 share a line with a queue of 200 ms. */
+static bool passes_slow_line(struct network *network, struct datagram *datagram) {
+    if (datagram->size < LARGE_DATAGRAM || !selkie_inet_same_address(&datagram->to, &network->members[2].address)) {
+        return true;
+    }
+    if (slow_line.free_at > network->now + SELKIE_MS(200)) {
+        return false;
+    }
+    slow_line.free_at = max_u64(slow_line.free_at, network->now) + SELKIE_S(datagram->size) / slow_line.bytes_per_s;
+    datagram->at = slow_line.free_at;
+    return true;
+}
+
+/* Rules: P39.17. All start together, so the parent is not yet synced when the link opens. */
+static void a_catch_up_on_a_slow_line_gets_no_second_source(void **state) {
+    (void)state;
+    enum { VALUES = 500 };
+    for (uint64_t bytes_per_s = 8000; bytes_per_s <= 32000; bytes_per_s *= 2) {
+        stores_init(3, LIMIT);
+        stores_start(0, 0);
+        stores_start(1, 0);
+        stores_fill(0, 0, VALUES, LARGE_VALUE);
+        stores_until_equal(SELKIE_S(20));
+        stores_run(SELKIE_S(1));
+        stores_crash(0);
+        stores_crash(1);
+        slow_line.bytes_per_s = bytes_per_s;
+        slow_line.free_at = 0;
+        stores.network.on_datagram = passes_slow_line;
+        for (unsigned i = 0; i < 3; i++) {
+            stores_start(i, 0);
+            stores_run(SELKIE_MS(100));
+        }
+        const uint64_t transfer_us = SELKIE_S(VALUES * LARGE_VALUE) / bytes_per_s;
+        STORES_UNTIL(stores_status(2).is_synced, transfer_us + transfer_us / 4);
+        assert_int_equal(stores_stats(2).kv_links_opened, 1);
+    }
+}
+
 static bool drops_data_of_member_0(struct network *network, struct datagram *datagram) {
     return datagram->size < 500 || !selkie_inet_same_address(&datagram->from, &network->members[0].address);
 }
@@ -382,6 +423,7 @@ int main(void) {
         STORES_TEST(members_with_files_go_on_after_10_s_and_the_sick_oldest_waits),
         STORES_TEST(members_with_files_do_not_wait_for_a_sick_source),
         STORES_TEST(members_without_files_do_not_overtake_the_sick_member_with_the_only_file),
+        STORES_TEST(a_catch_up_on_a_slow_line_gets_no_second_source),
         STORES_TEST(members_without_files_wait_for_a_member_whose_data_does_not_arrive_if_it_is_a_source),
         STORES_TEST(a_member_that_comes_and_goes_does_not_restart_the_timeout),
         STORES_TEST(a_long_catch_up_from_a_member_that_is_not_synced_is_progress),
