@@ -16,6 +16,7 @@ enum { STORE_SIZE = 2 * AGEING_TOMBSTONE_RESERVE };
 enum { WORKLOAD_KEYS_MAX = 40, WORKLOAD_VALUE_MAX = 300 };
 enum { DELETE_BYTES = SELKIE_KV_ENTRY_COST + SELKIE_KV_KEY_MAX, CERTIFICATE_BYTES = 700 };
 enum { DELETES_AT_ONCE = 20, FILLING_DELETES = 5 * STORE_SIZE / 4 / DELETE_BYTES };
+enum { EDGE_LATENCIES = 16 }; /* measured: up to 14. A hop takes up to two, and each resending adds hops */
 enum { MANY_SIGNERS = 200 }; /* their certificates are most of a file */
 enum { LONG_CERTIFICATE_DATAGRAM_SIZE = 1232 };
 enum { SIGNER_BYTES = 2 << 10, FORMER_MEMBER_BYTES = 4 << 10 };
@@ -101,6 +102,16 @@ void ageing_delete_long_key(struct world *world, selkie_node *node, unsigned num
 uint64_t ageing_store_bytes(const struct plan *plan) {
     const struct past_plan *past = &plan->ageing.past;
     return (uint64_t)past->deletes * DELETE_BYTES + (uint64_t)(past->signers + past->visitors) * CERTIFICATE_BYTES;
+}
+
+uint64_t ageing_edge_bytes(const struct plan *plan) {
+    const struct past_plan *past = &plan->ageing.past;
+    if (past->deletes == 0) {
+        return 0;
+    }
+    const uint64_t deleting_us =
+        past->signers != 0 ? visitors_signing_us(past->signers) : past->deletes * DELETE_EVERY_US / DELETES_AT_ONCE;
+    return ageing_store_bytes(plan) * smaller(EDGE_LATENCIES * plan->latency_us, deleting_us) / deleting_us;
 }
 
 /* kv_memory_limit counts the entries. Each kind of tombstones may take the whole limit, and half as much again. */

@@ -68,15 +68,32 @@ static void restart_under_load(struct world *world) {
 
 /* ---- Work ---- */
 
-/* The slack of one machine. Members evict the tombstones of a burst in different orders, so a reconciliation (P39.15)
- * can send many of them again, and the receiver may append some to its file. */
+static bool has_store_without_file(const struct plan *plan) {
+    for (unsigned i = 0; i < plan->machine_count; i++) {
+        if (plan->machines[i].kv_size != 0 && !plan->machines[i].has_store_file) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The bytes of the past that a drill may send, shared out among the machines. A process that restarts without a file
+ * has to get the whole store. It gets a second copy if it opens a repair link before its parent has answered (P39.17).
+ * Each reconciliation (P39.15) also sends the edge again. */
+static uint64_t resent_bytes(const struct plan *plan, const struct drill *drill) {
+    const bool copies_store = drill->restarts && has_store_without_file(plan);
+    const uint64_t copied_bytes = copies_store ? 2 * ageing_store_bytes(plan) / plan->machine_count : 0;
+    return copied_bytes + (drill->is_idle ? 0 : ageing_edge_bytes(plan));
+}
+
+/* The slack of one machine. A tombstone that is sent again may also be appended to the receiver's file. */
 static uint64_t slack_of(const struct world *world, const struct drill *drill, enum work_kind kind) {
     const uint64_t store_bytes = drill->is_idle ? 0 : ageing_store_bytes(world->plan);
     switch (kind) {
     case WORK_DATAGRAMS:
-        return SLACK_DATAGRAMS + 2 * store_bytes / world->plan->max_datagram_size;
+        return SLACK_DATAGRAMS + 2 * resent_bytes(world->plan, drill) / world->plan->max_datagram_size;
     case WORK_SENT_BYTES:
-        return SLACK_BYTES + store_bytes;
+        return SLACK_BYTES + resent_bytes(world->plan, drill);
     case WORK_FILE_BYTES:
         return SLACK_BYTES + (drill->restarts ? store_bytes : store_bytes / 16);
     case WORK_SNAPSHOT_BYTES:

@@ -246,6 +246,10 @@ void visitors_sign_deletes(struct world *world, unsigned signers, unsigned long_
                    (struct action){.run = end_visit, .subject = visitor->number});
 }
 
+uint64_t visitors_signing_us(unsigned signers) {
+    return signers * RENEW_EVERY_US / RENEWALS_AT_ONCE;
+}
+
 /* ---- The run ---- */
 
 void visitors_init(struct world *world) {

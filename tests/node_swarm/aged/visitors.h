@@ -41,6 +41,9 @@ void visitors_begin_visit(struct world *world);
  * `long_keys`. That leaves the same in the stores as so many visitors would, at a fraction of the cost. */
 void visitors_sign_deletes(struct world *world, unsigned signers, unsigned long_keys);
 
+/* About how long that takes. */
+uint64_t visitors_signing_us(unsigned signers);
+
 /* Carries a datagram of a process to a visitor. */
 void visitors_receive(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
 
