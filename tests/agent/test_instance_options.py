@@ -184,9 +184,13 @@ class StoredByVersion06(_registration.Case):
             self.assertEqual(agent.run("register", *words.split())[0], 0, words)
         self.register(agent, "details:localhost:1", **self.DETAILS)
 
+    def assert_file_is_that_of_06(self):
+        added_in_08 = ' "marks_undrained": true,\n'
+        self.assertEqual(self.file.read_text().replace(added_in_08, ""), self.FILE.read_text())
+
     def test_the_same_registrations_give_the_same_bytes(self):
         self.register_all(self.start())
-        self.assertEqual(self.file.read_text(), self.FILE.read_text())
+        self.assert_file_is_that_of_06()
 
     def test_the_file_is_read_and_written_again_with_the_same_bytes(self):
         self.file.write_text(self.FILE.read_text())
@@ -194,7 +198,7 @@ class StoredByVersion06(_registration.Case):
         self.register(agent, "another:1")
         self.assertIn("another:1", self.stored())
         self.assertEqual(request(agent, "POST", "deregister", {"service": "another"})[0], 200)
-        self.assertEqual(self.file.read_text(), self.FILE.read_text())
+        self.assert_file_is_that_of_06()
         self.assertEqual(len(instances(agent)), len(self.INSTANCES) + 1)
 
 

@@ -229,6 +229,8 @@ static void members_that_left_displace_no_live_member_from_the_snapshot(void **s
     start(0, "");
     for (uint16_t port = 1; port <= LEFT; port++) {
         selkie_inet_set_port(&identity, port);
+        const struct selkie_member alive = {.struct_size = sizeof alive, .identity = &identity, .state = SELKIE_ALIVE};
+        assert_int_equal(selkie_apply_many(node_of(0)->engine, &alive, 1, false), 0); /* else it is not stored */
         assert_int_equal(leave_declare(node_of(0), &identity, false), 0);
     }
     join(1);

@@ -14,8 +14,11 @@ static int send_nothing(void *context, const struct selkie_inet *to, const void 
 
 selkie_node *made_up_node(const char *name, const char *address) {
     static const struct selkie_host host = {.struct_size = sizeof host, .now = now, .send = send_nothing};
-    struct selkie_node_options options = {
-        .struct_size = sizeof options, .host = &host, .name = name, .trusted_network = true};
+    struct selkie_node_options options = {.struct_size = sizeof options,
+                                          .host = &host,
+                                          .name = name,
+                                          .trusted_network = true,
+                                          .kv_size = SELKIE_KV_SIZE_MIN};
     selkie_node *node;
     if (!selkie_inet_parse(&options.address, address) || selkie_node_new(&node, &options) != 0) {
         abort();
