@@ -160,8 +160,10 @@ class Operator:
             self.test.assertEqual(self.first.members("failed"), {server.name for server in self.site.servers})
         finally:
             self.site.cut()
-        self.until_healthy(2 * RECOVERY)
-        self.site.run(5)
+        # A write can time out on its link before the neighbour is suspect. That is a problem for 90 s, of which the
+        # other side learns only after the members are back.
+        self.site.run(RECOVERY)
+        self.until_healthy(4 * RECOVERY)
         for machine in self.site.machines:
             self.test.assertEqual(len(_kv.values(machine.agent, "partition/")), len(sides))
 

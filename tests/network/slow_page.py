@@ -155,7 +155,8 @@ class Mock(http.server.ThreadingHTTPServer):
             "buckets": [{"up_to_s": limit, "count": count} for limit, count in counts.items()],
             "latest": {"count": 5, "slowest_s": 0.042, "age_s": 20},
         }
-        return {**self.members[0], "cluster": "mock", "impairment": 0, "propagation": propagation}
+        about = {"cluster": "mock", "impairment": 0, "members": {"left": 0}, "propagation": propagation}
+        return {**self.members[0], **about}
 
     def describe_finding(self):
         failed = sum(member["status"] == "failed" for member in self.members)

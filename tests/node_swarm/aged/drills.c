@@ -12,7 +12,7 @@
 #define CUT_US SELKIE_S(2)
 
 enum { WORK_FACTOR = 3, SLACK_DATAGRAMS = 50, SLACK_BYTES = 8 << 10 };
-enum { SLACK_SNAPSHOTS = 4, SNAPSHOT_BYTES_PER_MEMBER = 100 }; /* a snapshot lists former members */
+enum { SLACK_SNAPSHOTS = 4, SNAPSHOT_BYTES_PER_MEMBER = 100, SNAPSHOT_BYTES_PER_SIGNATURE = 211 };
 
 /* ---- Drills ---- */
 
@@ -86,6 +86,13 @@ static uint64_t resent_bytes(const struct plan *plan, const struct drill *drill)
     return copied_bytes + (drill->is_idle ? 0 : ageing_edge_bytes(plan));
 }
 
+/* A snapshot lists former members. Those that failed keep their data, with its certificate and signature. */
+static uint64_t snapshot_bytes_of_visitors(const struct world *world) {
+    const uint64_t signature_bytes = world->plan->credentials.is_on ? SNAPSHOT_BYTES_PER_SIGNATURE : 0;
+    const uint64_t crashed_bytes = signature_bytes * world->plan->ageing.past.crash_percent / 100;
+    return world->visitors.count * (SNAPSHOT_BYTES_PER_MEMBER + crashed_bytes);
+}
+
 /* The slack of one machine. A tombstone that is sent again may also be appended to the receiver's file. */
 static uint64_t slack_of(const struct world *world, const struct drill *drill, enum work_kind kind) {
     const uint64_t store_bytes = drill->is_idle ? 0 : ageing_store_bytes(world->plan);
@@ -97,7 +104,7 @@ static uint64_t slack_of(const struct world *world, const struct drill *drill, e
     case WORK_FILE_BYTES:
         return SLACK_BYTES + (drill->restarts ? store_bytes : store_bytes / 16);
     case WORK_SNAPSHOT_BYTES:
-        return SLACK_BYTES + (uint64_t)SLACK_SNAPSHOTS * world->visitors.count * SNAPSHOT_BYTES_PER_MEMBER;
+        return SLACK_BYTES + SLACK_SNAPSHOTS * snapshot_bytes_of_visitors(world);
     case WORK_KIND_COUNT:
         break;
     }
