@@ -290,6 +290,8 @@ def requests_of_clients(request: Callable[..., bytes]) -> Seeds:
     lost = b'7selkie/lost/web/10.0.0.1:7946/web:1\n{"cause": "ttl-expired"}'
     returns = (b"8" + request("POST", route, '{"service": "web:1"}') for route in ("register", "deregister"))
     yield "client-lost", b"---\n".join((lost, *returns))
+    weights = (request("PATCH", "tags", '{"weight": "%s"}' % weight) for weight in ("2", "999", "x"))
+    yield "weights", b"---\n".join(weights)
     yield "client-health", b"8GET /healthz HTTP/1.1\r\nHost: agent\r\n\r\n"
     yield "client-routes", b"---\n".join(b"8" + part for part in (view, view, request("GET", "services"), *refused))
 

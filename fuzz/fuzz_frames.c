@@ -7,6 +7,7 @@
 #include "fuzz/wire.h"
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
+#include "selkie/services.h"
 
 enum { STEPS_MAX = 100, BODY_MAX = 255 };
 
@@ -161,6 +162,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     }
     wire_begin_unlike(&world.wire, &options, &with_admission);
     FUZZ_MUST(selkie_node_set_tag(world.wire.hosts[0].node, "role", "cache") == 0);
+    FUZZ_MUST(selkie_node_set_forget_after(world.wire.hosts[0].node, SELKIE_S(1)) == 0);
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);
     }

@@ -53,9 +53,11 @@ def kv_requests() -> Seeds:
     lost = (f"web/10.0.0.2:7946/web\n{record}", "web/x/y\n{}", "web/x/z\n[", "web\n{}", f"{'w' * 99}/x\n")
     disposable = {**json.loads(record), "member_address": "10.0.0.3:7946", "forget_after_s": 1}
     more = (f"web/10.0.0.3:7946/web\n{json.dumps(disposable)}", "web/x/w\nforget_after_s")
-    entries = [*(f"7selkie/lost/{text}".encode() for text in (*lost, *more)), b"7other\n"]
+    entries = [*(f"7selkie/lost/{text}".encode() for text in lost), b"7other\n"]
+    listings = [get("?stale=true").replace(b"/kv", b"/services"), get("").replace(b"v1/kv", b"metrics")]
     groups = {
-        "lost": [*entries, get("?stale=true").replace(b"/kv", b"/services"), get("").replace(b"v1/kv", b"metrics")],
+        "lost": [*entries, *listings],
+        "lost-disposable": [*(f"7selkie/lost/{text}".encode() for text in more), *listings],
         "write": [get("/watch?stale=true"), *writes, *reads],
         "import": [*imports, *(post("import", {"entries": bad, "stale": True}) for bad in (1, [1])), *deletes],
         "keys": [
