@@ -3,6 +3,7 @@
 #include "agent/http/parser.h"
 #include "cli/help.h"
 #include "cli/memory.h"
+#include "commands/line_reader.h"
 #include "selkie/basics.h"
 #include "selkie/schedule.h"
 
@@ -164,10 +165,13 @@ static bool send_request(int file, const char *method, const char *target, const
     return good;
 }
 
+static bool is_timeout(int why) {
+    return why == EAGAIN || why == EWOULDBLOCK;
+}
+
 /* `why` is an errno, or 0 if the connection was closed. */
 static bool set_no_response_error(int why, struct error *error) {
-    const char *reason =
-        why == EAGAIN || why == EWOULDBLOCK ? "is it stopped, or out of file descriptors? See its log" : strerror(why);
+    const char *reason = is_timeout(why) ? "is it stopped, or out of file descriptors? See its log" : strerror(why);
     return error_set(error, "the agent does not respond: %s", why == 0 ? "it has exited" : reason);
 }
 
@@ -482,59 +486,39 @@ json_t *client_stream_read(int file) {
     return read_json_until(file, '\n');
 }
 
-static bool has_timed_out(FILE *stream) {
-    return ferror(stream) && (errno == EAGAIN || errno == EINTR);
-}
-
-/* The stream of a revoked agent just goes idle, and only a new response has the header Warning. Returns at the start
- * of the next line, at the end of the stream, or after the warning. */
-static void probe_while_idle(const struct client_options *options, FILE *stream) {
-    struct client_options quick = {.wait_s = 1};
-    struct error ignored;
-    int code, first = EOF;
-    memcpy(quick.socket, options->socket, sizeof quick.socket);
-    limit_wait(fileno(stream), PROBE_SECONDS);
-    while (!has_seen_revocation) {
-        first = getc(stream);
-        if (first != EOF || !has_timed_out(stream)) {
-            break;
+/* The stream of a revoked agent just goes idle, and only a new response has the header Warning. */
+static const char *read_line_and_probe(const struct client_options *options, struct line_reader *reader) {
+    for (;;) {
+        const char *text = line_reader_next(reader);
+        if (text != NULL || !is_timeout(errno)) {
+            return text;
         }
-        clearerr(stream);
+        struct client_options quick = {.wait_s = 1};
+        struct error ignored;
+        int code;
+        memcpy(quick.socket, options->socket, sizeof quick.socket);
         http_message_free(exchange(&quick, "GET", options->probe, NULL, &code, &ignored));
+        if (has_seen_revocation) {
+            limit_wait(reader->file, 0);
+        }
     }
-    (void)ungetc(first, stream); /* does nothing for EOF */
-    limit_wait(fileno(stream), 0);
-}
-
-static bool read_line(const struct client_options *options, FILE *stream, char **text, size_t *capacity) {
-    if (options->probe != NULL) {
-        probe_while_idle(options, stream);
-    }
-    return getline(text, capacity, stream) > 0;
 }
 
 /* Unlike client_stream_read, this reads through a buffer, since a monitor must keep up with bursts. */
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error) {
-    char *text = NULL;
-    size_t capacity = 0;
-    int file = client_stream_open(options, method, target, body, code, error);
-    if (file < 0) {
+    struct line_reader reader = {.file = client_stream_open(options, method, target, body, code, error)};
+    if (reader.file < 0) {
         return false;
     }
-    limit_wait(file, 0);
-    FILE *response = fdopen(file, "r");
-    if (response == NULL) {
-        memory_exhausted();
-    }
-    for (bool goes_on = true; goes_on && read_line(options, response, &text, &capacity);) {
-        json_error_t invalid;
-        json_t *line = json_loads(text, 0, &invalid);
+    limit_wait(reader.file, options->probe != NULL ? PROBE_SECONDS : 0);
+    for (bool goes_on = true; goes_on;) {
+        const char *text = read_line_and_probe(options, &reader);
+        json_t *line = text != NULL ? json_loads(text, 0, NULL) : NULL;
         goes_on = line != NULL && on_line(context, line);
         json_decref(line);
     }
-    free(text);
-    (void)fclose(response);
+    line_reader_free(&reader);
     return true;
 }
 

@@ -6,6 +6,7 @@
 #include "cli/memory.h"
 #include "cli/printable.h"
 #include "cli/standard_streams.h"
+#include "commands/line_reader.h"
 #include "commands/member_list.h"
 
 #include <stdarg.h>
@@ -128,22 +129,23 @@ char *kv_make_target(const struct kv_options *options, const char *path, const c
 
 /* The agent puts each entry on a line of its own, so a large store need not be parsed at once. Returns false if the
  * response is incomplete. */
-static bool read_entries(FILE *response, kv_on_entry *on_entry, void *context) {
-    char *line = NULL;
-    size_t capacity = 0;
-    bool is_complete = false, goes_on = getline(&line, &capacity, response) > 0; /* {"entries":[ */
-    while (goes_on && getline(&line, &capacity, response) > 0) {
-        json_error_t invalid;
-        json_t *entry = json_loads(line, JSON_DISABLE_EOF_CHECK, &invalid); /* a comma may follow */
-        is_complete = strcmp(line, "]}\n") == 0;
-        goes_on = entry != NULL && !standard_output_has_failed();
-        if (goes_on) {
-            on_entry(context, entry);
+static bool read_entries(struct line_reader *reader, kv_on_entry *on_entry, void *context) {
+    if (line_reader_next(reader) == NULL) { /* {"entries":[ */
+        return false;
+    }
+    for (const char *line; (line = line_reader_next(reader)) != NULL;) {
+        if (strcmp(line, "]}") == 0) {
+            return true;
         }
+        json_t *entry = json_loads(line, JSON_DISABLE_EOF_CHECK, NULL); /* a comma may follow */
+        if (entry == NULL || standard_output_has_failed()) {
+            json_decref(entry);
+            return false;
+        }
+        on_entry(context, entry);
         json_decref(entry);
     }
-    free(line);
-    return is_complete;
+    return false;
 }
 
 bool kv_request_entries(const struct kv_options *options, const char *prefix, kv_on_entry *on_entry, void *context,
@@ -153,17 +155,13 @@ bool kv_request_entries(const struct kv_options *options, const char *prefix, kv
         return false;
     }
     char *target = kv_make_target(options, "/v1/kv", "prefix", prefix);
-    int file = client_stream_open(&options->common, "GET", target, NULL, code, error);
+    struct line_reader reader = {.file = client_stream_open(&options->common, "GET", target, NULL, code, error)};
     free(target);
-    if (file < 0) {
+    if (reader.file < 0) {
         return false;
     }
-    FILE *response = fdopen(file, "r");
-    if (response == NULL) {
-        memory_exhausted();
-    }
-    const bool is_complete = read_entries(response, on_entry, context);
-    (void)fclose(response);
+    const bool is_complete = read_entries(&reader, on_entry, context);
+    line_reader_free(&reader);
     *code = EXIT_FAILURE;
     if (!is_complete && !standard_output_has_failed()) {
         error_set(error, "the agent stopped responding");
