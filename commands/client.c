@@ -20,6 +20,8 @@
 
 enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
 
+#define QUERY_DEFAULT_US SELKIE_S(5) /* the agent's timeout for a query without "timeout_s" */
+
 #define OLDER_AGENT "the agent is older than this command"
 #define RESTART_ADVICE "restart the agent after an upgrade (`selkie info` shows its version)"
 
@@ -200,6 +202,10 @@ static void limit_wait(int file, unsigned seconds) {
     (void)setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
 }
 
+static unsigned response_timeout_s(const struct client_options *options) {
+    return options->wait_s != 0 ? options->wait_s : WAIT_SECONDS;
+}
+
 /* Returns a file that is connected to the agent, or -1 after an error. */
 static int connect_to_agent(const struct client_options *options, int *code, struct error *error) {
     bool no_agent;
@@ -207,7 +213,7 @@ static int connect_to_agent(const struct client_options *options, int *code, str
     *code = no_agent ? EXIT_NO_AGENT : EXIT_FAILURE;
     if (file >= 0) {
         (void)fcntl(file, F_SETFD, FD_CLOEXEC);
-        limit_wait(file, options->wait_s != 0 ? options->wait_s : WAIT_SECONDS);
+        limit_wait(file, response_timeout_s(options));
     }
     return file;
 }
@@ -486,6 +492,15 @@ json_t *client_stream_read(int file) {
     return read_json_until(file, '\n');
 }
 
+static json_t *parse_line(const char *text, struct error *error) {
+    json_error_t invalid;
+    json_t *line = json_loads(text, 0, &invalid);
+    if (line == NULL) {
+        error_set(error, "the response is not valid: %s", invalid.text);
+    }
+    return line;
+}
+
 /* The stream of a revoked agent just goes idle, and only a new response has the header Warning. */
 static const char *read_line_and_probe(const struct client_options *options, struct line_reader *reader) {
     for (;;) {
@@ -521,6 +536,52 @@ bool client_request_lines(const struct client_options *options, const char *meth
     line_reader_free(&reader);
     return true;
 }
+
+/* ---- Queries ---- */
+
+static unsigned seconds_until(uint64_t time_us) {
+    const uint64_t now_us = selkie_clock_us();
+    return time_us > now_us ? (unsigned)((time_us - now_us + SELKIE_S(1) - 1) / SELKIE_S(1)) : 0;
+}
+
+/* The timeout applies to each read, so that the time that the command spends on its own output does not count. */
+static json_t *read_reply(const struct client_options *options, struct line_reader *reader, uint64_t query_ends_us,
+                          struct error *error) {
+    limit_wait(reader->file, seconds_until(query_ends_us) + response_timeout_s(options));
+    const char *text = line_reader_next(reader);
+    if (text != NULL) {
+        return parse_line(text, error);
+    }
+    if (errno == 0) {
+        error_set(error, "the agent exited before all answers arrived, or this command read them too slowly");
+    } else {
+        set_no_response_error(errno, error);
+    }
+    return NULL;
+}
+
+bool client_query(const struct client_options *options, json_t *body, client_on_line *on_reply, void *context,
+                  int *code, struct error *error) {
+    const json_t *timeout = json_object_get(body, "timeout_s");
+    const uint64_t timeout_us = timeout != NULL ? (uint64_t)(json_number_value(timeout) * 1e6) : QUERY_DEFAULT_US;
+    struct line_reader reader = {.file = client_stream_open(options, "POST", "/v1/query", body, code, error)};
+    if (reader.file < 0) {
+        return false;
+    }
+    const uint64_t ends_us = selkie_clock_us() + timeout_us;
+    bool is_complete = false;
+    for (bool goes_on = true; goes_on && !is_complete;) {
+        json_t *line = read_reply(options, &reader, ends_us, error);
+        is_complete = strcmp(json_text_of(line, "reply"), "end") == 0;
+        goes_on = line != NULL && on_reply(context, line);
+        json_decref(line);
+    }
+    line_reader_free(&reader);
+    *code = options->will_retry ? EXIT_NO_AGENT : EXIT_FAILURE;
+    return is_complete;
+}
+
+/* ---- Other responses ---- */
 
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error) {
     json_error_t invalid;

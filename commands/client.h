@@ -70,6 +70,12 @@ int client_stream_open(const struct client_options *options, const char *method,
 /* Reads exactly one line, so poll() shows whether there is another. NULL means that the stream has ended. */
 json_t *client_stream_read(int file);
 
+/* Sends a query, and passes each line of the response to `on_reply`, including the last, whose "reply" is "end". Waits
+ * for the query's timeout plus that of the options. Without the last line it returns false and sets *code to the exit
+ * status; it also sets the error, unless `on_reply` has stopped the reading. */
+bool client_query(const struct client_options *options, json_t *body, client_on_line *on_reply, void *context,
+                  int *code, struct error *error);
+
 /* GETs a response that is not JSON. The caller frees the text. */
 char *client_get_text(const struct client_options *options, const char *target, int *code, struct error *error);
 

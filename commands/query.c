@@ -40,7 +40,7 @@ static const struct setting filters[] = {
 /* ---- Output ---- */
 
 struct output {
-    bool json, is_complete; /* the last line came */
+    bool json;
     unsigned answers, cut;
     json_t *missing; /* members that gave no answer */
 };
@@ -67,7 +67,6 @@ static bool on_reply(void *context, const json_t *line) {
     bool is_cut = json_flag_of(line, "cut");
     output->answers += is_answer;
     output->cut += is_cut;
-    output->is_complete = strcmp(reply, "end") == 0;
     if (output->json) {
         client_print_line(line);
     } else if (is_answer) {
@@ -78,7 +77,7 @@ static bool on_reply(void *context, const json_t *line) {
         }
         free(shown);
     }
-    if (!is_answer && !output->is_complete) {
+    if (!is_answer && strcmp(reply, "end") != 0) {
         json_append(output->missing, json_deep_copy(line));
     }
     fflush(stdout);
@@ -121,17 +120,12 @@ static json_t *describe_request(const struct query_options *options, const struc
     return body;
 }
 
-static int finish(const struct output *output, struct error *error) {
+static int judge_answers(const struct output *output, struct error *error) {
     bool is_any_missing = json_array_size(output->missing) > 0;
-    if (!output->json) {
-        print_missing(output->missing);
-    }
-    if (!output->is_complete) {
-        error_set(error, "the agent exited before all answers arrived, or this command read them too slowly");
-    } else if (output->answers == 0 && !is_any_missing && !output->json) {
+    if (output->answers == 0 && !is_any_missing && !output->json) {
         error_set(error, "no member matches: `selkie members` lists their names and tags");
     }
-    bool is_good = output->is_complete && output->answers > 0 && !is_any_missing && output->cut == 0;
+    bool is_good = output->answers > 0 && !is_any_missing && output->cut == 0;
     return is_good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -140,9 +134,11 @@ static int query(void *values, const struct arguments *arguments, struct error *
     struct output output = {.json = options->common.json, .missing = json_array()};
     json_t *body = describe_request(options, arguments, error);
     int code = EXIT_USAGE;
-    if (body != NULL &&
-        client_request_lines(&options->common, "POST", "/v1/query", body, on_reply, &output, &code, error)) {
-        code = finish(&output, error);
+    if (body != NULL && client_query(&options->common, body, on_reply, &output, &code, error)) {
+        code = judge_answers(&output, error);
+    }
+    if (!output.json) {
+        print_missing(output.missing);
     }
     json_decref(output.missing);
     return code;
