@@ -191,7 +191,7 @@ json_t *key_members_query(const struct client_options *options, const char *what
     json_put(body, "name", json_string(KEY_QUERY));
     json_put(body, "payload", json_string(text));
     free(text);
-    if (client_request_lines(options, "POST", "/v1/query", body, on_reply, members, code, error)) {
+    if (client_query(options, body, on_reply, members, code, error)) {
         const size_t count = add_all_away(members);
         if (unlisted_count != NULL) {
             *unlisted_count = count;
