@@ -99,7 +99,7 @@ json_t *member_query_send(const struct client_options *options, const struct mem
     json_put(body, "payload", json_string(query->payload != NULL ? query->payload : ""));
     json_put(body, "names", query->names != NULL ? query->names : json_array());
     json_put(body, "timeout_s", json_seconds(ANSWER_US));
-    if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, answers, code, error)) {
+    if (!client_query(options, body, on_reply, answers, code, error)) {
         json_decref(answers);
         return NULL;
     }
