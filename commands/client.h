@@ -56,8 +56,9 @@ int client_request_send(const struct client_options *options, const char *method
                         int *code, struct error *error);
 json_t *client_request_receive(int file, struct error *error);
 
-/* Sends a request whose response consists of JSON lines. Each line is passed to `on_line` as it arrives, and then
- * freed; returning false stops reading. On error, it returns false and sets *code to the exit status. */
+/* Sends a request whose response consists of JSON lines without end, and so has no timeout after its head. Each line is
+ * passed to `on_line` as it arrives, and then freed; returning false stops reading. If the stream does not begin, it
+ * returns false and sets *code to the exit status. */
 typedef bool client_on_line(void *context, const json_t *line);
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error);

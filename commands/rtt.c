@@ -41,7 +41,7 @@ static bool on_reply(void *context, const json_t *line) {
     if (answer->line == NULL && strcmp(json_text_of(line, "address"), json_text_of(answer->origin, "address")) == 0) {
         answer->line = json_deep_copy(line);
     }
-    return answer->line == NULL;
+    return true;
 }
 
 static json_t *describe_query(const json_t *origin, json_t **members, size_t count) {
@@ -81,7 +81,8 @@ static bool query_batch(const struct client_options *options, const json_t *orig
                         int *code, struct error *error) {
     struct answer answer = {.origin = origin};
     json_t *body = describe_query(origin, members, count);
-    if (!client_request_lines(options, "POST", "/v1/query", body, on_reply, &answer, code, error)) {
+    if (!client_query(options, body, on_reply, &answer, code, error)) {
+        json_decref(answer.line);
         return false;
     }
     const char *name = json_text_of(origin, "name"), *reply = json_text_of(answer.line, "reply");
