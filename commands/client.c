@@ -439,14 +439,17 @@ static json_t *read_json_until(int file, int last) {
     return object;
 }
 
-/* Returns the status; 0: there is no answer. */
-static unsigned read_head(int file) {
+/* Returns the status; 0: there is no answer. Sets *body_size if the head states it. */
+static unsigned read_head(int file, size_t *body_size) {
     unsigned status = 0;
     char *line;
     while ((line = read_until(file, '\n')) != NULL) {
         bool is_last = strcmp(line, "\r\n") == 0 || (status == 0 && sscanf(line, "HTTP/1.1 %u", &status) != 1);
         if (strncmp(line, "Warning:", strlen("Warning:")) == 0) {
             warn_of_revocation(status);
+        }
+        if (strncmp(line, "Content-Length:", strlen("Content-Length:")) == 0) {
+            *body_size = strtoul(line + strlen("Content-Length:"), NULL, 10);
         }
         free(line);
         if (is_last) {
@@ -458,9 +461,9 @@ static unsigned read_head(int file) {
 }
 
 /* Returns the status, as read_head does. Any status but 200 sets the error. */
-static unsigned begin_stream(int file, const char *method, const char *target, const json_t *body,
+static unsigned begin_stream(int file, const char *method, const char *target, const json_t *body, size_t *body_size,
                              struct error *error) {
-    unsigned status = send_request(file, method, target, body) ? read_head(file) : 0;
+    unsigned status = send_request(file, method, target, body) ? read_head(file, body_size) : 0;
     if (status == 0) {
         set_no_response_error(errno, error);
     } else if (status != 200) {
@@ -471,10 +474,10 @@ static unsigned begin_stream(int file, const char *method, const char *target, c
     return status;
 }
 
-int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
-                       int *code, struct error *error) {
+static int open_stream(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       size_t *body_size, int *code, struct error *error) {
     int file = connect_to_agent(options, code, error);
-    unsigned status = file >= 0 ? begin_stream(file, method, target, body, error) : 0;
+    unsigned status = file >= 0 ? begin_stream(file, method, target, body, body_size, error) : 0;
     json_decref(body);
     if (file < 0 || status == 200) {
         return file;
@@ -486,6 +489,12 @@ int client_stream_open(const struct client_options *options, const char *method,
     note_if_forbidden(options, status);
     explain_older_agent(options, target, status, error);
     return -1;
+}
+
+int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
+                       int *code, struct error *error) {
+    size_t ignored;
+    return open_stream(options, method, target, body, &ignored, code, error);
 }
 
 json_t *client_stream_read(int file) {
@@ -535,6 +544,39 @@ bool client_request_lines(const struct client_options *options, const char *meth
     }
     line_reader_free(&reader);
     return true;
+}
+
+/* An agent of version 0.7 does not state the size, so a cut between two of its lines goes unnoticed. */
+static bool read_all_lines(struct line_reader *reader, size_t body_size, client_on_line *on_line, void *context,
+                           struct error *error) {
+    size_t size = 0;
+    for (const char *text; (text = line_reader_next(reader)) != NULL;) {
+        size += strlen(text) + 1;
+        json_t *line = parse_line(text, error);
+        const bool goes_on = line != NULL && on_line(context, line);
+        json_decref(line);
+        if (!goes_on) {
+            return false;
+        }
+    }
+    const bool has_partial_line = reader->start < reader->end;
+    if (errno != 0 || has_partial_line || size < body_size) {
+        return set_no_response_error(errno, error);
+    }
+    return true;
+}
+
+bool client_request_all_lines(const struct client_options *options, const char *method, const char *target,
+                              json_t *body, client_on_line *on_line, void *context, int *code, struct error *error) {
+    size_t body_size = 0;
+    struct line_reader reader = {.file = open_stream(options, method, target, body, &body_size, code, error)};
+    if (reader.file < 0) {
+        return false;
+    }
+    const bool is_complete = read_all_lines(&reader, body_size, on_line, context, error);
+    line_reader_free(&reader);
+    *code = EXIT_FAILURE;
+    return is_complete;
 }
 
 /* ---- Queries ---- */

@@ -63,7 +63,11 @@ typedef bool client_on_line(void *context, const json_t *line);
 bool client_request_lines(const struct client_options *options, const char *method, const char *target, json_t *body,
                           client_on_line *on_line, void *context, int *code, struct error *error);
 
-/* The same for a caller that polls. Returns a file from which the lines can be read; the caller closes it, and programs
+/* The same for a response that ends. It also returns false if the response is cut or times out. */
+bool client_request_all_lines(const struct client_options *options, const char *method, const char *target,
+                              json_t *body, client_on_line *on_line, void *context, int *code, struct error *error);
+
+/* A stream for a caller that polls. Returns a file from which the lines can be read; the caller closes it, and programs
  * do not inherit it. On error, it returns -1 and sets *code to the exit status. */
 int client_stream_open(const struct client_options *options, const char *method, const char *target, json_t *body,
                        int *code, struct error *error);

@@ -374,29 +374,22 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
     return monitor;
 }
 
-/* The monitor may have been freed, so only its address is used. */
-static bool is_connected(const struct agent *agent, const struct monitor *monitor) {
-    LIST_EACH (other, &agent->monitors, const struct monitor, link) {
-        if (other == monitor) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The client may disconnect at any time, which frees the monitor. */
 static void begin_stream(void *context) {
     struct monitor *monitor = context;
-    const struct agent *agent = monitor->agent;
-    bool follows = monitor->backlog->range.follows;
+    struct http_request *request = monitor->request;
+    const char *type = monitor->is_stream ? "text/event-stream" : "application/x-ndjson";
+    const bool follows = monitor->backlog->range.follows;
     char *text = join_lines(monitor->backlog);
     free_backlog(monitor);
-    http_begin_lines(monitor->request, monitor->is_stream ? "text/event-stream" : "application/x-ndjson", text,
-                     on_client_left, monitor);
-    if (!follows && is_connected(agent, monitor)) {
-        http_send_last_line(monitor->request, NULL);
+    if (follows) {
+        http_begin_lines(request, type, text, on_client_left, monitor);
+        free(text);
+    } else {
+        /* The history has no last line, so only Content-Length tells the client whether it is complete. */
+        on_client_left(monitor);
+        http_respond(request, 200, type, text, strlen(text));
     }
-    free(text);
 }
 
 static void start_monitor(struct monitor *monitor, const struct history_range *history_range) {

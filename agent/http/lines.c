@@ -101,12 +101,7 @@ bool http_send_line(struct http_request *request, const char *line) {
 void http_send_last_line(struct http_request *request, const char *line) {
     struct http_connection *connection = (struct http_connection *)(void *)request;
     connection->has_last_line = true;
-    if (line != NULL) {
-        write_line(connection, line, "\n");
-    } else if (connection->lines == 0) {
-        http_connection_leave_lines(connection);
-        http_connection_finish(connection, 0);
-    }
+    write_line(connection, line, "\n");
 }
 
 void http_end_lines(struct http_request *request) {

@@ -127,7 +127,7 @@ void http_queue_line(struct http_request *request, const char *line);
 /* Returns the bytes of a stream that wait for the client to read. */
 size_t http_unread_size(const struct http_request *request);
 
-/* Sends a final line regardless of the limit; NULL: none. `ended` is called when the client has read everything. */
+/* Sends a final line regardless of the limit. `ended` is called when the client has read everything. */
 void http_send_last_line(struct http_request *request, const char *line);
 
 /* Ends the stream, and releases the request. */
