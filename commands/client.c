@@ -18,7 +18,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { RESPONSE_MAX = 1 << 28, WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
+enum { RESPONSE_MAX = 1 << 28, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
 
 #define QUERY_DEFAULT_US SELKIE_S(5) /* the agent's timeout for a query without "timeout_s" */
 
@@ -203,7 +203,7 @@ static void limit_wait(int file, unsigned seconds) {
 }
 
 static unsigned response_timeout_s(const struct client_options *options) {
-    return options->wait_s != 0 ? options->wait_s : WAIT_SECONDS;
+    return options->wait_s != 0 ? options->wait_s : CLIENT_WAIT_SECONDS;
 }
 
 /* Returns a file that is connected to the agent, or -1 after an error. */

@@ -6,6 +6,8 @@
 #include "cli/command.h"
 #include "cli/json.h"
 
+enum { CLIENT_WAIT_SECONDS = 15 }; /* the default timeout for a response */
+
 /* The first member of the options of each command. */
 struct client_options {
     char socket[SOCKET_PATH_SIZE]; /* "": find the local agent */

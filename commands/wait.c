@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { POLL_MS = 200, BUSY_RETRY_US = 2000000 };
+enum { POLL_MS = 200, BUSY_RETRY_US = 2000000, RESPONSE_MIN_S = 5 };
 
 /* An item is a member or an instance in the member list, and costs the agent about 20 us. */
 enum {
@@ -249,7 +249,7 @@ static bool has_same_field(const json_t *one, const json_t *other, const char *n
 }
 
 static bool is_list_due(const struct last_list *last, const json_t *agent) {
-    if (last->agent == NULL || agent == NULL) {
+    if (last->agent == NULL) {
         return true;
     }
     uint64_t interval_us = min_u64((uint64_t)last->item_count * CHANGED_US_PER_ITEM, CHANGED_MAX_US);
@@ -305,7 +305,7 @@ static bool is_only_seed(const json_t *agent) {
             return false;
         }
     }
-    return agent != NULL;
+    return true;
 }
 
 /* Applies --joined anew each time, since the seeds resolve while the command waits. */
@@ -318,13 +318,25 @@ static bool poll_with_seeds(const struct wait_options *options, json_t *agent, s
     return poll_once(&now, agent, last, error);
 }
 
-static bool poll_until(const struct wait_options *options, uint64_t deadline_us, struct last_list *last,
+/* A frozen agent must not keep the command long beyond its timeout, and a busy agent still gets time to respond. */
+static void limit_responses(struct client_options *options, uint64_t deadline_us) {
+    const uint64_t now_us = selkie_clock_us();
+    const uint64_t remaining_s = deadline_us > now_us ? (deadline_us - now_us) / SELKIE_S(1) : 0;
+    options->wait_s = (unsigned)min_u64(max_u64(remaining_s, RESPONSE_MIN_S), CLIENT_WAIT_SECONDS);
+}
+
+static bool poll_until(struct wait_options *options, uint64_t deadline_us, struct last_list *last,
                        struct error *error) {
     for (;;) {
-        json_t *agent = client_try_agent_info(&options->common);
+        int code;
+        limit_responses(&options->common, deadline_us);
+        json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, error);
         const bool is_last_poll = selkie_clock_us() >= deadline_us;
+        if (agent == NULL) {
+            forget_list(last); /* the next agent may be another one */
+        }
         const bool is_due = is_last_poll || is_list_due(last, agent);
-        const bool holds = is_due && poll_with_seeds(options, agent, last, error);
+        const bool holds = agent != NULL && is_due && poll_with_seeds(options, agent, last, error);
         const bool is_revoked = json_flag_of(json_object_get(agent, "credential"), "revoked");
         json_decref(agent);
         if (holds) {
