@@ -1,0 +1,34 @@
+"""No command hangs or succeeds if its agent freezes during a response. The timeouts run in real time."""
+
+import concurrent.futures
+import unittest
+
+import _broken_responses
+from _broken_responses import break_points
+
+AT_ONCE = 80  # they all sleep
+
+# Both leave a margin for a busy machine. A command can wait for several responses in turn, or a minute for one.
+LIMIT_S = 130
+WAIT_LIMIT_S = 25  # `selkie wait` has a timeout of its own
+
+
+class Stalls(_broken_responses.BrokenResponses):
+    def stall(self, recording, index, size):
+        timeout = WAIT_LIMIT_S if recording.words[0] == "wait" else LIMIT_S
+        outcome = self.replay(recording, index, size, stalls=True, timeout=timeout)
+        return self.find_fault(recording, index, size, outcome)
+
+    def test_a_command_fails_in_time_wherever_its_response_stalls(self):
+        cases = [
+            (recording, index, size)
+            for recording in self.record_all()
+            for index, (_, response) in enumerate(recording.exchanges)
+            for size in break_points(response)[1:]
+        ]
+        with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
+            self.assertNoFault(list(pool.map(lambda case: self.stall(*case), cases)))
+
+
+if __name__ == "__main__":
+    unittest.main()
