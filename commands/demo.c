@@ -215,7 +215,10 @@ static bool demo_agents_init(struct demo_agents *demo, struct error *error) {
 static void demo_agents_free(struct demo_agents *demo) {
     static const char *const suffixes[] = {".sock", ".log"};
     char path[128];
-    for (size_t i = 0; i < DEMO_AGENT_COUNT && demo->directory[0] != '\0'; i++) {
+    if (demo->directory[0] == '\0') {
+        return; /* the paths would be in the root directory */
+    }
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         demo_agents_signal(demo, i, SIGKILL);
         for (size_t j = 0; j < sizeof suffixes / sizeof *suffixes; j++) {
             path_of(demo, path, sizeof path, names[i], suffixes[j]);

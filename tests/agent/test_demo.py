@@ -2,6 +2,8 @@
 
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -57,6 +59,24 @@ class Demo(unittest.TestCase):
         out, err = self.demo.communicate(timeout=DEADLINE)
         self.assertEqual((self.demo.returncode, err), (1, "selkie demo: interrupted\n"))
         self.nothing_is_left()
+
+
+class FailedDemo(unittest.TestCase):
+    def test_without_its_directory_it_deletes_nothing(self):
+        """In a root directory of its own, since containers have their key at /cluster.key."""
+        if not shutil.which("ldd") or subprocess.run(["unshare", "--root=/", "true"], capture_output=True).returncode:
+            self.skipTest("only root can change the root directory")
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        libraries = subprocess.run(["ldd", _selkie.SELKIE], capture_output=True, text=True).stdout
+        for library in re.findall(r"(/\S+) \(0x", libraries):
+            (root / library[1:]).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, root / library[1:])
+        shutil.copy(_selkie.SELKIE, root)
+        (root / "cluster.key").touch()
+        command = ["unshare", f"--root={root}", "/selkie", "demo"]
+        done = subprocess.run(command, env={**os.environ, "TMPDIR": "/missing"}, capture_output=True, text=True)
+        self.assertIn("cannot create a directory in /missing", done.stderr)
+        self.assertTrue((root / "cluster.key").exists())
 
 
 if __name__ == "__main__":
