@@ -94,6 +94,23 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.keys("remove", old)[0], 0)
         until(self.agree, *self.all)
 
+    def test_an_agent_that_has_not_joined_does_not_lock_itself_out(self):
+        self.all = [self.agents.start("--name", "late", "--key", self.old, "--join", free_address())]
+        self.assertEqual(self.keys("install", self.new_key("new.key"))[0], 0)
+        old, new = self.fingerprints()["late"]
+        for arguments in (("use", new), ("use", "--ignore-failed", "--ignore-left", new), ("remove", new)):
+            self.refused("has not joined its cluster", *arguments)
+        self.assertEqual(self.fingerprints(), {"late": [old, new]})
+        self.assertEqual(self.keys("use", "--force", new)[0], 0)
+
+    def test_the_last_member_may_ignore_that_all_others_have_failed(self):
+        _, new = self.change()
+        for agent in self.all[1:]:
+            agent.signal(signal.SIGKILL)
+        until(lambda: self.all[0].json("info")["isolated"], self.all[0])
+        self.refused("failed, and could be locked out", "use", new)
+        self.assertEqual(self.keys("use", "--ignore-failed", new)[0], 0)
+
     def test_a_refusal_names_all_members_and_ignore_failed_skips_only_the_failed(self):
         old, new = self.change()
         for name in ("d", "e"):  # with only the old key
