@@ -291,12 +291,20 @@ static void plan_replacement(struct replacement *replacement, const json_t *entr
     }
 }
 
+/* Finds every refusal before the first change. A dry run ends after this, with the totals that it has got. */
+static bool check_replacement(const struct kv_options *options, const struct replacement *replacement,
+                              const json_t *entries, struct import_totals *totals, int *code, struct error *error) {
+    return send_batches(options, entries, IMPORT_DRY_RUN, totals, code, error) &&
+           kv_prefix_check_rights(options, replacement->deleted, code, error) &&
+           check_capacity(options, replacement->freed, replacement->growth, code, error);
+}
+
 static bool apply_replacement(const struct kv_options *options, const struct replacement *replacement,
                               struct import_totals *totals, int *code, struct error *error) {
     if (options->dry_run) {
-        totals->imported = json_array_size(replacement->shrinking) + json_array_size(replacement->growing);
         return true;
     }
+    totals->imported = 0;
     const bool is_applied = kv_prefix_delete(options, replacement->deleted, code, error) &&
                             send_batches(options, replacement->shrinking, IMPORT_WRITE, totals, code, error) &&
                             send_batches(options, replacement->growing, IMPORT_WRITE, totals, code, error);
@@ -314,7 +322,7 @@ static bool replace_entries(const struct kv_options *options, const char *prefix
     }
     struct replacement replacement = {.deleted = present, .shrinking = json_array(), .growing = json_array()};
     plan_replacement(&replacement, entries);
-    const bool is_replaced = check_capacity(options, replacement.freed, replacement.growth, code, error) &&
+    const bool is_replaced = check_replacement(options, &replacement, entries, totals, code, error) &&
                              apply_replacement(options, &replacement, totals, code, error);
     if (is_replaced) {
         print_report(options, totals, replacement.deleted);

@@ -231,13 +231,13 @@ json_t *kv_prefix_list(const struct kv_options *options, const char *prefix, int
 
 /* ---- Deleting ---- */
 
-/* Returns as many of the next keys as fit into a request, and advances the iterator. */
+/* Returns as many of the next keys as fit into a request, also as empty entries, and advances the iterator. */
 static json_t *take_keys(json_t *sizes, void **iterator) {
     json_t *keys = json_array();
     size_t size = 0;
     while (*iterator != NULL && json_array_size(keys) < KV_BATCH_ENTRIES_MAX) {
         const char *key = json_object_iter_key(*iterator);
-        size += 2 * strlen(key) + sizeof "\"\","; /* a character may need an escape */
+        size += 2 * strlen(key) + sizeof "{\"key\":\"\",\"value\":\"\"},"; /* a character may need an escape */
         if (size > KV_BATCH_SIZE_MAX) {
             break;
         }
@@ -245,6 +245,30 @@ static json_t *take_keys(json_t *sizes, void **iterator) {
         *iterator = json_object_iter_next(sizes, *iterator);
     }
     return keys;
+}
+
+/* The route for deletes has no dry run, but an import needs the same right for each key. */
+bool kv_prefix_check_rights(const struct kv_options *options, json_t *sizes, int *code, struct error *error) {
+    void *iterator = json_object_iter(sizes);
+    while (iterator != NULL) {
+        json_t *body = json_object(), *entries = json_array(), *keys = take_keys(sizes, &iterator);
+        for (size_t i = 0; i < json_array_size(keys); i++) {
+            json_t *entry = json_object();
+            json_put(entry, "key", json_incref(json_array_get(keys, i)));
+            json_put(entry, "value", json_string(""));
+            json_append(entries, entry);
+        }
+        json_decref(keys);
+        json_put(body, "entries", entries);
+        json_put(body, "stale", json_true()); /* the rights do not depend on the store */
+        json_put(body, "dry_run", json_true());
+        json_t *answer = kv_post(options, "/v1/kv/import", body, code, error);
+        if (answer == NULL) {
+            return false;
+        }
+        json_decref(answer);
+    }
+    return true;
 }
 
 bool kv_prefix_delete(const struct kv_options *options, json_t *sizes, int *code, struct error *error) {

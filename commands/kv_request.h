@@ -66,7 +66,8 @@ bool kv_prefix_check_deletable(const struct kv_options *options, const char *pre
  * are not reserved, or NULL. Warns of the other entries, since they stay. */
 json_t *kv_prefix_list(const struct kv_options *options, const char *prefix, int *code, struct error *error);
 
-/* These take such an object. A dry run deletes nothing, and its report names the keys. */
+/* These take such an object. A dry run checks the same, deletes nothing, and its report names the keys. */
+bool kv_prefix_check_rights(const struct kv_options *options, json_t *sizes, int *code, struct error *error);
 bool kv_prefix_delete(const struct kv_options *options, json_t *sizes, int *code, struct error *error);
 void kv_prefix_print_deleted(const struct kv_options *options, json_t *sizes);
 void kv_prefix_put_deleted(json_t *result, const struct kv_options *options, json_t *sizes);

@@ -64,6 +64,9 @@ int kv_action_delete(const struct kv_options *options, const char *const *words,
 }
 
 static bool delete_listed(const struct kv_options *options, json_t *sizes, int *code, struct error *error) {
+    if (!kv_prefix_check_rights(options, sizes, code, error)) {
+        return false;
+    }
     if (!kv_prefix_delete(options, sizes, code, error)) {
         error_prefix(error, "the delete is incomplete, and can be repeated: ");
         return false;

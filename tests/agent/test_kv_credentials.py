@@ -67,6 +67,22 @@ class StoreWithCredentials(CertifiedCase):
         self.refuse(kv(blind, "get", "flags/a"), "lacks the right store-read")
         self.assertEqual(request(blind, "GET", "kv")[0], 403)
 
+    def test_a_refused_change_of_a_prefix_changes_nothing_and_its_dry_run_fails_too(self):
+        ops, web = self.start_pair("store:app/a/*")
+        allowed = [{"key": f"app/a/{number}", "value": ""} for number in range(300)]  # more than one request
+        self.succeed(kv(ops, "import", "--wait", "-", input=json.dumps([*allowed, {"key": "app/b/old", "value": ""}])))
+        until(lambda: len(entries(web)) == 301, web)
+        for words, key, missing in (
+            (("import", "--replace", "app/a", "-"), "app/another", "app/another"),
+            (("import", "--replace", "app/", "-"), "app/a/new", "app/b/old"),
+            (("delete", "--prefix", "app/"), "", "app/b/old"),
+        ):
+            for flags in (("--dry-run",), ()):
+                file = json.dumps([{"key": key, "value": ""}])
+                self.refuse(kv(web, *words, *flags, input=file), f"lacks the right store:{missing}")
+                self.assertEqual(len(entries(web)), 301)
+        self.assertEqual(self.succeed(kv(web, "delete", "--prefix", "app/a/")), "deleted 300 entries\n")
+
     def test_listings_watches_handlers_and_the_log_name_the_author(self):
         received = self.folder / "received"
         ops, web = self.start_pair("store:*", "--on", f"kv=/bin/sh -c 'cat >>{received}'")
