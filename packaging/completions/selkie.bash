@@ -4,19 +4,25 @@
 
 # Splits a command line into `words`, without their quotes. Sets `quote` to the quote that is open at the end, and
 # `redirects` if the line has < or >. COMP_WORDS would keep the quotes, and split "--name=web" and "web:80".
+# Sets `kept` to the part of the last word that readline does not replace: up to an open quote, up to the last `=` or
+# `:`, or up to just before the last `@`. $2 cannot tell that, because after `sudo` it is the whole word.
 _selkie_split() {
-    local line=$1 word='' in_word='' character i
-    words=() quote='' redirects=''
+    local line=$1 word='' in_word='' before_quote character i
+    words=() quote='' redirects='' kept=''
     for ((i = 0; i < ${#line}; i++)); do
         character=${line:i:1}
         case $quote$character in
         [[:space:]])
             [[ $in_word ]] && words+=("$word")
-            word='' in_word=''
+            word='' in_word='' kept=''
             continue
             ;;
         \< | \>) redirects=yes ;;
-        \' | \") quote=$character ;;
+        \' | \") quote=$character before_quote=$word ;;
+        [=:@])
+            [[ $COMP_WORDBREAKS == *"$character"* ]] && kept=$word${character#@}
+            word+=$character
+            ;;
         \'\' | \"\") quote='' ;;
         \\) word+=${line:(++i):1} ;;
         \"\\)
@@ -27,6 +33,7 @@ _selkie_split() {
         esac
         in_word=yes
     done
+    [[ $quote ]] && kept=$before_quote
     words+=("$word")
 }
 
@@ -39,9 +46,6 @@ _selkie() {
         return
     fi
 
-    # Readline replaces only $2: what follows the last `=`, `:` or open quote.
-    _selkie_split "${line%"$2"}"
-    kept=${words[${#words[@]} - 1]}
     while IFS=$'\t' read -r choice _; do
         [[ $choice ]] || continue
         [[ $choice == */ ]] && compopt -o nospace
@@ -52,6 +56,7 @@ _selkie() {
         \") [[ $choice == *[\"\\\$\`!]* ]] && continue ;;
         *) [[ $choice ]] && printf -v choice %q "$choice" ;;
         esac
+        [[ $choice == \$\'* ]] && continue # the common start of two such choices would leave a quote open
         COMPREPLY+=("$choice")
     done <<<"$choices"
 }

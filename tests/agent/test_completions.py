@@ -33,6 +33,7 @@ AWKWARD = [
 ]
 KEYS = ["flags/checkout", "flags/search/on", "motd", "-dash", *(f"{i:02}{key}" for i, key in enumerate(AWKWARD))]
 KEYS += [f"only{i:02}/{key}" for i, key in enumerate(AWKWARD)] + ["$(touch ran)"]
+KEYS += ["unassigned/\u0378$(touch ran)"]  # for such a character, bash quotes with $'...'
 
 
 def setUpModule():
@@ -216,6 +217,20 @@ class InBash(unittest.TestCase):
         self.check("why we\t", "why", "we")
         self.assertLess(time.monotonic() - began, 10)  # a command waits for 15 s
         self.assertNotRegex(self.shell.output, "(?i)alarm|respond")
+
+
+class AfterSudo(InBash):
+    """bash-completion completes the command after `sudo` with the whole last word as $2, quotes included."""
+
+    def start(self, socket):
+        super().start(socket)
+        self.shell.enter('after_sudo() { _selkie selkie "${COMP_WORDS[COMP_CWORD]}"; }; record')
+        self.shell.enter("complete -F after_sudo selkie; record")
+
+    def test_a_name_that_cannot_be_printed_stays_text(self):
+        self.start(agent.socket)
+        self.check('kv get "unassigned/\t"', "kv", "get", "unassigned/")
+        self.assertFalse((self.folder / "ran").exists())
 
 
 class InZsh(InBash):
