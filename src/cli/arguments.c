@@ -69,6 +69,10 @@ static const char *take_value(const struct setting_groups *groups, const char *e
     return *at + 1 < argc && !is_flag(groups, argv[*at + 1]) ? argv[++*at] : NULL;
 }
 
+static bool refuse_empty_value(const struct setting *setting, struct error *error) {
+    return error_set(error, "--%s needs a value: %s, not an empty string", setting->name, setting->argument);
+}
+
 /* ---- The command line ---- */
 
 static bool take_flag(struct arguments *arguments, const struct setting_groups *groups, int argc, char **argv, int *at,
@@ -94,7 +98,7 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
         return error_set(error, "--%s needs a value: %s", flag.found.setting->name, expected);
     }
     if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset shell variable */
-        return error_set(error, "--%s needs a value: %s, not an empty string", flag.found.setting->name, expected);
+        return refuse_empty_value(flag.found.setting, error);
     }
     arguments->flags =
         memory_for_one_more(arguments->flags, arguments->flag_count, &arguments->flag_room, sizeof *arguments->flags);
@@ -116,6 +120,16 @@ static bool looks_like_flag(const char *argument) {
     return argument[0] == '-' && argument[1] != '\0';
 }
 
+/* "--one=" takes the next word as its value. If an unset shell variable left it empty, that word is the program, and
+ * the program's first argument would run. */
+static bool check_has_own_value(const struct argument_flag *flag, const char *argument, struct error *error) {
+    const char *equals = strchr(argument, '=');
+    if (equals == NULL || equals[1] != '\0') {
+        return true;
+    }
+    return refuse_empty_value(flag->found.setting, error);
+}
+
 static bool parse(struct arguments *arguments, const struct setting_groups *groups, int argc, char **argv,
                   bool word_ends_flags, struct error *error) {
     const char *value_before = NULL;
@@ -132,10 +146,16 @@ static bool parse(struct arguments *arguments, const struct setting_groups *grou
             if (word_ends_flags) {
                 has_more_flags = false;
             }
-        } else if (!take_flag(arguments, groups, argc, argv, &at, error)) {
-            return false;
         } else {
-            value_before = arguments->flags[arguments->flag_count - 1].value;
+            const char *argument = argv[at];
+            if (!take_flag(arguments, groups, argc, argv, &at, error)) {
+                return false;
+            }
+            const struct argument_flag *flag = &arguments->flags[arguments->flag_count - 1];
+            if (word_ends_flags && !check_has_own_value(flag, argument, error)) {
+                return false;
+            }
+            value_before = flag->value;
         }
     }
     return true;

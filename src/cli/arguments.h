@@ -32,7 +32,8 @@ struct arguments {
 bool arguments_parse(struct arguments *arguments, const struct setting_groups *groups, int argc, char **argv,
                      struct error *error);
 
-/* Like arguments_parse, but the first word names a program, and everything after it is that program's arguments. */
+/* Like arguments_parse, but the first word names a program, and everything after it is that program's arguments.
+ * So `--flag= value` is refused. */
 bool arguments_parse_before_program(struct arguments *arguments, const struct setting_groups *groups, int argc,
                                     char **argv, struct error *error);
 

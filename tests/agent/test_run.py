@@ -122,6 +122,8 @@ class Run(unittest.TestCase):
             (("--one", "backup", "--tag", "a", "--service", "b", "echo"), "cannot be used together"),
             (("--one", "backup", "--json", "echo"), "unknown flag"),
             (("--one", "", "echo"), "not an empty string"),
+            (("--one=", "echo", "true"), "--one needs a value: JOB, not an empty string"),
+            (("--one", "backup", "--tag=", "echo", "true"), "not an empty string"),
             (("--one", "backup", "--quorum", "0", "echo"), "--quorum 0: "),
         ):
             code, out, err = owner.run("run", *words)
