@@ -4,15 +4,31 @@
 #include "commands/commands.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct report_options {
     struct client_options common;
     char check[CHECK_ID_MAX + 1], output[CHECK_OUTPUT_MAX + 1];
 };
 
+/* The status matters more than its explanation, so a long text is truncated, as the agent would do. */
+static bool read_output(void *values, const struct setting *setting, const char *text, struct error *error) {
+    struct report_options *options = values;
+    (void)setting;
+    (void)error;
+    size_t length = strnlen(text, CHECK_OUTPUT_MAX);
+    while (length > 0 && (text[length] & 0xc0) == 0x80) { /* the middle of a UTF-8 character */
+        length--;
+    }
+    memcpy(options->output, text, length);
+    options->output[length] = '\0';
+    return true;
+}
+
 static const struct setting report_settings[] = {
     {"check", "ID", "only the TTL check with this ID", SETTING_FIELD(struct report_options, check, SETTING_TEXT, 0, 0)},
-    {"output", "TEXT", "explains the status", SETTING_FIELD(struct report_options, output, SETTING_TEXT, 0, 0)},
+    {"output", ARGUMENT_ANY_TEXT, "explains the status; truncated after 4 KiB",
+     SETTING_READ(SETTING_TEXT_FUNCTION, read_output, 0)},
     SETTING_END};
 
 static int report(void *values, const struct arguments *arguments, struct error *error) {

@@ -97,7 +97,8 @@ static bool take_flag(struct arguments *arguments, const struct setting_groups *
         }
         return error_set(error, "--%s needs a value: %s", flag.found.setting->name, expected);
     }
-    if (flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0') { /* often an unset shell variable */
+    const bool is_blank = flag.value != NULL && flag.value[plain_blanks(flag.value)] == '\0';
+    if (is_blank && strcmp(expected, ARGUMENT_ANY_TEXT) != 0) { /* often an unset shell variable */
         return refuse_empty_value(flag.found.setting, error);
     }
     arguments->flags =

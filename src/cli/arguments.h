@@ -7,6 +7,9 @@
 
 #include "cli/setting_groups.h"
 
+/* The placeholder of a flag whose value may be missing or empty, such as the output of another program. */
+#define ARGUMENT_ANY_TEXT "[TEXT]"
+
 struct argument_flag {
     struct found_setting found;
     const char *value; /* NULL if the flag takes no value */

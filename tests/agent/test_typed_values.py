@@ -73,6 +73,22 @@ class Variables(unittest.TestCase):
             self.assertIn("SELKIE_KEY is empty: a file with a key is expected. Unset it to run without a key", err)
 
 
+class Flags(unittest.TestCase):
+    def setUp(self):
+        self.agent = self.enterContext(_agents.Agents()).start()
+
+    def test_a_status_is_reported_with_any_output(self):
+        self.assertEqual(self.agent.run("register", "worker:9000", "--check-ttl", "1h")[0], 0)
+        for status, flags in (
+            ("passing", ("--output", "")),
+            ("failing", ("--output", "x" + 50000 * "ö")),
+            ("passing", ("--output=",)),
+            ("failing", ("--output", " \n")),
+        ):
+            self.assertEqual(self.agent.run("report", "worker", status, *flags), (0, "", ""))
+            until(lambda: self.agent.json("services")["services"][0]["state"] == status, self.agent)
+
+
 class Mistakes(unittest.TestCase):
     def test_a_message_names_the_value_and_the_rule(self):
         for flags, complaint in (
