@@ -11,9 +11,25 @@
 
 /* ---- Numbers ---- */
 
-/* Multiplies a number such as "1.5" by `scale`. Returns false if the result is not an integer or exceeds `max`. */
+/* Multiplies the digits after a decimal point by `scale`, from the last digit on, and rounds down. Returns false if
+ * that loses something. */
+static bool scale_fraction(const char *digits, uint64_t scale, uint64_t *value) {
+    bool is_exact = true;
+    *value = 0;
+    for (size_t i = strlen(digits); i-- > 0;) {
+        const uint64_t tenths = (uint64_t)(digits[i] - '0') * scale + *value;
+        if (tenths % 10 != 0) {
+            is_exact = false;
+        }
+        *value = tenths / 10;
+    }
+    return is_exact;
+}
+
+/* Multiplies a number such as "1.5" by `scale`. Returns false if the result exceeds `max`, or is not an integer. Most
+ * fractions of a binary unit, such as 1.1GiB, are no integers, so those are rounded down. */
 static bool scale_number(const char *at, uint64_t scale, uint64_t max, uint64_t *value) {
-    uint64_t whole = 0;
+    uint64_t whole = 0, fraction;
     for (; *at != '\0' && *at != '.'; at++) {
         uint64_t digit = (uint64_t)(*at - '0'), highest = max / scale;
         if (whole > highest / 10 || whole * 10 > highest - digit) {
@@ -21,16 +37,10 @@ static bool scale_number(const char *at, uint64_t scale, uint64_t max, uint64_t 
         }
         whole = whole * 10 + digit;
     }
-    *value = whole * scale;
-    for (at += *at == '.'; *at != '\0'; at++) {
-        uint64_t digit = (uint64_t)(*at - '0');
-        if (scale % 10 != 0 && digit != 0) {
-            return false;
-        }
-        scale /= 10;
-        *value += digit * scale;
-    }
-    return *value <= max;
+    const bool is_exact = scale_fraction(*at == '.' ? at + 1 : at, scale, &fraction);
+    const bool is_binary_unit = scale > 1 && scale % 10 != 0;
+    *value = whole * scale + fraction;
+    return (is_exact || is_binary_unit) && *value <= max;
 }
 
 static bool refuse_ambiguous(const char *text, const struct number *number, struct error *error) {

@@ -103,6 +103,10 @@ static void bytes_may_be_thousands(void **state) {
     assert_true(parse_bytes("1.5MB", 2000000, &bytes, &error) && bytes == 1500000);
     assert_false(parse_bytes("1MB", 65536, &bytes, &error));
     assert_true(parse_bytes("2 KiB", 65536, &bytes, &error) && bytes == 2048);
+    assert_true(parse_bytes("1.5GiB", UINT32_MAX, &bytes, &error) && bytes == 1610612736);
+    assert_true(parse_bytes("1.1KiB", 65536, &bytes, &error) && bytes == 1126);
+    assert_false(parse_bytes("64.5KiB", 65536, &bytes, &error));
+    assert_false(parse_bytes("1.5B", 65536, &bytes, &error));
     assert_false(parse_bytes("1kb", 65536, &bytes, &error)); /* or are these bits? */
 }
 
