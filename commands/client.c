@@ -99,7 +99,7 @@ int client_main(const struct command *command, int argc, char **argv) {
             help_print_command(stdout, command, &settings);
             code = EXIT_SUCCESS;
         } else if (check_words(command, &arguments, &error)) {
-            arguments_warn_of_overrides(&arguments, command->name);
+            arguments_print_warnings(&arguments, command->name);
             code = command->run(command->options, &arguments, &error);
         }
     } else if (arguments.has_unknown_flag && command->explain_unknown_flag != NULL) {

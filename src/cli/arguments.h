@@ -45,7 +45,8 @@ void arguments_free(struct arguments *arguments);
 /* Reads the values of all flags, in command-line order. */
 bool arguments_read_flags(const struct arguments *arguments, void *values, struct error *error);
 
-/* Prints a warning for each single-valued flag that is repeated with a different value. */
-void arguments_warn_of_overrides(const struct arguments *arguments, const char *command);
+/* Prints a warning for each single-valued flag that is repeated with a different value, and for each duration that
+ * looks like months. */
+void arguments_print_warnings(const struct arguments *arguments, const char *command);
 
 #endif

@@ -88,6 +88,14 @@ class Flags(unittest.TestCase):
             self.assertEqual(self.agent.run("report", "worker", status, *flags), (0, "", ""))
             until(lambda: self.agent.json("services")["services"][0]["state"] == status, self.agent)
 
+    def test_a_duration_that_looks_like_months_means_minutes_with_a_warning(self):
+        for ttl in ("6m", "6MIN", "5H60M"):
+            self.assertEqual(self.agent.run("kv", "set", "key", "6M", "--ttl", ttl), (0, "", ""))
+        code, _, err = self.agent.run("kv", "set", "key", "value", "--ttl", "6M")
+        self.assertEqual(code, 0)
+        self.assertIn("warning: --ttl 6M means minutes", err)
+        self.assertLessEqual(self.agent.json("kv", "list", "--stale")["entries"][0]["ttl_s"], 360)
+
 
 class Mistakes(unittest.TestCase):
     def test_a_message_names_the_value_and_the_rule(self):
