@@ -1,6 +1,7 @@
 #include "commands/authority/authority.h"
 
 #include "agent/settings/key_file.h"
+#include "cli/memory.h"
 #include "cli/output_file.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
@@ -29,8 +30,20 @@ static bool contains_key(const char *text) {
     return *text != '\0';
 }
 
+/* The name of a Docker volume looks like a key, too. */
+static const char *skip_existing_directory(const char *path) {
+    const char *slash = strrchr(path, '/');
+    if (slash == NULL) {
+        return path;
+    }
+    char *directory = memory_copy_part(path, (size_t)(slash - path));
+    const bool exists = access(directory, F_OK) == 0;
+    free(directory);
+    return exists ? slash + 1 : path;
+}
+
 bool secret_file_check_path(const char *path, struct error *error) {
-    return !contains_key(path) || access(path, F_OK) == 0 ||
+    return !contains_key(skip_existing_directory(path)) || access(path, F_OK) == 0 ||
            error_set(error, "there is no such file. The path of a file is expected, not its contents");
 }
 

@@ -27,6 +27,13 @@ class Install(CertifiedCase):
         self.assertEqual((self.path.read_text(), self.path.stat().st_mode & 0o777), (text, 0o600))
         self.assertEqual(self.start("db-1").json("info")["credential"]["name"], "db-1")
 
+    def test_the_directory_may_be_named_like_a_key_as_dockers_volumes_are(self):
+        text, volume = self.authority.text("db-1"), self.folder / (8 * "0123abcd") / "_data"
+        volume.mkdir(parents=True)
+        self.succeed(self.install_offline(text, volume / "credential"))
+        self.assertEqual((volume / "credential").read_text(), text)
+        self.refuse(self.install_offline(text, volume / (8 * "0123abcd")), "not its contents")
+
     def test_a_credential_works_as_editors_save_it(self):
         text, source = self.authority.text("db-1"), self.folder / "source"
         for encoding in ("utf-8-sig", "utf-16"):
