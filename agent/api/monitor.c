@@ -1,6 +1,8 @@
 /* Streams events and log lines to clients, live and from the history. */
 #include "agent/api/api.h"
+#include "agent/api/audit.h"
 #include "agent/api/requests.h"
+#include "agent/http/access.h"
 #include "agent/http/slices.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"
@@ -48,6 +50,7 @@ struct monitor {
     struct http_request *request;
     char events[FILTERS_SIZE]; /* its event filters, as a text list: `event:deploy=-` */
     int log_level;             /* the log level that it wants; -1: no log lines */
+    bool may_read_store;       /* otherwise it gets no log lines that name keys */
     bool is_stream;            /* server-sent events; otherwise one JSON object per line */
     bool is_brief;             /* its service events omit `member.services` */
     struct backlog *backlog;   /* NULL: the stream has begun */
@@ -112,7 +115,10 @@ static bool wants_event(const struct monitor *monitor, const struct agent_event 
     return *text != '\0';
 }
 
-static bool wants_line(const struct monitor *monitor, enum selkie_log_level level) {
+static bool wants_line(const struct monitor *monitor, enum selkie_log_level level, const char *message) {
+    if (!monitor->may_read_store && kv_is_log_line_of_change(message)) {
+        return false;
+    }
     return (int)level <= monitor->log_level;
 }
 
@@ -226,7 +232,7 @@ void api_publish_log_line(void *context, enum selkie_log_level level, const char
     uint64_t number = history_add_line(&agent->history, time, level, message);
     char *line = NULL;
     LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
-        if (monitor->is_over || !wants_line(monitor, level)) {
+        if (monitor->is_over || !wants_line(monitor, level, message)) {
             continue;
         }
         if (line == NULL) {
@@ -260,7 +266,7 @@ static void start_heartbeat(struct agent *agent) {
 /* ---- History ---- */
 
 static bool wants(const struct monitor *monitor, const struct past *past) {
-    return past->is_line ? wants_line(monitor, past->level) : wants_event(monitor, &past->event);
+    return past->is_line ? wants_line(monitor, past->level, past->message) : wants_event(monitor, &past->event);
 }
 
 static char *format_past(const struct monitor *monitor, const struct past *past) {
@@ -365,11 +371,20 @@ static bool want_all(struct monitor *monitor, struct error *error) {
     return add_handler(monitor, "*,member-impairment,service,leader:*=-", error);
 }
 
+static bool may_read_store(const struct agent *agent, const struct http_request *request) {
+    const struct client_socket *socket = client_socket_of(request);
+    if (socket != NULL) {
+        return selkie_rights_allow(socket->setting->rights, "store-read");
+    }
+    return !http_request_server(request)->is_tcp || access_may_read_store(&agent->http_tokens, request);
+}
+
 static struct monitor *new_monitor(struct agent *agent, struct http_request *request, bool is_stream) {
     struct monitor *monitor = memory_zeroed(1, sizeof *monitor);
     monitor->agent = agent;
     monitor->request = request;
     monitor->log_level = -1;
+    monitor->may_read_store = may_read_store(agent, request);
     monitor->is_stream = is_stream;
     return monitor;
 }

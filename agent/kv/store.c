@@ -12,6 +12,8 @@
 
 enum { LOG_PERIOD_MS = 10000, LOG_LINES_PER_PERIOD = 20, COPIES_MAX = 100 };
 
+#define LOG_PREFIX "store: "
+
 bool kv_is_on(const struct kv_store *store) {
     return own_has_store(store->context->member->node);
 }
@@ -29,7 +31,7 @@ void kv_log_change(struct kv_store *store, const struct selkie_kv_entry *entry) 
     }
     if (uv_now(store->context->loop) >= limit->period_ends_ms) {
         if (limit->count > LOG_LINES_PER_PERIOD) {
-            log_write(log, SELKIE_LOG_INFO, "store: %" PRIu64 " further changes were not logged",
+            log_write(log, SELKIE_LOG_INFO, LOG_PREFIX "%" PRIu64 " further changes were not logged",
                       limit->count - LOG_LINES_PER_PERIOD);
         }
         limit->period_ends_ms = uv_now(store->context->loop) + LOG_PERIOD_MS;
@@ -39,14 +41,18 @@ void kv_log_change(struct kv_store *store, const struct selkie_kv_entry *entry) 
     if (limit->count <= LOG_LINES_PER_PERIOD) {
         const char *action = entry->value != NULL ? "set" : "deleted";
         if (entry->endorser != NULL) {
-            log_write(log, SELKIE_LOG_INFO, "store: %s, endorsed by %s %s %s", entry->author, entry->endorser, action,
-                      entry->key);
+            log_write(log, SELKIE_LOG_INFO, LOG_PREFIX "%s, endorsed by %s %s %s", entry->author, entry->endorser,
+                      action, entry->key);
         } else {
-            log_write(log, SELKIE_LOG_INFO, "store: %s %s %s", entry->author, action, entry->key);
+            log_write(log, SELKIE_LOG_INFO, LOG_PREFIX "%s %s %s", entry->author, action, entry->key);
         }
     } else if (limit->count == LOG_LINES_PER_PERIOD + 1) {
-        log_write(log, SELKIE_LOG_INFO, "store: too many changes to log: `selkie kv list` names their authors");
+        log_write(log, SELKIE_LOG_INFO, LOG_PREFIX "too many changes to log: `selkie kv list` names their authors");
     }
+}
+
+bool kv_is_log_line_of_change(const char *message) {
+    return strncmp(message, LOG_PREFIX, strlen(LOG_PREFIX)) == 0;
 }
 
 struct selkie_kv_status kv_status_of(const struct kv_store *store) {

@@ -7,9 +7,11 @@ import select
 import shutil
 import subprocess
 import unittest
+import urllib.request
 
+import _loopback
 import _manual
-from _agents import _selkie, request, until
+from _agents import DEADLINE, _selkie, request, until
 from _certified import CertifiedCase, until_joined
 
 
@@ -82,6 +84,21 @@ class StoreWithCredentials(CertifiedCase):
                 self.refuse(kv(web, *words, *flags, input=file), f"lacks the right store:{missing}")
                 self.assertEqual(len(entries(web)), 301)
         self.assertEqual(self.succeed(kv(web, "delete", "--prefix", "app/a/")), "deleted 300 entries\n")
+
+    def test_only_readers_of_the_store_get_the_log_lines_with_its_keys(self):
+        blind, reader, address = self.folder / "blind", self.folder / "reader", _loopback.free_address()
+        sockets = "--client-socket", f"{blind} allow=service:web", "--client-socket", f"{reader} allow=store-read"
+        ops, web = self.start_pair("store:*", *sockets, "--http", address)
+        until(lambda: ops.json("info")["kv"]["synced"], ops)
+        live = self.enterContext(urllib.request.urlopen(f"http://{address}/v1/events?last=100", timeout=DEADLINE))
+        self.succeed(kv(web, "set", "--wait", "customers/acme", "1"))
+        until(lambda: "customers/acme" in ops.text(), ops)
+        for socket, sees_key in ((ops.socket, True), (reader, True), (blind, False)):
+            log = self.succeed(_selkie.run("monitor", "--socket", socket, "--last", "100", "log"))
+            self.assertEqual("customers/acme" in log, sees_key, socket)
+        self.succeed(ops.run("event", "the-end"))
+        while b"the-end" not in (line := live.readline()):
+            self.assertRegex(line, b"^(?!.*customers/acme).*\n")
 
     def test_listings_watches_handlers_and_the_log_name_the_author(self):
         received = self.folder / "received"
