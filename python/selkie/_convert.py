@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any, Optional, Union
 
-from selkie._native import ffi
+from selkie._native import ffi, lib
 
 Content = Union[str, bytes, bytearray, memoryview]
 Path = Union[str, "os.PathLike[str]", None]
@@ -21,6 +21,12 @@ def text_of(pointer: Any) -> str:
 
 def optional_text_of(pointer: Any) -> Optional[str]:
     return text_of(pointer) if pointer else None
+
+
+def address_text_of(inet: Any) -> str:
+    text = ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)
+    lib.selkie_inet_format(inet, text)  # the pointer that it returns would not keep the buffer alive
+    return text_of(text)
 
 
 def bytes_of(pointer: Any, size: int) -> bytes:

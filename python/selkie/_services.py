@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from typing import Any, Optional, Union
 
-from selkie._convert import c_number, c_text, text_of
+from selkie._convert import address_text_of, c_number, c_text, text_of
 from selkie._enums import ErrorCode, ServiceState
 from selkie._errors import Error
 from selkie._native import ffi, lib
@@ -32,7 +32,7 @@ class Instance:
     @classmethod
     def _from_native(cls, instance: Any) -> Instance:
         address = ffi.addressof(instance.address)
-        text = text_of(lib.selkie_inet_format(address, ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)))
+        text = address_text_of(address)
         tags = text_of(instance.tags)
         return cls(
             service=text_of(instance.service),

@@ -6,7 +6,16 @@ import dataclasses
 import math
 from typing import Any, Optional, Union
 
-from selkie._convert import FOREVER_US, bytes_of, c_number, c_text, optional_text_of, text_of, wrong_type
+from selkie._convert import (
+    FOREVER_US,
+    address_text_of,
+    bytes_of,
+    c_number,
+    c_text,
+    optional_text_of,
+    text_of,
+    wrong_type,
+)
 from selkie._enums import Candidacy, Status
 from selkie._native import ffi, lib
 from selkie._services import Instance, instances_of
@@ -33,7 +42,7 @@ class Address(bytes):
         return address
 
     def __str__(self) -> str:
-        return text_of(lib.selkie_inet_format(c_address(self), ffi.new("char[]", lib.SELKIE_INET_TEXT_SIZE)))
+        return address_text_of(c_address(self))
 
     def __repr__(self) -> str:
         return f"<selkie.Address {self}>"

@@ -24,6 +24,9 @@ os.environ.update(CFLAGS="-O0 -g0", CMAKE_BUILD_TYPE="None")
 PREBUILT = {"SELKIE_PREBUILT": os.environ["SELKIE_BUILD_DIR"], **os.environ}
 FROM_SOURCE = {**os.environ, "SELKIE_PREBUILT": ""}
 
+# No sanitizer sees the binding. With these variables, glibc overwrites all memory that is freed, so a later read fails.
+CHECKED_MALLOC = {"MALLOC_PERTURB_": "165", "GLIBC_TUNABLES": "glibc.malloc.tcache_count=0"}
+
 
 def find_python(modules=""):
     """Returns an interpreter that can build the package and has these modules too, or skips the test."""
@@ -93,7 +96,8 @@ def start_programs(python, pattern):
     assert programs, pattern
     pool = concurrent.futures.ThreadPoolExecutor(len(programs))  # they mostly wait
     unittest.addModuleCleanup(pool.shutdown)
-    return {program: pool.submit(run, python, "-X", "dev", program) for program in sorted(programs)}
+    env = {**os.environ, **CHECKED_MALLOC}
+    return {program: pool.submit(run, python, "-X", "dev", program, env=env) for program in sorted(programs)}
 
 
 def assert_programs_pass(case, runs):

@@ -18,6 +18,7 @@ import test_cache
 def setUpModule():
     global python, runs
     python = _install.install(_install.find_python(), _install.copy_tree(), _install.PREBUILT)
+    os.environ.update(_install.CHECKED_MALLOC)  # for the examples
     runs = _install.start_programs(python, _install.PACKAGE_TESTS)
     runs |= _install.start_programs(python, "api/*/python/*.py")
 
