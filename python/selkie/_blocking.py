@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import contextlib
 import inspect
 import threading
 from collections.abc import Callable, Coroutine, Iterable
@@ -47,7 +48,10 @@ async def lead_in_thread(function: Callable[[int, threading.Event], None], term:
         await asyncio.shield(work)
     finally:
         stop.set()
-        await work
+        while not work.done():  # a thread cannot be cancelled, and the next term must not start a second one
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.wait([work])
+        work.result()
 
 
 class LoopThread:

@@ -160,7 +160,8 @@ class Cluster(BaseCluster):
     ) -> Callable[[LeaderTask], LeaderTask]:
         """Decorates `async def task(term)`, and joins the election. The task runs while this member leads, and is
         cancelled before the lease ends. In a handover, the next leader waits up to stop_timeout for the task to end. If
-        the task ends by itself, this member steps down.
+        the task ends by itself, this member steps down. A task that still runs after stop_timeout, but at least 10 s,
+        is cancelled again, which interrupts its clean-up.
 
         :param election: the election's name, a DNS label
         :param quorum: the votes that a leader needs: a majority of the voters, and the same number on every voter. With

@@ -20,6 +20,7 @@ log = logging.getLogger("selkie")
 # healthy leader always has more than three times as much.
 LEASE_MARGIN_SECONDS = 0.5
 RECHECK_SECONDS = 0.1  # no notification tells that a short lease was renewed after all
+CLEANUP_SECONDS_MIN = 10  # from a cancellation of the task until the next, however short stop_timeout is
 
 
 @dataclasses.dataclass(frozen=True)
@@ -100,8 +101,22 @@ class Leadership:
             if work.done():
                 self._handle.call(lib.selkie_thread_step_down, self._name, term)
         finally:
-            work.cancel()
+            self._cancel_until_done(work, term)
             await asyncio.wait([work])
+
+    def _cancel_until_done(self, work: asyncio.Task[None], term: int) -> None:
+        """A cancellation can get lost, as in asyncio.wait_for before Python 3.12. That looks like a slow clean-up, so
+        the next cancellation comes late. It comes from a timer, because stopping the member cancels `task`."""
+        if not work.cancel():
+            return
+        seconds = max(self._job.options["stop_timeout_us"] / 1e6, CLEANUP_SECONDS_MIN)
+        timer = work.get_loop().call_later(seconds, self._on_overdue, work, term)
+        work.add_done_callback(lambda _: timer.cancel())
+
+    def _on_overdue(self, work: asyncio.Task[None], term: int) -> None:
+        if not work.done():
+            log.error("the leader's task of the election %r still runs after term %d", self._job.election, term)
+            self._cancel_until_done(work, term)
 
     async def _work_for(self, term: int) -> None:
         try:

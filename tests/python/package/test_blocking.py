@@ -86,6 +86,26 @@ class Blocking(Case):
         cluster.stop()
         self.assertEqual(steps, ["start", True])
 
+    @mock.patch("selkie._leadership.CLEANUP_SECONDS_MIN", 0.05)
+    def test_a_function_of_the_leader_that_is_overdue_is_logged_and_does_not_run_twice(self):
+        cluster, terms, may_end = self.start(), [], threading.Event()
+        self.addCleanup(may_end.set)
+
+        @cluster.while_leading("jobs", quorum=0, stop_timeout=0.05)
+        def work(term, stop):
+            terms.append(term)
+            may_end.wait(SECONDS)
+
+        wait_until(lambda: terms)
+        with self.assertLogs("selkie", "ERROR") as logs:
+            cluster.set_candidate("jobs", False)
+            wait_until(lambda: logs.output)
+            cluster.set_candidate("jobs", True)
+            wait_until(lambda: cluster.election("jobs").leader is not None and len(logs.output) >= 3)
+            self.assertEqual(len(terms), 1)
+            may_end.set()
+            wait_until(lambda: len(terms) > 1)
+
 
 class Requests(Case):
     def setUp(self):

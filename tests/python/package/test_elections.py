@@ -1,7 +1,9 @@
 """Named elections, and the task that runs while a member leads."""
 
 import asyncio
+import contextlib
 import time
+from unittest import mock
 
 import selkie
 from _cases import SECONDS, Case, address_of, main, next_of, until
@@ -58,6 +60,48 @@ class Elections(Case):
             await asyncio.sleep(0.01)
         lease, delay = seen[1]
         self.assertTrue(lease > 0 or delay > 0.2, seen)  # a busy machine can pause this process
+
+    @mock.patch("selkie._leadership.CLEANUP_SECONDS_MIN", 0.5)
+    async def test_a_task_that_misses_cancellations_is_cancelled_again_even_after_the_stop(self):
+        async def work(term):
+            self.history.append(term)
+            for _ in range(2):
+                with contextlib.suppress(asyncio.CancelledError):  # as asyncio.wait_for can, before Python 3.12
+                    await asyncio.sleep(SECONDS)
+            try:
+                await asyncio.sleep(SECONDS)
+            finally:
+                self.history.clear()
+
+        async def step_down(cluster):
+            cluster.set_candidate("jobs", False)
+
+        for end_term in (step_down, selkie.Cluster.stop):
+            cluster = await self.start(leave_timeout=0.1)
+            cluster.while_leading("jobs", quorum=0, stop_timeout=0.1)(work)
+            await until(lambda: self.history)
+            with self.assertLogs("selkie", "ERROR") as logs:
+                await end_term(cluster)
+                await until(lambda: not self.history)
+            self.assertEqual(["still runs" in line for line in logs.output], [True, True])
+
+    async def test_a_clean_up_may_take_the_longer_of_stop_timeout_and_the_minimum(self):
+        for stop_timeout, minimum in ((0.01, SECONDS), (SECONDS, 0.01)):
+            cluster, steps = await self.start(leave_timeout=SECONDS), []
+
+            @cluster.while_leading("jobs", quorum=0, stop_timeout=stop_timeout)
+            async def work(term):
+                try:
+                    steps.append("start")
+                    await asyncio.Event().wait()
+                finally:
+                    await asyncio.sleep(0.2)
+                    steps.append("cleaned up")
+
+            await until(lambda: steps)
+            with mock.patch("selkie._leadership.CLEANUP_SECONDS_MIN", minimum):
+                await cluster.stop()
+            self.assertEqual(steps, ["start", "cleaned up"])
 
     async def test_a_task_that_fails_makes_its_member_step_down(self):
         cluster = await self.start()
