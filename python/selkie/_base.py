@@ -139,7 +139,8 @@ class BaseCluster(DeprecatedCalls):
         kv_standalone: bool = False,
         clear: Literal["refuse", "accept", "send"] = "refuse",  # deprecated
     ) -> None:
-        """Checks the options, but does not start the member. Durations are in seconds.
+        """Checks the options, but does not start the member. Durations are in seconds. Relative paths refer to the
+        working directory at the start, even if the program changes it later.
 
         :param seeds: existing members to join: "host1,host2:7946", or a list. The first member needs none
         :param key_file: a file from `selkie keygen`. Without a key or credential, the member listens only on loopback

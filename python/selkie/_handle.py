@@ -11,7 +11,7 @@ from selkie._convert import c_duration, c_text, text_of
 from selkie._enums import State
 from selkie._errors import Error, check, code_of
 from selkie._native import ffi, lib
-from selkie._options import Options, Struct
+from selkie._options import Options, Struct, with_absolute_paths
 from selkie._values import Election
 
 CALL_GRACE_SECONDS = 1  # how long stop waits for the calls of other threads
@@ -24,7 +24,8 @@ class NotRunning(RuntimeError):
 
 class Handle:
     def __init__(self, options: Options) -> None:
-        thread, node = Struct("selkie_thread_options", options.thread), Struct("selkie_node_options", options.node)
+        thread = Struct("selkie_thread_options", with_absolute_paths(options.thread))
+        node = Struct("selkie_node_options", options.node)
         started, message = ffi.new("selkie_thread **"), ffi.new("char[]", lib.SELKIE_ERRMSG_SIZE)
         error = lib.start(started, thread.pointer, node.pointer, options.profile, message)
         if error != 0:

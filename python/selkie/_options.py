@@ -92,6 +92,18 @@ def c_seeds(seeds: Seeds) -> Any:
     return c_text("seeds", ",".join(f"{seed}" for seed in found))
 
 
+def with_absolute_paths(thread: dict[str, Any]) -> dict[str, Any]:
+    """The member writes these files later, when the program may have changed its directory. The C library keeps their
+    paths as given. It resolves only that of the store, and reads the credential only at the start."""
+    try:
+        directory = os.getcwdb()
+        os.stat(directory)
+    except OSError:  # it was removed, or this user may not enter one of its parents: only relative paths can work
+        return thread
+    names = [name for name in ("key_file", "revocations_path", "snapshot_path") if thread[name]]
+    return {**thread, **{name: os.path.join(directory, thread[name]) for name in names}}
+
+
 def choose(what: str, name: Optional[str], choices: dict[str, Value]) -> Value:
     if name not in choices:
         raise ValueError(f"{what} is {name!r}: expected one of {', '.join(choices)}")

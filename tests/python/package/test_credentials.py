@@ -1,7 +1,9 @@
 """Members with credentials: names, rights, revocations, and the migration from a key."""
 
+import os
 import pathlib
 import tempfile
+from unittest import mock
 
 import selkie
 from _cases import Case, address_of, main, next_of, until
@@ -79,6 +81,33 @@ class Credentials(Case):
             web.send_event("deploy")
         web.set_credential(self.authority.text("web-1", "all"))
         self.assertFalse(web.find_credential().is_revoked)
+
+    async def test_files_stay_in_the_directory_of_the_start(self):
+        home, elsewhere = self.directory / "home", self.directory / "elsewhere"
+        for directory in (home, elsewhere):
+            directory.mkdir()
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(home)
+        db = await self.start_as("db-1", "all", revocations_file="revocations", snapshot="snapshot")
+        os.chdir(elsewhere)
+        self.authority.text("web-1", "all")
+        db.revoke(self.authority.revocation("web-1"))
+        revocation = await next_of(db, selkie.Revocation)
+        await db.stop()
+        self.assertEqual(os.listdir(elsewhere), [])
+        self.assertEqual((home / "revocations").read_text(), revocation.line)
+        self.assertTrue((home / "snapshot").exists())
+
+    async def test_a_member_starts_in_a_directory_without_a_usable_path(self):
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.directory)
+        file = self.authority.issue("db-1", "all")
+        pathlib.Path("key").write_text(f"{selkie.keygen()}\n")
+        with mock.patch("os.getcwdb", return_value=bytes(self.directory / "unreachable")):
+            await self.start(key_file="key")
+        with tempfile.TemporaryDirectory() as removed:
+            os.chdir(removed)
+        await self.start(credential_file=file)
 
     async def test_running_members_migrate_from_a_key(self):
         key = selkie.keygen()
