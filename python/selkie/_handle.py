@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import gc
+import itertools
 import os
+import threading
 import time
+import weakref
 from collections.abc import Callable
 from typing import Any, Optional
 
@@ -14,7 +18,7 @@ from selkie._native import ffi, lib
 from selkie._options import Options, Struct, with_absolute_paths
 from selkie._values import Election
 
-CALL_GRACE_SECONDS = 1  # how long stop waits for the calls of other threads
+CALL_GRACE_SECONDS = 5  # how long stop waits for other threads to return from the C library
 
 
 class NotRunning(RuntimeError):
@@ -23,6 +27,10 @@ class NotRunning(RuntimeError):
 
 
 class Handle:
+    """The member may be freed when no thread is in the C library. A lock or a counter cannot tell that: a signal
+    handler may stop the member in the middle of a call, and KeyboardInterrupt can skip any line. So only the arguments
+    of running C functions share the pointer in `_native`, and stop waits until its last reference is gone."""
+
     def __init__(self, options: Options) -> None:
         thread = Struct("selkie_thread_options", with_absolute_paths(options.thread))
         node = Struct("selkie_node_options", options.node)
@@ -30,12 +38,11 @@ class Handle:
         error = lib.start(started, thread.pointer, node.pointer, options.profile, message)
         if error != 0:
             raise Error(text_of(message), code=code_of(error))
-        self._native: Any = started[0]  # None once it is stopped
+        self._started = started
+        self._native: list[Any] = [started[0]]  # empty once it is stopped. Never put the pointer into a variable
         self.has_tenures = options.node["owns_among"] != ffi.NULL
         self._process = os.getpid()
-        # One entry for each call in progress. A lock would deadlock when a signal handler interrupts a call and then
-        # waits for another thread to stop the member.
-        self._calls: list[None] = []
+        self._thread = threading.get_ident()
 
     @property
     def is_forked(self) -> bool:
@@ -43,20 +50,19 @@ class Handle:
 
     @property
     def is_running(self) -> bool:
-        return self._native is not None and not self.is_forked
+        return bool(self._native) and not self.is_forked
 
     def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Calls a C function whose first parameter is the member."""
         if self.is_forked:
             raise Error("another process started this member: after fork, start another in the child", "FORKED")
-        self._calls.append(None)
         try:
-            native = self._native
-            if native is None:
-                raise NotRunning()
-            return function(native, *arguments)
-        finally:
-            self._calls.pop()
+            # One instruction reads the list and calls the function, so no signal handler runs in between.
+            return function(*itertools.chain(self._native, arguments))
+        except TypeError:
+            if not self._native:  # the first argument was missing
+                raise NotRunning() from None
+            raise
 
     def run(self, function: Callable[..., Any], *arguments: Any) -> None:
         """Like call, for a function that returns an error code."""
@@ -77,13 +83,19 @@ class Handle:
 
     def stop(self, timeout: float) -> bool:
         """Leaves unless the member has left, and frees it. Returns whether everything was delivered."""
-        native, self._native = self._native, None
-        deadline = time.monotonic() + CALL_GRACE_SECONDS
-        while self._calls and time.monotonic() < deadline:
-            time.sleep(0.001)
-        if native is None:
+        try:
+            in_use = weakref.ref(self._native.pop())
+        except IndexError:
             return False
-        if self._calls:  # a signal handler has interrupted a call: better a leak than to free the member under it
-            return bool(lib.has_delivered_all(native))
-        error = lib.selkie_thread_stop(native, c_duration("the timeout", max(0, timeout)))
+        if not self._wait_for_calls(in_use):  # better a leak than to free the member under a call that hangs
+            return bool(lib.has_delivered_all(self._started[0]))
+        error = lib.selkie_thread_stop(self._started[0], c_duration("the timeout", max(0, timeout)))
         return bool(error == 0)
+
+    def _wait_for_calls(self, in_use: Callable[[], Any]) -> bool:
+        if in_use() is not None and threading.get_ident() != self._thread:
+            gc.collect()  # free-threaded Python leaves an object to the thread that created it, which may be blocked
+        deadline = time.monotonic() + CALL_GRACE_SECONDS
+        while in_use() is not None and time.monotonic() < deadline:
+            time.sleep(0.001)
+        return in_use() is None

@@ -300,7 +300,8 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
         False,
         0,
     ),
-    "handler-in-call": (
+    "call-that-hangs": (
+        "selkie._handle.CALL_GRACE_SECONDS = 0.1\n"
         "cluster = selkie.BlockingCluster(**options); cluster.start(); print(flush=True)\n"
         "signal.signal(signal.SIGUSR1, lambda *_: sys.exit(7 if cluster.stop() else 1))\n"
         "cluster._handle.call(lambda _: signal.raise_signal(signal.SIGUSR1))",

@@ -1,0 +1,98 @@
+"""A signal can come at any step of a call. Its handler may stop the member, or raise KeyboardInterrupt."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import sys
+import threading
+import unittest
+
+import selkie
+from _cases import SECONDS, main
+from _loopback import free_address
+
+
+def interrupt(call, step, handler, files):
+    """Runs `handler` as Python runs a signal handler, before a step of `call`. The steps are the lines in `files`,
+    and in Handle.call each opcode. Returns whether the call has got as far as that step."""
+    steps = 0
+
+    def trace(frame, event, _):
+        nonlocal steps
+        if not frame.f_code.co_filename.endswith(files):
+            return None
+        frame.f_trace_opcodes = frame.f_code is selkie._handle.Handle.call.__code__
+        if event == ("opcode" if frame.f_trace_opcodes else "line"):
+            steps += 1
+            if steps == step:
+                try:
+                    handler()
+                except Exception as error:  # only the call may fail
+                    raise AssertionError(f"the handler failed at {frame}") from error
+        return trace
+
+    with contextlib.suppress(KeyboardInterrupt, selkie._handle.NotRunning, selkie.Error):
+        sys.settrace(trace)
+        try:
+            call()
+        finally:
+            sys.settrace(None)
+    return steps >= step
+
+
+def press_ctrl_c():
+    raise KeyboardInterrupt
+
+
+class Case(unittest.TestCase):
+    """The member has a fixed address, so it starts only if the last stop has freed the port."""
+
+    def setUp(self):
+        self.cluster = selkie.BlockingCluster(bind=free_address(), kv=True, kv_standalone=True)
+        self.cluster.on_request()(lambda request: "yes")
+        self.addCleanup(self.cluster.stop)
+
+    def restart(self):
+        self.cluster.stop()
+        self.cluster.start()
+
+    def at_each_step(self, call, handler, files):
+        for step in itertools.count(1):
+            self.restart()
+            if not interrupt(call, step, handler, files):
+                break
+        self.assertGreater(step, 5, "the call was not traced")
+        self.restart()
+        self.assertEqual(self.cluster.request_owner("key", "", timeout=SECONDS), b"yes")
+
+
+class Port(Case):
+    def test_a_signal_handler_can_restart_the_member_at_any_step_of_a_call(self):
+        self.at_each_step(lambda: self.cluster.state, self.restart, "_handle.py")
+
+    def test_stopping_frees_the_port_after_an_interrupted_call(self):
+        self.at_each_step(lambda: self.cluster.state, press_ctrl_c, "_handle.py")
+
+    def test_stopping_frees_the_port_while_other_threads_keep_calling(self):
+        def poll():
+            begun.wait(SECONDS)
+            while not is_done:
+                self.cluster.state
+
+        begun, is_done = threading.Barrier(33), False
+        self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
+        sys.setswitchinterval(0.0001)  # the threads would otherwise keep the event loop waiting for seconds
+        self.cluster.start()
+        with concurrent.futures.ThreadPoolExecutor(32) as pool:
+            polls = [pool.submit(poll) for _ in range(32)]
+            try:
+                begun.wait(SECONDS)
+                self.cluster.stop()
+            finally:
+                is_done = True
+        self.assertEqual([poll.exception() for poll in polls], [None] * 32)
+        self.cluster.start()
+
+
+if __name__ == "__main__":
+    main()
