@@ -7,16 +7,16 @@ import concurrent.futures
 import contextlib
 import inspect
 import threading
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Callable, Iterable
 from typing import Any, Optional, TypeVar, Union
 
 from selkie import _exit
 from selkie._base import BaseCluster, TagFilter, c_election, member_request, owner_request, query_call
 from selkie._convert import Content, c_duration
 from selkie._enums import State
-from selkie._handle import NotRunning
 from selkie._kv import BlockingKv
 from selkie._leadership import LeaderJob
+from selkie._loop_thread import LoopThread
 from selkie._native import lib
 from selkie._options import Seeds, c_seeds
 from selkie._resumable import Resumable
@@ -25,7 +25,6 @@ from selkie._values import Receiver, Reply
 from selkie._workers import ThreadRunner, Workers, call_in_thread
 
 LeaderFunction = TypeVar("LeaderFunction", bound=Callable[[int, threading.Event], None])
-Value = TypeVar("Value")
 
 HANDLER_THREADS_MAX = 32
 
@@ -54,57 +53,6 @@ async def lead_in_thread(function: Callable[[int, threading.Event], None], term:
         work.result()
 
 
-class LoopThread:
-    def __init__(self) -> None:
-        self.workers = Workers(HANDLER_THREADS_MAX)
-        self._loop = asyncio.new_event_loop()
-        self._lock = threading.RLock()  # orders calls before the closing. A signal handler may enter it again
-        self._is_open = True
-        self._closing = self._loop.create_future()
-        self._ended: concurrent.futures.Future[None] = concurrent.futures.Future()
-        self._thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
-        self._thread.start()
-
-    async def _run_until_closed(self) -> None:
-        await self._closing
-        tasks = asyncio.all_tasks() - {asyncio.current_task()}
-        if tasks:  # the calls of other threads, which are about to fail
-            await asyncio.wait(tasks, timeout=1)
-        await asyncio.sleep(0)  # the callbacks that pass on their results
-
-    def _serve(self) -> None:
-        try:
-            self._loop.run_until_complete(self._run_until_closed())
-        finally:
-            self.workers.close()
-            self._loop.close()
-            self._ended.set_result(None)
-
-    def run(self, coroutine: Coroutine[Any, Any, Value]) -> Value:
-        with self._lock:
-            if not self._is_open:
-                coroutine.close()
-                raise NotRunning()
-            future = asyncio.run_coroutine_threadsafe(coroutine, self._loop)
-        try:
-            either: list[concurrent.futures.Future[Any]] = [future, self._ended]
-            concurrent.futures.wait(either, return_when=concurrent.futures.FIRST_COMPLETED)
-            if not future.done():
-                raise NotRunning()
-            return future.result()
-        finally:
-            if not self._ended.done():
-                future.cancel()  # after KeyboardInterrupt
-
-    def close(self) -> None:
-        """Several threads may call it."""
-        with self._lock:
-            was_open, self._is_open = self._is_open, False
-            if was_open:
-                self._loop.call_soon_threadsafe(self._closing.set_result, None)
-        self._thread.join()
-
-
 class BlockingCluster(BaseCluster):
     """A cluster member for Flask, Django, Celery and scripts. It joins on start() or on entering `with`, and leaves on
     stop(), at the end of `with`, or when the process exits. Any thread may call its methods, which are those of Cluster
@@ -123,14 +71,14 @@ class BlockingCluster(BaseCluster):
         """Starts the member, and waits until it has joined, or is alone after join_timeout."""
         if self._is_running:
             raise RuntimeError("this member is already running")
-        self._session, self._thread = None, LoopThread()
+        self._session, self._thread = None, LoopThread(Workers(HANDLER_THREADS_MAX))
         try:
-            session = self._thread.run(self._start_session())
+            session = self._thread.run(self._start_session)
             _exit.register(session, self._options.leave_on_sigterm)
-            self._thread.run(session.wait_until_joined())
+            self._thread.run(session.wait_until_joined)
         except BaseException:
+            self._thread.close(self._stop_session)  # after KeyboardInterrupt, the session may not exist yet
             self.stop()
-            self._thread.close()
             raise
 
     async def _start_session(self) -> Session:
@@ -140,17 +88,19 @@ class BlockingCluster(BaseCluster):
             session.add_leader_job(job)
         return session
 
+    async def _stop_session(self) -> None:
+        session = self._session
+        if session is None or session.loop is not asyncio.get_running_loop():  # it belongs to a later start
+            return
+        if session.handle.is_running:
+            await session.stop()
+
     def stop(self) -> bool:
         """Leaves the cluster, and returns False if something was lost meanwhile or remained unfinished."""
         session = self._session
         if session is None or session.handle.is_forked:
             return True
-        try:
-            if session.handle.is_running:
-                self._thread.run(session.stop())
-        except NotRunning:  # another thread has stopped it
-            pass
-        self._thread.close()
+        self._thread.close(self._stop_session)
         _exit.unregister(session)
         return session.close()
 
@@ -164,7 +114,7 @@ class BlockingCluster(BaseCluster):
     def join(self, seeds: Seeds) -> State:
         """Replaces the seeds of a running member, waits as start does, and returns the state."""
         self._handle.run(lib.selkie_thread_join, c_seeds(seeds))
-        self._thread.run(self._started().wait_until_joined())
+        self._thread.run(self._started().wait_until_joined)
         return self.state
 
     def _running(self) -> Session:
@@ -207,14 +157,14 @@ class BlockingCluster(BaseCluster):
         async def collect() -> list[Reply]:
             return [reply async for reply in Resumable[Reply](replies)]
 
-        return self._thread.run(collect())
+        return self._thread.run(collect)
 
     # ---- The key-value store ----
 
     @property
     def kv(self) -> BlockingKv:
         """The replicated key-value store. Without the option kv=True, its calls fail with NO_KV."""
-        return BlockingKv(self._running, lambda coroutine: self._thread.run(coroutine))
+        return BlockingKv(self._running, lambda function: self._thread.run(function))
 
     # ---- Leader election ----
 
@@ -230,9 +180,10 @@ class BlockingCluster(BaseCluster):
 
         def register(function: LeaderFunction) -> LeaderFunction:
             self._check_handler(function)
-            self._add_leader_job(LeaderJob(election, options, lambda term: lead_in_thread(function, term)))
+            job = LeaderJob(election, options, lambda term: lead_in_thread(function, term))
+            self._add_leader_job(job)
             if self._is_running:
-                self._thread.run(add_to_session(self._leader_jobs[-1]))
+                self._thread.run(lambda: add_to_session(job))
             return function
 
         return register

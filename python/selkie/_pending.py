@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
-import queue
 from collections.abc import AsyncGenerator, Callable
 from typing import Any, Optional, Union
 
@@ -16,6 +15,7 @@ from selkie._handle import Handle, NotRunning
 from selkie._native import ffi, lib
 from selkie._resumable import Pause
 from selkie._values import Reply
+from selkie._waiter import Waiter
 
 Call = tuple[Callable[..., Any], tuple[Any, ...]]  # a C function, and its arguments between the member and the ID
 
@@ -32,30 +32,10 @@ class Replies:
         self.arrived.set()
 
 
-class Waiter:
-    """The part of a future that a blocked thread needs. Only the first outcome counts."""
-
+class RequestWaiter(Waiter[bytes]):
     def __init__(self) -> None:
+        super().__init__()
         self.id = ffi.new("uint64_t *")  # the C library writes it before the response can arrive
-        self._outcomes: queue.SimpleQueue[Union[bytes, Error]] = queue.SimpleQueue()
-        self._is_done = False
-
-    def done(self) -> bool:
-        return self._is_done
-
-    def set_result(self, payload: bytes) -> None:
-        self._is_done = True
-        self._outcomes.put(payload)
-
-    def set_exception(self, error: Error) -> None:
-        self._is_done = True
-        self._outcomes.put(error)
-
-    def result(self) -> bytes:
-        outcome = self._outcomes.get()
-        if isinstance(outcome, Error):
-            raise outcome
-        return outcome
 
 
 class Pending:
@@ -65,8 +45,8 @@ class Pending:
 
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
-        self._starting: set[Waiter] = set()
-        self._requests: dict[int, Union[asyncio.Future[bytes], Waiter]] = {}
+        self._starting: set[RequestWaiter] = set()
+        self._requests: dict[int, Union[asyncio.Future[bytes], RequestWaiter]] = {}
         self._queries: dict[int, tuple[Replies, float]] = {}  # with the deadline
         self._is_closed = False
 
@@ -89,7 +69,7 @@ class Pending:
     def request_and_block(self, call: Call) -> bytes:
         """For any thread but that of the event loop."""
         function, arguments = call
-        waiter = Waiter()
+        waiter = RequestWaiter()
         try:
             self._starting.add(waiter)
             self._handle.run(function, *arguments, waiter.id)
@@ -120,7 +100,7 @@ class Pending:
         finally:
             del self._queries[number]
 
-    def _take_request(self, number: int) -> Union[asyncio.Future[bytes], Waiter, None]:
+    def _take_request(self, number: int) -> Union[asyncio.Future[bytes], RequestWaiter, None]:
         for waiter in self._starting.copy():
             if waiter.id[0] == number:
                 return waiter

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
 import contextlib
+import queue
 import time
 from typing import Optional
 
@@ -18,6 +18,7 @@ from selkie._native import lib
 from selkie._notifications import Message, OwnersChange, Request
 from selkie._options import Options
 from selkie._stall import StallWatch
+from selkie._waiter import Waiter
 
 LISTENER_GRACE_SECONDS = 1  # for a program with handlers to start its first loop
 CLEANUP_SECONDS = 1  # for cancelled handlers, and for an event loop that is late
@@ -69,10 +70,10 @@ class Session:
 
     # ---- Leaving ----
 
-    async def leave(self) -> None:
+    def _leaving_task(self) -> asyncio.Task[None]:
         if self._leaving is None:
             self._leaving = asyncio.create_task(self._leave())
-        await asyncio.shield(self._leaving)
+        return self._leaving
 
     async def _leave(self) -> None:
         """The work of a leader stops before the lead is given up. Running handlers finish before the node leaves: then
@@ -118,7 +119,7 @@ class Session:
         """Returns whether everything was delivered. If this is cancelled, the member still says that it leaves."""
         self.dispatcher.close_listeners()
         try:
-            await self.leave()
+            await asyncio.shield(self._leaving_task())
             await asyncio.sleep(0)  # the handlers of the last notifications
         finally:
             self._has_cut_off_request |= self.dispatcher.runner.is_busy_with((Request,))
@@ -147,10 +148,12 @@ class Session:
 
     def leave_from_another_thread(self) -> None:
         """Blocks until the member has left, also if its event loop is blocked or does not run."""
-        with contextlib.suppress(concurrent.futures.TimeoutError, concurrent.futures.CancelledError, RuntimeError):
+        waiter: Waiter[asyncio.Task[None]] = Waiter()
+        with contextlib.suppress(queue.Empty, asyncio.CancelledError, RuntimeError):
             if self.loop.is_running():
-                leaving = asyncio.run_coroutine_threadsafe(self.leave(), self.loop)
-                leaving.result(min(self._options.leave_timeout, 3600) + CLEANUP_SECONDS)
+                self.loop.call_soon_threadsafe(lambda: self._leaving_task().add_done_callback(waiter.set_result))
+                leaving = waiter.result(min(self._options.leave_timeout, 3600) + CLEANUP_SECONDS)
+                leaving.result()
         with contextlib.suppress(NotRunning):
             self._start_leaving(min(CLEANUP_SECONDS, self._options.leave_timeout))
             while self.handle.state() != State.LEFT:

@@ -3,13 +3,18 @@
 import concurrent.futures
 import contextlib
 import itertools
+import signal
 import sys
 import threading
 import unittest
+from unittest import mock
 
 import selkie
 from _cases import SECONDS, main
 from _loopback import free_address
+
+FILES_THAT_WAIT = ("_blocking.py", "_loop_thread.py", "_pending.py", "_waiter.py")
+FILES_WITH_LOCKS = ("threading.py", "futures/_base.py")
 
 
 def interrupt(call, step, handler, files):
@@ -91,6 +96,43 @@ class Port(Case):
             finally:
                 is_done = True
         self.assertEqual([poll.exception() for poll in polls], [None] * 32)
+        self.cluster.start()
+
+
+class Waiting(Case):
+    def calls(self):
+        return {
+            "request": lambda: self.cluster.request_owner("key", "", timeout=SECONDS),
+            "kv.wait": lambda: self.cluster.kv.wait(timeout=SECONDS),  # like all other calls on the event loop
+            "stop": self.cluster.stop,
+        }
+
+    def test_a_signal_handler_can_stop_the_member_at_any_line_of_a_call(self):
+        for name, call in self.calls().items():
+            with self.subTest(name):
+                self.at_each_step(call, self.cluster.stop, FILES_THAT_WAIT + FILES_WITH_LOCKS)
+
+    def test_the_member_can_start_again_after_ctrl_c_at_any_line_of_a_call(self):
+        for name, call in self.calls().items():
+            with self.subTest(name):
+                self.at_each_step(call, press_ctrl_c, FILES_THAT_WAIT)
+
+    def test_ctrl_c_while_the_event_loop_starts_the_member_frees_the_port(self):
+        def start_late(options):
+            while not is_interrupted.wait(0.1):  # Python misses a signal that comes just before a wait begins
+                signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+            return selkie._handle.Handle(options)
+
+        def on_sigint(*_):
+            if not is_interrupted.is_set():
+                is_interrupted.set()
+                raise KeyboardInterrupt
+
+        is_interrupted = threading.Event()
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, on_sigint))
+        with mock.patch("selkie._session.Handle", start_late):
+            self.assertRaises(KeyboardInterrupt, self.cluster.start)
+        self.assertIs(self.cluster.state, selkie.State.LEFT)
         self.cluster.start()
 
 

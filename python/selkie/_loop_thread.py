@@ -1,0 +1,113 @@
+"""The private event loop of a BlockingCluster, and the calls that other threads make on it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any, Optional, TypeVar
+
+from selkie._handle import NotRunning
+from selkie._waiter import Waiter
+from selkie._workers import Workers
+
+Value = TypeVar("Value")
+
+
+class LoopThread:
+    """Callers take no lock, for the reason that Waiter gives. A waiter enters `_waiters` before its call is scheduled,
+    so either the scheduling fails, or the end of the event loop finds the waiter."""
+
+    def __init__(self, workers: Workers) -> None:
+        self.workers = workers
+        self._loop = asyncio.new_event_loop()
+        self._closing = self._loop.create_future()
+        self._waiters: set[Waiter[Any]] = set()
+        self._tasks: dict[Waiter[Any], asyncio.Task[None]] = {}  # only the event loop uses it
+        thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
+        self._unjoined: Optional[threading.Thread] = thread
+        thread.start()
+
+    # ---- On the event loop ----
+
+    def _serve(self) -> None:
+        try:
+            self._loop.run_until_complete(self._run_until_closed())
+        finally:
+            self.workers.close()
+            self._loop.close()
+            for waiter in self._waiters.copy():
+                waiter.set_exception(NotRunning())
+
+    async def _run_until_closed(self) -> None:
+        await self._closing
+        tasks = asyncio.all_tasks() - {asyncio.current_task()}
+        if tasks:  # the calls of other threads, which are about to fail
+            await asyncio.wait(tasks, timeout=1)
+
+    def _begin_call(self, function: Callable[[], Awaitable[Value]], waiter: Waiter[Value]) -> None:
+        async def call() -> None:
+            try:
+                waiter.set_result(await function())
+            except Exception as error:
+                waiter.set_exception(error)
+
+        if self._closing.done():
+            waiter.set_exception(NotRunning())
+            return
+        task = self._tasks[waiter] = self._loop.create_task(call())
+        task.add_done_callback(lambda _: self._tasks.pop(waiter))
+
+    def _cancel_call(self, waiter: Waiter[Any]) -> None:
+        if waiter in self._tasks:
+            self._tasks[waiter].cancel()
+
+    async def _close_after(self, last: Callable[[], Awaitable[None]]) -> None:
+        try:
+            await last()
+        finally:
+            if not self._closing.done():
+                self._closing.set_result(None)
+
+    # ---- On other threads ----
+
+    def _schedule(self, callback: Callable[..., None], *arguments: Any) -> None:
+        try:
+            self._loop.call_soon_threadsafe(callback, *arguments)
+        except RuntimeError:  # the event loop is closed
+            raise NotRunning() from None
+
+    @contextlib.contextmanager
+    def _waiter(self) -> Iterator[Waiter[Any]]:
+        """It fails with NotRunning when the event loop has ended."""
+        waiter: Waiter[Any] = Waiter()
+        try:
+            self._waiters.add(waiter)
+            yield waiter
+        except BaseException:
+            if not waiter.done():  # after KeyboardInterrupt
+                with contextlib.suppress(NotRunning):
+                    self._schedule(self._cancel_call, waiter)
+            raise
+        finally:
+            self._waiters.discard(waiter)
+
+    def run(self, function: Callable[[], Awaitable[Value]]) -> Value:
+        """Calls a coroutine function on the event loop, and waits for its outcome."""
+        waiter: Waiter[Value]
+        with self._waiter() as waiter:
+            self._schedule(self._begin_call, function, waiter)
+            return waiter.result()
+
+    def close(self, last: Callable[[], Awaitable[None]]) -> None:
+        """Runs `last` unless the event loop is closing, and waits until it has ended. Several threads may call it."""
+        with contextlib.suppress(NotRunning), self._waiter() as ended:
+            with contextlib.suppress(NotRunning):
+                self.run(lambda: self._close_after(last))
+            if not self._loop.is_closed():
+                ended.result()
+        # Joining takes a lock, so a signal handler that interrupts it must not join, too.
+        thread, self._unjoined = self._unjoined, None
+        if thread is not None:
+            thread.join()
