@@ -100,7 +100,8 @@ class BlockingCluster(BaseCluster):
         session = self._session
         if session is None or session.handle.is_forked:
             return True
-        self._thread.close(self._stop_session)
+        if not self._thread.close(self._stop_session):
+            return False
         _exit.unregister(session)
         return session.close()
 

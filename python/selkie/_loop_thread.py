@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import queue
 import threading
 from collections.abc import Awaitable, Callable, Iterator
-from typing import Any, Optional, TypeVar
+from typing import Any, TypeVar
 
 from selkie._handle import NotRunning
 from selkie._waiter import Waiter
 from selkie._workers import Workers
 
 Value = TypeVar("Value")
+
+BLOCKED_SECONDS = 10  # longer than the event loop takes to free the member, with CALL_GRACE_SECONDS
 
 
 class LoopThread:
@@ -25,9 +28,9 @@ class LoopThread:
         self._closing = self._loop.create_future()
         self._waiters: set[Waiter[Any]] = set()
         self._tasks: dict[Waiter[Any], asyncio.Task[None]] = {}  # only the event loop uses it
-        thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
-        self._unjoined: Optional[threading.Thread] = thread
-        thread.start()
+        self._is_joined = False
+        self._thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
+        self._thread.start()
 
     # ---- On the event loop ----
 
@@ -100,14 +103,31 @@ class LoopThread:
             self._schedule(self._begin_call, function, waiter)
             return waiter.result()
 
-    def close(self, last: Callable[[], Awaitable[None]]) -> None:
-        """Runs `last` unless the event loop is closing, and waits until it has ended. Several threads may call it."""
-        with contextlib.suppress(NotRunning), self._waiter() as ended:
-            with contextlib.suppress(NotRunning):
-                self.run(lambda: self._close_after(last))
-            if not self._loop.is_closed():
-                ended.result()
-        # Joining takes a lock, so a signal handler that interrupts it must not join, too.
-        thread, self._unjoined = self._unjoined, None
-        if thread is not None:
-            thread.join()
+    def close(self, last: Callable[[], Awaitable[None]]) -> bool:
+        """Runs `last` unless the event loop is closing, and waits until it has ended. Returns False if the event loop
+        is blocked: it then does all that when it goes on. Several threads may call it."""
+        with contextlib.suppress(NotRunning), self._waiter() as waiter:
+            self._schedule(self._begin_call, lambda: self._close_after(last), waiter)
+            if not self._wait_for_end():
+                return False
+            waiter.result()
+        was_joined, self._is_joined = self._is_joined, True
+        if not was_joined:  # joining takes a lock, so a signal handler that interrupts it must not join, too
+            self._thread.join()
+        return True
+
+    def _wait_for_end(self) -> bool:
+        """A signal handler may have interrupted code whose lock the event loop needs, such as that of a log handler.
+        A deadline for the whole wait would also expire on a busy machine, so this one is for each turn."""
+        try:
+            with self._waiter() as ended:
+                while True:
+                    with self._waiter() as turn:
+                        self._schedule(turn.set_result, None)
+                        turn.result(BLOCKED_SECONDS)
+                    with contextlib.suppress(queue.Empty):
+                        ended.result(BLOCKED_SECONDS / 10)
+        except NotRunning:
+            return True
+        except queue.Empty:
+            return False

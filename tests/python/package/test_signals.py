@@ -2,7 +2,9 @@
 
 import concurrent.futures
 import contextlib
+import io
 import itertools
+import logging
 import signal
 import sys
 import threading
@@ -10,7 +12,7 @@ import unittest
 from unittest import mock
 
 import selkie
-from _cases import SECONDS, main
+from _cases import SECONDS, main, wait_until
 from _loopback import free_address
 
 FILES_THAT_WAIT = ("_blocking.py", "_loop_thread.py", "_pending.py", "_waiter.py")
@@ -116,6 +118,18 @@ class Waiting(Case):
         for name, call in self.calls().items():
             with self.subTest(name):
                 self.at_each_step(call, press_ctrl_c, FILES_THAT_WAIT)
+
+    def test_a_signal_handler_that_has_interrupted_logging_can_stop_the_member(self):
+        log, handler = logging.getLogger("selkie"), logging.StreamHandler(io.StringIO())
+        self.addCleanup(log.setLevel, log.level)
+        self.addCleanup(log.removeHandler, handler)
+        log.setLevel(logging.INFO)
+        log.addHandler(handler)
+        self.cluster.start()
+        with mock.patch("selkie._loop_thread.BLOCKED_SECONDS", 0.2), handler.lock:
+            self.assertFalse(self.cluster.stop())
+        wait_until(lambda: not self.cluster._is_running)  # without a second call
+        self.restart()
 
     def test_ctrl_c_while_the_event_loop_starts_the_member_frees_the_port(self):
         def start_late(options):
