@@ -6,6 +6,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import inspect
+import sys
 import threading
 from collections.abc import Callable, Iterable
 from typing import Any, Optional, TypeVar, Union
@@ -99,6 +100,8 @@ class BlockingCluster(BaseCluster):
         """Leaves the cluster, and returns False if something was lost meanwhile or remained unfinished."""
         session = self._session
         if session is None or session.handle.is_forked:
+            return True
+        if sys.is_finalizing():  # the member has left at the exit, and its thread no longer runs
             return True
         if not self._thread.close(self._stop_session):
             return False

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import queue
+import sys
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, TypeVar
@@ -76,6 +77,8 @@ class LoopThread:
     # ---- On other threads ----
 
     def _schedule(self, callback: Callable[..., None], *arguments: Any) -> None:
+        if sys.is_finalizing():  # the interpreter no longer runs other threads
+            raise NotRunning()
         try:
             self._loop.call_soon_threadsafe(callback, *arguments)
         except RuntimeError:  # the event loop is closed
@@ -119,6 +122,8 @@ class LoopThread:
     def _wait_for_end(self) -> bool:
         """A signal handler may have interrupted code whose lock the event loop needs, such as that of a log handler.
         A deadline for the whole wait would also expire on a busy machine, so this one is for each turn."""
+        if threading.current_thread() is self._thread:  # the garbage collector runs finalizers on any thread
+            return False
         try:
             with self._waiter() as ended:
                 while True:

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 import unittest
+import weakref
 from unittest import mock
 
 import selkie
@@ -64,6 +65,16 @@ class Blocking(Case):
             answers.clear()
             wait_until(lambda: threading.active_count() <= threads)
             cluster.start()
+
+    def test_a_finalizer_on_the_event_loop_can_stop_the_member(self):
+        async def collect_garbage():
+            weakref.finalize(set(), lambda: results.append(cluster.stop()))
+
+        cluster, results = self.start(), []
+        with mock.patch("selkie._loop_thread.BLOCKED_SECONDS", 10 * SECONDS):
+            cluster._thread.run(collect_garbage)
+        wait_until(lambda: not cluster._is_running)
+        self.assertEqual(results, [False])
 
     def test_a_failed_start_leaves_no_thread(self):
         threads = threading.active_count()
@@ -317,6 +328,22 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
         "cluster.request(cluster.members[0], '', timeout=60)",
         False,
         7,
+    ),
+    "finalizer": (
+        "class Client(selkie.BlockingCluster):\n"
+        "    def __del__(self):\n"
+        "        try: self.kv.wait()\n"
+        "        except RuntimeError: self.stop()\n"
+        "client = Client(**options); client.start(); print()",
+        False,
+        0,
+    ),
+    "generator": (
+        "def steps():\n"
+        "    with selkie.BlockingCluster(**options): yield\n"
+        "generator = steps(); next(generator); print()",
+        False,
+        0,
     ),
     "own-handler": ("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))\n" + README, True, 7),
 }
