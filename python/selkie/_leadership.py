@@ -21,6 +21,7 @@ log = logging.getLogger("selkie")
 LEASE_MARGIN_SECONDS = 0.5
 RECHECK_SECONDS = 0.1  # no notification tells that a short lease was renewed after all
 CLEANUP_SECONDS_MIN = 10  # from a cancellation of the task until the next, however short stop_timeout is
+TURNS_FOR_RESULTS = 20  # a result needs about three turns of the event loop for each wait_for that it passes
 
 
 @dataclasses.dataclass(frozen=True)
@@ -110,13 +111,19 @@ class Leadership:
         if not work.cancel():
             return
         seconds = max(self._job.options["stop_timeout_us"] / 1e6, CLEANUP_SECONDS_MIN)
-        timer = work.get_loop().call_later(seconds, self._on_overdue, work, term)
+        timer = work.get_loop().call_later(seconds, self._on_overdue, work, term, TURNS_FOR_RESULTS)
         work.add_done_callback(lambda _: timer.cancel())
 
-    def _on_overdue(self, work: asyncio.Task[None], term: int) -> None:
-        if not work.done():
-            log.error("the leader's task of the election %r still runs after term %d", self._job.election, term)
-            self._cancel_until_done(work, term)
+    def _on_overdue(self, work: asyncio.Task[None], term: int, turns: int) -> None:
+        """On a busy machine, timers fire together. wait_for drops a cancellation that comes with a result, so the task
+        first gets some turns of the event loop to take its results."""
+        if work.done():
+            return
+        if turns > 0:
+            work.get_loop().call_soon(self._on_overdue, work, term, turns - 1)
+            return
+        log.error("the leader's task of the election %r still runs after term %d", self._job.election, term)
+        self._cancel_until_done(work, term)
 
     async def _work_for(self, term: int) -> None:
         try:

@@ -85,6 +85,27 @@ class Elections(Case):
                 await until(lambda: not self.history)
             self.assertEqual(["still runs" in line for line in logs.output], [True, True])
 
+    @mock.patch("selkie._leadership.CLEANUP_SECONDS_MIN", 0.2)
+    async def test_the_second_cancellation_is_not_lost_if_it_is_due_together_with_a_result(self):
+        cluster, loop = await self.start(leave_timeout=0.1), asyncio.get_running_loop()
+
+        @cluster.while_leading("jobs", quorum=0, stop_timeout=0.1)
+        async def work(term):
+            self.history.append(asyncio.current_task())
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(SECONDS)
+            result = loop.create_future()
+            loop.call_later(0.01, result.set_result, None)
+            time.sleep(0.25)  # a pause of the process, after which both timers are due
+            await asyncio.wait_for(result, SECONDS)
+            await asyncio.sleep(SECONDS)
+
+        await until(lambda: self.history)
+        with self.assertLogs("selkie", "ERROR") as logs:
+            await cluster.stop()
+            await asyncio.wait(self.history)
+        self.assertEqual(len(logs.output), 1)
+
     async def test_a_clean_up_may_take_the_longer_of_stop_timeout_and_the_minimum(self):
         for stop_timeout, minimum in ((0.01, SECONDS), (SECONDS, 0.01)):
             cluster, steps = await self.start(leave_timeout=SECONDS), []
