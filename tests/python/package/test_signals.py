@@ -123,10 +123,14 @@ class Waiting(Case):
         log, handler = logging.getLogger("selkie"), logging.StreamHandler(io.StringIO())
         self.addCleanup(log.setLevel, log.level)
         self.addCleanup(log.removeHandler, handler)
-        log.setLevel(logging.INFO)
-        log.addHandler(handler)
+        log.setLevel(logging.DEBUG)
+        is_logging = threading.Event()
+        handler.addFilter(lambda _: is_logging.set() is None)  # it runs before the handler takes its lock
         self.cluster.start()
         with mock.patch("selkie._loop_thread.BLOCKED_SECONDS", 0.2), handler.lock:
+            log.addHandler(handler)
+            self.cluster.send_event("logged")
+            self.assertTrue(is_logging.wait(SECONDS))
             self.assertFalse(self.cluster.stop())
         wait_until(lambda: not self.cluster._is_running)  # without a second call
         self.restart()
