@@ -131,6 +131,16 @@ static void add_to_group(struct origins *origins, size_t index) {
     free(name);
 }
 
+static void warn_of_unit(struct origins *origins, const struct origin *origin) {
+    struct error warning;
+    if (setting_check_unit(origin->setting, origin->value, &warning)) {
+        return;
+    }
+    error_prefix(&warning, "%s", origin->source == SOURCE_FLAGS ? "--" : "");
+    prefix_place(origin, &warning);
+    origins_add_notice(origins, SELKIE_LOG_WARNING, &warning);
+}
+
 void origins_add(struct origins *origins, const struct setting *setting, const char *value, struct place place) {
     struct origin origin = {.setting = setting,
                             .value = setting->kind == SETTING_PAIR_FUNCTION ? plain_pair(value) : memory_copy(value),
@@ -140,6 +150,7 @@ void origins_add(struct origins *origins, const struct setting *setting, const c
     origins->items = memory_for_one_more(origins->items, origins->count, &origins->capacity, sizeof origin);
     origins->items[origins->count] = origin;
     add_to_group(origins, origins->count++);
+    warn_of_unit(origins, &origin);
 }
 
 void origins_copy_setting(struct origins *copy, const struct origins *origins, const char *setting) {

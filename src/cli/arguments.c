@@ -201,20 +201,15 @@ static bool is_overridden(const struct arguments *arguments, size_t index) {
     return false;
 }
 
-static bool may_mean_months(const struct argument_flag *flag) {
-    const bool is_duration = flag->value != NULL && strcmp(flag->found.setting->argument, "TIME") == 0;
-    return is_duration && duration_may_mean_months(flag->value);
-}
-
 void arguments_print_warnings(const struct arguments *arguments, const char *command) {
     for (size_t i = 0; i < arguments->flag_count; i++) {
         const char *name = arguments->flags[i].found.setting->name;
         if (is_overridden(arguments, i)) {
             fprintf(stderr, "selkie %s: warning: --%s is overridden by a later --%s\n", command, name, name);
         }
-        if (may_mean_months(&arguments->flags[i])) {
-            fprintf(stderr, "selkie %s: warning: --%s %s means minutes: write m for minutes, and months as days\n",
-                    command, name, arguments->flags[i].value);
+        struct error warning;
+        if (!setting_check_unit(arguments->flags[i].found.setting, arguments->flags[i].value, &warning)) {
+            fprintf(stderr, "selkie %s: warning: --%s\n", command, warning.text);
         }
     }
 }

@@ -182,3 +182,15 @@ bool setting_read(const struct setting *setting, void *values, const char *text,
     free(plain);
     return good;
 }
+
+bool setting_check_unit(const struct setting *setting, const char *text, struct error *warning) {
+    const bool is_duration = text != NULL && setting->argument != NULL && strcmp(setting->argument, "TIME") == 0;
+    if (!is_duration) {
+        return true;
+    }
+    const char *unit = text + strspn(text, "0123456789., ");
+    if (strcmp(unit, "M") != 0) {
+        return true;
+    }
+    return error_set(warning, "%s %s means minutes: write m for minutes, and months as days", setting->name, text);
+}

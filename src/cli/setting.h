@@ -53,6 +53,9 @@ struct setting {
 /* Parses the text into the setting's field. */
 bool setting_read(const struct setting *setting, void *values, const char *text, struct error *error);
 
+/* Returns false, and sets the warning, for a duration such as "6M", which is parsed as minutes. `text` may be NULL. */
+bool setting_check_unit(const struct setting *setting, const char *text, struct error *warning);
+
 /* Parse a number of the setting's kind and check its range, or format a number so that it can be parsed again. */
 bool setting_parse(const struct setting *setting, const char *text, uint64_t *number, struct error *error);
 const char *setting_format(char text[VALUE_TEXT_SIZE], const struct setting *setting, uint64_t number);

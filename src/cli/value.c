@@ -4,7 +4,6 @@
 #include "cli/number.h"
 #include "cli/plain_text.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -174,14 +173,6 @@ bool parse_duration(const char *text, uint64_t *us, struct error *error) {
 
 bool parse_duration_up_to(const char *text, uint64_t max_us, const char *expected, uint64_t *us, struct error *error) {
     return parse_amount(text, &duration_amount, max_us, us, expected, error);
-}
-
-bool duration_may_mean_months(const char *text) {
-    size_t length = 0;
-    while (text[length] != '\0' && isalpha((unsigned char)text[length]) == 0) {
-        length++;
-    }
-    return strcmp(text + length, "M") == 0;
 }
 
 bool parse_percentage(const char *text, uint32_t *ppm, struct error *error) {

@@ -18,9 +18,6 @@ bool parse_duration(const char *text, uint64_t *us, struct error *error);
 /* The same with another maximum. `expected` completes the error: "... is not a duration ...". */
 bool parse_duration_up_to(const char *text, uint64_t max_us, const char *expected, uint64_t *us, struct error *error);
 
-/* Returns true for a duration such as "6M", which is parsed as minutes. */
-bool duration_may_mean_months(const char *text);
-
 /* An integer from `min` to `max`: "10000", "10,000", "1e4". */
 bool parse_count(const char *text, uint64_t min, uint64_t max, uint64_t *count, struct error *error);
 

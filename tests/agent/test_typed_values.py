@@ -96,6 +96,15 @@ class Flags(unittest.TestCase):
         self.assertIn("warning: --ttl 6M means minutes", err)
         self.assertLessEqual(self.agent.json("kv", "list", "--stale")["entries"][0]["ttl_s"], 360)
 
+    def test_a_setting_that_looks_like_months_gets_the_same_warning(self):
+        with _agents.Agents() as agents:
+            file = agents.folder / "agent.conf"
+            file.write_text("check-every 1m\nforget-after 6M # months?\n")
+            code, out, err = _selkie.run("validate", "--config", str(file), "--handler-timeout", "2M")
+        self.assertEqual((code, (out + err).count("means minutes")), (0, 2), out + err)
+        self.assertIn("agent.conf:2: forget-after 6M means minutes", out + err)
+        self.assertIn("--handler-timeout 2M means minutes", out + err)
+
 
 class Mistakes(unittest.TestCase):
     def test_a_message_names_the_value_and_the_rule(self):
