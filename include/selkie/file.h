@@ -18,7 +18,7 @@ extern "C" {
  * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
  * Such a file is overwritten in place, so a power failure can damage it. *is_in_place reports whether that happened;
- * `is_in_place` may be NULL. */
+ * `is_in_place` may be NULL. Writers lock such a file, and fail with UV_EAGAIN after waiting 5 s for the lock. */
 SELKIE_API int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
 
 /* Like selkie_file_replace, but a file with hard links is replaced atomically too. Its other names, such as those in a

@@ -41,13 +41,38 @@ static int overwrite(int file, size_t old_size, const char *bytes, size_t size) 
     return file_sync(file);
 }
 
-/* Overwrites the existing file that `old` describes. Unlike a rename, this is not atomic. */
-static int write_in_place(const char *path, const struct file_info *old, const void *bytes, size_t size) {
+/* Waits a few seconds for other writers. */
+static bool wait_for_lock(int file) {
+    for (unsigned i = 0; i < BUSY_ATTEMPTS; i++) {
+        if (file_lock(file)) {
+            return true;
+        }
+        system_sleep_ms(BUSY_WAIT_MS);
+    }
+    return false;
+}
+
+/* Writers take turns, or the file could end up with the bytes of one and the size of another. */
+static int overwrite_in_turn(int file, const void *bytes, size_t size) {
+    struct file_info old;
+    if (!wait_for_lock(file)) {
+        return platform_error(EAGAIN);
+    }
+    int error = file_describe(file, &old);
+    if (error == 0) {
+        error = overwrite(file, (size_t)old.size, bytes, size);
+    }
+    file_unlock(file);
+    return error;
+}
+
+/* Overwrites an existing file. Unlike a rename, this is not atomic. */
+static int write_in_place(const char *path, const void *bytes, size_t size) {
     const int file = file_open(path, OPEN_WRITE);
     if (file < 0) {
         return file;
     }
-    const int error = overwrite(file, (size_t)old->size, bytes, size);
+    const int error = overwrite_in_turn(file, bytes, size);
     const int close_error = file_close(file);
     return error != 0 ? error : close_error;
 }
@@ -159,7 +184,7 @@ static int replace_path(const char *path, const void *bytes, size_t size, enum h
         in_place = exists && requires_write_in_place(error);
     }
     if (in_place) {
-        error = write_in_place(target, &old, bytes, size);
+        error = write_in_place(target, bytes, size);
     } else if (error == 0) {
         error = path_sync_directory(target);
     }

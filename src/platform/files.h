@@ -40,6 +40,9 @@ static inline int file_duplicate(int from, int to);
 /* Returns false if another open file has the lock, also in this process. A file system without locks grants them. */
 static inline bool file_lock(int file);
 
+/* Closing the file is not enough if a child of fork has a copy of the descriptor. */
+static inline void file_unlock(int file);
+
 /* Gives a file the owner of another. Only root succeeds. It does nothing on Windows. */
 static inline void file_copy_owner(int file, const struct file_info *other);
 

@@ -9,6 +9,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +40,7 @@ static _Thread_local struct {
 
 static unsigned dies_at; /* the step at which the process is killed; 0: never */
 static int rename_error, directory_sync_error;
+static void (*in_next_sync)(void);
 static unsigned sync_us;                     /* how long fsync takes */
 static _Thread_local size_t room = SIZE_MAX; /* on the disk, for all that is written */
 
@@ -107,6 +110,11 @@ int fsync(int file) {
     step();
     clean(file);
     usleep(sync_us);
+    if (in_next_sync != NULL) {
+        void (*function)(void) = in_next_sync;
+        in_next_sync = NULL;
+        function();
+    }
     if (fstat(file, &about) == 0 && S_ISDIR(about.st_mode)) {
         if (directory_sync_error != 0) {
             errno = directory_sync_error;
@@ -181,6 +189,7 @@ static int begin(void **state) {
     memset(&disk, 0, sizeof disk);
     dies_at = 0;
     rename_error = directory_sync_error = 0;
+    in_next_sync = NULL;
     sync_us = 0;
     room = SIZE_MAX;
     put(path, old_text);
@@ -379,6 +388,66 @@ static void several_threads_can_write_the_same_file(void **state) {
     assert_int_equal(count_files(false), 1);
 }
 
+/* ---- Writers in place ---- */
+
+static pthread_t second_writer;
+static atomic_bool has_second_writer_ended;
+
+static void *replace_with_old_text(void *result) {
+    *(int *)result = selkie_file_replace(path, old_text, strlen(old_text), NULL);
+    has_second_writer_ended = true;
+    return NULL;
+}
+
+static int second_result;
+static bool has_second_writer_overtaken;
+
+/* No state shows that the second writer waits, so it gets ample time to overtake. */
+static void start_second_writer(void) {
+    assert_int_equal(pthread_create(&second_writer, NULL, replace_with_old_text, &second_result), 0);
+    usleep(300000);
+    has_second_writer_overtaken = has_second_writer_ended;
+}
+
+static void add_hard_link(void) {
+    char other[120];
+    snprintf(other, sizeof other, "%s/other", folder);
+    assert_int_equal(link(path, other), 0);
+}
+
+static void writers_in_place_take_turns(void **state) {
+    (void)state;
+    add_hard_link();
+    in_next_sync = start_second_writer;
+    assert_int_equal(replace(path, NULL), 0);
+    assert_int_equal(pthread_join(second_writer, NULL), 0);
+    assert_false(has_second_writer_overtaken);
+    assert_int_equal(second_result, 0);
+    must_have(path, old_text);
+}
+
+static pid_t idle_child;
+
+static void fork_idle_child(void) {
+    idle_child = fork();
+    if (idle_child == 0) {
+        pause();
+        _exit(0);
+    }
+}
+
+static void a_fork_during_a_write_in_place_does_not_hold_up_later_writers(void **state) {
+    (void)state;
+    add_hard_link();
+    in_next_sync = fork_idle_child;
+    const int first_error = replace(path, NULL), second_error = replace(path, NULL);
+    assert_true(idle_child > 0);
+    assert_int_equal(kill(idle_child, SIGKILL), 0);
+    assert_int_equal(waitpid(idle_child, NULL, 0), idle_child);
+    assert_int_equal(first_error, 0);
+    assert_int_equal(second_error, 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_power_failure_leaves_the_old_or_the_new_contents, begin, end),
@@ -391,6 +460,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_full_disk_leaves_the_old_contents, begin, end),
         cmocka_unit_test_setup_teardown(several_processes_can_write_the_same_file, begin, end),
         cmocka_unit_test_setup_teardown(several_threads_can_write_the_same_file, begin, end),
+        cmocka_unit_test_setup_teardown(writers_in_place_take_turns, begin, end),
+        cmocka_unit_test_setup_teardown(a_fork_during_a_write_in_place_does_not_hold_up_later_writers, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

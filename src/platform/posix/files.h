@@ -109,6 +109,15 @@ static inline bool file_lock(int file) {
     return result == 0 || (errno != EACCES && errno != EAGAIN);
 }
 
+static inline void file_unlock(int file) {
+#if defined(__linux__) && !defined(SELKIE_PORTABLE)
+    struct flock lock = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+    (void)fcntl(file, F_OFD_SETLK, &lock);
+#else
+    (void)flock(file, LOCK_UN);
+#endif
+}
+
 static inline void file_copy_owner(int file, const struct file_info *other) {
     (void)!fchown(file, other->owner, other->group);
 }

@@ -187,6 +187,10 @@ static inline bool file_lock(int file) {
     return LockFile(windows_handle(file), 0, INT_MAX, 1, 0) || GetLastError() != ERROR_LOCK_VIOLATION;
 }
 
+static inline void file_unlock(int file) {
+    (void)UnlockFile(windows_handle(file), 0, INT_MAX, 1, 0);
+}
+
 /* ---- Paths ---- */
 
 static inline int windows_describe_path(const char *path, unsigned flags, struct file_info *info) {
