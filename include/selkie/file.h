@@ -15,6 +15,9 @@ extern "C" {
  * a libuv error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory
  * failed, new contents that a power failure may undo. Several threads and processes may replace one file at once.
  *
+ * On Linux and Windows, the access rights include the ACL. If Linux refuses it, because the user namespace lacks one of
+ * its users, only the owner, the group and the others keep their rights.
+ *
  * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
  * Such a file is overwritten in place, so a power failure can damage it. *is_in_place reports whether that happened;

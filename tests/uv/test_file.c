@@ -6,6 +6,7 @@
 #include "selkie/file.h"
 
 #include <dirent.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -17,9 +18,10 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
-#include "common/test.h"
+#include "common/skip.h"
 
 enum { INODES = 8 };
 
@@ -39,7 +41,7 @@ static _Thread_local struct {
 } disk;
 
 static unsigned dies_at; /* the step at which the process is killed; 0: never */
-static int rename_error, directory_sync_error;
+static int rename_error, directory_sync_error, acl_error;
 static void (*in_next_sync)(void);
 static unsigned sync_us;                     /* how long fsync takes */
 static _Thread_local size_t room = SIZE_MAX; /* on the disk, for all that is written */
@@ -138,6 +140,14 @@ int rename(const char *from, const char *to) {
     return result;
 }
 
+int fsetxattr(int file, const char *name, const void *value, size_t size, int flags) {
+    if (acl_error != 0) {
+        errno = acl_error;
+        return -1;
+    }
+    return (int)syscall(SYS_fsetxattr, file, name, value, size, flags);
+}
+
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
 
 /* ---- Files ---- */
@@ -188,7 +198,7 @@ static int begin(void **state) {
     snprintf(path, sizeof path, "%s/file", folder);
     memset(&disk, 0, sizeof disk);
     dies_at = 0;
-    rename_error = directory_sync_error = 0;
+    rename_error = directory_sync_error = acl_error = 0;
     in_next_sync = NULL;
     sync_us = 0;
     room = SIZE_MAX;
@@ -448,6 +458,87 @@ static void a_fork_during_a_write_in_place_does_not_hold_up_later_writers(void *
     assert_int_equal(second_error, 0);
 }
 
+/* ---- ACLs ---- */
+
+#define ACCESS_ACL "system.posix_acl_access"
+
+enum { READ = 4, WRITE = 2 };
+
+/* As Linux stores it. */
+struct acl {
+    uint32_t version;
+    struct acl_entry {
+        uint16_t tag, rights;
+        uint32_t id;
+    } owner, user, group, mask, others;
+};
+
+static struct acl_entry acl_entry(uint16_t tag, uint16_t rights, uint32_t id) {
+    return (struct acl_entry){htole16(tag), htole16(rights), htole32(id)};
+}
+
+/* One user may read and write, so the group bits of the mode are 6. It is our user, whom each user namespace has. */
+static struct acl set_acl(const char *name, const char *attribute, uint16_t group_rights) {
+    const struct acl acl = {.version = htole32(2),
+                            .owner = acl_entry(0x01, READ | WRITE, UINT32_MAX),
+                            .user = acl_entry(0x02, READ | WRITE, getuid()),
+                            .group = acl_entry(0x04, group_rights, UINT32_MAX),
+                            .mask = acl_entry(0x10, READ | WRITE, UINT32_MAX),
+                            .others = acl_entry(0x20, 0, UINT32_MAX)};
+    if (setxattr(name, attribute, &acl, sizeof acl, 0) != 0) {
+        assert_int_equal(errno, ENOTSUP);
+        skip_because("/tmp has no ACLs");
+    }
+    return acl;
+}
+
+static void must_have_mode_without_acl(unsigned mode) {
+    struct stat about;
+    assert_int_equal(stat(path, &about), 0);
+    assert_int_equal(about.st_mode & 0777, mode);
+    assert_int_equal(getxattr(path, ACCESS_ACL, NULL, 0), -1);
+}
+
+static void a_file_keeps_its_acl(void **state) {
+    struct acl found;
+    bool is_in_place;
+    (void)state;
+    const struct acl acl = set_acl(path, ACCESS_ACL, 0);
+    assert_int_equal(replace(path, &is_in_place), 0);
+    assert_false(is_in_place);
+    assert_int_equal(getxattr(path, ACCESS_ACL, &found, sizeof found), sizeof found);
+    assert_memory_equal(&found, &acl, sizeof acl);
+}
+
+static void a_file_does_not_gain_the_default_acl_of_its_directory(void **state) {
+    (void)state;
+    assert_int_equal(chmod(path, 0640), 0);
+    (void)set_acl(folder, "system.posix_acl_default", 0);
+    assert_int_equal(replace(path, NULL), 0);
+    must_have_mode_without_acl(0640);
+}
+
+/* As in a rootless container that lacks the user. */
+static void if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothing(void **state) {
+    (void)state;
+    acl_error = EINVAL;
+    (void)set_acl(path, ACCESS_ACL, 0);
+    assert_int_equal(replace(path, NULL), 0);
+    must_have(path, new_text);
+    must_have_mode_without_acl(0600);
+    (void)set_acl(path, ACCESS_ACL, READ);
+    assert_int_equal(replace(path, NULL), 0);
+    must_have_mode_without_acl(0640);
+}
+
+static void a_full_disk_does_not_cost_the_acl(void **state) {
+    (void)state;
+    (void)set_acl(path, ACCESS_ACL, 0);
+    acl_error = ENOSPC;
+    assert_int_equal(replace(path, NULL), -ENOSPC);
+    must_have(path, old_text);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_power_failure_leaves_the_old_or_the_new_contents, begin, end),
@@ -462,6 +553,11 @@ int main(void) {
         cmocka_unit_test_setup_teardown(several_threads_can_write_the_same_file, begin, end),
         cmocka_unit_test_setup_teardown(writers_in_place_take_turns, begin, end),
         cmocka_unit_test_setup_teardown(a_fork_during_a_write_in_place_does_not_hold_up_later_writers, begin, end),
+        cmocka_unit_test_setup_teardown(a_file_keeps_its_acl, begin, end),
+        cmocka_unit_test_setup_teardown(a_file_does_not_gain_the_default_acl_of_its_directory, begin, end),
+        cmocka_unit_test_setup_teardown(if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothing, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_full_disk_does_not_cost_the_acl, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

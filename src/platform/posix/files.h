@@ -8,6 +8,9 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#ifdef __linux__
+#include <sys/xattr.h>
+#endif
 
 static inline int posix_result(int result) {
     return result < 0 ? -errno : result;
@@ -122,14 +125,65 @@ static inline void file_copy_owner(int file, const struct file_info *other) {
     (void)!fchown(file, other->owner, other->group);
 }
 
+#ifdef __linux__
+
+/* The attribute has a header of 4 bytes. Each entry has a tag and the rights, of 16 bits each, and an ID of 32 bits.
+ * All are little-endian. */
+#define POSIX_ACL_ATTRIBUTE "system.posix_acl_access"
+enum { POSIX_ACL_HEADER_SIZE = 4, POSIX_ACL_ENTRY_SIZE = 8, POSIX_ACL_TAG_OF_GROUP = 4, POSIX_ACL_SIZE_MAX = 8192 };
+
+/* Returns the rights of the file's own group, as the group bits of a mode. */
+static inline mode_t posix_acl_group_bits(const unsigned char *acl, size_t size) {
+    for (size_t at = POSIX_ACL_HEADER_SIZE; at + POSIX_ACL_ENTRY_SIZE <= size; at += POSIX_ACL_ENTRY_SIZE) {
+        if (acl[at] == POSIX_ACL_TAG_OF_GROUP) {
+            return (mode_t)acl[at + 2] << 3;
+        }
+    }
+    return 0;
+}
+
+/* With an ACL, the group bits of *mode are the most that any entry grants. If the ACL is lost, they become the rights
+ * of the group, so this reduces them to what the group had. */
+static inline int posix_copy_acl(int file, const char *other_path, mode_t *mode) {
+    unsigned char acl[POSIX_ACL_SIZE_MAX];
+    (void)fremovexattr(file, POSIX_ACL_ATTRIBUTE); /* a new file inherits the default ACL of its directory */
+    const ssize_t size = getxattr(other_path, POSIX_ACL_ATTRIBUTE, acl, sizeof acl);
+    if (size < 0) {
+        const bool has_none = errno == ENODATA || errno == ENOENT || errno == ENOTSUP || errno == ENOSYS;
+        return has_none ? 0 : -errno;
+    }
+    if (fsetxattr(file, POSIX_ACL_ATTRIBUTE, acl, (size_t)size, 0) == 0) {
+        return 0;
+    }
+    /* Our user namespace lacks one of its users, or the file is mounted into a file system without ACLs. No retry
+     * would succeed, and the file must still be written. */
+    if (errno == EINVAL || errno == ENOTSUP) {
+        *mode &= ~(mode_t)S_IRWXG | posix_acl_group_bits(acl, (size_t)size);
+        return 0;
+    }
+    return -errno;
+}
+
+#else
+
+static inline int posix_copy_acl(int file, const char *other_path, const mode_t *mode) {
+    (void)file, (void)other_path, (void)mode;
+    return 0;
+}
+
+#endif
+
 static inline int file_copy_access(int file, const char *other_path, const struct file_info *other) {
     struct file_info own;
-    (void)other_path;
+    mode_t mode = (mode_t)other->mode;
     int error = file_describe(file, &own);
     if (error == 0 && (own.owner != other->owner || own.group != other->group)) {
         error = posix_result(fchown(file, other->owner, other->group));
     }
-    return error != 0 ? error : posix_result(fchmod(file, (mode_t)other->mode));
+    if (error == 0) {
+        error = posix_copy_acl(file, other_path, &mode);
+    }
+    return error != 0 ? error : posix_result(fchmod(file, mode));
 }
 
 static inline int file_make_private(int file) {
