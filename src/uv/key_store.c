@@ -82,6 +82,11 @@ int key_store_read_credential(const char *path, char text[SECRET_TEXT_MAX], char
 
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change) {
     char text[SECRET_TEXT_MAX], changed[SECRET_TEXT_MAX + SELKIE_KEYS_TEXT_MORE];
+    struct file_info info;
+    /* A FIFO cannot keep keys, and opening it would wait for a writer that has ended long ago. */
+    if (path_describe(path, &info) == 0 && info.kind != FILE_KIND_REGULAR) {
+        return "its key file is not a regular file";
+    }
     ssize_t size = read_text(path, text);
     int error = size < 0 ? (int)size : 0;
     if (error == 0) {

@@ -1,5 +1,6 @@
 """Changing the key of a running cluster."""
 
+import os
 import shutil
 import signal
 import subprocess
@@ -263,6 +264,13 @@ class Keys(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn(f"b: {self.all[1].file}", err)
         self.assertEqual(out.splitlines()[2].split()[1:], ["2", "of", "3", "0", "b"])
+
+    def test_a_member_whose_key_file_is_a_named_pipe_refuses_a_change(self):
+        self.all[1].file.unlink()
+        os.mkfifo(self.all[1].file, 0o600)  # as after the start, when its writer has ended
+        result, out, err = self.keys("install", self.new_key("new.key"))
+        self.assertEqual(result, 1)
+        self.assertIn("b.key: expected a regular file", out + err)
 
     def test_wrong_arguments_are_refused(self):
         self.refused("FILE is expected after", "install", code=2)

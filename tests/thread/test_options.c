@@ -2,9 +2,11 @@
 #define _POSIX_C_SOURCE 200809L
 #include "nodes.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n"
@@ -153,6 +155,33 @@ static void nodes_with_the_same_key_file_meet(void **state) {
     selkie_thread_stop(first, ENOUGH);
 }
 
+static void *feed_pipe(void *unused) {
+    (void)unused;
+    write_file(KEY);
+    return NULL;
+}
+
+static void a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change(void **state) {
+    static const char install[] =
+        "{\"do\":\"install\",\"key\":\"1111111111111111111111111111111111111111111111111111111111111111\"}";
+    const struct selkie_node_query query = {
+        .struct_size = sizeof query, .name = "selkie:keys", .payload = install, .payload_size = strlen(install)};
+    struct selkie_thread_options options = options_with(NULL);
+    pthread_t feeder;
+    uint64_t id;
+    (void)state;
+    (void)unlink(path);
+    assert_int_equal(mkfifo(path, 0600), 0);
+    assert_int_equal(pthread_create(&feeder, NULL, feed_pipe, NULL), 0);
+    options.key_file = path;
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(pthread_join(feeder, NULL), 0);
+    assert_int_equal(selkie_thread_send_query(thread, &query, &id), 0);
+    await_log(thread, "its key file is not a regular file");
+    selkie_thread_stop(thread, ENOUGH);
+    assert_int_equal(unlink(path), 0);
+}
+
 static void nothing_is_required(void **state) {
     (void)state;
     selkie_thread_stop(start(NULL), ENOUGH);
@@ -183,6 +212,7 @@ int main(void) {
         cmocka_unit_test(errors_in_key_files_name_the_line),
         cmocka_unit_test(nodes_with_the_same_key_file_meet),
         cmocka_unit_test(starting_returns_an_error_code),
+        cmocka_unit_test(a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change),
         cmocka_unit_test(nothing_is_required),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
