@@ -306,7 +306,8 @@ SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_
 /* ---- Credentials ------------------------------------------------------------------------------------------------- */
 
 /* These are the functions of selkie/credential.h and selkie/node.h with the same names. They change neither
- * credential_file nor key_file. A member confirms a revocation to `selkie revoke` only if it has a revocations_path. */
+ * credential_file nor key_file. A member confirms a revocation to `selkie revoke` only if it has a revocations_path.
+ * selkie_thread_set_credential reads that file again, for the authorities that the new credential trusts. */
 SELKIE_API int selkie_thread_set_credential(selkie_thread *thread, const char *credential) SELKIE_CHECK;
 SELKIE_API int selkie_thread_revoke(selkie_thread *thread, const char *text) SELKIE_CHECK;
 SELKIE_API int selkie_thread_remove_key(selkie_thread *thread, const unsigned char *key) SELKIE_CHECK;

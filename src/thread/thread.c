@@ -2,6 +2,7 @@
 #include "selkie/thread.h"
 
 #include <limits.h>
+#include <stdio.h>
 
 #include "base/minmax.h"
 #include "platform/threads.h"
@@ -118,13 +119,29 @@ int selkie_thread_answer(selkie_thread *thread, uint64_t query, const void *answ
 
 /* ---- Credentials ---- */
 
+/* The node keeps no revocations of an authority while it does not trust it, but the file does. */
+static void apply_stored_revocations(selkie_thread *thread) {
+    const int error = selkie_uv_revocations_load(&thread->member, thread->revocations_path);
+    if (error != 0) {
+        char line[SELKIE_ERRMSG_SIZE];
+        snprintf(line, sizeof line,
+                 "cannot read the revocations in %s: %s. They are missing until another member sends them",
+                 thread->revocations_path, uv_strerror(error));
+        notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, SELKIE_LOG_WARNING, line, 0));
+    }
+}
+
 int selkie_thread_set_credential(selkie_thread *thread, const char *credential) {
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
         return SELKIE_NODE_E_FORKED;
     }
     member_cache_invalidate(&thread->member_cache);
-    return thread_call_end(thread, selkie_node_set_credential(node, credential));
+    const int error = selkie_node_set_credential(node, credential);
+    if (error == 0 && thread->revocations_path != NULL) {
+        apply_stored_revocations(thread);
+    }
+    return thread_call_end(thread, error);
 }
 
 int selkie_thread_revoke(selkie_thread *thread, const char *text) {

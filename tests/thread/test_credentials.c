@@ -259,6 +259,49 @@ static void revocations_survive_restarts_and_a_damaged_file(void **state) {
     assert_int_equal(unlink(revocations_file), 0);
 }
 
+/* A node that starts with the shared key trusts no authority yet, so it drops the lines of its file. */
+static selkie_thread *start_with_shared_key(void) {
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    const struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
+    struct selkie_thread_options options = options_with(NULL);
+    options.node = &node;
+    options.name = "ops-1";
+    options.revocations_path = revocations_file;
+    return start_with(&options);
+}
+
+static int count_revocations(selkie_node *node, void *ctx) {
+    struct selkie_revocation revocation;
+    int count = 0;
+    (void)ctx;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_revocation(node, &cursor, &revocation);) {
+        count++;
+    }
+    return count;
+}
+
+static void a_new_credential_gets_the_revocations_of_the_file(void **state) {
+    const char *line = authority_revocation(1, "web-1", 11);
+    (void)state;
+    append(revocations_file, line, strlen(line));
+    selkie_thread *thread = start_with_shared_key();
+    assert_int_equal(selkie_thread_set_credential(thread, authority_credential(1, "ops-1", "all", 10)), 0);
+    const int count = selkie_thread_call(thread, count_revocations, NULL);
+    selkie_thread_stop(thread, ENOUGH);
+    assert_int_equal(unlink(revocations_file), 0);
+    assert_int_equal(count, 1);
+}
+
+static void a_new_credential_applies_even_if_the_revocations_cannot_be_read(void **state) {
+    (void)state;
+    selkie_thread *thread = start_with_shared_key();
+    assert_int_equal(mkdir(revocations_file, 0700), 0);
+    assert_int_equal(selkie_thread_set_credential(thread, authority_credential(1, "ops-1", "all", 10)), 0);
+    assert_int_equal(rmdir(revocations_file), 0);
+    await_log(thread, "cannot read the revocations in");
+    selkie_thread_stop(thread, ENOUGH);
+}
+
 static void a_change_during_the_sync_of_the_file_loses_no_revocation(void **state) {
     struct selkie_thread_options options = options_of("ops-1", "all");
     (void)state;
@@ -329,6 +372,8 @@ int main(void) {
         cmocka_unit_test(each_thread_has_its_own_missing_right),
         cmocka_unit_test(certified_names_outlive_their_sender),
         cmocka_unit_test(revocations_survive_restarts_and_a_damaged_file),
+        cmocka_unit_test(a_new_credential_gets_the_revocations_of_the_file),
+        cmocka_unit_test(a_new_credential_applies_even_if_the_revocations_cannot_be_read),
         cmocka_unit_test(a_change_during_the_sync_of_the_file_loses_no_revocation),
         cmocka_unit_test(a_failed_write_is_repeated_and_each_revocation_is_reported_once),
         cmocka_unit_test(without_a_file_each_revocation_is_reported_once),
