@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
 #include "thread/call.h"
 #include "thread/inner.h"
 
@@ -23,7 +24,8 @@ struct watched {
     struct entry_name name; /* must be first: compare_names gets both */
     struct list_link link;  /* in the queue */
     bool is_known;          /* the program has read a value, and has not read its deletion */
-    uint64_t time;          /* the version of that value */
+    uint64_t time;          /* of that value */
+    uint64_t hash;          /* of that value, because two writes can have the same time (P39.4) */
     char *deleter;          /* the author of the queued deletion, or NULL */
     char key[];
 };
@@ -159,7 +161,9 @@ static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struc
     struct selkie_kv_entry entry = read_entry(node, &item->name);
     bool exists = entry.value != NULL;
     entry.author = exists ? entry.author : item->deleter;
-    bool is_same = exists == item->is_known && (!exists || item->time == entry.time);
+    const uint64_t hash = exists ? fnv64_add(FNV64_INIT, entry.value, entry.value_size) : 0;
+    const bool is_known_write = item->is_known && item->time == entry.time && item->hash == hash;
+    const bool is_same = exists ? is_known_write : !item->is_known;
     if (!is_same && (*change = kv_entry_copy(&entry)) == NULL) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
@@ -167,6 +171,7 @@ static int dequeue_change(const selkie_node *node, selkie_kv_watch *watch, struc
         dequeue(watch, item);
         item->is_known = true;
         item->time = entry.time;
+        item->hash = hash;
     } else {
         remove_watched(watch, item);
     }

@@ -140,6 +140,82 @@ static void a_slow_watcher_gets_only_the_latest_state(void **state) {
     stop(thread);
 }
 
+/* The store's file of a member that has written "flag". */
+struct file {
+    uint64_t wall_clock_us;
+    size_t size;
+    char bytes[2000];
+};
+
+static uint64_t read_stopped_clock(void *file) {
+    return ((struct file *)file)->wall_clock_us;
+}
+
+static int discard_datagram(void *file, const struct selkie_inet *to, const void *bytes, size_t size) {
+    (void)file, (void)to, (void)bytes, (void)size;
+    return 0;
+}
+
+static void append_to_file(void *ctx, const struct selkie_kv_write *write) {
+    struct file *file = ctx;
+    assert_true(write->size <= sizeof file->bytes - file->size);
+    memcpy(file->bytes + file->size, write->bytes, write->size);
+    file->size += write->size;
+}
+
+static struct file file_with_flag(const char *value, uint64_t wall_clock_us) {
+    struct file file = {.wall_clock_us = wall_clock_us};
+    const struct selkie_host host = {.struct_size = sizeof host,
+                                     .ctx = &file,
+                                     .now = selkie_clock_with_sleep_us,
+                                     .wall_clock = read_stopped_clock,
+                                     .send = discard_datagram,
+                                     .kv_write = append_to_file};
+    struct selkie_node_options options = {
+        .struct_size = sizeof options, .host = &host, .kv_size = SELKIE_KV_SIZE_DEFAULT};
+    const struct selkie_kv_entry entry = entry_with("flag", value);
+    selkie_node *node;
+    assert_true(selkie_inet_parse(&options.address, "127.0.0.1:1"));
+    selkie_inet_set_generation(&options.address, wall_clock_us / 1000);
+    assert_int_equal(selkie_node_new(&node, &options), 0);
+    assert_int_equal(selkie_node_kv_set(node, &entry), 0);
+    selkie_node_kv_drain(node, append_to_file, &file);
+    selkie_node_free(node);
+    return file;
+}
+
+static int merge_file(selkie_node *node, void *ctx) {
+    const struct file *file = ctx;
+    enum selkie_kv_file state;
+    return selkie_node_kv_merge(node, file->bytes, file->size, true, &state);
+}
+
+/* Rules: P39.4 */
+static void a_watch_gets_the_winner_of_two_writes_with_the_same_time(void **state) {
+    (void)state;
+    const uint64_t now_us = selkie_inet_generation_now() * 1000;
+    struct file files[] = {file_with_flag("on", now_us), file_with_flag("off", now_us)};
+    unsigned overtaken = 0;
+    for (unsigned first = 0; first < 2; first++) { /* a hash decides, so the winner comes last in one of the orders */
+        selkie_kv_watch *watch;
+        struct selkie_kv_entry *winner;
+        selkie_thread *thread = start_store(NULL, NULL);
+        assert_int_equal(selkie_thread_kv_watch(thread, "", &watch), 0);
+        assert_int_equal(selkie_thread_call(thread, merge_file, &files[first]), 0);
+        assert_changes(thread, watch, first == 0 ? "flag=on " : "flag=off ");
+        assert_int_equal(selkie_thread_call(thread, merge_file, &files[1 - first]), 0);
+        assert_int_equal(selkie_thread_kv_get(thread, "flag", &winner), 0);
+        assert_int_equal(winner->time, now_us);
+        if (strcmp(winner->value, first == 0 ? "on" : "off") != 0) {
+            assert_changes(thread, watch, first == 0 ? "flag=off " : "flag=on ");
+            overtaken++;
+        }
+        selkie_kv_entry_free(winner);
+        stop(thread);
+    }
+    assert_int_equal(overtaken, 1);
+}
+
 static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **state) {
     (void)state;
     selkie_kv_watch *watch;
@@ -191,6 +267,7 @@ int main(void) {
         cmocka_unit_test(a_lone_member_that_waits_for_its_store_names_kv_standalone),
         cmocka_unit_test(errors_say_what_is_wrong),
         cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
+        cmocka_unit_test(a_watch_gets_the_winner_of_two_writes_with_the_same_time),
         cmocka_unit_test(a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait),
         cmocka_unit_test(a_newcomer_is_told_when_it_is_synced_and_what_changes),
     };
