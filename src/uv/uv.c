@@ -78,7 +78,9 @@ struct selkie_inet selkie_uv_bound(const selkie_uv *handle) {
 }
 
 void selkie_uv_resolved(selkie_uv *handle, uint32_t lookup, const char *hosts) {
-    lookup_start(handle->inner, lookup, hosts, true);
+    if (handle->node != NULL) { /* the program's lookup may end after selkie_uv_close */
+        lookup_start(handle->inner, lookup, hosts, true);
+    }
 }
 
 static void on_closed(uv_handle_t *uv_handle) {

@@ -169,6 +169,27 @@ static void members_that_all_probe_their_seeds_search_once_a_second_together(voi
     assert_in_range(network.searches, 70, 130);
 }
 
+static void free_node(struct member *member, enum selkie_node_change change) {
+    (void)change;
+    selkie_node_free(member->node);
+    member->node = NULL;
+}
+
+static void a_node_that_is_freed_while_it_resolves_a_name_searches_no_more(void **state) {
+    (void)state;
+    begin(2, 1);
+    network.names[0] = (struct name){.name = "seed", .addresses = {network.members[1].address}, .count = 1};
+    start(0, 1, "seed, lan");
+    network.on_change = free_node;
+    network.now += SELKIE_S(10); /* the name is due again */
+    const unsigned searches = network.searches;
+    selkie_node_probe_seeds(network.members[0].node);
+    assert_null(network.members[0].node);
+    network_start(&network, 0, "seed, lan");
+    assert_null(network.members[0].node);
+    assert_int_equal(network.searches, searches);
+}
+
 /* ---- Others on the network ---- */
 
 /* Rules: P31.29 */
@@ -298,6 +319,7 @@ int main(void) {
         NETWORK_TEST(a_node_asks_often_while_alone_and_rarely_afterwards),
         NETWORK_TEST(members_do_not_answer_each_other),
         NETWORK_TEST(members_that_all_probe_their_seeds_search_once_a_second_together),
+        NETWORK_TEST(a_node_that_is_freed_while_it_resolves_a_name_searches_no_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
