@@ -43,6 +43,7 @@ struct selkie_uv_inner {
     bool (*revoked)(void *ctx, const struct selkie_revocation *revocation); /* the application's, or NULL */
     char *key_file;                                                         /* NULL: none */
     void (*log)(void *ctx, enum selkie_log_level level, const char *line);  /* may be NULL */
+    bool has_started; /* false: writes to files wait, because selkie_uv_start may still fail */
     bool closing;
     unsigned open_handles; /* libuv handles that are not closed yet */
     selkie_uv_close_cb closed;

@@ -64,13 +64,12 @@ void kv_storage_write(void *ctx, const struct selkie_kv_write *write) {
     *job = (struct kv_job){.disk = &file->disk, .write = *write};
     job->write.bytes = write->size > 0 ? memcpy(job->bytes, write->bytes, write->size) : job->bytes;
     list_append(&file->jobs, &job->link);
-    if (file->is_running && file->jobs.first == &job->link) {
+    if (inner->has_started && file->jobs.first == &job->link) {
         start_job(inner);
     }
 }
 
 void kv_storage_run(struct selkie_uv_inner *inner) {
-    inner->kv.is_running = true;
     if (!list_is_empty(&inner->kv.jobs)) {
         start_job(inner);
     }

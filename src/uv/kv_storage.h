@@ -13,7 +13,6 @@ struct kv_storage {
     struct kv_disk disk; /* the writer's thread changes its descriptions of files while there is a job */
     struct file_writer writer;
     struct list jobs;   /* the first is being written. There are others only while the handle closes */
-    bool is_running;    /* false: jobs wait, because selkie_uv_start may still fail */
     bool is_incomplete; /* while closing: a write is missing, so later writes would leave a gap */
 };
 

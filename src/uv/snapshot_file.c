@@ -116,13 +116,24 @@ static void on_written(struct selkie_uv_inner *inner) {
 
 static void start_next_write(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
-    if (file->busy || file->next.bytes == NULL) {
+    if (!inner->has_started || file->busy || file->next.bytes == NULL) {
         return;
     }
     file->writing = file->next;
     file->next = (struct file_content){NULL, 0};
     file->busy = true;
     file_writer_start(&file->writer, inner, write_snapshot, on_written);
+}
+
+void snapshot_file_run(struct selkie_uv_inner *inner) {
+    start_next_write(inner);
+}
+
+void snapshot_file_abandon(struct selkie_uv_inner *inner) {
+    struct snapshot_file *file = &inner->snapshot;
+    free(file->next.bytes);
+    file->next = (struct file_content){NULL, 0};
+    file->is_foreign = false;
 }
 
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size) {

@@ -29,6 +29,10 @@ struct snapshot_file {
 /* Reads the snapshot of the previous run. The content is empty if there is none. Returns 0 or a libuv error. */
 int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *content);
 
+/* Call one of them at the end of selkie_uv_start: after success, or after failure. */
+void snapshot_file_run(struct selkie_uv_inner *inner);
+void snapshot_file_abandon(struct selkie_uv_inner *inner);
+
 /* Copies the bytes, and writes them asynchronously. */
 void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_t size);
 
