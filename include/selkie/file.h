@@ -1,4 +1,5 @@
-/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8. */
+/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8.
+ * Do not cancel a thread (pthread_cancel) that may be inside one of these calls: it would keep a lock. */
 #ifndef SELKIE_FILE_H
 #define SELKIE_FILE_H
 

@@ -1,5 +1,7 @@
 /* The file of revocations, with one line each. It only grows. A thread does all I/O after the start. The node
- * wants the result at once, so the loop waits a moment for it. If the disk is slower, the node asks again later. */
+ * wants the result at once, so the loop waits a moment for it. If the disk is slower, the node asks again later.
+ *
+ * A file_writer would not do: it reports only through the loop, and cannot start again before the loop has run. */
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
 
