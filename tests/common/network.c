@@ -353,6 +353,9 @@ int network_try(struct network *network, unsigned member_number, const char *see
         options.credential = member->credential;
     }
     int error = selkie_node_new(&member->node, &options);
+    if (error == 0 && network->on_new_node != NULL) {
+        network->on_new_node(member);
+    }
     if (error == 0) {
         error = selkie_node_join(member->node, seeds);
     }

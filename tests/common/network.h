@@ -85,6 +85,9 @@ struct network {
     /* Sets further callbacks of each host that is started. Their `ctx` is the member. */
     void (*on_host)(struct member *member, struct selkie_host *host);
 
+    /* Runs between selkie_node_new and selkie_node_join, where a host loads the store's file. */
+    void (*on_new_node)(struct member *member);
+
     struct datagram **queue; /* a heap */
     size_t queued, capacity;
     uint64_t numbers;
