@@ -19,7 +19,7 @@ extern "C" {
  * On Linux and Windows, the access rights include the ACL. If Linux refuses it, because the user namespace lacks one of
  * its users, only the owner, the group and the others keep their rights.
  *
- * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
+ * The new contents first go to the temporary file PATH.selkie.new, which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
  * Such a file is overwritten in place, so a power failure can damage it. *is_in_place reports whether that happened;
  * `is_in_place` may be NULL. Writers lock such a file, and fail with UV_EAGAIN after waiting 5 s for the lock. */

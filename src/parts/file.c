@@ -84,15 +84,15 @@ struct temporary {
     int file;
 };
 
-/* Opens and locks the first of TARGET.new, TARGET.new2, ... that no other writer has locked. The names are not random,
- * so the file that a killed process left behind is reused instead of piling up. Returns EAGAIN if other writers hold
- * the locks. */
+/* Opens and locks the first of TARGET.selkie.new, TARGET.selkie.new2, ... that no other writer has locked. The names
+ * are not random, so the file that a killed process left behind is reused instead of piling up. TARGET.new may be a
+ * file of the user, such as the next key. Returns EAGAIN if other writers hold the locks. */
 static int open_temporary(struct temporary *temporary, const char *target) {
     int error = platform_error(EACCES); /* the result if we may open none of the names */
     for (unsigned number = 1; number <= TEMPORARY_MAX; number++) {
-        char suffix[16] = ".new";
+        char suffix[24] = ".selkie.new";
         if (number > 1) {
-            snprintf(suffix, sizeof suffix, ".new%u", number);
+            snprintf(suffix, sizeof suffix, ".selkie.new%u", number);
         }
         if (snprintf(temporary->path, PLATFORM_PATH_SIZE, "%s%s", target, suffix) >= PLATFORM_PATH_SIZE) {
             return platform_error(ENAMETOOLONG);

@@ -247,6 +247,15 @@ class Keys(unittest.TestCase):
         for done, key in (("installed", second), ("now encrypting with", second), ("removed", first)):
             self.assertIn(f"{done} the key {key}, which a {self.all[0].address} asked for", text)
 
+    def test_a_new_key_beside_the_key_file_stays(self):
+        new = self.all[0].file.with_name(f"{self.all[0].file.name}.new")
+        key = _selkie.run("keygen")[1]
+        new.write_text(key)
+        self.assertEqual(self.keys("install", str(new))[0], 0)
+        self.assertIn(key, self.all[0].file.read_text())
+        self.assertEqual(new.read_text(), key)
+        new.unlink()
+
     def test_a_key_in_the_place_of_its_file_is_not_repeated(self):
         of_serf = ("5TgVwRjHmPZVKnJzh7Ij4TLiQ3A7s0Zlb8mFHY9FZ5k=", "/gVwRjHmPZVKnJzh7Ij4Tw==")
         for key in (self.old.read_text().strip(), *of_serf):

@@ -189,7 +189,7 @@ class CopyOfVersion04(Case):
         self.copy.write_text(COPY)
 
     def test_it_is_removed_only_when_the_file_has_its_entries(self):
-        obstacle = self.file.with_name(f"{self.file.name}.new")
+        obstacle = self.file.with_name(f"{self.file.name}.selkie.new")
         obstacle.mkdir()
         agent = self.start()
         self.assertIn("cannot write", self.register(agent, "db:1", id="b")["warning"])

@@ -16,7 +16,7 @@ static bool is_stalled(int file, const char *stalled) {
     const size_t length = strlen(stalled);
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
     return readlink(link, path, sizeof path - 1) > 0 && strncmp(path, stalled, length) == 0 &&
-           (path[length] == '\0' || strcmp(path + length, ".new") == 0);
+           (path[length] == '\0' || strcmp(path + length, ".new") == 0 || strcmp(path + length, ".selkie.new") == 0);
 }
 
 static void wait_at_gate(int file) {
