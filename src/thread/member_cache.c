@@ -4,9 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
+
 enum { IDLE_FACTOR = 9 }; /* wait this many times as long as a copy took, which limits copying to 10 % of the time */
 
 #define REFRESH_US SELKIE_S(2)      /* keeps the RTTs fresh */
+#define IDLE_MAX_US SELKIE_MS(250)  /* a copy only seems to take long if the process was paused during it */
 #define NO_MEMORY_US SELKIE_MS(100) /* until the next attempt */
 
 struct members_copy {
@@ -135,7 +138,7 @@ uint64_t member_cache_update(struct member_cache *cache, const selkie_node *node
     replace_newest(cache, members);
     cache->is_stale = false;
     cache->made_us = selkie_node_now(node);
-    cache->next_us = cache->made_us + IDLE_FACTOR * (cache->made_us - now);
+    cache->next_us = cache->made_us + min_u64(IDLE_FACTOR * (cache->made_us - now), IDLE_MAX_US);
     return 0;
 }
 
