@@ -14,6 +14,7 @@
 selkie_node *call_begin(selkie_node *node) {
     if (node->depth++ == 0) {
         node->now = node->host.now(node->host.ctx);
+        node->messages.own_in_call = 0;
         deadlines_detect_pause(node);
     }
     return node;

@@ -7,6 +7,11 @@
 
 enum { CAPACITY_FIRST = 1024 }; /* bytes of a message */
 
+/* Limits of one public call for messages from this node to itself. A simulated clock stands still during a call, so the
+ * time alone is not enough. */
+#define OWN_TIME_PER_CALL_US SELKIE_MS(10)
+enum { OWN_PER_CALL = 1024 };
+
 /* ---- Messages that wait for the host ---- */
 
 static size_t public_struct_offset(const selkie_node *node) {
@@ -163,11 +168,29 @@ bool intake_has_room_for_own(const selkie_node *node) {
     return messages->intakes[CHANNEL_MESSAGES].bytes + messages->own.bytes < messages->incoming_max;
 }
 
+/* Returns true if further messages to this node must wait for the next call. Otherwise callbacks that keep sending to
+ * this node would starve its timers and its socket. A node that is leaving accepts no new messages, and its leave
+ * relies on the delivery of the remaining ones. */
+static bool must_yield_to_host(const selkie_node *node) {
+    const uint32_t count = node->messages.own_in_call;
+    if (count == 0 || node_is_leaving(node)) {
+        return false;
+    }
+    if (count >= OWN_PER_CALL || node->freed) { /* a freed node has no clock */
+        return true;
+    }
+    return node->host.now(node->host.ctx) - node->now >= OWN_TIME_PER_CALL_US;
+}
+
 /* Moves the oldest message that this node sent to itself into the intake, if the intake has capacity. Its bytes are not
  * copied. If an allocation fails, a timer tries again. */
 static void admit_next_own(selkie_node *node) {
     struct messages *messages = &node->messages;
     if (messages->own.count == 0 || messages->intakes[CHANNEL_MESSAGES].bytes >= messages->incoming_max) {
+        return;
+    }
+    if (must_yield_to_host(node)) {
+        node_lower_deadline(node, DEADLINE_MESSAGES, node->now + 1); /* in the future, so a simulated clock advances */
         return;
     }
     struct message *message = delivery_queue_first(&messages->own)->message;
@@ -178,6 +201,7 @@ static void admit_next_own(selkie_node *node) {
         node_lower_deadline(node, DEADLINE_MESSAGES, node->now + INTAKE_RETRY_US);
         return;
     }
+    messages->own_in_call++;
     message->references++;
     received->delivery = delivery_queue_pop(&messages->own);
     received->bytes = (char *)message->frame + FRAME_HEAD;

@@ -43,6 +43,7 @@ struct messages {
 
     /* Incoming: inbox.h and intake.h. */
     struct delivery_queue own;        /* messages to this node itself, until the intake has capacity */
+    uint32_t own_in_call;             /* how many of them have entered the intake in the current public call */
     struct list delayed_acks;         /* the inboxes with a delayed ack */
     struct intake {                   /* shared by all senders */
         struct list received;         /* messages that the host has not handled */

@@ -236,6 +236,65 @@ static void the_callback_may_free_the_node(void **state) {
     }
 }
 
+/* ---- Chains of requests to the requester itself ---- */
+
+static uint64_t callback_us; /* how long each callback takes */
+
+static void ask_itself_again(const struct selkie_node_response *response) {
+    assert_int_equal(response->error, 0);
+    ledger.network.now += callback_us;
+    if (exchange.count < EXCHANGE_REQUESTS) {
+        assert_int_equal(exchange_ask(0, "", 0, 0), 0);
+    }
+}
+
+/* Returns how many requests of the chain have been handled when the first call returns. */
+static uint32_t start_chain(uint64_t each_callback_us) {
+    form(2);
+    callback_us = each_callback_us;
+    exchange.on_response = ask_itself_again;
+    assert_int_equal(exchange_ask(0, "", 0, 0), 0);
+    return exchange.processes[0].count;
+}
+
+/* Rules: P34.18 */
+static void a_chain_of_requests_to_itself_returns_to_the_host_and_continues(void **state) {
+    static const struct {
+        uint64_t callback_us;
+        uint32_t handled;
+    } cases[] = {{0, 1024}, {SELKIE_MS(1), 10}, {SELKIE_MS(20), 1}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(start_chain(cases[i].callback_us), cases[i].handled);
+        callback_us = 0;
+        ledger_run(SELKIE_MS(1));
+        assert_int_equal(exchange.requests[EXCHANGE_REQUESTS].error, 0);
+        assert_int_equal(exchange.count, EXCHANGE_REQUESTS);
+        ledger_free();
+    }
+}
+
+enum { BURST = 3 };
+
+static void send_burst_to_itself_and_leave(const struct selkie_node_response *response) {
+    (void)response;
+    for (unsigned i = 0; i < BURST; i++) {
+        assert_int_equal(ledger_send(0, 0), 0);
+    }
+    ledger.network.now += SELKIE_MS(20); /* the call has used up its time */
+    assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(1)), 0);
+}
+
+/* Rules: P34.18 */
+static void a_member_gets_its_own_messages_before_it_has_left(void **state) {
+    (void)state;
+    form(1);
+    exchange.on_response = send_burst_to_itself_and_leave;
+    assert_int_equal(exchange_ask(0, "", 0, 0), 0);
+    assert_true(ledger.network.members[0].left);
+    assert_int_equal(ledger.processes[0].count, BURST);
+}
+
 /* ---- Members that cannot respond ---- */
 
 /* Rules: P38.4 */
@@ -368,6 +427,8 @@ int main(void) {
         LEDGER_TEST(a_request_ends_at_its_deadline_and_a_late_response_is_dropped),
         LEDGER_TEST(a_cancelled_request_ends_at_once_and_its_receiver_is_told),
         LEDGER_TEST(the_callback_may_free_the_node),
+        LEDGER_TEST(a_chain_of_requests_to_itself_returns_to_the_host_and_continues),
+        LEDGER_TEST(a_member_gets_its_own_messages_before_it_has_left),
         LEDGER_TEST(a_member_without_a_handler_fails_clearly),
         LEDGER_TEST(a_request_waits_until_the_data_of_its_receiver_is_known),
         LEDGER_TEST(a_program_that_takes_only_requests_rejects_messages),
