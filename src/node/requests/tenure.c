@@ -313,6 +313,8 @@ const char *tenure_filter(const selkie_node *node) {
 }
 
 int tenure_init(selkie_node *node, const char *among) {
+    /* P38.14: the program may have kept state from an earlier node, whose tenures have risen slower than the clock. */
+    node->requests.last_tenure = node->created_at;
     if (among == NULL) {
         return 0;
     }

@@ -89,6 +89,20 @@ static void without_the_option_no_tenure_lasts(void **state) {
     assert_int_not_equal(keeper_tenure(0, 1), first);
 }
 
+/* Rules: P38.14 */
+static void a_new_node_repeats_no_tenure_of_the_former(void **state) {
+    static const char *const options[] = {NULL, ""};
+    (void)state;
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        keeper_init(1, options[i]);
+        ledger_start();
+        const uint64_t latest = keeper_tenure(0, 1);
+        exchange_restart(0);
+        assert_true(keeper_tenure(0, 1) > latest); /* tenures rise, so this excludes all earlier ones */
+        ledger_free();
+    }
+}
+
 /* ---- Other candidates ---- */
 
 /* Rules: P38.14 */
@@ -274,6 +288,7 @@ static void no_tenure_lasts_while_there_is_no_memory(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         LEDGER_TEST(without_the_option_no_tenure_lasts),
+        LEDGER_TEST(a_new_node_repeats_no_tenure_of_the_former),
         LEDGER_TEST(only_the_keys_of_a_candidate_that_goes_or_falls_get_a_new_tenure),
         LEDGER_TEST(a_key_keeps_its_tenure_when_it_moves_away_and_loses_it_when_it_returns),
         LEDGER_TEST(tags_restarts_and_members_outside_the_filter_change_no_tenure),
