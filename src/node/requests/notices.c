@@ -69,12 +69,6 @@ void notices_notify(selkie_node *node, const struct selkie_notification *notific
     case SELKIE_NOTIFY_MEMBER_DOWN:
         add_notice(node, member->slot); /* P38.16 */
         return;
-    case SELKIE_NOTIFY_RENAME: /* a new process has no state, and a renewed identity has had its break */
-        (void)drop_notice(node, member->slot);
-        if (member->state == SELKIE_DOWN) { /* no MEMBER_DOWN follows if the former identity was down too */
-            add_notice(node, member->slot);
-        }
-        return;
     case SELKIE_NOTIFY_MEMBER_REMOVED:
         notices->reviewed_count = 0; /* an addition can restore the count */
         if (drop_notice(node, member->slot)) {
@@ -100,8 +94,7 @@ void notices_notify(selkie_node *node, const struct selkie_notification *notific
 void notices_take_back(selkie_node *node, struct delivery *delivery) {
     struct selkie_member member;
     const bool is_notice = wire_get_frame(delivery->message->frame).number == CONTROL_NOTICE;
-    if (is_notice && selkie_find(node->engine, &delivery->to, &member) &&
-        node_same_identity(member.identity, &delivery->to)) {
+    if (is_notice && selkie_find(node->engine, &delivery->to, &member)) {
         add_notice(node, member.slot);
         send_notices_later(node);
     }

@@ -1,6 +1,9 @@
 /* A *notice* tells a member that this node may have served its keys, so that it renews its tenures (tenure.h). Gossip
  * does not always tell a member that it was considered failed, because its refutation can overtake that update. And a
- * member that knows cannot tell when the last of the others has stopped serving its keys. */
+ * member that knows cannot tell when the last of the others has stopped serving its keys.
+ *
+ * A notice is due to an address, whatever identity it has by then: a process that has restarted beyond a network
+ * partition has state too. */
 #ifndef SELKIE_NODE_REQUESTS_NOTICES_H
 #define SELKIE_NODE_REQUESTS_NOTICES_H
 

@@ -275,7 +275,7 @@ static void deliver_request(selkie_node *node, struct received *received) {
 
 static void receive_cancel(selkie_node *node, struct received *received) {
     if (received->number == CONTROL_NOTICE && frames_read_id(received->bytes, received->size) == 0) { /* P38.17 */
-        tenure_break(node);
+        tenure_receive_notice(node);
     }
     struct request_entry *entry = request_table_find(&node->requests.incoming, program_id_of(node, received));
     if (entry != NULL && entry->due != NEVER) {

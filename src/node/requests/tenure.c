@@ -114,6 +114,12 @@ static bool add_former(selkie_node *node, struct tenure *tenure, const struct ca
 
 /* ---- Breaks ---- */
 
+static void renew_all_tenures(selkie_node *node, struct tenure *tenure) {
+    remove_all_formers(node, tenure);
+    tenure->base = new_tenure(node);
+    owner_changes_force(node);
+}
+
 /* Requests that have waited in the socket may have been answered by the next owner, and overtaken by later ones. So all
  * requests are sent back for a moment, and only those that are still open come again. */
 void tenure_break(selkie_node *node) {
@@ -121,15 +127,28 @@ void tenure_break(selkie_node *node) {
     if (tenure == NULL) {
         return;
     }
-    remove_all_formers(node, tenure);
-    tenure->base = new_tenure(node);
+    renew_all_tenures(node, tenure);
     tenure->admits_from = node->now + REFUSE_AFTER_BREAK_US;
-    owner_changes_force(node);
+}
+
+static bool is_long_enough_to_fail(const selkie_node *node, uint64_t duration_us) {
+    return duration_us >= node_failed_after(node) / 2;
 }
 
 void tenure_paused(selkie_node *node, uint64_t duration_us) {
-    if (duration_us >= node_failed_after(node) / 2) { /* P38.15 */
+    if (is_long_enough_to_fail(node, duration_us)) { /* P38.15 */
         tenure_break(node);
+    }
+}
+
+/* P38.16: after a restart, each member sends a notice. Refusing requests after each of them would miss short deadlines.
+ * It is also needless, because no request has failed over from a process that is too young to have failed. */
+void tenure_receive_notice(selkie_node *node) {
+    struct tenure *tenure = node->requests.tenure;
+    if (is_long_enough_to_fail(node, node->now - node->created_at)) {
+        tenure_break(node);
+    } else if (tenure != NULL) {
+        renew_all_tenures(node, tenure);
     }
 }
 

@@ -23,6 +23,9 @@ void tenure_break(selkie_node *node);
 /* This process has not run for this long. */
 void tenure_paused(selkie_node *node, uint64_t duration_us);
 
+/* Another member may have served our keys: notices.h. */
+void tenure_receive_notice(selkie_node *node);
+
 /* Follows the member list. Not for callbacks of the engine. */
 void tenure_review(selkie_node *node);
 

@@ -141,16 +141,26 @@ static void a_new_identity_that_is_down_like_the_former_gets_a_notice(void **sta
 }
 
 /* Rules: P38.16 */
-static void a_restarted_member_gets_no_notice(void **state) {
+static void a_member_that_has_restarted_in_a_partition_gets_a_notice(void **state) {
     (void)state;
-    keeper_form(3);
-    key = ledger_key("2");
-    network_crash(&ledger.network, RETURNER);
+    keeper_init(3, NULL);
+    form("");
+    ledger.network.partition = RETURNER;
     ledger_run(SELKIE_S(20));
-    ledger.network.on_datagram = drop_segments;
+    exchange_restart(RETURNER);
+    cut_off_and_return(SELKIE_S(20));
+    assert_true(gets_notice());
+}
+
+/* Rules: P38.16 */
+static void a_notice_that_has_not_arrived_goes_to_the_next_process(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    cut_off_and_return(SELKIE_S(20));
     exchange_restart(RETURNER);
     ledger_run(SELKIE_S(3));
-    assert_false(gets_notice()); /* which would void the state that is handed back to it */
+    assert_true(gets_notice());
 }
 
 /* Member 0 sends a cancellation with this number and ID to the returner. */
@@ -163,6 +173,27 @@ static void send_cancellation(uint32_t number, uint64_t id) {
     const int error = messages_send_frame(node, &ledger.network.members[RETURNER].address, message);
     message_release(node, message);
     assert_int_equal(call_end(node, error), 0);
+}
+
+/* Sends the returner a notice, and returns how long a request for its key then takes. */
+static uint64_t time_request_after_notice(void) {
+    const uint64_t tenure = keeper_tenure(RETURNER, key);
+    send_cancellation(CONTROL_NOTICE, 0);
+    const uint64_t duration_us = keeper_time_request(key);
+    assert_int_not_equal(keeper_tenure(RETURNER, key), tenure);
+    return duration_us;
+}
+
+/* Rules: P38.16 */
+static void a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    exchange_restart(RETURNER);
+    ledger_run(SELKIE_S(2)); /* the limit is 2.5 s */
+    assert_true(time_request_after_notice() < SELKIE_MS(100));
+    ledger_run(SELKIE_S(1));
+    assert_true(time_request_after_notice() >= SELKIE_MS(500));
 }
 
 /* Rules: P38.17 */
@@ -207,7 +238,9 @@ int main(void) {
         LEDGER_TEST(a_member_that_was_forgotten_gets_a_notice),
         LEDGER_TEST(a_member_that_was_first_heard_of_as_down_gets_a_notice),
         LEDGER_TEST(a_new_identity_that_is_down_like_the_former_gets_a_notice),
-        LEDGER_TEST(a_restarted_member_gets_no_notice),
+        LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice),
+        LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process),
+        LEDGER_TEST(a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice),
         LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
         LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
     };
