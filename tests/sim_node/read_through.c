@@ -65,7 +65,8 @@ static void ask(unsigned member, unsigned key, uint32_t number) {
         return;
     }
     const struct selkie_node_message request = {.struct_size = sizeof request, .number = number};
-    const int error = selkie_node_request_owner(server->node, &key, sizeof key, CACHES, &request, 0, NULL);
+    const uint64_t timeout_us = world.scenario->timeout_us;
+    const int error = selkie_node_request_owner(server->node, &key, sizeof key, CACHES, &request, timeout_us, NULL);
     count_response(NULL, &(struct selkie_node_response){.number = number, .error = error});
     if (number != REQUEST_WARM_UP) {
         counts.requests++;

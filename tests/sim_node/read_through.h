@@ -17,6 +17,7 @@ struct scenario {
     const char *name;
     enum scenario_kind kind;
     unsigned servers, loss_percent, seconds;
+    uint64_t timeout_us; /* of requests. 0: the default */
 };
 
 /* Prints both results. Fails if the option costs over 0.1 points of failed requests, or over 2 points of hits. */

@@ -19,7 +19,8 @@ enum fault_kind {
     FAULT_SHORT_PAUSE,
     FAULT_LONG_PAUSE,
     FAULT_PARTITION,
-    FAULT_RESTART_IN_PARTITION,
+    FAULT_RESTART_IN_PARTITION, /* when the partition begins */
+    FAULT_LATE_RESTART,         /* at any time during a partition */
     FAULT_UNAVAILABLE,
     FAULT_DRAIN,
     FAULT_GUEST, /* another member joins, and later crashes */
@@ -30,6 +31,7 @@ struct fault {
     enum fault_kind kind;
     unsigned member, companion; /* the two are on one side of a partition, and may be the same */
     uint64_t begins_at, ends_at;
+    uint64_t restarts_at; /* 0: no restart is pending */
     enum { FAULT_PLANNED, FAULT_ACTIVE, FAULT_OVER } state;
 };
 
@@ -45,6 +47,7 @@ struct cache {
         struct write write;
         uint64_t tenure;
     } entries[KEYS];
+    uint64_t written_instead_of[MEMBERS][KEYS]; /* the latest value that it wrote while it considered a member down */
 };
 
 enum operation_kind { OPERATION_PUT, OPERATION_GET, OPERATION_FINAL_GET };
@@ -60,10 +63,12 @@ static struct {
         uint64_t begun_at, confirmed_at; /* 0: it has not succeeded */
     } operations[OPERATIONS_MAX];        /* from 1 on */
     uint32_t operation_count;
+    uint64_t database[KEYS];      /* of CACHE_READ_THROUGH. A value is also its version */
     uint64_t latest_put_at[KEYS]; /* when the latest confirmed write began */
+    bool has_late_restart;        /* in this episode */
 } world;
 
-static struct { unsigned reads, hits, old_reads; } totals;
+static struct { unsigned reads, hits, old_reads, excused_reads; } totals;
 
 static uint64_t now(void) {
     return selkie_sim_now(world.sim);
@@ -72,7 +77,7 @@ static uint64_t now(void) {
 /* ---- The cache ---- */
 
 static uint64_t tenure_of(const struct cache *cache, unsigned key) {
-    return world.design == CACHE_WITH_TENURES ? selkie_node_tenure(cache->node, &key, sizeof key) : 0;
+    return world.design != CACHE_WITHOUT_TENURES ? selkie_node_tenure(cache->node, &key, sizeof key) : 0;
 }
 
 static uint64_t value_of(const struct cache *cache, unsigned key) {
@@ -103,6 +108,15 @@ static void hand_over(void *ctx) {
     }
 }
 
+static void record_write(struct cache *cache, unsigned key, uint64_t value) {
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(cache->node, &cursor, &member);) {
+        if (member.status == SELKIE_MEMBER_FAILED || member.status == SELKIE_MEMBER_LEFT) {
+            cache->written_instead_of[selkie_sim_member_at(world.sim, &member.address)][key] = value;
+        }
+    }
+}
+
 static void serve(void *ctx, const struct selkie_node_message *request) {
     struct cache *cache = ctx;
     struct write write;
@@ -111,6 +125,7 @@ static void serve(void *ctx, const struct selkie_node_message *request) {
     memcpy(&write, request->payload, sizeof write);
     const uint64_t known_version = cache->entries[key].write.version, value = value_of(cache, key);
     if (strcmp(request->name, "put") == 0) {
+        record_write(cache, key, request->number);
         write.version = now() > known_version ? now() : known_version + 1;
     }
     if (write.version > known_version) {
@@ -119,7 +134,46 @@ static void serve(void *ctx, const struct selkie_node_message *request) {
     assert_int_equal(selkie_node_respond(cache->node, request->id, 0, &value, sizeof value), 0);
 }
 
+static void serve_from_database(void *ctx, const struct selkie_node_message *request) {
+    struct cache *cache = ctx;
+    unsigned key;
+    memcpy(&key, request->key, sizeof key);
+    if (strcmp(request->name, "put") == 0) {
+        record_write(cache, key, request->number);
+        cache->entries[key] = (struct entry){.tenure = 0};
+        if (request->number > world.database[key]) {
+            world.database[key] = request->number;
+        }
+    }
+    const bool is_hit = value_of(cache, key) != 0;
+    if (!is_hit) {
+        cache->entries[key] = (struct entry){{.value = world.database[key]}, tenure_of(cache, key)};
+    }
+    const uint64_t value = is_hit ? value_of(cache, key) : 0; /* the check counts 0 as a miss */
+    assert_int_equal(selkie_node_respond(cache->node, request->id, 0, &value, sizeof value), 0);
+}
+
 /* ---- The clients, and their check ---- */
+
+/* The manual's limits: a tenure can miss a write whose member has crashed since, or did not consider the owner down. */
+static bool must_have_noticed_write(unsigned owner, unsigned key, uint64_t old_value) {
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        const struct cache *cache = &world.caches[member];
+        if (cache->node != NULL && cache->written_instead_of[owner][key] > old_value) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_old_read(unsigned owner, unsigned key, uint64_t value) {
+    const bool can_reach_limits = world.has_late_restart || world.design == CACHE_READ_THROUGH;
+    if (can_reach_limits && !must_have_noticed_write(owner, key, value)) {
+        totals.excused_reads++;
+    } else {
+        totals.old_reads++;
+    }
+}
 
 static void check_response(void *ctx, const struct selkie_node_response *response) {
     struct operation *operation = &world.operations[response->number];
@@ -139,7 +193,7 @@ static void check_response(void *ctx, const struct selkie_node_response *respons
     }
     const uint64_t written_at = world.operations[value].confirmed_at;
     if (written_at != 0 && written_at < *latest_put_at) {
-        totals.old_reads++;
+        count_old_read(selkie_sim_member_at(world.sim, &response->responder), operation->key, value);
     } else {
         totals.hits++;
     }
@@ -167,13 +221,15 @@ static void operate_on_all_keys(enum operation_kind kind) {
 
 static void on_start(void *ctx, selkie_sim *sim, uint32_t member, selkie_sim_machine *machine) {
     struct cache *cache = &world.caches[member];
+    const bool has_database = world.design == CACHE_READ_THROUGH;
     const struct selkie_host host = {.struct_size = sizeof host,
                                      .ctx = cache,
-                                     .request = serve,
+                                     .request = has_database ? serve_from_database : serve,
                                      .response = check_response,
-                                     .owners_changed = hand_over};
-    const struct selkie_node_options options = {
-        .struct_size = sizeof options, .host = &host, .owns_among = world.design == CACHE_WITH_TENURES ? CACHES : NULL};
+                                     .owners_changed = has_database ? NULL : hand_over};
+    const struct selkie_node_options options = {.struct_size = sizeof options,
+                                                .host = &host,
+                                                .owns_among = world.design != CACHE_WITHOUT_TENURES ? CACHES : NULL};
     (void)ctx, (void)sim;
     memset(cache, 0, sizeof *cache);
     assert_int_equal(selkie_sim_start_node(machine, &cache->node, &options), 0);
@@ -220,6 +276,7 @@ static void begin_fault(const struct fault *fault) {
         selkie_sim_pause(world.sim, fault->member);
         break;
     case FAULT_PARTITION:
+    case FAULT_LATE_RESTART:
         put_on_side(fault, fault->member + 1);
         break;
     case FAULT_RESTART_IN_PARTITION:
@@ -253,6 +310,7 @@ static void end_fault(const struct fault *fault) {
         break;
     case FAULT_PARTITION:
     case FAULT_RESTART_IN_PARTITION:
+    case FAULT_LATE_RESTART:
         put_on_side(fault, 0);
         break;
     case FAULT_UNAVAILABLE:
@@ -272,6 +330,9 @@ static void follow_fault(struct fault *fault) {
     if (fault->state == FAULT_PLANNED && now() >= fault->begins_at) {
         fault->state = FAULT_ACTIVE;
         begin_fault(fault);
+    } else if (fault->restarts_at != 0 && now() >= fault->restarts_at) {
+        fault->restarts_at = 0;
+        restart(fault->member);
     } else if (fault->state == FAULT_ACTIVE && now() >= fault->ends_at) {
         fault->state = FAULT_OVER;
         end_fault(fault);
@@ -285,16 +346,22 @@ static void follow_fault(struct fault *fault) {
 static uint64_t plan_faults(struct fault *faults, unsigned count) {
     const unsigned first_member = draw_below(&world.draw, SERVERS);
     uint64_t last_end = 0;
+    world.has_late_restart = false;
     for (unsigned i = 0; i < count; i++) {
         struct fault *fault = &faults[i];
         *fault =
             (struct fault){.kind = draw_below(&world.draw, FAULT_KIND_COUNT), .member = (first_member + i) % SERVERS};
-        const bool has_companion = fault->kind == FAULT_PARTITION && draw_chance(&world.draw, 50);
+        const bool may_have_companion = fault->kind == FAULT_PARTITION || fault->kind == FAULT_LATE_RESTART;
+        const bool has_companion = may_have_companion && draw_chance(&world.draw, 50);
         fault->companion = has_companion ? (first_member + SERVERS - 1) % SERVERS : fault->member;
         fault->begins_at = now() + (i > 0 ? draw_between(&world.draw, 0, SELKIE_S(20)) : 0);
         fault->ends_at = fault->begins_at + (fault->kind == FAULT_SHORT_PAUSE
                                                  ? draw_between(&world.draw, SELKIE_MS(200), SELKIE_MS(4200))
                                                  : draw_between(&world.draw, SELKIE_S(5), SELKIE_S(25)));
+        if (fault->kind == FAULT_LATE_RESTART) {
+            world.has_late_restart = true;
+            fault->restarts_at = draw_between(&world.draw, fault->begins_at, fault->ends_at);
+        }
         last_end = fault->ends_at > last_end ? fault->ends_at : last_end;
     }
     return last_end;
@@ -348,18 +415,21 @@ static unsigned run_seed(enum cache_design design, uint64_t seed) {
 }
 
 struct cache_result sharded_cache_run(enum cache_design design, uint64_t first_seed, unsigned seeds) {
+    static const char *const names[] = {[CACHE_WITH_TENURES] = "with tenures",
+                                        [CACHE_WITHOUT_TENURES] = "without tenures",
+                                        [CACHE_READ_THROUGH] = "read-through"};
     struct cache_result result = {.episodes = seeds * EPISODES_PER_SEED};
     memset(&totals, 0, sizeof totals);
     for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++) {
         const unsigned bad_episodes = run_seed(design, seed);
-        if (bad_episodes > 0 && design == CACHE_WITH_TENURES) {
+        if (bad_episodes > 0 && design != CACHE_WITHOUT_TENURES) {
             printf("seed %" PRIu64 " leaves old values\n", seed);
         }
         result.episodes_with_old_values += bad_episodes;
     }
+    result.excused_reads = totals.excused_reads;
     result.hit_percent = 100 * totals.hits / totals.reads;
-    printf("%s tenures: %u of %u episodes leave old values; %u %% hits afterwards\n",
-           design == CACHE_WITH_TENURES ? "with" : "without", result.episodes_with_old_values, result.episodes,
-           result.hit_percent);
+    printf("%s: %u of %u episodes leave old values; %u of %u reads are excused; %u %% hits afterwards\n", names[design],
+           result.episodes_with_old_values, result.episodes, result.excused_reads, totals.reads, result.hit_percent);
     return result;
 }

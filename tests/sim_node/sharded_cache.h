@@ -1,7 +1,11 @@
-/* The logic of examples/cache.c in the simulator, under random schedules of overlapping faults.
+/* The logic of the cache examples in the simulator, under random schedules of overlapping faults.
  *
  * An *episode* writes all keys, has up to three faults while members read and write, lets the cluster agree, and then
- * reads all keys. A read is *old* if it returns a confirmed write, although a later write was confirmed before it. */
+ * reads all keys. A read is *old* if it returns a confirmed write, although a later write was confirmed before it.
+ *
+ * Two things reach the limits of tenures that docs/messages.md states: a restart late in a partition, which ends a
+ * process that has handled writes; and the read-through cache, in which no handover repairs a missed write. Only there,
+ * an old read that these limits explain is *excused*. */
 #ifndef SHARDED_CACHE_H
 #define SHARDED_CACHE_H
 
@@ -11,13 +15,15 @@
 enum { EPISODES_PER_SEED = 10 };
 
 enum cache_design {
-    CACHE_WITH_TENURES,
-    CACHE_WITHOUT_TENURES /* it has no option owns_among, but still hands its entries over with their versions */
+    CACHE_WITH_TENURES,    /* examples/cache.c */
+    CACHE_WITHOUT_TENURES, /* it has no option owns_among, but still hands its entries over with their versions */
+    CACHE_READ_THROUGH     /* examples/python/read_through.py, with tenures and without an expiry */
 };
 
 /* Of the reads at the ends of episodes. */
 struct cache_result {
     unsigned episodes, episodes_with_old_values;
+    unsigned excused_reads;
     unsigned hit_percent;
 };
 

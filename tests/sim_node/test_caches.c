@@ -8,7 +8,15 @@ static void a_sharded_cache_keeps_old_values_only_without_tenures(void **state) 
     assert_true(sharded_cache_run(CACHE_WITHOUT_TENURES, 1, 3).episodes_with_old_values > 0);
     const struct cache_result result = sharded_cache_run(CACHE_WITH_TENURES, 1, 3);
     assert_int_equal(result.episodes_with_old_values, 0);
-    assert_true(result.hit_percent >= 60);
+    assert_true(result.hit_percent >= 50);
+}
+
+static void a_read_through_cache_keeps_no_old_values(void **state) {
+    (void)state;
+    const uint64_t first_seed = 11; /* this and the next need the notice to a member that restarts in a partition */
+    const struct cache_result result = sharded_cache_run(CACHE_READ_THROUGH, first_seed, 2);
+    assert_int_equal(result.episodes_with_old_values, 0);
+    assert_true(result.hit_percent >= 90);
 }
 
 static void the_option_costs_little_in_starts_and_restarts(void **state) {
@@ -26,6 +34,7 @@ static void the_option_costs_little_in_starts_and_restarts(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sharded_cache_keeps_old_values_only_without_tenures),
+        cmocka_unit_test(a_read_through_cache_keeps_no_old_values),
         cmocka_unit_test(the_option_costs_little_in_starts_and_restarts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

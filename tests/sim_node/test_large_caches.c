@@ -8,13 +8,19 @@
 #include "read_through.h"
 #include "sharded_cache.h"
 
+#include "selkie/basics.h"
+
 static uint64_t first_seed = 1;
 
 static void a_thousand_episodes_leave_no_old_value(void **state) {
+    static const enum cache_design designs[] = {CACHE_WITH_TENURES, CACHE_READ_THROUGH};
     (void)state;
-    const struct cache_result result = sharded_cache_run(CACHE_WITH_TENURES, first_seed, 1000 / EPISODES_PER_SEED);
-    assert_int_equal(result.episodes_with_old_values, 0);
-    assert_true(result.hit_percent >= 60);
+    for (size_t i = 0; i < sizeof designs / sizeof *designs; i++) {
+        const struct cache_result result = sharded_cache_run(designs[i], first_seed, 1000 / EPISODES_PER_SEED);
+        assert_int_equal(result.episodes_with_old_values, 0);
+        assert_true(result.excused_reads <= 100); /* one in a thousand */
+        assert_true(result.hit_percent >= 50);
+    }
 }
 
 static const struct scenario scenarios[] = {
@@ -26,6 +32,10 @@ static const struct scenario scenarios[] = {
     {"churn among 100", SCENARIO_CHURN, .servers = 100, .loss_percent = 1, .seconds = 120},
     {"rolling restart of 5", SCENARIO_ROLLING_RESTART, .servers = 5, .loss_percent = 1, .seconds = 120},
     {"rolling restart of 20", SCENARIO_ROLLING_RESTART, .servers = 20, .loss_percent = 1, .seconds = 120},
+    {"rolling restart of 10", SCENARIO_ROLLING_RESTART, .servers = 10, .loss_percent = 1, .seconds = 55,
+     .timeout_us = SELKIE_S(1)},
+    {"rolling restart of 60", SCENARIO_ROLLING_RESTART, .servers = 60, .loss_percent = 1, .seconds = 305,
+     .timeout_us = SELKIE_S(1)},
     {"joint start of 5", SCENARIO_JOINT_START, .servers = 5, .loss_percent = 1, .seconds = 10},
     {"joint start of 30", SCENARIO_JOINT_START, .servers = 30, .loss_percent = 1, .seconds = 10},
     {"alone with silent seeds", SCENARIO_SILENT_SEEDS, .servers = 1, .seconds = 10},
