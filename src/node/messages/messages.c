@@ -233,8 +233,12 @@ int messages_send_frame(selkie_node *node, const struct selkie_inet *to, struct 
     if (!peers_take_messages(node, to)) {
         return SELKIE_NODE_E_NO_MESSAGES;
     }
-    const bool only_for_all = true; /* P37.4: this message must not overtake the early messages to all members */
-    send_early_messages(node, only_for_all);
+    /* P37.4: a message or request must not overtake the early messages to all members. A notice or cancellation may:
+     * it is no reason to send them before all members are known. */
+    if (message->kind != FRAME_CANCEL) {
+        const bool only_for_all = true;
+        send_early_messages(node, only_for_all);
+    }
     struct outbox *outbox = outbox_for(node, &member, CHANNEL_MESSAGES);
     return outbox != NULL ? outbox_add(node, outbox, message) : SELKIE_NODE_E_NO_MEMORY;
 }

@@ -196,6 +196,23 @@ static void a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_n
     assert_true(time_request_after_notice() >= SELKIE_MS(500));
 }
 
+/* Rules: P37.4 */
+static void a_notice_releases_no_message_that_waits_for_the_join(void **state) {
+    struct selkie_member unused;
+    (void)state;
+    keeper_form(3);
+    network_crash(&ledger.network, 0);
+    ledger.network.members[0].snapshot_size = 0;
+    network_start(&ledger.network, 0, "10.0.0.3");
+    assert_int_equal(ledger_send_to_all(0), 0);
+    while (!selkie_find(ledger_node(0)->engine, &ledger.network.members[RETURNER].address, &unused)) {
+        ledger_run(10);
+    }
+    assert_int_equal(selkie_node_get_state(ledger_node(0)), SELKIE_NODE_STATE_JOINING);
+    send_cancellation(CONTROL_NOTICE, 0);
+    assert_int_equal(ledger_node(0)->messages.early.count, 1); /* or members that it has yet to meet would miss it */
+}
+
 /* Rules: P38.17 */
 static void only_the_control_frame_of_type_2_is_a_notice(void **state) {
     (void)state;
@@ -241,6 +258,7 @@ int main(void) {
         LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice),
         LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process),
         LEDGER_TEST(a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice),
+        LEDGER_TEST(a_notice_releases_no_message_that_waits_for_the_join),
         LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
         LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
     };
