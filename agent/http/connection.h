@@ -44,6 +44,8 @@ struct http_connection {
     void (*ended)(void *context);   /* set during a stream or a long poll; otherwise NULL */
     void (*drained)(void *context); /* set if the client paces the stream */
     void *ended_context;
+    void (*gone)(void *context); /* see http_watch_client */
+    void *gone_context;
     size_t unread_max;
     unsigned lines; /* writes in progress */
     bool has_last_line;

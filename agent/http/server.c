@@ -155,6 +155,9 @@ void http_connection_close(struct http_connection *connection) {
         connection->is_closing = true;
         uv_close((uv_handle_t *)&connection->client.stream, on_closed);
         uv_close((uv_handle_t *)&connection->timer, on_closed);
+        if (connection->gone != NULL) {
+            connection->gone(connection->gone_context);
+        }
     } else {
         free_if_done(connection); /* the client had gone before its response began */
     }
@@ -390,6 +393,17 @@ struct http_server *http_request_server(const struct http_request *request) {
 
 bool http_request_is_abandoned(const struct http_request *request) {
     return ((const struct http_connection *)(const void *)request)->is_closing;
+}
+
+bool http_client_may_be_gone(const struct http_request *request) {
+    const struct http_connection *connection = (const void *)request;
+    return connection->is_closing || (connection->server->is_tcp && connection->is_half_closed);
+}
+
+void http_watch_client(struct http_request *request, void (*gone)(void *context), void *context) {
+    struct http_connection *connection = (void *)request;
+    connection->gone = gone;
+    connection->gone_context = context;
 }
 
 /* Also if the client has gone meanwhile: it may not need the response. */

@@ -100,6 +100,10 @@ void http_defer(struct http_request *request);
  * and does nothing if that has happened already. */
 bool http_begin_long_poll(struct http_request *request, void (*ended)(void *context), void *context);
 
+/* Returns true if the client has gone, or is a TCP client whose input has ended. Only a write would show whether that
+ * client still reads, so it is served until another request needs its slot. */
+bool http_client_may_be_gone(const struct http_request *request);
+
 /* Counts the other requests for the same path that this server's handler has not finished, including streams. */
 unsigned http_count_pending(const struct http_request *request);
 
@@ -133,12 +137,15 @@ void http_send_last_line(struct http_request *request, const char *line);
 /* Ends the stream, and releases the request. */
 void http_end_lines(struct http_request *request);
 
-/* ---- For slices.c ---- */
+/* ---- For slices.c and pending.c ---- */
 
 struct http_server *http_request_server(const struct http_request *request);
 
 /* Returns true if the connection is closed, so that the response would be discarded. */
 bool http_request_is_abandoned(const struct http_request *request);
+
+/* Calls `gone` when the request becomes abandoned, which leaves it valid. NULL cancels that. */
+void http_watch_client(struct http_request *request, void (*gone)(void *context), void *context);
 
 /* Like http_respond with status 200. Takes ownership of the body. */
 void http_respond_with_body(struct http_request *request, const char *type, struct http_body body);
