@@ -4,6 +4,7 @@
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
+#include "agent/http/pending.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -32,8 +33,7 @@ struct survey {
     uv_timer_t timer;
     uint64_t query;
     struct member_table *members;
-    struct http_request *requests[REQUESTS_MAX]; /* pending */
-    size_t request_count;
+    struct list requests; /* pending.h */
     unsigned ticks;
     bool is_complete;
 };
@@ -54,10 +54,9 @@ static void end_survey(struct survey *survey) {
 static void complete_survey(struct survey *survey) {
     survey->is_complete = true;
     survey->ticks = 0;
-    for (size_t i = 0; i < survey->request_count; i++) {
-        member_table_respond(survey->members, survey->requests[i], survey->kind->describe);
+    while (!list_is_empty(&survey->requests)) {
+        member_table_respond(survey->members, pending_pop(&survey->requests), survey->kind->describe);
     }
-    survey->request_count = 0;
 }
 
 static void on_tick(uv_timer_t *timer) {
@@ -119,10 +118,9 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
         respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
     } else if (survey->is_complete) {
         member_table_respond(survey->members, request, kind->describe);
-    } else if (survey->request_count < REQUESTS_MAX) {
-        survey->requests[survey->request_count++] = request;
-    } else {
-        respond_error(request, 503, "too many requests of this kind are pending");
+    } else if (pending_require_slot(&survey->requests, REQUESTS_MAX, request,
+                                    "too many requests of this kind are pending")) {
+        pending_add(&survey->requests, request);
     }
 }
 
