@@ -3,6 +3,7 @@
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
+#include "agent/http/pending.h"
 #include "agent/http/target.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
@@ -20,6 +21,9 @@ enum {
     REQUESTS_MAX = 16
 };
 
+static const char too_many[] = "too many requests of this kind are pending";
+static const char leaving[] = "the agent is leaving the cluster";
+
 /* One test, and the requests that wait for it. */
 struct reachability {
     uv_timer_t timer;
@@ -29,8 +33,7 @@ struct reachability {
     bool is_full_size;
     size_t next; /* the next member to ping in this round */
     unsigned round, ticks;
-    struct http_request *requests[REQUESTS_MAX];
-    size_t request_count;
+    struct list requests; /* pending.h */
 };
 
 /* ---- Finishing ---- */
@@ -49,12 +52,11 @@ static void describe_target(const struct member_table *targets, const struct mem
 
 static void finish(struct agent *agent) {
     struct reachability *check = agent->reachability;
-    for (size_t i = 0; i < check->request_count; i++) {
-        if (agent->context.is_leaving) {
-            respond_error(check->requests[i], 503, "the agent is leaving the cluster");
-        } else {
-            member_table_respond(check->targets, check->requests[i], describe_target);
-        }
+    if (agent->context.is_leaving) {
+        pending_refuse_all(&check->requests, 503, leaving);
+    }
+    while (!list_is_empty(&check->requests)) {
+        member_table_respond(check->targets, pending_pop(&check->requests), describe_target);
     }
     member_table_release(check->targets);
     agent->reachability = NULL;
@@ -358,10 +360,7 @@ void get_reachability(struct agent *agent, struct http_request *request) {
     if (agent->reachability == NULL) {
         agent->reachability = begin(agent);
     }
-    struct reachability *check = agent->reachability;
-    if (check->request_count == REQUESTS_MAX) {
-        respond_error(request, 503, "too many requests of this kind are pending");
-        return;
+    if (pending_require_slot(&agent->reachability->requests, REQUESTS_MAX, request, too_many)) {
+        pending_add(&agent->reachability->requests, request);
     }
-    check->requests[check->request_count++] = request;
 }
