@@ -179,8 +179,7 @@ struct reachability_matrix {
      * "full_size" lists the addresses that only small packets reach. The index has each "silent" that is not empty, by
      * address. */
     struct member_table *members;
-    struct http_request *requests[REQUESTS_MAX];
-    size_t request_count;
+    struct list requests; /* pending.h */
 };
 
 /* ---- The matrix: finishing ---- */
@@ -217,8 +216,8 @@ static void free_matrix(struct agent *agent) {
 
 static void respond_with_matrix(struct agent *agent) {
     struct reachability_matrix *check = agent->reachability_matrix;
-    for (size_t i = 0; i < check->request_count; i++) {
-        member_table_respond(check->members, check->requests[i], describe_row);
+    while (!list_is_empty(&check->requests)) {
+        member_table_respond(check->members, pending_pop(&check->requests), describe_row);
     }
     free_matrix(agent);
 }
@@ -226,9 +225,7 @@ static void respond_with_matrix(struct agent *agent) {
 void reachability_matrix_stop(struct agent *agent) {
     struct reachability_matrix *check = agent->reachability_matrix;
     if (check != NULL) {
-        for (size_t i = 0; i < check->request_count; i++) {
-            respond_error(check->requests[i], 503, "the agent is leaving the cluster");
-        }
+        pending_refuse_all(&check->requests, 503, leaving);
         free_matrix(agent);
     }
 }
@@ -300,29 +297,31 @@ static uint64_t choose_timeout(const struct agent *agent) {
     return SELKIE_S(5) + SELKIE_MS(10) * min_u64(others, 1000);
 }
 
+/* A query without targets ends before the node returns, which frees the matrix. So the request is added first. */
+static void start_matrix(struct agent *agent, struct http_request *request) {
+    struct reachability_matrix *check = memory_zeroed(1, sizeof *check);
+    const struct selkie_node_query query = {.struct_size = sizeof query,
+                                            .name = "selkie:reach",
+                                            .payload = "full-size",
+                                            .payload_size = strlen("full-size"),
+                                            .timeout_us = choose_timeout(agent)};
+    check->members = member_table_new();
+    pending_add(&check->requests, request);
+    agent->reachability_matrix = check;
+    const int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
+    if (failed != 0) {
+        pending_refuse_all(&check->requests, status_of(failed), own_strerror(agent->member.node, failed));
+        free_matrix(agent);
+    }
+}
+
 static void get_reachability_matrix(struct agent *agent, struct http_request *request) {
-    if (agent->reachability_matrix == NULL) {
-        struct reachability_matrix *check = memory_zeroed(1, sizeof *check);
-        struct selkie_node_query query = {.struct_size = sizeof query,
-                                          .name = "selkie:reach",
-                                          .payload = "full-size",
-                                          .payload_size = strlen("full-size"),
-                                          .timeout_us = choose_timeout(agent)};
-        check->members = member_table_new();
-        agent->reachability_matrix = check;
-        int failed = selkie_node_send_query(agent->member.node, &query, &check->query);
-        if (failed != 0) {
-            free_matrix(agent);
-            respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
-            return;
-        }
-    }
     struct reachability_matrix *check = agent->reachability_matrix;
-    if (check->request_count == REQUESTS_MAX) {
-        respond_error(request, 503, "too many requests of this kind are pending");
-        return;
+    if (check == NULL) {
+        start_matrix(agent, request);
+    } else if (pending_require_slot(&check->requests, REQUESTS_MAX, request, too_many)) {
+        pending_add(&check->requests, request);
     }
-    check->requests[check->request_count++] = request;
 }
 
 /* ---- The route ---- */
