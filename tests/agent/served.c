@@ -140,7 +140,7 @@ void served_free(struct served *served) {
     demand(uv_loop_close(&agent->loop) == 0, "a handle is still open");
     (void)uv_run(&served->check_loop, UV_RUN_NOWAIT); /* all checks are closing by now */
     demand(uv_loop_close(&served->check_loop) == 0, "a check is still open");
-    demand(list_is_empty(&agent->queries) && list_is_empty(&agent->monitors) && agent->leave_request_count == 0,
+    demand(list_is_empty(&agent->queries) && list_is_empty(&agent->monitors) && list_is_empty(&agent->leave_requests),
            "a request is left");
     json_decref(agent->kv.owner_names); /* as the agent does when its loop has ended */
     (void)unlink(served->path);
