@@ -49,10 +49,11 @@ struct http_connection {
     size_t unread_max;
     unsigned lines; /* writes in progress */
     bool has_last_line;
-    uint64_t written, sent; /* bytes that were given to libuv, and that it had sent at the last look */
+    uint64_t written;       /* bytes that were given to libuv */
+    int64_t delivered;      /* count_delivered at the last look */
     uint64_t idle_since_ms; /* the start of the phase, or when the client was last seen to read */
     uint64_t deadline_ms;   /* for reading the response */
-    uint64_t credited;      /* bytes that have postponed that deadline */
+    int64_t credited;       /* bytes that have postponed that deadline */
 };
 
 void http_connection_mark_active(struct http_connection *connection);

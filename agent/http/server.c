@@ -46,25 +46,42 @@ void http_connection_mark_active(struct http_connection *connection) {
     connection->idle_since_ms = uv_now(connection->server->loop);
 }
 
-/* libuv reports only complete writes, so the progress of a large write has to be sampled. */
-static uint64_t measure_idle_ms(struct http_connection *connection) {
-    uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
-    if (sent != connection->sent) {
-        connection->sent = sent;
-        http_connection_mark_active(connection);
+/* Linux buffers megabytes, and accepts more only when a third of them is gone, so writes do not show that a slow client
+ * reads. Where the ioctl fails, the buffer is small: see socket_expose_stalls. A Unix socket counts its overhead as
+ * buffered, so the result can be negative. */
+static int64_t count_delivered(const struct http_connection *connection) {
+    const uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
+    int file, buffered = 0;
+    if (sent > 0 && uv_fileno((const uv_handle_t *)&connection->client.stream, &file) == 0) {
+        (void)ioctl(file, TIOCOUTQ, &buffered);
     }
+    return (int64_t)sent - buffered;
+}
+
+static uint64_t idle_ms_of(const struct http_connection *connection) {
     return uv_now(connection->server->loop) - connection->idle_since_ms;
 }
 
-/* Linux buffers megabytes, and accepts more only when a third of them is gone, so writes do not show that a slow client
- * reads. Where the ioctl fails, the buffer is small: see socket_expose_stalls. */
-static uint64_t count_delivered(const struct http_connection *connection) {
-    const uint64_t sent = connection->written - uv_stream_get_write_queue_size(&connection->client.stream);
-    int file, buffered = 0;
-    if (uv_fileno((const uv_handle_t *)&connection->client.stream, &file) == 0) {
-        (void)ioctl(file, TIOCOUTQ, &buffered);
+/* The one measure of a client's progress, for responses, streams and evictions. Nothing reports it, so it is sampled. */
+static void sample_progress(struct http_connection *connection) {
+    const int64_t delivered = count_delivered(connection);
+    if (delivered != connection->delivered) {
+        connection->delivered = delivered;
+        http_connection_mark_active(connection);
     }
-    return sent - min_u64(sent, (uint64_t)buffered);
+}
+
+static bool is_idle_for(struct http_connection *connection, uint64_t duration_ms) {
+    sample_progress(connection);
+    return idle_ms_of(connection) >= duration_ms;
+}
+
+static uint64_t grace_ms_of(const struct http_connection *connection) {
+    if (connection->server->expects_bursts) {
+        return REQUEST_MS;
+    }
+    const bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
+    return is_urgent ? TCP_GRACE_MS : GRACE_MS;
 }
 
 /* Returns how long the connection has held a slot and waited for its client, or 0 if it may not be evicted. */
@@ -72,13 +89,11 @@ static uint64_t evictable_idle_ms(struct http_connection *connection) {
     if (!connection->holds_slot || connection->is_closing || connection->phase == PHASE_HANDLER) {
         return 0;
     }
-    uint64_t idle_ms = measure_idle_ms(connection);
-    if (connection->server->expects_bursts) {
-        return idle_ms >= REQUEST_MS ? idle_ms : 0;
+    const uint64_t grace_ms = grace_ms_of(connection);
+    if (idle_ms_of(connection) < grace_ms) {
+        return 0; /* a sample costs a system call, and can only shorten that time */
     }
-    bool is_urgent = connection->server->is_tcp && connection->phase != PHASE_WRITTEN;
-    const uint64_t grace_ms = is_urgent ? TCP_GRACE_MS : GRACE_MS;
-    return idle_ms >= grace_ms ? idle_ms : 0;
+    return is_idle_for(connection, grace_ms) ? idle_ms_of(connection) : 0;
 }
 
 /* Returns true if nobody reads the response. Over TCP only writing shows that. */
@@ -182,7 +197,9 @@ static void on_request_timeout(uv_timer_t *timer) {
  * slots, or the owner of a borrowed body. A slow client must not keep the agent from stopping. */
 static void on_response_poll(uv_timer_t *timer) {
     struct http_connection *connection = timer->data;
-    const uint64_t now_ms = uv_now(timer->loop), delivered = count_delivered(connection);
+    sample_progress(connection);
+    const uint64_t now_ms = uv_now(timer->loop);
+    const int64_t delivered = connection->delivered;
     const bool is_borrowed = connection->release != NULL;
     if (!is_borrowed && !connection->holds_slot && has_free_slot(connection->server)) {
         take_slot(connection);
@@ -190,7 +207,7 @@ static void on_response_poll(uv_timer_t *timer) {
     }
     const bool is_bounded = is_borrowed || connection->holds_slot;
     if (delivered > connection->credited && is_bounded && !connection->server->has_stopped) {
-        const uint64_t earned_ms = (delivered - connection->credited) / READ_BYTES_PER_MS;
+        const uint64_t earned_ms = (uint64_t)(delivered - connection->credited) / READ_BYTES_PER_MS;
         connection->deadline_ms = min_u64(connection->deadline_ms + earned_ms, now_ms + RESPONSE_MS);
         connection->credited = delivered;
     }
@@ -208,7 +225,7 @@ void http_connection_limit_response_time(struct http_connection *connection) {
 static void on_poll(uv_timer_t *timer) {
     struct http_connection *connection = timer->data;
     bool may_pause = connection->drained != NULL && !connection->request.is_restricted;
-    bool is_stalled = connection->lines > 0 && !may_pause && measure_idle_ms(connection) >= RESPONSE_MS;
+    bool is_stalled = connection->lines > 0 && !may_pause && is_idle_for(connection, RESPONSE_MS);
     if (is_stalled || is_gone(connection)) {
         http_connection_close(connection);
     } else if (connection->lines == 0 && !connection->is_half_closed) {
