@@ -1,7 +1,7 @@
 /* Lists of requests that wait for something, oldest first.
  *
  * A pending request does not count towards its server's limit, so it cannot block other requests. It leaves its list as
- * soon as its client has gone. All zeros is an empty list, and only an empty list may be moved or freed. */
+ * soon as its client has gone, unless it outlives the client. All zeros is an empty list, and only an empty list may be moved or freed. */
 #ifndef SELKIE_AGENT_HTTP_PENDING_H
 #define SELKIE_AGENT_HTTP_PENDING_H
 
@@ -13,7 +13,7 @@ struct pending_request;
 /* For requests that need more than a place in the list. */
 struct pending_kind {
     size_t size;          /* of the owner's struct, which starts with a struct pending_request */
-    bool outlives_client; /* the request has a change to make, also if nobody reads its response */
+    bool outlives_client; /* its work goes on, also if nobody reads the response */
     unsigned timeout_ms, review_ms;
     void (*review)(struct pending_request *pending, bool is_overdue); /* called every review_ms; or NULL */
     void (*release)(struct pending_request *pending);                 /* frees what the owner has added; or NULL */
