@@ -6,6 +6,7 @@
 #include "agent/http/respond.h"
 #include "agent/http/slices.h"
 #include "agent/kv/lines.h"
+#include "agent/kv/waits.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -121,6 +122,23 @@ void consul_get_kv(const struct consul_call *call) {
 
 /* ---- Writes ---- */
 
+/* These two return the node's result. */
+static int set_entry(const struct consul *consul, const struct selkie_kv_entry *entry) {
+    const int failed = selkie_node_kv_set(consul->context->member->node, entry);
+    if (failed == 0) {
+        kv_waits_note_write(consul->store, entry->key);
+    }
+    return failed;
+}
+
+static int delete_entry(const struct consul *consul, const char *key) {
+    const int failed = selkie_node_kv_delete(consul->context->member->node, key, false);
+    if (failed == 0) {
+        kv_waits_note_write(consul->store, key);
+    }
+    return failed;
+}
+
 /* `failed` is the node's result. */
 static void respond_to_write(const struct consul *consul, struct http_request *request, int failed) {
     if (failed == 0) {
@@ -155,7 +173,7 @@ void consul_put_kv(const struct consul_call *call) {
     if (!kv_value_check_size(entry.value_size, &error)) {
         consul_refuse(call, 413, "large value", error.text);
     } else if (require_writable_key(call)) {
-        respond_to_write(call->consul, call->request, selkie_node_kv_set(call->consul->context->member->node, &entry));
+        respond_to_write(call->consul, call->request, set_entry(call->consul, &entry));
     }
 }
 
@@ -181,7 +199,7 @@ static bool step_deletion(void *context, struct http_body *unused) {
         return !was_last_walk;
     }
     if (is_visible(&entry) && deletion->has_checked_rights) {
-        deletion->failed = selkie_node_kv_delete(node, deletion->walk.key, false);
+        deletion->failed = delete_entry(deletion->consul, deletion->walk.key);
     } else if (is_visible(&entry)) {
         deletion->lacks_right = !own_rights_allow(deletion->consul->context->member->node, "store:", entry.key);
     }
@@ -220,7 +238,6 @@ void consul_delete_kv(const struct consul_call *call) {
             delete_prefix(call);
         }
     } else if (require_writable_key(call)) {
-        respond_to_write(call->consul, call->request,
-                         selkie_node_kv_delete(call->consul->context->member->node, call->name, false));
+        respond_to_write(call->consul, call->request, delete_entry(call->consul, call->name));
     }
 }
