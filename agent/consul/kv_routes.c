@@ -227,8 +227,11 @@ static void delete_prefix(const struct consul_call *call) {
     struct prefix_deletion *deletion = memory_zeroed(1, sizeof *deletion);
     *deletion = (struct prefix_deletion){.consul = call->consul, .request = call->request};
     snprintf(deletion->walk.prefix, sizeof deletion->walk.prefix, "%s", call->name);
-    const struct http_producer producer = {
-        .step = step_deletion, .release = free, .context = deletion, .respond = finish_deletion};
+    const struct http_producer producer = {.step = step_deletion,
+                                           .release = free,
+                                           .context = deletion,
+                                           .respond = finish_deletion,
+                                           .outlives_client = true};
     http_respond_in_slices(call->request, "application/json", producer);
 }
 

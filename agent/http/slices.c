@@ -52,7 +52,8 @@ static struct http_production *dequeue(struct http_server *server) {
 
 static void run_slice(struct http_production *production) {
     struct http_server *server = http_request_server(production->request);
-    if (server->has_stopped || http_request_is_abandoned(production->request)) {
+    const bool is_useless = !production->producer.outlives_client && http_request_is_abandoned(production->request);
+    if (server->has_stopped || is_useless) {
         finish_production(production, stopping); /* an abandoned request is only released */
         return;
     }

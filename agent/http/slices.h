@@ -21,6 +21,8 @@ struct http_producer {
 
     /* If not NULL, this is called at the end instead of `release`, and responds itself: for the start of a stream. */
     void (*respond)(void *context);
+
+    bool outlives_client; /* the steps make a change, so they go on if the client leaves */
 };
 
 /* Responds with status 200, or with 503 if memory runs out or the server stops first. `type` is a static string. */
