@@ -539,12 +539,28 @@ static void resume_after(const struct agent *agent, const char *last_id, struct 
     }
 }
 
+/* Ends the oldest stream whose client may have gone. The next heartbeat would find out, but only after seconds. */
+static void reclaim_stream(const struct agent *agent) {
+    struct http_request *oldest = NULL;
+    LIST_EACH (monitor, &agent->monitors, const struct monitor, link) { /* newest first */
+        if (monitor->is_stream && monitor->backlog == NULL && http_client_may_be_gone(monitor->request)) {
+            oldest = monitor->request;
+        }
+    }
+    if (oldest != NULL) {
+        http_abort_lines(oldest);
+    }
+}
+
 void get_events(struct agent *agent, struct http_request *request) {
     struct error error;
     struct history_range history_range = {.follows = true};
     if (strcmp(request->method, "HEAD") == 0) {
         http_respond(request, 200, "text/event-stream", NULL, 0);
         return;
+    }
+    if (count_monitors(agent, true) == MONITORS_MAX) {
+        reclaim_stream(agent);
     }
     if (count_monitors(agent, true) == MONITORS_MAX) {
         respond_error(request, 503, "too many clients are connected");

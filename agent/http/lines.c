@@ -116,3 +116,7 @@ void http_end_lines(struct http_request *request) {
         http_connection_limit_response_time(connection);
     }
 }
+
+void http_abort_lines(struct http_request *request) {
+    http_connection_close((struct http_connection *)(void *)request);
+}

@@ -137,6 +137,9 @@ void http_send_last_line(struct http_request *request, const char *line);
 /* Ends the stream, and releases the request. */
 void http_end_lines(struct http_request *request);
 
+/* Closes the connection of a stream, and calls its `ended`. */
+void http_abort_lines(struct http_request *request);
+
 /* ---- For slices.c and pending.c ---- */
 
 struct http_server *http_request_server(const struct http_request *request);
