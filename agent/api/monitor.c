@@ -25,8 +25,9 @@ enum {
 /* How much of the history a client wants. */
 struct history_range {
     size_t last;
-    uint64_t from; /* the lowest sequence number */
-    bool follows;  /* it also wants live events */
+    uint64_t from;       /* the lowest sequence number */
+    bool follows;        /* it also wants live events */
+    bool has_unknown_id; /* it resumes after an event that is not of this run of the agent */
 };
 
 struct lines {
@@ -181,9 +182,20 @@ static bool try_to_send(struct monitor *monitor, const char *text) {
     return true;
 }
 
+/* The caller frees the text. */
+static char *frame_loss(const struct monitor *monitor, const char *message) {
+    char time[LOG_TIME_SIZE];
+    json_t *object = json_object();
+    json_put(object, "time", json_string(log_time(time)));
+    json_put(object, "kind", json_string("lost"));
+    json_put(object, "message", json_string(message));
+    char *json = json_line(object), *text = frame_line(monitor, NO_NUMBER, false, json);
+    free(json);
+    return text;
+}
+
 /* A client that falls behind gets one final line instead of everything that it misses. */
 static void send_text(struct monitor *monitor, const char *text) {
-    char time[LOG_TIME_SIZE];
     if (!monitor->is_over && monitor->backlog != NULL) {
         add_line(&monitor->backlog->live, memory_copy(text));
         return;
@@ -191,15 +203,10 @@ static void send_text(struct monitor *monitor, const char *text) {
     if (monitor->is_over || try_to_send(monitor, text)) {
         return;
     }
-    json_t *object = json_object();
-    json_put(object, "time", json_string(log_time(time)));
-    json_put(object, "kind", json_string("lost"));
-    json_put(object, "message", json_string("fell behind: events were lost"));
-    char *json = json_line(object), *last = frame_line(monitor, NO_NUMBER, false, json);
+    char *last = frame_loss(monitor, "fell behind: events were lost");
     monitor->is_over = true;
     http_send_last_line(monitor->request, last);
     free(last);
-    free(json);
 }
 
 static void publish(struct monitor *monitor, uint64_t number, const char *json) {
@@ -296,6 +303,36 @@ static bool read_more_history(void *context, struct http_body *unused) {
         }
     }
     return true;
+}
+
+/* Returns true if entries that the client may want have been overwritten, from this sequence number on. Events and log
+ * lines share the numbers, but not their space: a kind that still has an older entry has lost nothing newer. */
+static bool has_overwritten_since(const struct monitor *monitor, uint64_t from) {
+    const struct history *history = &monitor->agent->history;
+    struct history_position position = history_end(history);
+    bool may_lack_events = monitor->events[0] != '\0', may_lack_lines = monitor->log_level >= 0;
+    uint64_t missing = history->count - from;
+    for (const struct past *past; (past = history_previous(history, &position)) != NULL;) {
+        if (past->number >= from) {
+            missing--;
+        } else if (past->is_line) {
+            may_lack_lines = false;
+        } else {
+            may_lack_events = false;
+        }
+    }
+    return missing > 0 && (may_lack_events || may_lack_lines);
+}
+
+/* A client that resumes would otherwise believe that it has all events. The notice is the oldest line. */
+static void report_gap(struct monitor *monitor) {
+    struct backlog *backlog = monitor->backlog;
+    if (backlog->range.has_unknown_id) {
+        add_line(&backlog->past,
+                 frame_loss(monitor, "Last-Event-ID is not of this run of the agent: events may be lost"));
+    } else if (backlog->range.from > 0 && has_overwritten_since(monitor, backlog->range.from)) {
+        add_line(&backlog->past, frame_loss(monitor, "Last-Event-ID is older than the history: events may be lost"));
+    }
 }
 
 /* Returns the line at this position of the stream. */
@@ -395,6 +432,7 @@ static void begin_stream(void *context) {
     struct http_request *request = monitor->request;
     const char *type = monitor->is_stream ? "text/event-stream" : "application/x-ndjson";
     const bool follows = monitor->backlog->range.follows;
+    report_gap(monitor);
     char *text = join_lines(monitor->backlog);
     free_backlog(monitor);
     if (follows) {
@@ -536,6 +574,8 @@ static void resume_after(const struct agent *agent, const char *last_id, struct 
         started_at == agent->history.started_at && number < agent->history.count) {
         history_range->last = SIZE_MAX;
         history_range->from = number + 1;
+    } else {
+        history_range->has_unknown_id = last_id[0] != '\0';
     }
 }
 

@@ -42,7 +42,9 @@ function openStream(listener, retry) {
   let receivedAt = Date.now();
   const dispatch = ({type, lastEventId, data}) => {
     receivedAt = Date.now();
-    if (type !== 'heartbeat') listener.event({id: lastEventId, past: type === 'past', ...JSON.parse(data)});
+    const event = {id: lastEventId, past: type === 'past', ...JSON.parse(data)};
+    /* The list of events is only the recent past, and each connection fetches the state anew. */
+    if (type !== 'heartbeat' && event.kind !== 'lost') listener.event(event);
   };
   const close = () => {
     clearInterval(watchdog);
