@@ -324,14 +324,24 @@ static bool has_overwritten_since(const struct monitor *monitor, uint64_t from) 
     return missing > 0 && (may_lack_events || may_lack_lines);
 }
 
-/* A client that resumes would otherwise believe that it has all events. The notice is the oldest line. */
+/* Returns NULL unless a client that resumes may have missed more than the backlog has. */
+static const char *explain_gap(const struct monitor *monitor) {
+    const struct history_range *range = &monitor->backlog->range;
+    if (range->has_unknown_id) {
+        return "Last-Event-ID is not of this run of the agent: events may be lost";
+    }
+    if (range->from > 0 && has_overwritten_since(monitor, range->from)) {
+        return "Last-Event-ID is older than the history: events may be lost";
+    }
+    return NULL;
+}
+
+/* The notice comes first. Its empty ID makes the client forget its own, so that it gets the notice only once. */
 static void report_gap(struct monitor *monitor) {
-    struct backlog *backlog = monitor->backlog;
-    if (backlog->range.has_unknown_id) {
-        add_line(&backlog->past,
-                 frame_loss(monitor, "Last-Event-ID is not of this run of the agent: events may be lost"));
-    } else if (backlog->range.from > 0 && has_overwritten_since(monitor, backlog->range.from)) {
-        add_line(&backlog->past, frame_loss(monitor, "Last-Event-ID is older than the history: events may be lost"));
+    const char *message = explain_gap(monitor);
+    if (message != NULL) {
+        add_line(&monitor->backlog->past, frame_loss(monitor, message));
+        add_line(&monitor->backlog->past, memory_copy("id: "));
     }
 }
 

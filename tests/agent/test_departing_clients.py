@@ -121,7 +121,7 @@ class Resuming(_departing_clients.Case):
         for _ in range(1001):
             until(lambda: request(server.agent, "POST", "event", {"name": "filler"})[0] == 200, server.agent)
         event_id, event = self.first_event(server, "event=event", seen)
-        self.assertEqual((event_id, event["kind"]), (None, "lost"))
+        self.assertEqual((event_id, event["kind"]), ("", "lost"))
 
 
 if __name__ == "__main__":

@@ -277,6 +277,7 @@ class Events(unittest.TestCase):
         self.assertEqual([again.next_payload()[2] for _ in "bc"], ["b", "c"])
         for unknown in ("1-0", "nonsense", "-", f"{number}99999", 600 * "1"):
             after_restart = self.open("?event=event:test&last=2", Last_Event_ID=unknown)
+            self.assertEqual(after_restart.next()[2]["kind"], "lost", unknown)
             self.assertEqual(after_restart.next_payload()[2], "b", unknown)
 
     def test_a_heartbeat_comes_when_nothing_happens(self):
