@@ -141,6 +141,10 @@ static bool read_tcp(struct target *target, const char *authority, struct error 
     return good;
 }
 
+static uint16_t default_http_port(const struct target *target) {
+    return target->uses_tls ? HTTPS_PORT_OF_URLS : HTTP_PORT_OF_URLS;
+}
+
 static bool read_http(struct target *target, const char *authority, struct error *error) {
     size_t url_length;
     target->kind = CHECK_HTTP;
@@ -157,7 +161,7 @@ static bool read_http(struct target *target, const char *authority, struct error
             return error_set(error, "the URL has a character that must be percent-encoded, such as %%20 for a space");
         }
     }
-    uint16_t default_port = target->uses_tls ? HTTPS_PORT_OF_URLS : HTTP_PORT_OF_URLS;
+    const uint16_t default_port = default_http_port(target);
     if (memchr(authority, '@', length) == NULL && read_host_port(target, authority, length, default_port, error)) {
         return true;
     }
@@ -318,13 +322,25 @@ bool target_has_refused_host(const struct target *target) {
            target_refuses_address(&address);
 }
 
+/* Like browsers and curl, this omits the default port of the scheme: proxies select a site by the exact header. */
+static const char *host_header(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
+    if (target->options.host[0] != '\0') {
+        return target->options.host;
+    }
+    (void)target_authority(target, text);
+    if (target->port == default_http_port(target)) {
+        *strrchr(text, ':') = '\0';
+    }
+    return text;
+}
+
 void target_put_headers(const struct target *target, char **out,
                         void (*put)(char **out, const char *name, const char *value)) {
     char text[TARGET_AUTHORITY_SIZE];
     bool has_agent = false, has_accept = false;
     const char *name;
     json_t *values;
-    put(out, "Host", target->options.host[0] != '\0' ? target->options.host : target_authority(target, text));
+    put(out, "Host", host_header(target, text));
     json_object_foreach(target->headers, name, values) {
         has_agent = has_agent || strcasecmp(name, "User-Agent") == 0;
         has_accept = has_accept || strcasecmp(name, "Accept") == 0;

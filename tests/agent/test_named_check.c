@@ -2,6 +2,9 @@
 #define _POSIX_C_SOURCE 200809L
 #include "agent/checks/named_check.h"
 
+#include "cli/memory.h"
+
+#include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
@@ -116,12 +119,43 @@ static void checks_without_a_host_stay_at_the_instance(void **state) {
     json_decref(remote);
 }
 
+static void put_host(char **out, const char *name, const char *value) {
+    if (strcmp(name, "Host") == 0) {
+        memory_append(out, ", ", value);
+    }
+}
+
+static void the_host_header_has_no_default_port(void **state) {
+    static const char *const cases[][2] = {
+        {"{'http': 'http://shop/'}", "shop"},
+        {"{'http': 'https://shop/'}", "shop"},
+        {"{'http': 'http://[fd00::80]:80/'}", "[fd00::80]"},
+        {"{'http': 'http://shop:8080/'}", "shop:8080"},
+        {"{'http': 'http://shop:443/'}", "shop:443"},
+        {"{'http': 'https://shop:80/'}", "shop:80"},
+        {"{'http': 'http://shop/', 'headers': {'Host': ['shop:80']}}", "shop:80"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        json_t *object = parse(cases[i][0]);
+        struct target target;
+        struct error error;
+        char *host = memory_copy("");
+        assert_true(named_check_read(&target, object, &error));
+        target_put_headers(&target, &host, put_host);
+        assert_string_equal(host, cases[i][1]);
+        free(host);
+        json_decref(object);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_fields_are_read),
         cmocka_unit_test(invalid_checks_are_refused_without_quoting_secrets),
         cmocka_unit_test(only_link_local_and_multicast_addresses_are_refused),
         cmocka_unit_test(checks_without_a_host_stay_at_the_instance),
+        cmocka_unit_test(the_host_header_has_no_default_port),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
