@@ -351,7 +351,7 @@ def dns() -> Seeds:
         yield f"joining-{name}", b"\x08" + query(f"{name}.selkie", 1)
     for name, kind in (("v1.2.by_name", 1), ("2.by_name", 1), ("by_name", 33)):
         yield f"host-{name}", local + query(f"{name}.service.selkie", kind)
-    for name in ("alias.service.dc1", "twice.service", "dc1"):
+    for name in ("alias.service.dc1", "twice.service", "dc1", "lost.service.dc1.dc", "dc"):
         yield name, local + query(f"{name}.selkie", 1)
     yield "unknown-target", b"\x10" + query("lost.service.selkie", 1)
     yield "revoked", b"\x38" + query("web.service.selkie", 1)

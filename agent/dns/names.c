@@ -64,13 +64,17 @@ void names_by_service(const char *service, char key[DNS_NAME_SIZE]) {
 
 /* ---- Reading ---- */
 
+static bool has_suffix(const char *name, const char *end) {
+    size_t length = strlen(name), end_length = strlen(end);
+    return length >= end_length && strcmp(name + length - end_length, end) == 0;
+}
+
 /* Removes the suffix and returns true, if the name ends with it. */
 static bool strip_suffix(char *name, const char *end) {
-    size_t length = strlen(name), end_length = strlen(end);
-    if (length < end_length || strcmp(name + length - end_length, end) != 0) {
+    if (!has_suffix(name, end)) {
         return false;
     }
-    name[length - end_length] = '\0';
+    name[strlen(name) - strlen(end)] = '\0';
     return true;
 }
 
@@ -160,8 +164,21 @@ static enum name_kind read_ours(struct name *name, char *text) {
     return strcmp(text, "ns") == 0 ? NAME_SERVER : NAME_MISSING;
 }
 
+/* Turns `web.service.dc1.dc` into `web.service.dc1`, if dc1 is our datacenter. */
+static void strip_dc_label(char *text, const char *datacenter) {
+    char suffix[DNS_NAME_SIZE];
+    snprintf(suffix, sizeof suffix, ".%s.dc", datacenter);
+    if (strcmp(text, suffix + 1) == 0 || has_suffix(text, suffix)) {
+        (void)strip_suffix(text, ".dc");
+    }
+}
+
 /* A label that has a meaning of its own in that position keeps it, whatever the datacenter is called. */
 static enum name_kind read_with_datacenter(struct name *name, char *text, const char *datacenter) {
+    if (strcmp(text, "dc") == 0) {
+        return NAME_EMPTY_NONTERMINAL;
+    }
+    strip_dc_label(text, datacenter);
     char *dot = strrchr(text, '.');
     const char *last = dot != NULL ? dot + 1 : text;
     const bool has_meaning = is_kind_label(last) || last[0] == '_' || strcmp(text, "ns") == 0;

@@ -7,12 +7,26 @@
 
 #include "common/test.h"
 
+struct name_case {
+    const char *name;
+    enum name_kind kind;
+    const char *meaning; /* the key, and a tag after a space; NULL: there is none */
+};
+
+static void assert_meanings(const struct name_case *cases, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        char meaning[2 * DNS_NAME_SIZE];
+        struct name name;
+        names_read(&name, cases[i].name, "selkie", "dc1");
+        snprintf(meaning, sizeof meaning, "%s%s%s", name.key, name.tag[0] != '\0' ? " " : "", name.tag);
+        if (name.kind != cases[i].kind || (cases[i].meaning != NULL && strcmp(meaning, cases[i].meaning) != 0)) {
+            fail_msg("%s: kind %d, %s", cases[i].name, name.kind, meaning);
+        }
+    }
+}
+
 static void each_name_has_its_meaning(void **state) {
-    static const struct {
-        const char *name;
-        enum name_kind kind;
-        const char *meaning; /* the key, and a tag after a space; NULL: there is none */
-    } cases[] = {
+    static const struct name_case cases[] = {
         {"selkie", NAME_DOMAIN, NULL},
         {"ns.selkie", NAME_SERVER, NULL},
         {"node.selkie", NAME_EMPTY_NONTERMINAL, NULL},
@@ -43,16 +57,6 @@ static void each_name_has_its_meaning(void **state) {
         {"_a_b._tcp.service.selkie", NAME_SERVICE, "a_b.service"},
         {"v2.eu.web.service.selkie", NAME_SERVICE, "web.service v2.eu"},
         {"_web._v2\1eu.selkie", NAME_SERVICE, "web.service v2.eu"},
-        {"dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
-        {"service.dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
-        {"v2.web.service.dc1.selkie", NAME_SERVICE, "web.service v2"},
-        {"_web._tcp.service.dc1.selkie", NAME_SERVICE, "web.service"},
-        {"_web._v2.dc1.selkie", NAME_SERVICE, "web.service v2"},
-        {"dc1.node.dc1.selkie", NAME_MEMBER, "dc1.node"},
-        {"0a000005.addr.dc1.selkie", NAME_MEMBER, "0a000005.addr"},
-        {"db.leader.dc1.selkie", NAME_LEADER, "db"},
-        {"web.service.dc2.selkie", NAME_MISSING, NULL},
-        {"web.service.dc1.dc1.selkie", NAME_MISSING, NULL},
         {"web.selkie", NAME_MISSING, NULL},
         {"5.0.0.10.in-addr.arpa", NAME_ADDRESS, "0a000005.addr"},
         {"261.0.0.10.in-addr.arpa", NAME_FOREIGN, NULL},
@@ -64,15 +68,32 @@ static void each_name_has_its_meaning(void **state) {
         {"web.service.selkie.example", NAME_FOREIGN, NULL},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        char meaning[2 * DNS_NAME_SIZE];
-        struct name name;
-        names_read(&name, cases[i].name, "selkie", "dc1");
-        snprintf(meaning, sizeof meaning, "%s%s%s", name.key, name.tag[0] != '\0' ? " " : "", name.tag);
-        if (name.kind != cases[i].kind || (cases[i].meaning != NULL && strcmp(meaning, cases[i].meaning) != 0)) {
-            fail_msg("%s: kind %d, %s", cases[i].name, name.kind, meaning);
-        }
-    }
+    assert_meanings(cases, sizeof cases / sizeof *cases);
+}
+
+static void a_name_may_have_the_own_datacenter(void **state) {
+    static const struct name_case cases[] = {
+        {"dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"service.dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"v2.web.service.dc1.selkie", NAME_SERVICE, "web.service v2"},
+        {"_web._tcp.service.dc1.selkie", NAME_SERVICE, "web.service"},
+        {"_web._v2.dc1.selkie", NAME_SERVICE, "web.service v2"},
+        {"dc1.node.dc1.selkie", NAME_MEMBER, "dc1.node"},
+        {"0a000005.addr.dc1.selkie", NAME_MEMBER, "0a000005.addr"},
+        {"db.leader.dc1.selkie", NAME_LEADER, "db"},
+        {"web.service.dc2.selkie", NAME_MISSING, NULL},
+        {"web.service.dc1.dc1.selkie", NAME_MISSING, NULL},
+        {"dc.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"dc1.dc.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"service.dc1.dc.selkie", NAME_EMPTY_NONTERMINAL, NULL},
+        {"v2.web.service.dc1.dc.selkie", NAME_SERVICE, "web.service v2"},
+        {"_web._tcp.service.dc1.dc.selkie", NAME_SERVICE, "web.service"},
+        {"web-1.node.dc1.dc.selkie", NAME_MEMBER, "web-1.node"},
+        {"web.service.dc2.dc.selkie", NAME_MISSING, NULL},
+        {"web.service.dc.selkie", NAME_MISSING, NULL},
+    };
+    (void)state;
+    assert_meanings(cases, sizeof cases / sizeof *cases);
 }
 
 static void addresses_have_two_names(void **state) {
@@ -142,11 +163,16 @@ static void a_datacenter_hides_no_name(void **state) {
     assert_int_equal(name.kind, NAME_SERVER);
     names_read(&name, "web.service.dc1.consul", "dc1.consul", "dc1");
     assert_int_equal(name.kind, NAME_SERVICE);
+    names_read(&name, "web.service.dc.selkie", "selkie", "dc");
+    assert_int_equal(name.kind, NAME_SERVICE);
+    names_read(&name, "web.service.dc.dc.selkie", "selkie", "dc");
+    assert_int_equal(name.kind, NAME_SERVICE);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_name_has_its_meaning),
+        cmocka_unit_test(a_name_may_have_the_own_datacenter),
         cmocka_unit_test(a_datacenter_hides_no_name),
         cmocka_unit_test(addresses_have_two_names),
         cmocka_unit_test(hosts_have_letters_digits_and_hyphens),
