@@ -87,9 +87,18 @@ static void only_one_cname_is_followed(void **state) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
     (void)state;
     offer_at(one, "loop", "loop.service.selkie");
-    offer_at(one, "lost", "nothing.service.selkie");
     assert_string_equal(ask("loop.service.selkie", A), "NOERROR\nloop.service.selkie CNAME loop.service.selkie\n");
-    assert_string_equal(ask("lost.service.selkie", A), "NOERROR\nlost.service.selkie CNAME nothing.service.selkie\n");
+}
+
+static void a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain(void **state) {
+    struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
+    (void)state;
+    offer_at(one, "lost", "nothing.service.selkie");
+    assert_string_equal(ask("lost.service.selkie", A),
+                        "NXDOMAIN\nlost.service.selkie CNAME nothing.service.selkie\n" AUTHORITY);
+    /* A query for the CNAME itself does not follow it. */
+    assert_string_equal(ask("lost.service.selkie", CNAME),
+                        "NOERROR\nlost.service.selkie CNAME nothing.service.selkie\n");
     view.readiness = CATALOG_ARRIVING;
     assert_string_equal(ask("lost.service.selkie", A), "SERVFAIL\n");
 }
@@ -100,6 +109,7 @@ int main(void) {
         TEST(instances_at_one_address_count_once),
         TEST(a_cname_into_the_own_domain_has_the_addresses_of_its_target),
         TEST(only_one_cname_is_followed),
+        TEST(a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
