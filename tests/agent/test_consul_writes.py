@@ -118,6 +118,7 @@ class Registration(Case):
             ({"Checks": 2 * [{**TTL, "CheckID": "a"}]}, "two checks"),
             ({"Kind": "connect-proxy"}, "mesh"),
             ({"Connect": {"SidecarService": {}}}, "mesh"),
+            ({"Ports": [{"Name": "web", "Port": 80, "Default": True}]}, "one service for each port"),
             ({"Namespace": "team"}, "namespaces"),
             ({"Name": "kept:other"}, '"name"'),
             ({"Address": "other:80"}, "without a scheme or a port"),
