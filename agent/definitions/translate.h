@@ -6,6 +6,9 @@
 #include "agent/checks/named_check.h"
 #include "agent/definitions/fields.h"
 
+/* A check without a name in the definition of the service web is called "Service 'web' check". */
+#define CONSUL_CHECK_NAME_PREFIX "Service '"
+
 /* Parses JSON. An error never quotes the text, which may hold a token. */
 json_t *consul_parse_json(const char *text, size_t size, struct error *error);
 
