@@ -45,4 +45,5 @@ def definitions() -> Iterator[tuple[str, bytes]]:
         yield f"service-{number}", json.dumps({"name": "a", **fields}).encode()
     for number, other in enumerate(OTHERS):
         yield f"other-{number}", json.dumps(other).encode()
+    yield "not-unicode", b'{"Output": "\\u0000 \xe9 \\ud83d \\ude00 \\ud83d\\ude00 \\\\ \\u00fc \\uwxyz"}\\'
     yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0[1, ]\0{"'

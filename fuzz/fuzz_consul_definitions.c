@@ -1,9 +1,11 @@
 /* Fuzzes Consul's definitions of services and checks, as files and as bodies of requests. What is refused gets
  * one line that says why. Each accepted check has one kind, and an ID of its own. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "agent/definitions/definition.h"
 #include "agent/definitions/translate.h"
+#include "agent/definitions/unicode.h"
 #include "agent/settings/options.h"
 #include "fuzz/input.h"
 
@@ -84,8 +86,20 @@ static void try_body(const char *text) {
     json_decref(body);
 }
 
+/* The repair changes no text that is valid without it. */
+static void try_repair(const char *text) {
+    struct error error = {0};
+    size_t size = strlen(text);
+    json_t *valid = consul_parse_json(text, size, &error);
+    char *repaired = consul_repair_unicode(text, &size);
+    FUZZ_MUST(valid == NULL || (size == strlen(text) && memcmp(repaired, text, size) == 0));
+    free(repaired);
+    json_decref(valid);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     input_each_text((struct input){bytes, size}, try_file);
     input_each_text((struct input){bytes, size}, try_body);
+    input_each_text((struct input){bytes, size}, try_repair);
     return 0;
 }

@@ -64,6 +64,7 @@ WHOLE_FILES = {
     "agent/instances/instance_words.c": "their words and quotes",
     "agent/definitions/fields.c": "fields of Consul's definitions",
     "agent/definitions/translate.c": "Consul's definitions of services and checks",
+    "agent/definitions/unicode.c": "the output in a heartbeat",
     "agent/dns/answer.c": "DNS queries",
     "agent/dns/message.c": "DNS messages",
     "agent/dns/names.c": "names in DNS queries",

@@ -1,17 +1,21 @@
 #include "agent/consul/registration.h"
 
 #include "agent/definitions/translate.h"
+#include "agent/definitions/unicode.h"
 #include "agent/registry/by_id.h"
 #include "agent/registry/registry.h"
 #include "agent/settings/options.h"
 #include "cli/value.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-/* Returns the translated body, or NULL after an error response. */
-static json_t *translate_body(const struct consul_call *call, json_t *(*translate)(json_t *, struct error *)) {
+typedef json_t *translator(json_t *body, struct error *error);
+
+/* Returns the translation, or NULL after an error response. */
+static json_t *translate_text(const struct consul_call *call, const char *text, size_t size, translator *translate) {
     struct error error;
-    json_t *body = consul_parse_json(call->request->body, call->request->body_size, &error);
+    json_t *body = consul_parse_json(text, size, &error);
     json_t *translated = body != NULL ? translate(body, &error) : NULL;
     const struct consul_field *refused = translated == NULL ? consul_find_refusal(&error) : NULL;
     json_decref(body);
@@ -21,6 +25,10 @@ static json_t *translate_body(const struct consul_call *call, json_t *(*translat
         consul_fail(call->request, 400, error.text);
     }
     return translated;
+}
+
+static json_t *translate_body(const struct consul_call *call, translator *translate) {
+    return translate_text(call, call->request->body, call->request->body_size, translate);
 }
 
 /* The change stays in effect if the disk fails. Consul's clients see nothing but the status, and retry after 500. */
@@ -203,8 +211,12 @@ void consul_fail_check(const struct consul_call *call) {
     report_status(call, "critical", consul_parameter(call, "note"));
 }
 
+/* The output quotes what a program printed. Whatever bytes that has, the status must count. */
 void consul_update_check(const struct consul_call *call) {
-    json_t *update = translate_body(call, consul_translate_update);
+    size_t size = call->request->body_size;
+    char *text = consul_repair_unicode(call->request->body, &size);
+    json_t *update = translate_text(call, text, size, consul_translate_update);
+    free(text);
     if (update != NULL) {
         report_status(call, json_text_of(update, "status"), json_text_of(update, "output"));
     }

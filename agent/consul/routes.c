@@ -85,6 +85,12 @@ static const char *skip_path_prefix(const char *path, const char *prefix) {
     return path;
 }
 
+/* The note of a heartbeat quotes what a program printed, and must not get the heartbeat refused. */
+static bool takes_note(const struct consul_route *route) {
+    return route->handle == consul_pass_check || route->handle == consul_warn_check ||
+           route->handle == consul_fail_check;
+}
+
 /* ---- Refusals ---- */
 
 #define NO_LOCKS                                                                                                       \
@@ -189,7 +195,7 @@ static bool check_parameters(const struct consul_call *call, const struct consul
         consul_refuse(call, 500, "dc", error.text);
         return false;
     }
-    if (call->request->has_escaped_nul) {
+    if (call->request->has_escaped_nul && !takes_note(route)) {
         consul_fail(call->request, 400, "the URL must not contain a NUL byte");
         return false;
     }

@@ -161,6 +161,31 @@ class Registration(Case):
         self.assertRefused(call(one, "PUT", "agent/check/update/service:ttl", {"Output": "x"}), 400)
         self.assertEqual(statuses(one, "ttl"), {"service:ttl": "passing"})
 
+    def test_a_heartbeat_counts_whatever_bytes_its_output_quotes(self):
+        register(one, Name="quoting", Check=TTL)
+        for output, shown in (
+            (rb"a\u0000b", "a\ufffdb"),
+            (b"caf\xe9", "caf\ufffd"),
+            (rb"cut \ud83d", "cut \ufffd"),
+            (rb"\uDE00\ud83d\u0041", "\ufffd\ufffdA"),
+            (rb"\ud83d\ude00 \\u0000 \" " + "\u00fc".encode(), '\U0001f600 \\u0000 " \u00fc'),
+        ):
+            with self.subTest(output):
+                put(one, "agent/check/fail/service:quoting")
+                put(one, "agent/check/update/service:quoting", b'{"Status": "passing", "Output": "%s"}' % output)
+                check = get(one, "agent/checks")["service:quoting"]
+                self.assertEqual((check["Status"], check["Output"]), ("passing", shown))
+        for note in "a%00b", "caf%E9":
+            with self.subTest(note):
+                put(one, f"agent/check/warn/service:quoting?note={note}")
+
+    def test_registering_again_keeps_an_added_check_whose_id_looks_generated(self):
+        register(one, Name="alike", Check={**TTL, "Name": "alive"})
+        put(one, "agent/check/register", {"ID": "service:alike:3", "Name": "disk", "ServiceID": "alike", **TTL})
+        # With a second check, "alive" gets another ID. Nobody would renew its former one.
+        register(one, Name="alike", Checks=[{**TTL, "Name": "alive"}, TTL])
+        self.assertEqual(set(statuses(one, "alike")), {"service:alike:1", "service:alike:2", "service:alike:3"})
+
     def test_registering_again_keeps_statuses_and_added_checks(self):
         register(one, Name="again", Port=1, Checks=[TTL, TTL])
         put(one, "agent/check/register", {"Name": "sealed", "ServiceID": "again", **TTL})
