@@ -11,6 +11,7 @@ GOOD_FIELDS: list[Any] = [
     {"Weights": {"Passing": 2}, "TaggedAddresses": {"lan": {"Address": "10.0.0.1", "Port": 1}}, "token": "t"},
     {"Check": HTTPS, "Checks": [None, {}, {"TCP": ":1", "Interval": 10**8, "Timeout": "0s"}], "Proxy": {"A": {}}},
     {"Checks": [{"GRPC": ":1/a.B", "GRPCUseTLS": True, "TLSSkipVerify": True}, {"grpc": "a:1"}]},
+    {"meta": [{"k": "v"}], "tagged_addresses": [{"lan": [{"port": 1}]}], "connect": [{}]},
     {"check": {**TTL, "notes": "n", "status": "passing", "deregister_critical_service_after": "1s"}},
 ]
 WRONG_FIELDS: list[Any] = [

@@ -18,11 +18,18 @@ bool consul_field_name_is(const char *written, const char *name) {
     }
 }
 
+json_t *consul_unwrap_block(json_t *value) {
+    json_t *first = json_array_get(value, 0);
+    return json_array_size(value) == 1 && json_is_object(first) ? first : value;
+}
+
 /* Go clients send the zero values of all fields, also of nested structs down to `depth`. */
 static bool is_empty(json_t *value, unsigned depth) {
     const char *name;
     json_t *member;
+    value = consul_unwrap_block(value);
     json_object_foreach(value, name, member) {
+        member = consul_unwrap_block(member);
         const bool asks_for_sidecar = json_is_object(member) && consul_field_name_is(name, "sidecar_service");
         if (depth == 0 || asks_for_sidecar || !is_empty(member, depth - 1)) {
             return false;
@@ -76,6 +83,7 @@ static json_t *convert_value(const struct consul_field *field, json_t *value, st
     case CONSUL_SWITCH:
         return json_is_true(value) ? json_true() : refuse_value("true or false", error);
     case CONSUL_OBJECT:
+        value = consul_unwrap_block(value);
         return json_is_object(value) ? json_incref(value) : refuse_value("an object", error);
     case CONSUL_LIST:
         return json_is_array(value) ? json_incref(value) : refuse_value("a list", error);

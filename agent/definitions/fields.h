@@ -27,6 +27,9 @@ struct consul_field {
 
 bool consul_field_name_is(const char *written, const char *name);
 
+/* hcl2json writes a block of HCL as a list of one object. Returns that object, and any other value as it is. */
+json_t *consul_unwrap_block(json_t *value);
+
 /* Returns an object with the fields that are not empty, under the names of the table, or NULL after an error. For a
  * refused field, the error's code is the position, from 1, of the first field in the table with that refusal. */
 json_t *consul_fields_read(json_t *object, const struct consul_field *fields, struct error *error);

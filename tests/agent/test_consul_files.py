@@ -278,6 +278,24 @@ class Files(_consul_api.Case):
         self.assertRegex(log, r"/agent\.json: skipping .*: encrypt, acl\n")
         self.assertEqual((log.count("agent.json"), log.count(SECRET)), (1, 0))
 
+    def test_blocks_as_hcl2json_writes_them(self):
+        blocks = {
+            "meta": [{"version": "1"}],
+            "weights": [{"passing": 5, "warning": 2}],
+            "tagged_addresses": [{"lan": [{"address": "10.0.0.1", "port": 81}]}],
+            "check": [{"http": "http://127.0.0.1:9/", "header": [{"Accept": ["text/plain"]}]}],
+            "connect": [{}],
+        }
+        self.write("web.json", {"service": [{"name": "web", "port": 80, **blocks}]})
+        self.start_with_files()
+        web = ask(self.agent, "agent/services").json["web"]
+        self.assertEqual((web["Meta"], web["Weights"]), ({"version": "1"}, {"Passing": 5, "Warning": 2}))
+        self.assertEqual(web["TaggedAddresses"], {"lan": {"Address": "10.0.0.1", "Port": 81}})
+        self.write("web.json", service("web", meta=[{"a": "1"}, {"b": "2"}]))
+        self.assert_reload_is_refused("web.json: service 1", "an object is expected")
+        self.write("web.json", service("web", connect=[{"sidecar_service": [{}]}]))
+        self.assert_reload_is_refused("web.json: service 1", "no service mesh")
+
     def test_validate_and_the_start_check_the_files(self):
         def validate(*flags):
             return _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting, *flags)

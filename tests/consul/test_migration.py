@@ -17,6 +17,24 @@ os.environ["PATH"] = f"{_lab.CONDA}:{os.environ['PATH']}"
 TRAEFIK_OFFLINE = "--global.checknewversion=false --global.sendanonymoususage=false"
 CONSUL = "exec consul agent -data-dir consul -config-dir /etc/consul.d -hcl disable_update_check=true -bind {} {}"
 CONFIG = "--config /etc/selkie/agent.conf --config /etc/selkie/conf.d"
+HCL = """service {
+  name = "web"
+  port = 8080
+  meta { version = "1" }
+  weights {
+    passing = 5
+    warning = 1
+  }
+  tagged_addresses {
+    lan { address = "10.0.0.9" }
+  }
+  check {
+    http     = "http://localhost:8080/health"
+    interval = "1s"
+    header { Accept = ["text/plain"] }
+  }
+}
+"""
 SELKIE = f"exec selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
 
 
@@ -47,6 +65,26 @@ class FromConsul(unittest.TestCase):
         second.until(f"{curl} -s", "^the shop$")
         stop(server)
         second.until(f"{curl} -s", "404 page not found")
+
+    @_lab.needs("consul", "hcl2json")
+    def test_both_agents_read_a_converted_hcl_file(self):
+        (host,) = self.hosts("host1")
+        convert = _manual.block("docs/from-consul.md", "cd /etc/consul.d")
+        directory = pathlib.Path("/etc/consul.d")
+        directory.mkdir(exist_ok=True)
+        (directory / "web.hcl").write_text("service {")
+        (directory / "web.hcl").chmod(0o640)
+        self.assertFalse(host.attempt(convert))
+        self.assertEqual([path.name for path in directory.glob("web.[hj]*")], ["web.hcl"])
+
+        (directory / "web.hcl").write_text(HCL)
+        host.run(convert)
+        self.assertEqual((directory / "web.json").stat().st_mode & 0o777, 0o640)
+        host.start(CONSUL.format("10.0.0.5", "-server -bootstrap"))
+        host.start_agent("dns off\nconsul-config-dir /etc/consul.d\nconsul-api 127.0.0.1:8510")
+        fields = "[.Meta.version, .Weights.Passing, .TaggedAddresses.lan.Address]"
+        for port in 8500, 8510:
+            host.until(f"curl -s 127.0.0.1:{port}/v1/agent/service/web | jq -c '{fields}'", r'^\["1",5,"10.0.0.9"\]$')
 
     def start_consul(self, first, second):
         check = {"http": "http://localhost:8080/health", "interval": "1s"}
