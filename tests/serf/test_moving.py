@@ -10,7 +10,7 @@ import _manual
 import _network  # from the folder that _machines knows
 from _machines import _agents
 
-NAMES = ("host1", "web-2", "web-3")
+NAMES = ("host1", "host2", "web-3")
 HANDLER = """#!/bin/sh
 # A back end is a line of the file; what happens to it is logged.
 exec 9>>/run/lock && flock 9
