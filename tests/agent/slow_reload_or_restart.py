@@ -12,7 +12,7 @@ class Seeds(_random_operations.Case):
         self.run_seeds(range(first, first + count))
 
     def test_the_seeds_that_found_a_fault(self):
-        self.run_seeds([73, 102, 157, 162, 181, 188, 250, 365, 374, 1052, 2186])
+        self.run_seeds([73, 102, 157, 162, 181, 188, 250, 365, 374, 1052, 2063, 2186, 2196])
 
 
 if __name__ == "__main__":

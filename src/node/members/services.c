@@ -326,7 +326,8 @@ static int publish_list_and_state(selkie_node *node, const char *list, uint32_t 
     const bool grows = instance_list_size(list) > instance_list_size(own_member(node).services) ||
                        (record_state != 0 && own_record_state(node) == 0);
     const bool needs_reserve = grows && !instance_list_is_plain(list) && instance_list_maintenance(list) == NULL;
-    int error = tags_set_services(node, list, record_state, needs_reserve ? MAINTENANCE_RESERVE : 0);
+    const size_t reserve = needs_reserve && !node->own_services.may_use_reserve ? MAINTENANCE_RESERVE : 0;
+    int error = tags_set_services(node, list, record_state, reserve);
     if (error == 0) {
         node_check(node, selkie_gossip(node->engine));
     }
@@ -335,6 +336,10 @@ static int publish_list_and_state(selkie_node *node, const char *list, uint32_t 
 
 static int publish_list(selkie_node *node, const char *list) {
     return publish_list_and_state(node, list, own_record_state(node));
+}
+
+void selkie_node_allow_reserve(selkie_node *node, bool is_allowed) {
+    node->own_services.may_use_reserve = is_allowed;
 }
 
 /* ---- Draining across a restart ---- */

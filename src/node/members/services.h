@@ -21,6 +21,7 @@ enum selkie_service_state services_state(const struct selkie_node_member *member
 struct own_services {
     /* The instances that were draining in the previous run, and that the host has not set again yet. */
     char drained[INSTANCE_LIST_MAX];
+    bool may_use_reserve; /* see selkie_node_allow_reserve */
 };
 
 /* Restores draining and maintenance from the snapshot. Returns 0 or NO_MEMORY. */
