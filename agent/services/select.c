@@ -152,6 +152,26 @@ bool services_have_record(const struct services *services, const struct instance
 
 /* ---- Draining ---- */
 
+/* Drains the service in the tags if it is selected. Only its drain needs room in member data, so it comes first.
+ * Returns false, with nothing changed, if there is no room. */
+static bool drain_service_in_tags(struct services *services, const struct selection *selection, const char *reason,
+                                  struct error *error) {
+    struct error ignored; /* the node already has the entry without the drain */
+    OWN_LINKS_EACH (each, selection->candidates, own_link_skip) {
+        if (!instance_id_is_name(own_id(each)) || each->drain != NULL || !is_selected(selection, each)) {
+            continue;
+        }
+        own_table_drain(&services->table, each, reason);
+        (void)own_table_publish_up_to(&services->table, 0, error);
+        if (each->is_pending && each->refusal == SELKIE_NODE_E_TOO_LARGE) {
+            own_table_drain(&services->table, each, NULL);
+            (void)services_commit_in_steps(services, &ignored);
+            return false;
+        }
+    }
+    return true;
+}
+
 enum service_result services_drain_selected(struct services *services, const struct instance_id *selector,
                                             const char *reason, struct error *error) {
     services_flush(services); /* so that the drain of a few instances is published at once */
@@ -167,6 +187,9 @@ enum service_result services_drain_selected(struct services *services, const str
     if (selkie_node_get_state(services->table.node) >= SELKIE_NODE_STATE_LEAVING) {
         error_set(error, "%s", own_member_strerror(SELKIE_NODE_E_LEAVING));
         return SERVICE_UNAVAILABLE;
+    }
+    if (reason != NULL && !drain_service_in_tags(services, &selection, reason, error)) {
+        return SERVICE_INVALID;
     }
     struct check_spread spread = {.count = count_selected(&selection)};
     OWN_LINKS_EACH (each, selection.candidates, own_link_skip) {
