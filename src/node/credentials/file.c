@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/versioned.h"
 
 #define BLANKS " \t\r"
@@ -92,7 +93,10 @@ uint64_t authority_id(const unsigned char key[PUBLIC_KEY_SIZE]) {
 }
 
 void authority_fingerprint(uint64_t id, char text[SELKIE_FINGERPRINT_SIZE]) {
-    snprintf(text, SELKIE_FINGERPRINT_SIZE, "%016" PRIx64, id);
+    for (int shift = 60; shift >= 0; shift -= 4) {
+        *text++ = "0123456789abcdef"[(id >> shift) & 0xf]; /* like %016x, which is much slower */
+    }
+    *text = '\0';
 }
 
 /* Adds the authority of a line `authority KEY GATE_KEY` to the credential. An exact repetition is ignored. */
@@ -263,9 +267,16 @@ void revocation_format(char *text, size_t size, const struct revocation *revocat
 
 /* ---- Describing ---- */
 
+/* Like snprintf with "%s", at a tenth of its cost: a program may ask for its rights before each write. */
+static void copy_text(char *to, size_t size, const char *text) {
+    const size_t length = min_size(strlen(text), size - 1);
+    memcpy(to, text, length);
+    to[length] = '\0';
+}
+
 void certificate_describe(const struct certificate *certificate, struct selkie_credential_info *info) {
-    snprintf(info->name, sizeof info->name, "%s", certificate->name);
-    snprintf(info->rights, sizeof info->rights, "%s", certificate->rights);
+    copy_text(info->name, sizeof info->name, certificate->name);
+    copy_text(info->rights, sizeof info->rights, certificate->rights);
     info->serial = certificate->serial;
     authority_fingerprint(certificate->authority, info->authority);
 }
