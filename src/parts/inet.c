@@ -62,8 +62,10 @@ bool selkie_inet_is_v4(const struct selkie_inet *inet) {
 
 bool selkie_inet_is_unspecified(const struct selkie_inet *inet) {
     static const uint8_t zero[16] = {0};
-    size_t start = selkie_inet_is_v4(inet) ? sizeof v4_prefix : 0;
-    return memcmp(inet->ip + start, zero, sizeof inet->ip - start) == 0;
+    if (selkie_inet_is_v4(inet)) { /* with constant sizes, the compiler needs no call of memcmp */
+        return memcmp(inet->ip + sizeof v4_prefix, zero, sizeof inet->ip - sizeof v4_prefix) == 0;
+    }
+    return memcmp(inet->ip, zero, sizeof inet->ip) == 0;
 }
 
 bool selkie_inet_is_loopback(const struct selkie_inet *inet) {
