@@ -14,11 +14,6 @@ static uint64_t stopped_clock(void *context) {
     return 1;
 }
 
-static int drop_datagram(void *context, const struct selkie_inet *to, const void *bytes, size_t size) {
-    (void)context, (void)to, (void)bytes, (void)size;
-    return 0;
-}
-
 static int drop_broadcast(void *context, const void *bytes, size_t size) {
     (void)context, (void)bytes, (void)size;
     return 0;
@@ -28,11 +23,8 @@ static void drop_lookup(void *context, uint32_t lookup, const char *name) {
     (void)context, (void)lookup, (void)name;
 }
 
-const struct selkie_host trial_host = {.struct_size = sizeof trial_host,
-                                       .now = stopped_clock,
-                                       .send = drop_datagram,
-                                       .discover = drop_broadcast,
-                                       .resolve = drop_lookup};
+const struct selkie_host trial_host = {
+    .struct_size = sizeof trial_host, .now = stopped_clock, .discover = drop_broadcast, .resolve = drop_lookup};
 
 static bool create_node(const struct trial *trial, selkie_node **node, struct error *error) {
     struct selkie_config config;

@@ -137,6 +137,12 @@ class RecordsBeyondLimits(Case):
         metadata = "".join(f" meta=k{number}=v" for number in range(60))
         self.assert_only_a_start_exceeds(services(1000, metadata), "too many instances")
 
+    def test_the_records_of_a_trial_count_against_the_quota_of_the_credential(self):
+        agent = self.start("web", "store:ban/*,service:*", *self.flags, "--kv-size", "32000")
+        lines = services(12, " meta=large=" + 800 * "x")
+        self.assertIn("full for this member", self.reload(agent, *lines)[1]["error"])
+        self.assertEqual(self.reload(agent, *lines[:6])[0], 200)
+
 
 class NeedsRestart(Case):
     """The settings have the addresses and paths, so that a reload can change them."""

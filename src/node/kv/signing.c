@@ -97,7 +97,7 @@ static void write_signed_object(const struct kv_update *update, struct signed_ob
 
 struct kv_entry *kv_put_signed(selkie_node *node, struct kv_entry *old, struct kv_update update) {
     struct kv_signer *signer = kv_signers_add(node, trust_own(node));
-    unsigned char signature[SIGNATURE_SIZE];
+    unsigned char signature[SIGNATURE_SIZE] = {0};
     struct signed_object object;
     if (signer == NULL) {
         return NULL;
@@ -106,8 +106,11 @@ struct kv_entry *kv_put_signed(selkie_node *node, struct kv_entry *old, struct k
     update.signature.signer_id = signer->id;
     update.signature.is_lasting = update.is_lasting;
     update.signature.bytes = signature;
-    write_signed_object(&update, &object);
-    trust_sign(node, signature, CONTEXT_RECORD, object.bytes, object.size);
+    /* Signing takes far longer than the rest of a write. An ephemeral record leaves the node only over the network. */
+    if (node->host.send != NULL || !update.is_ephemeral) {
+        write_signed_object(&update, &object);
+        trust_sign(node, signature, CONTEXT_RECORD, object.bytes, object.size);
+    }
     struct kv_entry *entry = kv_entries_put(node, old, &update, KV_ALL_LINKS);
     kv_signer_free_if_unused(node, signer);
     return entry;
