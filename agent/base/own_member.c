@@ -7,3 +7,7 @@ struct selkie_node_member own_member(const selkie_node *node) {
     (void)selkie_node_next(node, &cursor, &self);
     return self;
 }
+
+struct selkie_inet own_address(const selkie_node *node) {
+    return *(const struct selkie_inet *)selkie_identity(selkie_node_engine(node));
+}

@@ -7,6 +7,9 @@
 /* Its strings are valid until the node changes. */
 struct selkie_node_member own_member(const selkie_node *node);
 
+/* The address of own_member, at a fraction of its cost. */
+struct selkie_inet own_address(const selkie_node *node);
+
 /* Like selkie_node_strerror, but for operators, who know an agent and no node. */
 static inline const char *own_member_strerror(int failed) {
     return failed == SELKIE_NODE_E_LEAVING ? "the agent is leaving" : selkie_node_strerror(failed);
