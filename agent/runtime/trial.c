@@ -6,6 +6,7 @@
 #include "agent/runtime/member.h"
 
 #include <string.h>
+#include <strings.h>
 
 /* ---- A node without a network ---- */
 
@@ -52,6 +53,19 @@ static bool make_room(void *table) {
     return own_table_make_room_for_settings(table);
 }
 
+/* The service in the tags keeps its drain, and can get that of another instance of the service. */
+static bool try_drain(const struct trial *trial, struct own_table *table, struct error *error) {
+    const struct selkie_node_member self = own_member(trial->member);
+    const char *service = tag_list_find(trial->tags, "service", strlen("service"));
+    struct selkie_node_instance entry;
+    for (struct selkie_cursor cursor = {0}; service != NULL && selkie_node_next_instance(&self, &cursor, &entry);) {
+        if (entry.is_draining && strcasecmp(entry.service, service) == 0) {
+            return own_table_add_drain_of_tags(table, service, error);
+        }
+    }
+    return true;
+}
+
 /* A restart keeps the maintenance, too. */
 static bool try_maintenance(const struct trial *trial, struct own_table *table, struct error *error) {
     const struct selkie_node_member self = own_member(trial->member);
@@ -85,7 +99,7 @@ static bool try_member_data(const struct trial *trial, struct own_table *table, 
                                 "limit is 1,000 bytes in total");
     }
     return member_write_tags(table, trial->tags, own_table_make_room_for_settings, error) &&
-           try_maintenance(trial, table, error);
+           try_drain(trial, table, error) && try_maintenance(trial, table, error);
 }
 
 /* Verifying all revocations would take long, so the node gets only those that can concern the name. */

@@ -152,24 +152,13 @@ bool services_have_record(const struct services *services, const struct instance
 
 /* ---- Draining ---- */
 
-/* Drains the service in the tags if it is selected. Only its drain needs room in member data, so it comes first.
- * Returns false, with nothing changed, if there is no room. */
-static bool drain_service_in_tags(struct services *services, const struct selection *selection, const char *reason,
-                                  struct error *error) {
-    struct error ignored; /* the node already has the entry without the drain */
+static bool selects_service_in_tags(const struct selection *selection) {
     OWN_LINKS_EACH (each, selection->candidates, own_link_skip) {
-        if (!instance_id_is_name(own_id(each)) || each->drain != NULL || !is_selected(selection, each)) {
-            continue;
-        }
-        own_table_drain(&services->table, each, reason);
-        (void)own_table_publish_up_to(&services->table, 0, error);
-        if (each->is_pending && each->refusal == SELKIE_NODE_E_TOO_LARGE) {
-            own_table_drain(&services->table, each, NULL);
-            (void)services_commit_in_steps(services, &ignored);
-            return false;
+        if (instance_id_is_name(own_id(each)) && is_selected(selection, each)) {
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
 enum service_result services_drain_selected(struct services *services, const struct instance_id *selector,
@@ -188,7 +177,8 @@ enum service_result services_drain_selected(struct services *services, const str
         error_set(error, "%s", own_member_strerror(SELKIE_NODE_E_LEAVING));
         return SERVICE_UNAVAILABLE;
     }
-    if (reason != NULL && !drain_service_in_tags(services, &selection, reason, error)) {
+    const bool drains_tags = reason != NULL && selects_service_in_tags(&selection);
+    if (drains_tags && !own_table_add_drain_of_tags(&services->table, selector->service, error)) {
         return SERVICE_INVALID;
     }
     struct check_spread spread = {.count = count_selected(&selection)};
