@@ -56,7 +56,7 @@ static bool make_room(void *table) {
 /* The service in the tags keeps its drain, and can get that of another instance of the service. */
 static bool try_drain(const struct trial *trial, struct own_table *table, struct error *error) {
     const struct selkie_node_member self = own_member(trial->member);
-    const char *service = tag_list_find(trial->tags, "service", strlen("service"));
+    const char *service = tag_list_find(trial->tags, "service");
     struct selkie_node_instance entry;
     for (struct selkie_cursor cursor = {0}; service != NULL && selkie_node_next_instance(&self, &cursor, &entry);) {
         if (entry.is_draining && strcasecmp(entry.service, service) == 0) {

@@ -11,7 +11,8 @@ const char *tag_list_next(const struct tag_list *list, const char *tag) {
     return *tag != '\0' ? tag : NULL;
 }
 
-const char *tag_list_find(const struct tag_list *list, const char *key, size_t key_length) {
+const char *tag_list_find(const struct tag_list *list, const char *key) {
+    const size_t key_length = strcspn(key, "=");
     for (const char *tag = NULL; (tag = tag_list_next(list, tag)) != NULL;) {
         if (strncmp(tag, key, key_length) == 0 && tag[key_length] == '=') {
             return tag + key_length + 1;
@@ -29,7 +30,7 @@ size_t tag_list_size(const struct tag_list *list) {
 }
 
 static void drop(struct tag_list *list, const char *key, size_t key_length) {
-    const char *value = tag_list_find(list, key, key_length);
+    const char *value = tag_list_find(list, key);
     if (value != NULL) {
         char *tag = list->text + (value - list->text) - key_length - 1, *next = tag + strlen(tag) + 1;
         memmove(tag, next, sizeof list->text - (size_t)(next - list->text));

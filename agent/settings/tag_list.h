@@ -26,8 +26,8 @@ size_t tag_list_size(const struct tag_list *list);
 /* Returns the next tag, or the first tag if given NULL. Returns NULL at the end. */
 const char *tag_list_next(const struct tag_list *list, const char *tag);
 
-/* Returns the value of a key. NULL: there is none. */
-const char *tag_list_find(const struct tag_list *list, const char *key, size_t key_length);
+/* Returns the value of a key, or NULL. `key`: the key, or a whole tag. */
+const char *tag_list_find(const struct tag_list *list, const char *key);
 
 /* Returns false if this is the tag `weight` with a value that does not count as written. That is only worth a warning,
  * since the tag may be meant for other programs. */
