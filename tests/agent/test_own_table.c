@@ -333,16 +333,15 @@ static void an_instance_can_return_before_its_step(void **state) {
     assert_true(own_table_is_published(&table));
 }
 
-static void the_digest_of_a_setting_may_use_the_room_for_maintenance(void **state) {
+static void the_digest_of_a_registration_may_use_the_room_for_maintenance(void **state) {
     (void)state;
     char pad[901] = "";
-    struct definition setting = {.is_resumed = true};
+    struct definition definition = {.is_resumed = true};
     memset(pad, 'p', sizeof pad - 1);
     assert_int_equal(selkie_node_set_tag(table.node, "pad", pad), 0);
-    assert_true(instance_spec_read(&setting.spec, "web:80 id=a", &error));
-    const struct own_request request = {.definition = &setting, .is_setting = true};
-    assert_int_equal(own_table_put(&table, &request, &error), SERVICE_OK);
-    instance_spec_free(&setting.spec);
+    assert_true(instance_spec_read(&definition.spec, "web:80 id=a", &error));
+    assert_int_equal(own_table_put(&table, &(struct own_request){.definition = &definition}, &error), SERVICE_OK);
+    instance_spec_free(&definition.spec);
     commit();
     assert_string_equal(published(), "[a 80 passing]"); /* it also compares the digest */
 }
@@ -360,7 +359,7 @@ int main(void) {
         TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
         TABLE_TEST(a_refusal_names_the_row_among_many),
         TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint),
-        TABLE_TEST(the_digest_of_a_setting_may_use_the_room_for_maintenance),
+        TABLE_TEST(the_digest_of_a_registration_may_use_the_room_for_maintenance),
         cmocka_unit_test_setup_teardown(thousands_of_records_can_change_their_service_at_once, start_with_room, stop),
         cmocka_unit_test_setup_teardown(steps_publish_the_same_drain_as_one_commit, start_with_room, stop),
         cmocka_unit_test_setup_teardown(an_abort_between_steps_revives_no_removed_instance, start_with_room, stop),
