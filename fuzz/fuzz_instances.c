@@ -91,17 +91,17 @@ static void try_named_checks(const char *line) {
 }
 
 static void use_settings(const struct agent_options *options) {
-    struct instance_spec spec;
+    const struct instance_spec *spec;
     struct error error;
     (void)service_settings_check(options, &error);
-    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
-        const struct selkie_node_instance in_node = {.service = spec.id.service,
-                                                     .address = spec.id.address,
-                                                     .has_own_address = !selkie_inet_is_unspecified(&spec.id.address)};
+    for (struct service_cursor cursor = {0}; (spec = service_settings_next(options, &cursor)) != NULL;) {
+        const struct selkie_node_instance in_node = {.service = spec->id.service,
+                                                     .address = spec->id.address,
+                                                     .has_own_address = !selkie_inet_is_unspecified(&spec->id.address)};
         const struct instance_id id = instance_id_of(&in_node);
-        FUZZ_MUST(service_settings_have(options, &spec.id));
+        FUZZ_MUST(service_settings_have(options, &spec->id));
         for (const char *check = NULL; (check = check_list_next(&options->checks, &id, check)) != NULL;) {
-            use_target(check_target(check), &spec);
+            use_target(check_target(check), spec);
         }
     }
 }

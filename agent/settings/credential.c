@@ -76,15 +76,15 @@ static bool check_setting(const char *setting, const char *value, bool is_allowe
 }
 
 static bool check_member_data(const struct agent_options *options, const char *rights, struct error *error) {
-    struct instance_spec spec;
+    const struct instance_spec *spec;
     bool good = !options->lead || check_setting("lead", "", rights_require(rights, "vote:", "*", error), error);
     for (const char *tag = NULL; good && (tag = tag_list_next(&options->tags, tag)) != NULL;) {
         good = check_setting("tag", tag, rights_require_tag(rights, tag, error), error);
     }
-    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
-        good = rights_require(rights, "service:", spec.id.service, error);
+    for (struct service_cursor cursor = {0}; good && (spec = service_settings_next(options, &cursor)) != NULL;) {
+        good = rights_require(rights, "service:", spec->id.service, error);
         if (!good) {
-            service_settings_locate(options, &spec.id, error);
+            service_settings_locate(options, &spec->id, error);
         }
     }
     for (size_t i = 0; good && i < options->elections.count; i++) {

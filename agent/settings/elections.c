@@ -142,10 +142,10 @@ bool election_settings_add(struct election_settings *settings, const char *text,
 }
 
 static unsigned count_instances(const struct agent_options *options, const char *service) {
-    struct instance_spec spec;
+    const struct instance_spec *spec;
     unsigned count = 0;
-    for (size_t cursor = 0; service_settings_next(options, &cursor, &spec);) {
-        count += strcasecmp(spec.id.service, service) == 0;
+    for (struct service_cursor cursor = {0}; (spec = service_settings_next(options, &cursor)) != NULL;) {
+        count += strcasecmp(spec->id.service, service) == 0;
     }
     return count;
 }

@@ -70,10 +70,10 @@ static bool check_list(const struct program_list *list, struct origins *origins,
 }
 
 static bool has_curl_service(const struct agent_options *options) {
-    struct instance_spec spec;
+    const struct instance_spec *spec;
     bool has_one = false;
-    for (size_t cursor = 0; !has_one && service_settings_next(options, &cursor, &spec);) {
-        has_one = instance_spec_uses_curl(&spec);
+    for (struct service_cursor cursor = {0}; !has_one && (spec = service_settings_next(options, &cursor)) != NULL;) {
+        has_one = instance_spec_uses_curl(spec);
     }
     return has_one;
 }
@@ -115,16 +115,16 @@ static bool can_run_named(json_t *check, struct error *error) {
 
 /* A running agent only warns, as Consul does: configuration management often installs a script after its definition.
  * The check is critical until then. */
-static bool check_named(const struct agent_options *options, bool is_running, const struct instance_id *id,
+static bool check_named(const struct agent_options *options, bool is_running, const struct instance_spec *spec,
                         struct origins *origins, struct error *error) {
-    const json_t *checks = service_settings_named_checks(options, id);
+    const json_t *checks = json_object_get(spec->details, "checks");
     struct error problem;
     for (size_t i = 0; i < json_array_size(checks); i++) {
         json_t *check = json_array_get(checks, i);
         if (can_run_named(check, &problem)) {
             continue;
         }
-        service_settings_locate(options, id, &problem);
+        service_settings_locate(options, &spec->id, &problem);
         if (!is_running) {
             *error = problem;
             return false;
@@ -150,9 +150,9 @@ bool programs_check(const struct agent_options *options, const struct agent_opti
     for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
         good = check_list(&lists[i], origins, error);
     }
-    struct instance_spec spec;
-    for (size_t cursor = 0; good && service_settings_next(options, &cursor, &spec);) {
-        good = check_named(options, is_running, &spec.id, origins, error);
+    const struct instance_spec *spec;
+    for (struct service_cursor cursor = {0}; good && (spec = service_settings_next(options, &cursor)) != NULL;) {
+        good = check_named(options, is_running, spec, origins, error);
     }
     return good;
 }

@@ -31,12 +31,14 @@ struct service_settings service_settings_copy_without_files(const struct service
 /* Leaves an empty list. */
 void service_settings_free(struct service_settings *settings);
 
-/* Iterates over the instances of the list, and then the service that the tags describe, whose port is 0. The cursor
- * starts as 0. The descriptions lack their details. */
-bool service_settings_next(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
+struct service_cursor {
+    size_t index;
+    struct instance_spec tagged;
+};
 
-/* The same with the details. The caller frees each description. */
-bool service_settings_next_whole(const struct agent_options *options, size_t *cursor, struct instance_spec *spec);
+/* Iterates over the instances of the list, and then the service that the tags describe, whose port is 0. The cursor
+ * starts as all zeros. Returns NULL at the end. */
+const struct instance_spec *service_settings_next(const struct agent_options *options, struct service_cursor *cursor);
 
 /* Like instance_spec_needs_record, but also considers the `check` lines. */
 bool service_settings_need_record(const struct agent_options *options, const struct instance_spec *spec);
