@@ -20,7 +20,4 @@ int own_records_announce(const struct own_table *table);
 /* Returns true if member data has the current digest. */
 bool own_records_are_announced(const struct own_table *table);
 
-/* Withdraws nothing. */
-void own_records_free(struct own_records *own);
-
 #endif

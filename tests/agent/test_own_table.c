@@ -260,7 +260,7 @@ static void thousands_of_records_can_change_their_service_at_once(void **state) 
     commit();
     put_all_records("api");
     commit();
-    assert_int_equal(table.records.count, NEARLY_ALL);
+    assert_int_equal(table.records.by_key.count, NEARLY_ALL);
     assert_int_equal(list_length(&table.rows), NEARLY_ALL);
     assert_true(own_table_is_published(&table));
     assert_true(own_table_look_up(&table, "i0")->is_in_member_data);
@@ -310,7 +310,7 @@ static void an_abort_between_steps_revives_no_removed_instance(void **state) {
     }
     assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
     assert_true(table.has_backlog);
-    assert_true(table.records.count > 0);
+    assert_true(table.records.by_key.count > 0);
     assert_null(own_table_look_up(&table, "i4000"));
     put("web:80 id=new");
     own_table_abort(&table);
@@ -328,7 +328,7 @@ static void an_instance_can_return_before_its_step(void **state) {
     assert_int_equal(own_table_commit_step(&table, &error), SERVICE_OK);
     put("web:5000 id=i4000");
     (void)commit_in_steps();
-    assert_int_equal(table.records.count, 1);
+    assert_int_equal(table.records.by_key.count, 1);
     assert_non_null(own_table_look_up(&table, "i4000")->written);
     assert_true(own_table_is_published(&table));
 }
