@@ -27,7 +27,7 @@ static void add_to_settings(const struct instance_spec *spec) {
     struct error error = {0};
     FUZZ_MUST(service_settings_add_from_file(&options.services, spec, "a.json", &error));
     FUZZ_MUST(!service_settings_add_from_file(&options.services, spec, "b.json", &error));
-    FUZZ_MUST(service_settings_named_checks(&options, &spec->id) == json_object_get(spec->details, "checks"));
+    FUZZ_MUST(service_settings_next(&options, &(struct service_cursor){0})->details == spec->details);
     service_settings_locate(&options, &spec->id, &error);
     FUZZ_MUST(strncmp(error.text, "a.json: ", strlen("a.json: ")) == 0);
     struct service_settings rest = service_settings_copy_without_files(&options.services);

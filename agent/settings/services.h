@@ -46,9 +46,6 @@ bool service_settings_need_record(const struct agent_options *options, const str
 /* Returns true if service_settings_next yields this instance. */
 bool service_settings_have(const struct agent_options *options, const struct instance_id *id);
 
-/* Returns NULL if there is no such instance, or if it has no named checks. */
-const json_t *service_settings_named_checks(const struct agent_options *options, const struct instance_id *id);
-
 /* Puts the place of an instance before an error: its file, or a flag that origins_locate finds. */
 void service_settings_locate(const struct agent_options *options, const struct instance_id *id, struct error *error);
 
