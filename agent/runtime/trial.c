@@ -15,6 +15,11 @@ static uint64_t stopped_clock(void *context) {
     return 1;
 }
 
+static int drop_datagram(void *context, const struct selkie_inet *to, const void *bytes, size_t size) {
+    (void)context, (void)to, (void)bytes, (void)size;
+    return 0;
+}
+
 static int drop_broadcast(void *context, const void *bytes, size_t size) {
     (void)context, (void)bytes, (void)size;
     return 0;
@@ -24,8 +29,11 @@ static void drop_lookup(void *context, uint32_t lookup, const char *name) {
     (void)context, (void)lookup, (void)name;
 }
 
-const struct selkie_host trial_host = {
-    .struct_size = sizeof trial_host, .now = stopped_clock, .discover = drop_broadcast, .resolve = drop_lookup};
+const struct selkie_host trial_host = {.struct_size = sizeof trial_host,
+                                       .now = stopped_clock,
+                                       .send = drop_datagram,
+                                       .discover = drop_broadcast,
+                                       .resolve = drop_lookup};
 
 static bool create_node(const struct trial *trial, selkie_node **node, struct error *error) {
     struct selkie_config config;
@@ -36,7 +44,11 @@ static bool create_node(const struct trial *trial, selkie_node **node, struct er
     if (failed == SELKIE_NODE_E_INSECURE) {
         return error_set(error, "--unencrypted: %s", selkie_node_strerror(failed));
     }
-    return failed == 0 || error_set(error, "%s", selkie_node_strerror(failed));
+    if (failed != 0) {
+        return error_set(error, "%s", selkie_node_strerror(failed));
+    }
+    selkie_node_kv_skip_signatures(*node);
+    return true;
 }
 
 /* ---- The steps ---- */

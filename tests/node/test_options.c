@@ -44,26 +44,6 @@ static void expect(int error, const char *complaint) {
     (void)set_up(NULL);
 }
 
-static void count_complaint(void *count, enum selkie_log_level level, const char *line) {
-    (void)level;
-    if (strstr(line, "no function `send`") != NULL) {
-        ++*(unsigned *)count;
-    }
-}
-
-static void a_node_without_send_logs_that_it_cannot_send(void **state) {
-    (void)state;
-    unsigned complaints = 0;
-    selkie_node *node;
-    struct selkie_inet other;
-    host = (struct selkie_host){.struct_size = sizeof host, .ctx = &complaints, .now = now, .log = count_complaint};
-    assert_int_equal(selkie_node_new(&node, &options), 0);
-    assert_true(selkie_inet_parse(&other, "127.0.0.2:7946"));
-    assert_int_equal(selkie_node_ping(node, &other), 0);
-    assert_int_equal(complaints, 1);
-    selkie_node_free(node);
-}
-
 static void the_error_names_the_missing_or_invalid_option(void **state) {
     (void)state;
     unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -72,6 +52,8 @@ static void the_error_names_the_missing_or_invalid_option(void **state) {
     options.host = NULL;
     expect(SELKIE_NODE_E_INVALID, "host");
     host.now = NULL;
+    expect(SELKIE_NODE_E_INVALID, "host");
+    host.send = NULL;
     expect(SELKIE_NODE_E_INVALID, "host");
     set_address("0.0.0.0:7946");
     expect(SELKIE_NODE_E_INVALID, "address");
@@ -275,7 +257,6 @@ static void the_recommended_clock_comes_with_the_header(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(the_error_names_the_missing_or_invalid_option, set_up),
-        cmocka_unit_test_setup(a_node_without_send_logs_that_it_cannot_send, set_up),
         cmocka_unit_test_setup(failed_after_has_limits, set_up),
         cmocka_unit_test_setup(failed_after_configures_the_engine, set_up),
         cmocka_unit_test_setup(only_safe_options_let_others_reach_the_node, set_up),

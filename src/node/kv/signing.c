@@ -95,6 +95,12 @@ static void write_signed_object(const struct kv_update *update, struct signed_ob
     object->size = sizeof object->bytes - out.left;
 }
 
+void selkie_node_kv_skip_signatures(selkie_node *node) {
+    if (node->kv != NULL) {
+        node->kv->skips_signatures = true;
+    }
+}
+
 struct kv_entry *kv_put_signed(selkie_node *node, struct kv_entry *old, struct kv_update update) {
     struct kv_signer *signer = kv_signers_add(node, trust_own(node));
     unsigned char signature[SIGNATURE_SIZE] = {0};
@@ -106,8 +112,7 @@ struct kv_entry *kv_put_signed(selkie_node *node, struct kv_entry *old, struct k
     update.signature.signer_id = signer->id;
     update.signature.is_lasting = update.is_lasting;
     update.signature.bytes = signature;
-    /* Signing takes far longer than the rest of a write. An ephemeral record leaves the node only over the network. */
-    if (node->host.send != NULL || !update.is_ephemeral) {
+    if (!node->kv->skips_signatures) {
         write_signed_object(&update, &object);
         trust_sign(node, signature, CONTEXT_RECORD, object.bytes, object.size);
     }

@@ -5,10 +5,6 @@
 #include "node/core/state.h"
 
 void output_send(selkie_node *node, const struct selkie_inet *to, const void *datagram, size_t size) {
-    if (node->host.send == NULL) {
-        problem_report(node, PROBLEM_SEND, to, "the host of this node has no function `send`");
-        return;
-    }
     node->stats.datagrams_sent++;
     node->stats.bytes_sent += size;
     int error = node->host.send(node->host.ctx, to, datagram, size);
