@@ -34,7 +34,7 @@ static bool read_next_election(struct status_request *status) {
     if (!election_cursor_next(status->agent->member.node, &status->election_cursor, &state)) {
         return false;
     }
-    election_tally_add(&status->elections, &status->agent->elections, &state, status->members.suspect.count);
+    election_tally_add(&status->elections, &status->agent->elections, &state, &status->members);
     return true;
 }
 
@@ -94,8 +94,7 @@ static void report_all(struct status_request *status, struct findings *findings)
     if (status_has_just_resumed(agent)) {
         status->elections.unsupervised = (struct names){0}; /* the silence was the agent's own */
     }
-    election_tally_report(&status->elections, status->members.present_count,
-                          member_tally_describe_left(&status->members).text, findings);
+    election_tally_report(&status->elections, status->members.present_count, findings);
     status_report_own_state(agent, findings);
     status_report_revocations(agent, findings);
     status_report_counters(agent, lacks_members, status->request->is_restricted, findings);

@@ -16,19 +16,34 @@ static struct phrase describe_voters(const struct selkie_node_election *state, c
     return text;
 }
 
+/* A failed voter still counts among the voters, but gives no vote. */
+static bool needs_every_live_voter(const struct selkie_node_election *state, const struct member_tally *members) {
+    return state->voters <= state->quorum + member_tally_count_failed_voters(members, state->name);
+}
+
+static void add_left_voters(struct election_tally *tally, const struct selkie_node_election *state,
+                            const struct member_tally *members) {
+    if (state->voters < state->quorum && tally->left_voters.count == 0) {
+        tally->left_voters = member_tally_name_left_voters(members, state->name);
+    }
+}
+
 void election_tally_add(struct election_tally *tally, const struct elections *elections,
-                        const struct selkie_node_election *state, size_t suspect_count) {
+                        const struct selkie_node_election *state, const struct member_tally *members) {
     const char *name = state->name[0] != '\0' ? state->name : "(unnamed)";
     const char *own_state = elections_state_name(elections, state);
     if (state->term == 0) {
         tally->vacancy = describe_voters(state, own_state);
-        tally->lacks_voters |= state->voters < state->quorum;
+        add_left_voters(tally, state, members);
         names_add(&tally->vacant, name);
     } else if (state->voters == 1) {
-        names_add(&tally->single_voter, name);
-    } else if (state->candidates + suspect_count <= 1) {
+        names_add(&tally->without_spare_voter, name);
+    } else if (state->candidates + members->suspect.count <= 1) {
+        /* A suspect member does not count as a candidate, but is no problem yet. */
         tally->last_candidate = describe_voters(state, own_state);
         names_add(&tally->without_failover, name);
+    } else if (needs_every_live_voter(state, members)) {
+        names_add(&tally->without_spare_voter, name);
     }
     if (state->quorum > 0 && state->quorum <= state->voters / 2) {
         names_add(&tally->small_quorum, name);
@@ -43,10 +58,11 @@ static struct phrase join_elections(const struct names *names) {
     return phrase_format("%s %s", by_number(names->count, "election", "elections"), names_join(names).text);
 }
 
-static void report_vacancies(const struct election_tally *tally, const char *left, struct findings *findings) {
+static void report_vacancies(const struct election_tally *tally, struct findings *findings) {
     struct phrase cause = {""};
-    if (tally->lacks_voters && left[0] != '\0') {
-        cause = phrase_format(" A voter that leaves no longer counts, and %s.", left);
+    if (tally->left_voters.count > 0) {
+        cause = phrase_format(" A voter that leaves no longer counts, and %s %s left.",
+                              names_join(&tally->left_voters).text, by_number(tally->left_voters.count, "has", "have"));
     }
     if (tally->vacant.count == 1) {
         findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s has no leader: %s.%s",
@@ -66,17 +82,17 @@ static void report_failover(const struct election_tally *tally, size_t member_co
         findings_add(findings, FINDING_NO_FAILOVER, SEVERITY_WARNING,
                      "The %s cannot fail over: each has only one live candidate.",
                      join_elections(&tally->without_failover).text);
-    } else if (tally->single_voter.count > 0 && member_count > 1) {
-        /* The other voters have left, or there never were any: the operator may want it so. */
+    } else if (tally->without_spare_voter.count > 0 && member_count > 1) {
+        /* The operator may want it so, or a voter is restarting. A failed voter has a warning of its own. */
         findings_add(findings, FINDING_NO_FAILOVER, SEVERITY_NOTICE,
-                     "The %s cannot fail over: there is only one voter.", join_elections(&tally->single_voter).text);
+                     "The %s cannot fail over: there is no spare voter.",
+                     join_elections(&tally->without_spare_voter).text);
     }
 }
 
-void election_tally_report(const struct election_tally *tally, size_t member_count, const char *left,
-                           struct findings *findings) {
+void election_tally_report(const struct election_tally *tally, size_t member_count, struct findings *findings) {
     if (tally->vacant.count > 0) {
-        report_vacancies(tally, left, findings);
+        report_vacancies(tally, findings);
     }
     report_failover(tally, member_count, findings);
     if (tally->small_quorum.count > 0) {

@@ -219,6 +219,29 @@ static struct phrase describe_group(const struct member_tally *tally, struct mem
     return phrase_format("%zu of %zu members (%s)", group.count, tally->present_count, join_names(tally, group).text);
 }
 
+/* ---- Absent voters ---- */
+
+size_t member_tally_count_failed_voters(const struct member_tally *tally, const char *election) {
+    size_t count = 0;
+    for (size_t i = 0; i < tally->failed.count; i++) {
+        if (selkie_node_was_voter(tally->node, &tally->failed.items[i].address, election)) {
+            count++;
+        }
+    }
+    return count;
+}
+
+struct names member_tally_name_left_voters(const struct member_tally *tally, const char *election) {
+    struct names names = {0};
+    for (size_t i = 0; i < tally->left.count; i++) {
+        const struct group_member *member = &tally->left.items[i];
+        if (selkie_node_was_voter(tally->node, &member->address, election)) {
+            names_add_ranked(&names, name_at(tally, &member->address).text, member->since_us);
+        }
+    }
+    return names;
+}
+
 /* ---- Failures ---- */
 
 static int compare_latest_first(const void *a, const void *b) {
@@ -364,10 +387,7 @@ void member_tally_report(struct member_tally *tally, uint64_t unanswered_ms, str
     }
 }
 
-struct phrase member_tally_describe_left(const struct member_tally *tally) {
-    if (tally->left.count == 0) {
-        return (struct phrase){""};
-    }
+static struct phrase describe_left(const struct member_tally *tally) {
     return phrase_format("%s %s left", join_names(tally, tally->left).text,
                          by_number(tally->left.count, "has", "have"));
 }
@@ -389,7 +409,7 @@ static struct phrase describe_recent_departures(const struct member_tally *tally
 void member_tally_report_health(const struct member_tally *tally, struct findings *findings) {
     if (tally->present_count <= 1 && tally->left.count > 0) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member, since %s.",
-                     member_tally_describe_left(tally).text);
+                     describe_left(tally).text);
     } else if (tally->present_count <= 1) {
         findings_add(findings, FINDING_HEALTHY, SEVERITY_OK, "Healthy: this agent is the only member.");
     } else if (tally->suspect.count > 0) {

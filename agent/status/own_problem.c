@@ -13,15 +13,16 @@ enum {
 };
 
 static void report_own_elections(const struct agent *agent, struct findings *findings) {
+    const struct member_tally no_members = {0}; /* local problems do not depend on them */
     struct election_tally tally = {0};
     struct selkie_node_election state;
     LIST_EACH (election, &agent->elections.list, const struct election, link) {
         if (selkie_node_election(agent->member.node, election->name, &state) &&
             state.candidacy != SELKIE_CANDIDACY_NOT_VOTER) {
-            election_tally_add(&tally, &agent->elections, &state, 0);
+            election_tally_add(&tally, &agent->elections, &state, &no_members);
         }
     }
-    election_tally_report(&tally, 0, "", findings);
+    election_tally_report(&tally, 0, findings);
 }
 
 /* A change spreads all of our member data, which costs each of 1,000 members about 1.3 KB, and 12 bytes for each byte

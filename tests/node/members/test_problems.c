@@ -211,6 +211,27 @@ static void an_election_is_named_once_its_last_voter_has_left(void **state) {
     assert_string_equal(election, "db");
 }
 
+static bool was_voter(unsigned other, const char *election) {
+    return selkie_node_was_voter(node_of(0), &network.members[other].address, election);
+}
+
+static void a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections(void **state) {
+    (void)state;
+    start_agents(4, 8);
+    join_election(1, "db");
+    join_election(2, "cron");
+    join_election(3, "db");
+    network_run(&network, SELKIE_S(10));
+    leave(1);
+    network_crash(&network, 2);
+    network_run(&network, SELKIE_S(60));
+    assert_true(was_voter(1, "db"));
+    assert_false(was_voter(1, "cron"));
+    assert_true(was_voter(2, "cron"));
+    assert_false(was_voter(2, ""));
+    assert_false(was_voter(3, "db")); /* it still is one */
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         NETWORK_TEST(a_problem_reaches_all_members_without_a_change_or_a_log_line),
@@ -220,6 +241,7 @@ int main(void) {
         NETWORK_TEST(the_problem_of_a_failed_departed_or_restarted_member_is_ignored),
         NETWORK_TEST(only_an_agent_that_left_by_itself_outside_maintenance_is_expected_back),
         NETWORK_TEST(an_election_is_named_once_its_last_voter_has_left),
+        NETWORK_TEST(a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
