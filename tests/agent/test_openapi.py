@@ -180,6 +180,19 @@ class Responses(unittest.TestCase):
         self.post("/v1/register", "{}", service="worker:none", check_ttl_s=60)
         self.expect("api '/v1/services?name=worker'", '{"services": [{"in_dns": true, "checks": [{"type": "ttl"}]}]}')
         self.post("/v1/deregister", "{}", service="worker")
+        self.expect("api '/v1/jobs?brief=true'", '{"omitted": 0}')
+
+    @contextlib.contextmanager
+    def local_problem(self):
+        """An agent needs some seconds to report its problem, which the body of the `with` statement can use."""
+        settings = self.folder / "alone.conf"
+        settings.write_text("tag zone=a\n")
+        agent = self.start("alone", f"config {settings}")
+        settings.write_text("servce web:80\n")
+        agent.run("reload")
+        yield
+        with unittest.mock.patch.dict(self.real, {"/run/selkie/agent.sock": str(agent.socket)}):
+            self.expect("api /v1/members", '{"members": [{"problem": "reload-failed"}]}')
 
     @contextlib.contextmanager
     def second_cluster(self):
@@ -229,9 +242,10 @@ class Responses(unittest.TestCase):
                 self.assertEqual(set(re.findall(r"\w+", valid[1] or "")), _openapi.inputs_of(operation), route)
 
     def test_the_examples_work_and_all_responses_match_the_file(self):
-        self.check_inputs()
-        self.call_internal_routes()
-        self.provoke_rare_fields()
+        with self.local_problem():
+            self.check_inputs()
+            self.call_internal_routes()
+            self.provoke_rare_fields()
         certified = [example for example in EXAMPLES if route_of(example[0]) in CREDENTIAL_ROUTES]
         with self.second_cluster() as (authority, other):
             self.provoke_credential_fields(authority, other)

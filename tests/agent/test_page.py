@@ -166,6 +166,12 @@ class InBrowser(unittest.TestCase):
             self.assertIn(line.partition(": ")[2].replace("`", ""), " ".join(browser.text("#summary").split()))
         browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
         browser.wait_for_text("api on web-1 is removed", selector="#events")
+        browser.wait_for_text("backup", "failed", "started on web-1", "exit status 1", selector="#jobs")
+        browser.wait_for_text("reports", "succeeded, overdue", "2 h ago · expected every 60 min", selector="#jobs")
+        agent.run("run", "--one", "archive", "--", "true")
+        titles = "[...document.querySelectorAll('#jobs .state')].map((job) => `${job.innerText}: ${job.className}`)"
+        expected = ["backup: state failed", "reports: state suspect", "archive: state alive"]
+        until(lambda: browser.value(titles) == expected, agent)
         browser.check_widths("lost")
 
         agent.run("register", "node.exporter:9100")
@@ -178,6 +184,22 @@ class InBrowser(unittest.TestCase):
         self.assertNotIn("weight=0", browser.value("document.body.innerText"))
         self.assertNotIn("weight=0", agent.run("members")[1])
         self.assertEqual(browser.errors, [])
+
+    def test_of_many_jobs_those_with_problems_are_fetched_first(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        agent = agents.start("--http", "127.0.0.1:0")
+        for number in range(21):
+            _jobs.import_record(agent, f"job-{number:02}", interval_s=3600, started_ago_s=60)
+        _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
+        _jobs.import_record(agent, "upload", interval_s=3600, started_ago_s=60, state="failed")
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text("upload", "reports", "job-17", "Show 3 more", selector="#jobs-section")
+        self.assertNotIn("job-18", browser.text("#jobs"))
+        browser.value("document.getElementById('more-jobs').click()")
+        browser.wait_for_text("job-20", selector="#jobs")
+        self.assertNotIn("more", browser.text("#jobs-section"))
+        self.assertEqual([get(agent, f"/v1/jobs?{query}")[0] for query in ("brief=1", "short=true")], [400, 400])
 
     def test_commands_are_formatted_in_advice_but_not_in_names(self):
         agents = self.enterContext(_agents.Agents())
@@ -213,6 +235,23 @@ class InBrowser(unittest.TestCase):
         first.run("drain", "web")
         until(lambda: "out of rotation" not in browser.text("#services"), first)
         self.assertEqual(browser.errors, [])
+
+    def test_a_member_with_a_local_problem_is_marked(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        settings = write_secret(agents.folder / "agent.conf", "tag zone=a\n")
+        first = agents.start("--name", "web-1", "--http", "127.0.0.1:0", "--kv", "off", *_jobs.PATIENT)
+        second = agents.start("--name", "web-2", "--config", settings, *_jobs.PATIENT, join=first)
+        settings.write_text("servce web:80\n")
+        second.run("reload")
+        browser.open(f"http://{first.json('info')['http']}/")
+        first.until_prints("reload-failed", "status")
+        browser.wait_for_text("problem: reload-failed", selector="#table")
+        self.assertEqual(browser.text("#groups .dots .suspect"), "web-2")
+        browser.check_widths("local-problem")
+        browser.type("#search", "problem")
+        browser.wait_for_text("1 of 2 members", selector="#found")
+        self.assertEqual(browser.errors, [])  # an agent without a store is not asked for jobs
 
     def test_the_ui_shows_the_problems_of_the_store(self):
         agents = self.enterContext(_agents.Agents())

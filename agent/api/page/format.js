@@ -4,14 +4,13 @@ const clock = new Intl.DateTimeFormat('en', {hour: '2-digit', minute: '2-digit',
 const day = new Intl.DateTimeFormat('en', {month: 'short', day: 'numeric'});
 const timeText = (time) => Date.now() - time < 72000e3 ? clock.format(time) : day.format(time);
 
-function age(since) {
-  if (!since) return '';
-  const seconds = Math.max(0, Math.round((Date.now() - since) / 1000));
+function duration(seconds) {
   if (seconds < 100) return `${seconds} s`;
   if (seconds < 6000) return `${Math.round(seconds / 60)} min`;
   return seconds < 172800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86400)} days`;
 }
 
+const age = (since) => since ? duration(Math.max(0, Math.round((Date.now() - since) / 1000))) : '';
 const ago = (since) => Date.now() - since < 2000 ? 'just now' : `${age(since)} ago`;
 
 function milliseconds(seconds) {

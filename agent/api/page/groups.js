@@ -71,10 +71,12 @@ function makeDot(member) {
   return dot;
 }
 
+const memberNotes = (member) => [...inMaintenance(member) ? ['in maintenance'] : [],
+  ...member.impaired ? ['impaired'] : [], ...problemLabels(member)];
+
 function drawDot(dot, member) {
-  const notes = `${inMaintenance(member) ? ', in maintenance' : ''}${member.impaired ? ', impaired' : ''}`;
-  const title = sanitize(`${nameOf(member)}: ${member.status}${notes}`);
-  const state = member.impaired ? 'suspect' : member.status;
+  const title = sanitize(`${nameOf(member)}: ${[member.status, ...memberNotes(member)].join(', ')}`);
+  const state = member.impaired || (member.problem && member.status === 'alive') ? 'suspect' : member.status;
   setClass(dot, `state ${state === 'alive' && inMaintenance(member) ? 'draining' : state}`);
   if (dot.title !== title) dot.title = title;
   setText(dot, members.size <= 40 ? nameOf(member) : '');

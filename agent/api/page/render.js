@@ -3,6 +3,7 @@
 const $ = (id) => document.getElementById(id);
 const ui = {
   search: '', sort: 1, descending: false, rows: 50, incidents: 7, services: 12, expanded: new Set(), paused: false,
+  allJobs: false,
   groupBy: null,    /* the tag that the user chose; '' is none */
 };
 let drawing = false;
@@ -47,9 +48,11 @@ function draw() {
   const start = performance.now(), all = [...members.values()].sort((a, b) => compare(a.rank, b.rank));
   const present = all.filter((member) => member.status !== 'left'), services = listServices(present);
   pollReasons(services);
+  pollJobs();
   drawOverview(all, diagnoseAll(present));
   drawServices(services);
   drawElections();
+  drawJobs();
   drawStore();
   drawGroups(all);
   drawTable(all);

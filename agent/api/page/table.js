@@ -73,7 +73,6 @@ function drawRow(row, member) {
     setText(row.cells[i].firstChild, text);
     setClass(row.cells[i], text ? '' : 'empty');
   });
-  setText(row.cells[0].lastChild, [...inMaintenance(member) ? ['in maintenance'] : [],
-    ...member.impaired ? ['impaired'] : [], ...credentialLabels(member)].join(', '));
+  setText(row.cells[0].lastChild, [...memberNotes(member), ...credentialLabels(member)].join(', '));
   setClass(row.cells[1].firstChild, `state ${member.status}`);
 }
