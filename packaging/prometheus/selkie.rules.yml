@@ -42,6 +42,19 @@ groups:
           summary: 'the service {{ or $labels.id $labels.service }} on {{ $labels.instance }} is failing its health check'
           description: Run `selkie services --state failing` to see the reason.
 
+      # The other kinds have alerts of their own. `unknown` is a kind of a later version. A restart can cause some of
+      # these problems, and their end needs time to spread.
+      - alert: SelkieMemberProblem
+        expr: >-
+          max by (job, name, address, kind)
+          (selkie_member_problem{kind=~"disk-full|checks-cannot-run|checks-flap|indirect-probes|unsupervised"}
+          or selkie_member_problem{kind=~"store-file-damaged|catalog-incomplete|reload-failed|unknown"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.name }} ({{ $labels.address }}) reports the local problem {{ $labels.kind }}'
+          description: Run `selkie status` on that machine.
+
       - alert: SelkieAgentDown
         expr: up{job=~"selkie.*"} == 0
         for: 10m
@@ -98,19 +111,23 @@ groups:
             Run `selkie leader{{ with $labels.election }} {{ . }}{{ end }}` to see the reason. If the quorum is lost,
             restart the failed voters. Otherwise all candidates may be unhealthy or in maintenance.
 
+      # Only the leader is a candidate, or the quorum needs every voter.
       # An election with a single voter is meant to be so.
       - alert: SelkieNoFailover
         expr: >-
-          (max by (job) (selkie_leader_candidates) == 1
+          ((max by (job) (selkie_leader_candidates) == 1
+          or max by (job) (selkie_leader_voters) <= max by (job) (selkie_leader_quorum))
           and max by (job) (selkie_leader_voters) > 1 and max by (job) (selkie_leader_term) > 0)
-          or (max by (job, election) (selkie_election_candidates) == 1
+          or ((max by (job, election) (selkie_election_candidates) == 1
+          or max by (job, election) (selkie_election_voters) <= max by (job, election) (selkie_election_quorum))
           and max by (job, election) (selkie_election_voters) > 1 and max by (job, election) (selkie_election_term) > 0)
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'the {{ with $labels.election }}election {{ . }}{{ else }}cluster{{ end }} cannot fail over'
           description: >-
-            Only the leader is still a candidate. Run `selkie leader --all` on the other voters to see why they are not.
+            Only the leader is still a candidate, or the quorum needs every voter. Start the voters that have left, and
+            run `selkie leader --all` on the others to see why they are no candidates.
 
       # During a failover, the latest scrapes can show both the old and the new leader.
       - alert: SelkieTwoLeaders

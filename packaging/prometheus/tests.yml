@@ -70,6 +70,29 @@ tests:
           - {labels: '{alertname="SelkieNoFailover"}', value: 1}
           - {labels: '{alertname="SelkieNoFailover", election="db"}', value: 1}
 
+  - name: the quorum needs every voter, because a witness has left for longer than a restart takes
+    interval: 1m
+    input_series:
+      - {series: 'selkie_leader_term{instance="a"}', values: 7x20}
+      - {series: 'selkie_leader_voters{instance="a"}', values: 2x20}
+      - {series: 'selkie_leader_candidates{instance="a"}', values: 2x20}
+      - {series: 'selkie_leader_quorum{instance="a"}', values: 2x20}
+      - {series: 'selkie_election_term{election="db", instance="a"}', values: 7x20}
+      - {series: 'selkie_election_voters{election="db", instance="a"}', values: 2x20}
+      - {series: 'selkie_election_candidates{election="db", instance="a"}', values: 2x20}
+      - {series: 'selkie_election_quorum{election="db", instance="a"}', values: 2x20}
+      - {series: 'selkie_election_quorum{election="db", instance="no-voter"}', values: 0x20}
+      - {series: 'selkie_election_term{election="restart", instance="a"}', values: 7x20}
+      - {series: 'selkie_election_voters{election="restart", instance="a"}', values: 2x9 3x10}
+      - {series: 'selkie_election_candidates{election="restart", instance="a"}', values: 2x20}
+      - {series: 'selkie_election_quorum{election="restart", instance="a"}', values: 2x20}
+    promql_expr_test:
+      - expr: count by (alertname, election) (count_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="SelkieNoFailover"}', value: 1}
+          - {labels: '{alertname="SelkieNoFailover", election="db"}', value: 1}
+
   - name: jobs that run as expected, stop, hang, never run and fail
     interval: 1m
     input_series:

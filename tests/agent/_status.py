@@ -19,6 +19,7 @@ FINDING_OF = {
     "SelkieKeyStillTrusted": "key-trusted",
     "SelkieLeaderFails": "leader-fails",
     "SelkieMemberFailed": "member-failed",
+    "SelkieMemberProblem": "member-problem",
     "SelkieMembersFlap": "members-flap",
     "SelkieNoFailover": "no-failover",
     "SelkieNoLeader": "no-leader",
@@ -46,6 +47,46 @@ WITHOUT_FINDING = {
     "SelkieMembersDisagree": "it compares agents, as the web UI does with its polls",
     "SelkieStoreMixedVersions": "only agents of version 0.4 report it",
     "SelkieTwoLeaders": "it compares agents",
+}
+
+# The local problems for which SelkieMemberProblem fires.
+MEMBER_PROBLEMS = {
+    "catalog-incomplete",
+    "checks-cannot-run",
+    "checks-flap",
+    "disk-full",
+    "indirect-probes",
+    "reload-failed",
+    "store-file-damaged",
+    "unsupervised",
+}
+NOTICE = "it is only a notice"
+EXPLAINS_ABSENCE = "it is a problem only while members are missing: SelkieMemberFailed or SelkieAgentDown"
+WITHOUT_ALERT = {
+    "address": "it is a problem only while members cannot reach the agent: SelkieMembersDisagree or its effects",
+    "agent-leaving": "it lasts for seconds; SelkieAgentDown fires if the agent does not return",
+    "agent-starting": "it lasts for seconds",
+    "clock-skew": "it is a problem only beside job-overdue, and Prometheus judges that with its own clock",
+    "definitions-skipped": NOTICE,
+    "draining": NOTICE,
+    "errors-logged": NOTICE,
+    "healthy": "it is no problem",
+    "instances-lost": "the service still works, and a loss lasts for a day; SelkieServiceDown fires for the last one",
+    "job-not-allowed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
+    "job-refused": "`selkie run` fails in cron, and the job may have no record",
+    "join-fails": EXPLAINS_ABSENCE,
+    "maintenance": NOTICE,
+    "member-revoked": NOTICE,
+    "member-suspect": NOTICE,
+    "missing-acks": NOTICE,
+    "no-instances": "the series have left with the agent, for which SelkieAgentDown fires",
+    "no-voters": "the series have left with the agents, for which SelkieAgentDown fires",
+    "not-joined": "Prometheus sees more: SelkieMembersDisagree, and SelkieSeedSilent",
+    "other-cluster": EXPLAINS_ABSENCE,
+    "partition": "one agent can only guess it, while SelkieMembersDisagree compares the agents",
+    "plaintext-packets": EXPLAINS_ABSENCE,
+    "sends-fail": EXPLAINS_ABSENCE,
+    "store-writes-refused": NOTICE,
 }
 
 

@@ -19,17 +19,45 @@ import _prometheus
 from _agents import _selkie, until
 from _credentials import Authority, write_secret
 from _space import fill_reserved_space
-from _status import FINDING_OF, WITHOUT_FINDING, findings, problems, until_finding, until_healthy, until_notice
+from _status import FINDING_OF, MEMBER_PROBLEMS, WITHOUT_ALERT, WITHOUT_FINDING
+from _status import findings, problems, until_finding, until_healthy, until_notice
 
 RULES = _selkie.SOURCE / "packaging/prometheus/selkie.rules.yml"
 KINDS = (_selkie.SOURCE / "agent/status/findings.c").read_text()
+KIND_NAMES = dict(re.findall(r'\[FINDING_(\w+)\] =\s+\{\s*"([a-z-]+)"', KINDS))
+LOCAL_KINDS = {code: KIND_NAMES[kind] for code, kind in re.findall(r"\[(\d+)\] = FINDING_(\w+)", KINDS)}
 
 
 class Alerts(unittest.TestCase):
+    def assert_firing(self, alert, series, minutes, names):
+        """After the series have had their values for this time, the alert fires once for each of the names."""
+        query = f'count by (name) (ALERTS{{alertname="{alert}", alertstate="firing"}})'
+        expected = [{"labels": f'{{name="{name}"}}', "value": 1} for name in names]
+        test = {
+            "interval": "1m",
+            "input_series": [{"series": name, "values": f"{value}x{minutes}"} for name, value in series],
+            "promql_expr_test": [{"expr": query, "eval_time": f"{minutes}m", "exp_samples": expected}],
+        }
+        path = self.enterContext(_agents.Agents()).folder / "tests.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
+        self.assertEqual(_prometheus.promtool("test", "rules", path), "")
+
     def test_each_alert_has_a_finding_or_a_reason_why_not(self):
         alerts = re.findall(r"- alert: (\w+)", RULES.read_text())
         self.assertEqual(sorted(alerts), sorted([*FINDING_OF, *WITHOUT_FINDING]))
-        self.assertLessEqual(set(FINDING_OF.values()), set(re.findall(r'\] =\s+\{\s*"([a-z-]+)"', KINDS)))
+
+    def test_each_finding_has_an_alert_or_a_reason_why_not(self):
+        header = (_selkie.SOURCE / "agent/status/findings.h").read_text()
+        kinds = [KIND_NAMES[kind] for kind in re.findall(r"(?m)^    FINDING_(\w+),", header)]
+        self.assertCountEqual(kinds, [*FINDING_OF.values(), *MEMBER_PROBLEMS, *WITHOUT_ALERT])
+        self.assertEqual(set(LOCAL_KINDS.values()) & set(WITHOUT_ALERT), set())
+
+    def test_a_lasting_local_problem_fires_the_common_alert_unless_it_has_its_own(self):
+        kinds = [*LOCAL_KINDS.values(), "unknown"]
+        labels = [f'name="{kind}", kind="{kind}", instance="{agent}"' for kind in kinds for agent in ("a", "b")]
+        series = [(f"selkie_member_problem{{{one}}}", 1) for one in labels]
+        self.assert_firing("SelkieMemberProblem", series, 11, [])  # as long as a restart may take
+        self.assert_firing("SelkieMemberProblem", series, 15, [*MEMBER_PROBLEMS, "unknown"])
 
     def test_a_finding_reads_the_counter_of_its_alert(self):
         """Some of these counters rise only after hours, or with a modified member."""
@@ -43,11 +71,9 @@ class Alerts(unittest.TestCase):
             self.assertIn(f"increase(selkie_{counter}_total", rules[alert])
 
     def test_the_codes_of_local_problems_are_those_of_the_protocol(self):
-        names = dict(re.findall(r'\[FINDING_(\w+)\] =\s+\{\s*"([a-z-]+)"', KINDS))
-        codes = {code: names[kind] for code, kind in re.findall(r"\[(\d+)\] = FINDING_(\w+)", KINDS)}
         section = (_selkie.SOURCE / "docs/protocol/node.md").read_text().partition("### Local problems")[2]
-        self.assertGreaterEqual(len(codes), 28)
-        self.assertEqual(codes, dict(re.findall(r"\| (\d+) \| `([a-z-]+)` ", section.partition("\n## ")[0])))
+        self.assertGreaterEqual(len(LOCAL_KINDS), 28)
+        self.assertEqual(LOCAL_KINDS, dict(re.findall(r"\| (\d+) \| `([a-z-]+)` ", section.partition("\n## ")[0])))
 
     def test_the_advice_names_sections_that_exist(self):
         text = re.sub(r'"\s+"', "", re.sub(r'\bSEE\s+"', '"docs/troubleshooting.md#', KINDS))
@@ -65,16 +91,7 @@ class Alerts(unittest.TestCase):
             series += [(f'selkie_members{{{labels}, status="alive"}}', 20 - len(failed))]
             series += [(f'selkie_members{{{labels}, status="failed"}}', len(failed))]
             series += [(f'selkie_member_status{{{labels}, name="host{one}", status="failed"}}', 1) for one in failed]
-        query = 'count by (name) (ALERTS{alertname="SelkieMemberFailed", alertstate="firing"})'
-        expected = [{"labels": '{name="host0"}', "value": 1}]
-        test = {
-            "interval": "1m",
-            "input_series": [{"series": name, "values": f"{value}x5"} for name, value in series],
-            "promql_expr_test": [{"expr": query, "eval_time": "3m", "exp_samples": expected}],
-        }
-        path = self.enterContext(_agents.Agents()).folder / "tests.json"
-        path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
-        self.assertEqual(_prometheus.promtool("test", "rules", path), "")
+        self.assert_firing("SelkieMemberFailed", series, 3, ["host0"])
 
 
 class Output(unittest.TestCase):
@@ -148,10 +165,13 @@ class Status(unittest.TestCase):
 
     def test_the_example_of_the_manual(self):
         first = self.start("web-1", "--service", "web:80")
-        self.start("web-2", "--service", "web:80", "--check", "web=every=1s false", join=first)
-        self.start("web-3", "--service", "web:80", join=first).run("drain", "--all", "--reason", "new disk")
-        shown = _manual.block("docs/troubleshooting.md", "$ selkie status").partition("\n")[2]
-        until(lambda: first.run("status")[1].strip() == shown.strip(), first)
+        second, third = (self.start(name, "--service", "web:80", join=first) for name in ("web-2", "web-3"))
+        healthy, degraded = _manual.blocks("docs/monitoring.md", "$ selkie status")
+        until(lambda: first.run("status")[1] == healthy.partition("\n")[2], first)
+        second.run("register", "web:1", "--check", "tcp", "--check-failures", "1")
+        third.run("drain", "--all", "--reason", "new disk")
+        for shown in _manual.block("docs/troubleshooting.md", "$ selkie status"), degraded:
+            until(lambda shown=shown: first.run("status")[1] == shown.partition("\n")[2], first)
 
     def test_a_failed_member_comes_before_its_effects_and_force_leave_ends_them(self):
         first = self.start("web-1", "--profile", "local")
@@ -273,6 +293,28 @@ class Status(unittest.TestCase):
         self.start("db-3", "--election", "db quorum=1", join=observer)
         until_finding(observer, "healthy", "all 2 members are alive; db-2 and db-1 left", among=findings)
 
+    def test_a_member_that_never_voted_is_not_blamed_for_a_missing_leader(self):
+        voter = self.start("db-1", "--election", "db quorum=2")
+        others = self.start("web-1", join=voter), self.start("cron-1", "--election", "cron quorum=1", join=voter)
+        voter.until_prints("(?s)cron-1.*web-1", "members")
+        for other in others:
+            self.stop(other)
+        until(lambda: len(voter.json("members", "--status", "left")["members"]) == 2, voter)
+        self.assertNotIn("left", until_finding(voter, "SelkieNoLeader", "1 voter, quorum 2."))
+
+    def test_an_election_cannot_fail_over_once_its_witness_has_left_or_failed(self):
+        def start(name, *words, **options):
+            return self.start(name, "--profile", "local", "--election", " ".join(("db quorum=2", *words)), **options)
+
+        first = start("db-1")
+        start("db-2", join=first)
+        for name, end in ("leaves", signal.SIGTERM), ("crashes", signal.SIGKILL):
+            until_notice(first, "SelkieNoFailover", "The election db cannot fail over: there is no spare voter.")
+            witness = start(name, "witness", join=first)
+            until(lambda: not {"no-failover", "no-leader"} & set(findings(first)), first)
+            witness.signal(end)
+        until_notice(first, "SelkieNoFailover", "no spare voter")
+
     def test_a_service_that_leaves_with_its_agent_is_a_problem_unless_it_was_drained(self):
         observer = self.start("web-1", "--service", "web:80")
         services = "--service", "web:80,db:5432,db:5433,cache:6379"
@@ -307,6 +349,9 @@ class Status(unittest.TestCase):
         self.assertEqual(list(problems(agent)), ["reload-failed"])
         series = f'selkie_member_problem{{name="web-2",address="{agent.address}",kind="reload-failed"}} 1'
         self.assertIn(series, observer.run("stats", "--prometheus")[1].splitlines())
+        members = observer.json("members")["members"]
+        reported = {member["name"]: member.get("problem") for member in members}
+        self.assertEqual(reported, {"web-1": None, "web-2": "reload-failed"})
         settings.write_text("tag zone=b\n")
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertEqual(problems(agent), {})

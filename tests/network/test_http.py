@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import unittest
 
+import _manual
 import _network
 from _namespaces import call as at
 from _network import _agents, _selkie
@@ -22,7 +23,8 @@ class SharedPort(unittest.TestCase):
     def test_only_the_loopback_address_has_the_web_ui(self):
         network = self.enterContext(_network.Network())
         host, other = network.add_host("10.0.0.1/24"), network.add_host("10.0.0.2/24")
-        for addresses in ("0.0.0.0:9746,127.0.0.1:9746", "127.0.0.1,127.0.0.1,:9746,0.0.0.0"):
+        recipe = _manual.block("docs/monitoring.md", "http ").split()[1]
+        for addresses in (recipe, "127.0.0.1,127.0.0.1,:9746,0.0.0.0"):
             self.assertEqual(_selkie.run("validate", "--http", addresses)[0], 0)
             agent = network.start_member(host, "--http", addresses)
             self.assertEqual(at(host, get_statuses, "127.0.0.1"), [200, 200])
