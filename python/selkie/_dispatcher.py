@@ -59,6 +59,7 @@ class Dispatcher:
         self.kv = KvEvents(handle)
         self.expects_listener = True  # false: a program with handlers has had the time to start a loop
         self.has_lost_while_leaving = False
+        self._is_drained = asyncio.Event()
         self._incomplete: dict[Receipt, Any] = {}
         self._loop = asyncio.get_running_loop()
         self._descriptor = handle.call(lib.selkie_thread_fd)
@@ -72,6 +73,13 @@ class Dispatcher:
             if native == ffi.NULL:
                 return
             self._receive(native)
+
+    async def drain(self) -> None:
+        """Reads all notifications so far. They can reach the queue later than the state shows what they report, so an
+        interruption marks their end."""
+        self._is_drained.clear()
+        if self._handle.call(lib.selkie_thread_interrupt) == 0:
+            await self._is_drained.wait()
 
     def stop_expecting_listener(self) -> None:
         self.expects_listener = False
@@ -91,6 +99,7 @@ class Dispatcher:
             self.close_listeners()
             self.pending.close()
             self.kv.close()
+            self._is_drained.set()
         for receipt in list(self._incomplete):
             receipt.pass_on()
 
@@ -105,6 +114,8 @@ class Dispatcher:
             self.pending.on_reply(native.reply)
         elif kind == lib.SELKIE_THREAD_NOTIFY_CANCELLED:
             self.runner.cancel_request(native.cancelled)
+        elif kind == lib.SELKIE_THREAD_NOTIFY_INTERRUPTED:
+            self._is_drained.set()
         elif kind in KV_KINDS:
             self.kv.on_notification(native)
         elif kind == lib.SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER:

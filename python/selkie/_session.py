@@ -93,7 +93,7 @@ class Session:
             self._start_leaving(start + timeout - time.monotonic())
             await self._wait_while(State.LEAVING)
         if self.handle.is_running:
-            self.dispatcher.read()  # the last responses and reports of lost messages
+            await self.dispatcher.drain()  # the last responses and reports of lost messages
 
     async def _hand_over(self, timeout: float) -> None:
         """Gives up the keys while the member can still send, so that the handlers of OwnersChange can move their state.

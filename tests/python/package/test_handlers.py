@@ -189,6 +189,20 @@ class Requests(Case):
         with self.assertRaisesRegex(selkie.Rejected, "cancelled"):
             await cluster.request_owner("key", "", timeout=SECONDS)
 
+    async def test_a_lone_member_that_stops_gets_the_response_to_its_own_request(self):
+        for _ in range(30):  # it leaves at once, so the end of the leave races with the response
+            cluster, begun = await self.start(leave_timeout=SECONDS), asyncio.Event()
+
+            @cluster.on_request()
+            async def respond(request):
+                begun.set()
+                await asyncio.sleep(0.01)
+                return "done"
+
+            request = asyncio.create_task(cluster.request(address_of(cluster), "", timeout=SECONDS))
+            await begun.wait()
+            self.assertEqual((await cluster.stop(), await request), (True, b"done"))
+
     async def test_stopping_ends_open_requests(self):
         first, second = await self.start_two(leave_timeout=0.4)
         request = asyncio.create_task(second.request(address_of(first), "never read", timeout=SECONDS))
