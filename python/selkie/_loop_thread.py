@@ -31,7 +31,11 @@ class LoopThread:
         self._tasks: dict[Waiter[Any], asyncio.Task[None]] = {}  # only the event loop uses it
         self._is_joined = False
         self._thread = threading.Thread(target=self._serve, name="selkie-loop", daemon=True)
-        self._thread.start()
+        try:
+            self._thread.start()
+        except KeyboardInterrupt:  # the thread may run, but the caller never gets this object to close it
+            self._loop.call_soon_threadsafe(self._closing.set_result, None)
+            raise
 
     # ---- On the event loop ----
 

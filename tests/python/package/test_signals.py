@@ -135,6 +135,17 @@ class Waiting(Case):
         wait_until(lambda: not self.cluster._is_running)  # without a second call
         self.restart()
 
+    def test_ctrl_c_while_the_thread_starts_ends_that_thread(self):
+        def start_and_interrupt(thread):
+            start(thread)
+            threads.append(thread)
+            raise KeyboardInterrupt
+
+        start, threads = threading.Thread.start, []
+        with mock.patch("threading.Thread.start", start_and_interrupt):
+            self.assertRaises(KeyboardInterrupt, self.cluster.start)
+        wait_until(lambda: not threads[0].is_alive())
+
     def test_ctrl_c_while_the_event_loop_starts_the_member_frees_the_port(self):
         def start_late(options):
             while not is_interrupted.wait(0.1):  # Python misses a signal that comes just before a wait begins
