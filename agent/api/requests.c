@@ -11,7 +11,7 @@ void respond_to_change(struct agent *agent, struct http_request *request, const 
         respond(request, 200, change.result);
     } else {
         json_decref(change.result);
-        respond_error(request, change.status, change.error.text);
+        respond_error(request, agent->context.is_leaving ? 503 : change.status, change.error.text);
     }
     json_decref(change.body);
 }

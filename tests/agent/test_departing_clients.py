@@ -29,6 +29,11 @@ class Table(_departing_clients.Case):
     def test_clients_of_a_leaving_agent_half_close(self):
         self.check_table_while_leaving(half_close)
 
+    def test_a_leaving_agent_asks_the_client_of_a_change_to_retry(self):
+        agent = self.start_leaving().agent
+        self.assertEqual(request(agent, "POST", "join", {"seeds": ["127.0.0.1:1"]})[0], 503)
+        self.assertEqual(request(agent, "PATCH", "tags", {"role": "web"})[0], 503)
+
 
 class Slots(_departing_clients.Case):
     def test_abandoned_reads_that_wait_for_a_member_lock_nobody_out(self):
