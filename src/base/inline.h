@@ -14,18 +14,28 @@
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *
- * Without optimisation, forced inlining would only make the build slow and the objects large. */
-#if defined(__GNUC__) && defined(__OPTIMIZE__)
+ * Without optimisation, and with -Os (FOR_SIZE), forced inlining would only make the objects large. */
+#ifdef __OPTIMIZE_SIZE__
+#define FOR_SIZE 1
+#else
+#define FOR_SIZE 0
+#endif
+
+#if defined(__GNUC__) && defined(__OPTIMIZE__) && !FOR_SIZE
 #define INLINE inline __attribute__((always_inline))
-#define OUTLINE __attribute__((noinline))
 #define FLATTEN __attribute__((flatten))
 #else
 #define INLINE inline
-#define OUTLINE
 #define FLATTEN
 #endif
 
-#if defined(__GNUC__) && defined(__OPTIMIZE__) && !defined(__clang__)
+#ifdef __GNUC__
+#define OUTLINE __attribute__((noinline))
+#else
+#define OUTLINE
+#endif
+
+#if defined(__GNUC__) && defined(__OPTIMIZE__) && !FOR_SIZE && !defined(__clang__)
 #define INLINE_ACROSS INLINE
 #else
 #define INLINE_ACROSS

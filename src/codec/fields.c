@@ -265,7 +265,7 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
  *
  * record_put and record_get take a pointer and a size instead of a writer or reader, so that both stay in registers.
  * Each is compiled twice, as a fast path and a slow path. The fast path calls no function for the fields of a typical
- * identity. This saves a twelfth of the instructions for a full packet. */
+ * identity. This saves a twelfth of the instructions for a full packet. With -Os there is only the slow path. */
 
 static const unsigned char invalid_value = 0; /* only its address is used */
 
@@ -285,7 +285,7 @@ static INLINE unsigned char *record_put(enum number_format format, unsigned char
     struct selkie_writer writer = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes;
-        if (!slow_path) { /* this is the slow path */
+        if (!slow_path || FOR_SIZE) { /* this is the slow path */
             field_bytes = field_put(format, &writer, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             field_bytes = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
@@ -314,7 +314,7 @@ static INLINE const unsigned char *record_get(enum number_format format, const u
     struct selkie_reader reader = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes;
-        if (!slow_path) { /* this is the slow path */
+        if (!slow_path || FOR_SIZE) { /* this is the slow path */
             field_bytes = field_get(format, &reader, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             field_bytes = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);
