@@ -332,7 +332,7 @@ static const char *load_seed_and_limits(struct settings *settings, const struct 
  * that we leave (P22.5). To find out, it encodes a Down update into a scratch buffer. */
 bool config_fits_own_update(const struct selkie_config *config, const struct selkie_codec *codec,
                             const struct cluster *cluster, const struct selkie_identity_type *type, const void *ours) {
-    enum { SCRATCH = 1024 };
+    enum { SCRATCH = 4 * (SELKIE_IDENTITY_MAX + 1) };
     size_t space_for_updates = config_update_limit(config, config_header_max(codec, cluster));
     if (codec->member_max <= space_for_updates) {
         return true; /* every update fits */

@@ -7,10 +7,12 @@
 
 #include "base/small.h"
 
+_Static_assert(SELKIE_IDENTITY_MAX >= 1 && SELKIE_IDENTITY_MAX <= 255, "SELKIE_IDENTITY_MAX can only be lowered");
+
 /* An aligned copy of any identity. */
 struct identity {
     union {
-        unsigned char bytes[SELKIE_IDENTITY_MAX + 1];
+        unsigned char bytes[SELKIE_IDENTITY_MAX];
         uint64_t align_integer;
         void *align_pointer;
         long double align_float;
