@@ -52,7 +52,7 @@ static void recompute(selkie *engine, uint32_t members) {
 /* Recomputes both settings if adaptation is on, and the number of active members has doubled or halved since the last
  * computation (P22.6). */
 void adapt_to_size(selkie *engine) {
-    if (engine->config.adapt_multiplier == 0) {
+    if (!EXTENDED(engine->config.adapt_multiplier > 0)) {
         return;
     }
     uint32_t active = engine->members.active_count;

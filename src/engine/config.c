@@ -9,6 +9,7 @@
 #include "base/fixed.h"
 #include "base/memory.h"
 #include "base/versioned.h"
+#include "engine/plain.h"
 
 /* ---- presets ---- */
 
@@ -128,8 +129,17 @@ static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
 
+static bool uses_extensions(const struct selkie_config *config) {
+    return config->refutable_down || config->repair || config->suspicion_confirmations > 0 ||
+           config->awareness_max > 0 || config->suspects_hear_first || config->adapt_multiplier > 0 ||
+           config->broadcast_share_percent > 0 || config->neighbour_probes > 0;
+}
+
 /* Returns a message about the first setting with which the engine could not work, or NULL if there is none. */
 static const char *config_validate(const struct selkie_config *config) {
+    if (!HAS_EXTENSIONS && uses_extensions(config)) {
+        return "SELKIE_PLAIN has no extensions";
+    }
     if (config->probe_period_us == 0) {
         return "probe_period_us is 0";
     }

@@ -85,7 +85,7 @@ static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->type = settings->type;
     engine->runtime = settings->runtime;
     engine->codec = settings->codec;
-    engine->has_packed_codec = is_packed(&engine->codec);
+    engine->has_packed_codec = EXTENDED(is_packed(&engine->codec));
     engine->config = settings->config;
     engine->cluster = settings->cluster;
     engine->has_max_members = settings->max_members != 0;

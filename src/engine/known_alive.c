@@ -33,7 +33,7 @@ static uint32_t find_known_alive(const selkie *engine, uint64_t identity_hash) {
  * the member is in our table. */
 void known_alive_add(selkie *engine, const void *identity) {
     struct known_alive *known_alive = &engine->known_alive;
-    uint32_t slot = known_alive->view_outdated ? members_find(&engine->members, identity) : SELKIE_NO_SLOT;
+    uint32_t slot = EXTENDED(known_alive->view_outdated) ? members_find(&engine->members, identity) : SELKIE_NO_SLOT;
     if (slot == SELKIE_NO_SLOT) {
         return;
     }

@@ -28,7 +28,7 @@ static void consider_as_neighbour(selkie *engine, uint64_t our_hash, uint32_t sl
 /* Keeps the neighbour current after the record in this slot has changed. If it is the neighbour's, that member may no
  * longer qualify, so the search restarts. Any other Alive member may be nearer than the neighbour. */
 void neighbour_member_changed(selkie *engine, uint32_t slot) {
-    if (engine->config.neighbour_probes == 0) {
+    if (!EXTENDED(engine->config.neighbour_probes > 0)) {
         return; /* the neighbour is never probed */
     }
     if (slot == engine->neighbour.slot) {

@@ -22,7 +22,7 @@ size_t relays_bytes(const struct selkie_identity_type *type) {
 }
 
 bool relays_reserve(selkie *engine) {
-    if (!(engine->codec.can & SELKIE_CAN_NACK)) {
+    if (!EXTENDED(engine->codec.can & SELKIE_CAN_NACK)) {
         return true;
     }
     engine->relays.identities = (unsigned char *)memory_allocate(&engine->allocator, relays_bytes(&engine->type));
@@ -80,7 +80,7 @@ void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t
 void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t probe_number) {
     for (uint32_t position = 0; position < RELAYS_MAX; position++) {
         struct relay *relay = &engine->relays.entries[position];
-        if (relay->timer_pending && relay->probe_number == probe_number &&
+        if (EXTENDED(relay->timer_pending) && relay->probe_number == probe_number &&
             identity_equal(&engine->type, target_of(engine, position), target) &&
             identity_equal(&engine->type, origin_of(engine, position), origin)) {
             relay->answered = true;
@@ -93,7 +93,7 @@ void relay_answered(selkie *engine, const void *origin, const void *target, uint
 bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct identity *target) {
     uint32_t position = timer->number % RELAYS_MAX; /* stays in bounds even if the timer is damaged */
     struct relay *relay = &engine->relays.entries[position];
-    if (!relay->timer_pending || relay->serial != timer->serial) {
+    if (!EXTENDED(relay->timer_pending) || relay->serial != timer->serial) {
         return false; /* the runtime delivered the timer twice */
     }
     relay->timer_pending = false;
@@ -111,7 +111,7 @@ bool relay_timeout(selkie *engine, const struct timer *timer, bool stale, struct
 
 /* Returns the first entry from `position` on that records a recent unanswered probe of this member, or RELAYS_MAX. */
 static uint32_t find_unanswered(const selkie *engine, const void *identity, uint32_t position) {
-    if (engine->relays.forget_all_at_cycle <= engine->probe.cycle) {
+    if (!EXTENDED(engine->relays.forget_all_at_cycle > engine->probe.cycle)) {
         return RELAYS_MAX; /* even the latest unanswered probe of any member is too old */
     }
     for (; position < RELAYS_MAX; position++) {
