@@ -4,7 +4,12 @@
 
 #include "selkie/selkie.h"
 
-enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS };
+#ifdef SELKIE_FREESTANDING /* firmware has small clusters and little memory */
+enum { PAGE_BITS = 3 };
+#else
+enum { PAGE_BITS = 8 };
+#endif
+enum { PAGE_ITEMS = 1 << PAGE_BITS };
 
 struct pages {
     const struct selkie_allocator *allocator;

@@ -191,8 +191,7 @@ bool index_reserve(struct index *index, uint32_t capacity) {
         set_bucket_count(index, index->buckets.capacity); /* there are no items, so no bucket has to be split */
     }
     while (index->bucket_count < index->buckets.capacity) {
-        bool exceeds_cpu_cache = index->count >= INDEX_LARGE;
-        if (exceeds_cpu_cache) {
+        if (index_should_prefetch(index->count)) {
             prefetch_next_split(index);
         }
         set_bucket_count(index, index->bucket_count + 1);

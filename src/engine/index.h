@@ -11,9 +11,19 @@
 
 enum {
     INDEX_LINK_BYTES = 4, /* the space that the index needs in each item */
-    INDEX_BATCH = 8,      /* the maximum number of keys for index_prefetch */
     INDEX_LARGE = 20000   /* from this many items on, they exceed the CPU caches and prefetching pays off */
 };
+
+/* The maximum number of keys for index_prefetch. In firmware, batches would only cost stack. */
+#ifdef SELKIE_FREESTANDING
+enum { INDEX_BATCH = 1 };
+#else
+enum { INDEX_BATCH = 8 };
+#endif
+
+static inline bool index_should_prefetch(uint32_t items) {
+    return INDEX_BATCH > 1 && items >= INDEX_LARGE;
+}
 
 struct index {
     const struct pages *items;

@@ -77,7 +77,7 @@ static inline bool members_is_refutation(const struct members_change *change) {
 
 /* Returns true if the table is so large that prefetching pays off. */
 static inline bool members_is_large(const struct members *members) {
-    return members->count >= INDEX_LARGE;
+    return index_should_prefetch(members->count);
 }
 
 /* Initialises an empty table without allocating. `type` and `random` must outlive it. */
