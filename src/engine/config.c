@@ -1,6 +1,6 @@
 /* The presets, and the validation of options and configurations (P22).
  *
- * A validating function returns an error message, or NULL if all is valid. To *load* a struct of the application is to
+ * A validating function returns the first flaw that it finds, or NO_FLAW. To *load* a struct of the application is to
  * copy and validate it. The application may have been compiled with another version of that struct, so each struct
  * states its size. versioned_take copies one in, sets missing fields to zero, and fails if the struct is smaller than
  * in its first release (the constants *_OLDEST) or sets unknown fields. versioned_give copies one out. */
@@ -125,6 +125,10 @@ void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32
 #define CODEC_OLDEST (offsetof(struct selkie_codec, decode_member) + sizeof(void *))
 #define BROADCASTS_OLDEST (offsetof(struct selkie_broadcasts, wants) + sizeof(void *))
 
+#define FLAW_TEXT(name, text) text,
+static const char *const flaw_texts[] = {NULL, FLAWS(FLAW_TEXT)};
+#undef FLAW_TEXT
+
 static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
@@ -135,66 +139,66 @@ static bool uses_extensions(const struct selkie_config *config) {
            config->broadcast_share_percent > 0 || config->neighbour_probes > 0;
 }
 
-/* Returns a message about the first setting with which the engine could not work, or NULL if there is none. */
-static const char *config_validate(const struct selkie_config *config) {
+/* Returns the first setting with which the engine could not work. */
+static enum flaw config_validate(const struct selkie_config *config) {
     if (!HAS_EXTENSIONS && uses_extensions(config)) {
-        return "SELKIE_PLAIN has no extensions";
+        return BAD_EXTENSIONS;
     }
     if (config->probe_period_us == 0) {
-        return "probe_period_us is 0";
+        return BAD_PROBE_PERIOD;
     }
     if (config->probe_rtt_us == 0) {
-        return "probe_rtt_us is 0";
+        return BAD_PROBE_RTT;
     }
     if (config->probe_rtt_us >= config->probe_period_us) {
-        return "probe_rtt_us is not below probe_period_us";
+        return BAD_PROBE_RTT_TOO_LONG;
     }
     if (config->suspect_to_down_after_us == 0) {
-        return "suspect_to_down_after_us is 0";
+        return BAD_SUSPECT_TO_DOWN;
     }
     if (config->remove_down_after_us == 0) {
-        return "remove_down_after_us is 0";
+        return BAD_REMOVE_DOWN;
     }
     if (config->max_packet_size == 0) {
-        return "max_packet_size is 0";
+        return BAD_PACKET_SIZE;
     }
     if (config->num_indirect_probes == 0) {
-        return "num_indirect_probes is 0";
+        return BAD_INDIRECT_PROBES;
     }
     if (config->max_transmissions == 0) {
-        return "max_transmissions is 0";
+        return BAD_TRANSMISSIONS;
     }
     if (is_invalid_periodic(&config->periodic_announce)) {
-        return "periodic_announce.members is 0 while it is on";
+        return BAD_ANNOUNCE;
     }
     if (is_invalid_periodic(&config->periodic_announce_to_down_members)) {
-        return "periodic_announce_to_down_members.members is 0 while it is on";
+        return BAD_ANNOUNCE_TO_DOWN;
     }
     if (is_invalid_periodic(&config->periodic_gossip)) {
-        return "periodic_gossip.members is 0 while it is on";
+        return BAD_GOSSIP;
     }
     if (config->suspicion_confirmations > SELKIE_CONFIRMATIONS_MAX) {
-        return "suspicion_confirmations is above SELKIE_CONFIRMATIONS_MAX";
+        return BAD_CONFIRMATIONS;
     }
     if (config->broadcast_share_percent > 100) {
-        return "broadcast_share_percent is above 100";
+        return BAD_BROADCAST_SHARE;
     }
     if (config->confirmed_most_percent > 100) {
-        return "confirmed_most_percent is above 100";
+        return BAD_CONFIRMED_MOST;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
-const char *config_load(struct selkie_config *to, const struct selkie_config *from) {
+enum flaw config_load(struct selkie_config *to, const struct selkie_config *from) {
     if (!versioned_take(to, sizeof *to, from, CONFIG_OLDEST)) {
-        return "config.struct_size is too small, or a field that this library does not know is set";
+        return BAD_CONFIG;
     }
     return config_validate(to);
 }
 
 const char *selkie_config_validate(const struct selkie_config *config) {
     struct selkie_config copy;
-    return config_load(&copy, config);
+    return flaw_texts[config_load(&copy, config)];
 }
 
 static bool turned_on(const struct selkie_periodic *from, const struct selkie_periodic *to) {
@@ -243,72 +247,72 @@ size_t config_update_limit(const struct selkie_config *config, size_t header_max
 /* ---- options ---- */
 
 /* Loads the description of the application's identities. The address is the first `addr_size` bytes of an identity. */
-static const char *load_type(struct settings *settings, const struct selkie_identity_type *type) {
+static enum flaw load_type(struct settings *settings, const struct selkie_identity_type *type) {
     if (!type || !versioned_take(&settings->type, sizeof settings->type, type, TYPE_OLDEST)) {
-        return "type is missing, or its struct_size is wrong";
+        return BAD_TYPE;
     }
     if (settings->type.size == 0 || settings->type.size > SELKIE_IDENTITY_MAX) {
-        return "type.size is not from 1 to SELKIE_IDENTITY_MAX";
+        return BAD_TYPE_SIZE;
     }
     if (settings->type.addr_size == 0 || settings->type.addr_size > settings->type.size) {
-        return "type.addr_size is not from 1 to type.size";
+        return BAD_ADDR_SIZE;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
 /* Loads the runtime, which must at least be able to send packets and to schedule timers. */
-static const char *load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
+static enum flaw load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
     if (!runtime || !versioned_take(&settings->runtime, sizeof settings->runtime, runtime, RUNTIME_OLDEST)) {
-        return "runtime is missing, or its struct_size is wrong";
+        return BAD_RUNTIME;
     }
     if (!settings->runtime.send_to || !settings->runtime.submit_after) {
-        return "runtime.send_to or runtime.submit_after is missing";
+        return BAD_RUNTIME_FUNCTIONS;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
 /* Loads the codec. It needs all four functions, and the encoded sizes that it declares must be plausible, because
  * buffers and packets are laid out from them. The identity type must already be loaded. */
-static const char *load_codec(struct settings *settings, const struct selkie_codec *given) {
+static enum flaw load_codec(struct settings *settings, const struct selkie_codec *given) {
     struct selkie_codec *codec = &settings->codec;
     if (!given || !versioned_take(codec, sizeof *codec, given, CODEC_OLDEST)) {
-        return "codec is missing, or its struct_size is wrong";
+        return BAD_CODEC;
     }
     if (!codec->encode_header || !codec->encode_member || !codec->decode_header || !codec->decode_member) {
-        return "codec lacks a function";
+        return BAD_CODEC_FUNCTIONS;
     }
     if (codec->identity_size != settings->type.size) {
-        return "codec.identity_size is not type.size";
+        return BAD_CODEC_IDENTITY_SIZE;
     }
     if (codec->header_max == 0 || codec->member_min == 0 || codec->member_min > codec->member_max) {
-        return "codec.header_max or member_min is 0, or member_min is above member_max";
+        return BAD_CODEC_SIZES;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
 /* Loads the handler for broadcasts. It is optional, so `given` may be NULL. */
-static const char *load_broadcasts(struct settings *settings, const struct selkie_broadcasts *given) {
+static enum flaw load_broadcasts(struct settings *settings, const struct selkie_broadcasts *given) {
     struct selkie_broadcasts *broadcasts = &settings->broadcasts;
     settings->has_broadcasts = given != NULL;
     if (!given) {
-        return NULL;
+        return NO_FLAW;
     }
     if (!versioned_take(broadcasts, sizeof *broadcasts, given, BROADCASTS_OLDEST)) {
-        return "broadcasts.struct_size is wrong";
+        return BAD_BROADCASTS;
     }
     if (!broadcasts->receive) {
-        return "broadcasts.receive is missing";
+        return BAD_RECEIVE;
     }
     if (broadcasts->key_size > SELKIE_BROADCAST_KEY_MAX) {
-        return "broadcasts.key_size is above SELKIE_BROADCAST_KEY_MAX";
+        return BAD_KEY_SIZE;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
-static const char *load_config(struct settings *settings, const struct selkie_config *config) {
+static enum flaw load_config(struct settings *settings, const struct selkie_config *config) {
     if (!config) {
         selkie_config_simple(&settings->config);
-        return NULL;
+        return NO_FLAW;
     }
     return config_load(&settings->config, config);
 }
@@ -317,25 +321,25 @@ enum { LARGEST_LIMIT = 1 << 30 }; /* so that no count of slots or entries overfl
 
 /* Copies and validates the limits, and the seed of the engine's random numbers and hash keys. A seed of all zeros is
  * rejected, because the application has then probably forgotten to set it. */
-static const char *load_seed_and_limits(struct settings *settings, const struct selkie_options *options) {
+static enum flaw load_seed_and_limits(struct settings *settings, const struct selkie_options *options) {
     static const uint8_t zero[16] = {0};
     memcpy(settings->seed, options->seed, sizeof settings->seed);
     if (memcmp(settings->seed, zero, sizeof zero) == 0) {
-        return "seed is all zero";
+        return BAD_SEED;
     }
     if (options->max_members > LARGEST_LIMIT || options->max_broadcasts > LARGEST_LIMIT ||
         options->max_suspicions > LARGEST_LIMIT) {
-        return "max_members, max_broadcasts or max_suspicions is above 2^30";
+        return BAD_LIMITS;
     }
     if (options->max_data_size > SELKIE_DATA_MAX) {
-        return "max_data_size is above SELKIE_DATA_MAX";
+        return BAD_DATA_SIZE;
     }
     settings->max_members = options->max_members;
     settings->max_broadcasts = options->max_broadcasts;
     settings->max_broadcast_bytes = options->max_broadcast_bytes;
     settings->max_suspicions = options->max_suspicions;
     settings->max_data_size = options->max_data_size;
-    return NULL;
+    return NO_FLAW;
 }
 
 /* Returns true if an update about our own identity, `ours`, fits into a packet. If not, we could never even announce
@@ -363,55 +367,55 @@ bool config_fits_own_update(const struct selkie_config *config, const struct sel
     return written || !writer.failed; /* the writer fails only for lack of space; other encoding errors do not count */
 }
 
-/* Copies and validates each struct that the options point to. Returns the first error message, or NULL. */
-static const char *load_structs(struct settings *settings, const struct selkie_options *options) {
-    const char *errmsg = load_type(settings, options->type);
-    if (errmsg) {
-        return errmsg;
+/* Copies and validates each struct that the options point to. Returns the first flaw. */
+static enum flaw load_structs(struct settings *settings, const struct selkie_options *options) {
+    enum flaw flaw = load_type(settings, options->type);
+    if (flaw) {
+        return flaw;
     }
-    errmsg = load_runtime(settings, options->runtime);
-    if (errmsg) {
-        return errmsg;
+    flaw = load_runtime(settings, options->runtime);
+    if (flaw) {
+        return flaw;
     }
-    errmsg = load_codec(settings, options->codec);
-    if (errmsg) {
-        return errmsg;
+    flaw = load_codec(settings, options->codec);
+    if (flaw) {
+        return flaw;
     }
-    errmsg = load_broadcasts(settings, options->broadcasts);
-    if (errmsg) {
-        return errmsg;
+    flaw = load_broadcasts(settings, options->broadcasts);
+    if (flaw) {
+        return flaw;
     }
     return load_config(settings, options->config);
 }
 
-/* Loads the options, and the structs that they point to, into *settings. Returns the first error message, or NULL. */
-const char *settings_load(struct settings *settings, const struct selkie_options *given) {
+/* Loads the options, and the structs that they point to, into *settings. Returns the first flaw. */
+enum flaw settings_load(struct settings *settings, const struct selkie_options *given) {
     struct selkie_options options;
     memset(settings, 0, sizeof *settings);
     if (!given || !versioned_take(&options, sizeof options, given, OPTIONS_OLDEST)) {
-        return "options are missing, or their struct_size is wrong";
+        return BAD_OPTIONS;
     }
-    const char *errmsg = load_structs(settings, &options);
-    if (errmsg) {
-        return errmsg;
+    enum flaw flaw = load_structs(settings, &options);
+    if (flaw) {
+        return flaw;
     }
-    errmsg = load_seed_and_limits(settings, &options);
-    if (errmsg) {
-        return errmsg;
+    flaw = load_seed_and_limits(settings, &options);
+    if (flaw) {
+        return flaw;
     }
     if (!options.identity) {
-        return "identity is missing";
+        return BAD_IDENTITY;
     }
     if (!identity_is_valid(&settings->type, options.identity)) {
-        return "identity has an address that no member can have: type.is_valid_address refuses it";
+        return BAD_ADDRESS;
     }
     settings->identity = options.identity;
     settings->cluster = cluster_named(options.cluster);
     if (!config_fits_own_update(&settings->config, &settings->codec, &settings->cluster, &settings->type,
                                 settings->identity)) {
-        return "config.max_packet_size is too small for this identity";
+        return BAD_PACKET_TOO_SMALL;
     }
-    return NULL;
+    return NO_FLAW;
 }
 
 /* Returns true if the member table and the queue of broadcasts have limits, as an engine in caller-provided memory
@@ -428,5 +432,5 @@ bool settings_bounded(const struct settings *settings) {
 
 const char *selkie_options_validate(const struct selkie_options *options) {
     struct settings settings;
-    return settings_load(&settings, options);
+    return flaw_texts[settings_load(&settings, options)];
 }

@@ -1,7 +1,7 @@
 /* Creates engines, with an allocator or in caller-provided memory, and computes their bounds on memory and timers.
  *
- * A struct settings is the validated copy of the application's options. settings_load makes it, and returns an error
- * message or NULL. A max_members of 0 means no limit, and so does 0 for the limits on broadcasts. In caller-provided
+ * A struct settings is the validated copy of the application's options. settings_load makes it, and returns their
+ * first flaw or 0. A max_members of 0 means no limit, and so does 0 for the limits on broadcasts. In caller-provided
  * memory, the allocator is an *arena*, which hands out consecutive pieces of that memory and never frees them. */
 #include "engine/create.h"
 
