@@ -27,8 +27,8 @@ _Static_assert((int)ERROR_COUNTERS == 0 SELKIE_ERRORS(ONE_MORE), "each error is 
 
 /* Each packet counter is directly followed by its byte counter. */
 static void count_packet(selkie *engine, int counter, size_t size) {
-    engine->counters[counter]++;
-    engine->counters[counter + 1] += size;
+    count(engine, (enum counter)counter);
+    count_by(engine, (enum counter)(counter + 1), size);
 }
 
 void count_sent(selkie *engine, uint8_t message, size_t size) {
@@ -42,7 +42,7 @@ void count_received(selkie *engine, uint8_t message, size_t size) {
 void count_error(selkie *engine, int result) {
     if (result < 0) {
         /* Error codes are consecutive negative numbers that start at SELKIE_E_DATA_TOO_BIG. */
-        engine->counters[(int)COUNTER_error_data_too_big + (int)SELKIE_E_DATA_TOO_BIG - result]++;
+        count(engine, (enum counter)((int)COUNTER_error_data_too_big + (int)SELKIE_E_DATA_TOO_BIG - result));
     }
 }
 
@@ -54,7 +54,7 @@ void count_verdict(selkie *engine, enum selkie_verdict verdict) {
 }
 
 void count_maximum(selkie *engine, enum counter counter, uint32_t now) {
-    if (engine->counters[counter] < now) {
+    if (EXTENDED(engine->counters[counter] < now)) {
         engine->counters[counter] = now;
     }
 }
@@ -67,6 +67,9 @@ static void fill_stats(const selkie *engine, struct selkie_stats *stats) {
     unsigned char *to = (unsigned char *)stats;
     memset(stats, 0, sizeof *stats);
     stats->struct_size = sizeof *stats;
+    if (!HAS_EXTENSIONS) {
+        return;
+    }
     memcpy(to + offsetof(struct selkie_stats, ping_sent), counters, MESSAGE_COUNTERS * sizeof *counters);
     memcpy(to + offsetof(struct selkie_stats, error_data_too_big), counters + MESSAGE_COUNTERS,
            ERROR_COUNTERS * sizeof *counters);
