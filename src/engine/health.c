@@ -2,13 +2,13 @@
 #include "engine/health.h"
 
 void health_decrease_score(selkie *engine) {
-    if (engine->health_score > 0) {
+    if (EXTENDED(engine->health_score > 0)) {
         engine->health_score--;
     }
 }
 
 void health_increase_score(selkie *engine, uint64_t by) {
-    unsigned space = (unsigned)(engine->config.awareness_max - engine->health_score);
+    unsigned space = HAS_EXTENSIONS ? (unsigned)(engine->config.awareness_max - engine->health_score) : 0;
     engine->health_score = (uint8_t)(engine->health_score + (by < space ? by : space));
 }
 
@@ -19,6 +19,6 @@ void health_clamp_score(selkie *engine) {
 }
 
 uint64_t health_scale(uint64_t duration_us, unsigned score) {
-    uint64_t times = score + 1u;
+    uint64_t times = HAS_EXTENSIONS ? score + 1u : 1;
     return duration_us > UINT64_MAX / times ? UINT64_MAX : duration_us * times;
 }

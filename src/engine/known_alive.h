@@ -8,7 +8,9 @@
 
 #include "selkie/selkie.h"
 
-enum { KNOWN_ALIVE_MAX = 8 }; /* enough for a joining member to find the rest of the cluster */
+#include "engine/plain.h"
+
+enum { KNOWN_ALIVE_MAX = HAS_EXTENSIONS ? 8 : 1 }; /* enough for a joining member to find the rest of the cluster */
 
 struct known_alive_member {
     uint64_t identity_hash;

@@ -9,10 +9,11 @@
 #define SELKIE_ENGINE_RELAY_H
 
 #include "engine/identity.h"
+#include "engine/plain.h"
 #include "engine/timer.h"
 
 enum {
-    RELAYS_MAX = 16,
+    RELAYS_MAX = HAS_EXTENSIONS ? 16 : 1,
     RELAY_UNANSWERED_CYCLES = 3 /* an unanswered probe is remembered for this many probe cycles */
 };
 

@@ -10,6 +10,7 @@
 #include "engine/suspicion_table.h"
 
 #include "base/memory.h"
+#include "engine/plain.h"
 
 /* Returns the size of an identity, padded so that the struct suspicion after it is aligned. */
 static size_t identity_bytes(const struct selkie_identity_type *type) {
@@ -52,7 +53,7 @@ void suspicion_table_init(struct suspicion_table *suspicions, const struct selki
 
 bool suspicion_table_reserve(struct suspicion_table *suspicions, uint32_t count) {
     return pages_reserve(&suspicions->entries, count) &&
-           (suspicions->max_accusers == 0 || index_reserve(&suspicions->index, suspicions->entries.capacity));
+           (!EXTENDED(suspicions->max_accusers > 0) || index_reserve(&suspicions->index, suspicions->entries.capacity));
 }
 
 void suspicion_table_free(struct suspicion_table *suspicions) {
@@ -68,7 +69,7 @@ uint64_t suspicion_table_bytes(const struct selkie_identity_type *type, uint32_t
 /* ---- adding and removing ---- */
 
 static void remove_from_index(struct suspicion_table *suspicions, uint32_t entry) {
-    if (suspicion_table_at(suspicions, entry)->is_indexed) {
+    if (EXTENDED(suspicion_table_at(suspicions, entry)->is_indexed)) {
         index_remove(&suspicions->index, entry);
         suspicion_table_at(suspicions, entry)->is_indexed = false;
     }
@@ -83,7 +84,7 @@ static void unindex_previous(struct suspicion_table *suspicions, const void *add
 }
 
 static void add_to_index(struct suspicion_table *suspicions, uint32_t entry) {
-    if (suspicions->max_accusers > 0) {
+    if (EXTENDED(suspicions->max_accusers > 0)) {
         index_insert(&suspicions->index, entry);
         suspicion_table_at(suspicions, entry)->is_indexed = true;
     }
@@ -93,7 +94,9 @@ static void add_to_index(struct suspicion_table *suspicions, uint32_t entry) {
  * the table is full. In both cases it supersedes an earlier suspicion of the address, which can no longer be looked
  * up. */
 uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *identity, uint16_t incarnation) {
-    unindex_previous(suspicions, identity);
+    if (HAS_EXTENSIONS) {
+        unindex_previous(suspicions, identity);
+    }
     uint32_t entry = suspicions->free_entry;
     if (entry != SUSPICION_NONE) {
         suspicions->free_entry = suspicion_table_at(suspicions, entry)->extension_ms; /* the next free entry */
