@@ -10,7 +10,7 @@
  * INLINE_ACROSS: the same for functions that other files call. It works if each layer is compiled as one
  * (SELKIE_UNITY), and only with gcc, because clang warns of it.
  *
- * OUTLINE: for code that a loop rarely calls.
+ * OUTLINE: for code that runs rarely, even with -Os.
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *

@@ -3,6 +3,7 @@
 #include "base/pages.h"
 
 #include "base/arena.h"
+#include "base/inline.h"
 #include "base/memory.h"
 
 static uint32_t pages_for(uint32_t items) {
@@ -14,7 +15,8 @@ static uint32_t page_items(uint32_t first, uint32_t limit) {
     return limit - first < PAGE_ITEMS ? limit - first : (uint32_t)PAGE_ITEMS;
 }
 
-void pages_init(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit) {
+OUTLINE void pages_init(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
+                        uint32_t limit) {
     pages->allocator = allocator;
     pages->directory = NULL;
     pages->directory_room = 0;
@@ -24,7 +26,8 @@ void pages_init(struct pages *pages, const struct selkie_allocator *allocator, s
     pages->zeroed = true;
 }
 
-void pages_init_raw(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit) {
+OUTLINE void pages_init_raw(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
+                            uint32_t limit) {
     pages_init(pages, allocator, item_size, limit);
     pages->zeroed = false;
 }

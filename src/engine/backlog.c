@@ -68,8 +68,8 @@ static uint32_t buckets_needed(uint32_t entries, uint32_t sizes, uint32_t levels
 
 /* Initialises an empty backlog for at most `limit` entries, which can have `size_count` different sizes. This only sets
  * the limits of the two arrays, and allocates nothing. */
-void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
-                  uint32_t limit, uint32_t size_count) {
+OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
+                          uint32_t limit, uint32_t size_count) {
     uint32_t levels_max = TRANSMISSIONS_MAX * (PRIORITY_MAX + 1);
     limit = smaller(limit, ENTRIES_MAX);
     pages_init_raw(&backlog->entries, allocator, sizeof(struct backlog_entry), limit);

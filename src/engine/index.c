@@ -21,8 +21,8 @@ static uint32_t buckets_for(uint32_t items) {
 }
 
 /* Initialises an empty index over `items`, without allocating. Each item has its link at `link_offset`. */
-void index_init(struct index *index, const struct pages *items, size_t key_size, size_t link_offset,
-                const struct hash_key *hash_key) {
+OUTLINE void index_init(struct index *index, const struct pages *items, size_t key_size, size_t link_offset,
+                        const struct hash_key *hash_key) {
     index->items = items;
     index->hash_key = *hash_key;
     index->key_size = (uint32_t)key_size;
