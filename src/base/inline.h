@@ -14,7 +14,8 @@
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *
- * Without optimisation, and with -Os (FOR_SIZE), forced inlining would only make the objects large. */
+ * Without optimisation, and with -Os (FOR_SIZE), forced inlining would only make the objects large.
+ * Shortcuts that only save time test FOR_SIZE too. */
 #ifdef __OPTIMIZE_SIZE__
 #define FOR_SIZE 1
 #else

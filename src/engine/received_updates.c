@@ -102,7 +102,7 @@ static uint32_t skip_unchanged(const selkie *engine, struct selkie_reader *reade
  * the caller need not decode them again. */
 int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count, bool *all_redundant) {
     struct group group;
-    uint32_t remaining = EXTENDED(engine->has_packed_codec) ? count - skip_unchanged(engine, reader, count) : count;
+    uint32_t remaining = state_copies_records(engine) ? count - skip_unchanged(engine, reader, count) : count;
     /* With the packed codec, the updates are redundant only if all were skipped as equal to our records. With other
      * codecs, we assume that they are until the loop finds a group that is not. */
     *all_redundant = remaining == 0 || !engine->has_packed_codec;
