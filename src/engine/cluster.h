@@ -4,6 +4,8 @@
 
 #include "selkie/codec.h"
 
+#include "engine/plain.h"
+
 struct cluster {
     unsigned char prefix[SELKIE_CLUSTER_PREFIX];
     uint8_t prefix_size; /* the size of the prefix; 0 if the cluster has no name */
@@ -18,12 +20,12 @@ bool cluster_get_prefix(const struct cluster *cluster, struct selkie_reader *rea
 
 /* Writes the prefix, if there is one. Returns false if it does not fit. */
 static inline bool cluster_put(const struct cluster *cluster, struct selkie_writer *writer) {
-    return cluster->prefix_size == 0 || cluster_put_prefix(cluster, writer);
+    return !EXTENDED(cluster->prefix_size > 0) || cluster_put_prefix(cluster, writer);
 }
 
 /* Reads the prefix, if there is one. Returns false if the packet belongs to another cluster. */
 static inline bool cluster_get(const struct cluster *cluster, struct selkie_reader *reader) {
-    return cluster->prefix_size == 0 || cluster_get_prefix(cluster, reader);
+    return !EXTENDED(cluster->prefix_size > 0) || cluster_get_prefix(cluster, reader);
 }
 
 #endif

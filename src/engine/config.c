@@ -136,7 +136,8 @@ static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
 static bool uses_extensions(const struct selkie_config *config) {
     return config->refutable_down || config->repair || config->suspicion_confirmations > 0 ||
            config->awareness_max > 0 || config->suspects_hear_first || config->adapt_multiplier > 0 ||
-           config->broadcast_share_percent > 0 || config->neighbour_probes > 0;
+           config->broadcast_share_percent > 0 || config->neighbour_probes > 0 || config->announce_while_idle ||
+           config->reconnect_at_once;
 }
 
 /* Returns the first setting with which the engine could not work. */
@@ -410,7 +411,11 @@ enum flaw settings_load(struct settings *settings, const struct selkie_options *
         return BAD_ADDRESS;
     }
     settings->identity = options.identity;
-    settings->cluster = cluster_named(options.cluster);
+    if (HAS_EXTENSIONS) {
+        settings->cluster = cluster_named(options.cluster);
+    } else if (options.cluster && options.cluster[0] != 0) {
+        return BAD_EXTENSIONS;
+    }
     if (!config_fits_own_update(&settings->config, &settings->codec, &settings->cluster, &settings->type,
                                 settings->identity)) {
         return BAD_PACKET_TOO_SMALL;

@@ -58,7 +58,8 @@ void schedule_repeating_timers(selkie *engine) {
 }
 
 bool is_announcing_while_disconnected(const selkie *engine) {
-    return engine->repeats.announcing_while_disconnected && engine->repeats.announcing_epoch == engine->timer_epoch;
+    return EXTENDED(engine->repeats.announcing_while_disconnected) &&
+           engine->repeats.announcing_epoch == engine->timer_epoch;
 }
 
 bool start_announcing_while_disconnected(selkie *engine) {
