@@ -113,10 +113,14 @@ static INLINE bool leb128_put(struct selkie_writer *writer, uint64_t value) {
  * remain for the last possible byte, so LEB_MORE in it counts as an overflow. */
 static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, unsigned width) {
     unsigned bits = 8 * width;
-    *value = 0;
-    for (unsigned shift = 0;; shift += LEB_BITS) {
-        const unsigned char *byte = reader_take(reader, 1);
-        if (!byte) {
+    const unsigned char *byte = reader->next;
+    if (!reader_pass(reader, 1)) { /* most integers have only this byte, which cannot overflow */
+        return false;
+    }
+    *value = *byte & (LEB_MORE - 1);
+    for (unsigned shift = LEB_BITS; *byte >= LEB_MORE; shift += LEB_BITS) {
+        byte = reader->next;
+        if (!reader_pass(reader, 1)) {
             return false;
         }
         unsigned bits_left = bits - shift;
@@ -125,10 +129,8 @@ static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, uns
             return false;
         }
         *value |= (uint64_t)(*byte & (LEB_MORE - 1)) << shift;
-        if (*byte < LEB_MORE) {
-            return true;
-        }
     }
+    return true;
 }
 
 /* ---- All formats ---- */
