@@ -2,6 +2,8 @@
 #ifndef SELKIE_BASE_INLINE_H
 #define SELKIE_BASE_INLINE_H
 
+#include "base/firmware.h"
+
 /* INLINE: for short functions in long loops, and
  * - for the codecs of foca. Their functions get the number format as an argument. Inlined, they are compiled for each
  *   format without a test at every number, which saves a sixth of the time of a probe cycle.
@@ -10,18 +12,11 @@
  * INLINE_ACROSS: the same for functions that other files call. It works if each layer is compiled as one
  * (SELKIE_UNITY), and only with gcc, because clang warns of it.
  *
- * OUTLINE: for code that runs rarely, even with -Os.
+ * OUTLINE: for code that a loop rarely calls, and for initialisers that gcc would copy into each caller.
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *
- * Without optimisation, and with -Os (FOR_SIZE), forced inlining would only make the objects large.
- * Shortcuts that only save time test FOR_SIZE too. */
-#ifdef __OPTIMIZE_SIZE__
-#define FOR_SIZE 1
-#else
-#define FOR_SIZE 0
-#endif
-
+ * Without optimisation, and in firmware, forced inlining would only make the objects large. */
 #if defined(__GNUC__) && defined(__OPTIMIZE__) && !FOR_SIZE
 #define INLINE inline __attribute__((always_inline))
 #define FLATTEN __attribute__((flatten))

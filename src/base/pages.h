@@ -4,12 +4,10 @@
 
 #include "selkie/selkie.h"
 
-#ifdef SELKIE_FREESTANDING /* firmware has small clusters and little memory */
-enum { PAGE_BITS = 3 };
-#else
-enum { PAGE_BITS = 8 };
-#endif
-enum { PAGE_ITEMS = 1 << PAGE_BITS };
+#include "base/firmware.h"
+
+/* With pages of 256 items, an engine without limits takes 65 KB for its first members. That is too much for firmware. */
+enum { PAGE_BITS = FOR_SIZE ? 3 : 8, PAGE_ITEMS = 1 << PAGE_BITS };
 
 struct pages {
     const struct selkie_allocator *allocator;

@@ -3,7 +3,7 @@
 #ifndef SELKIE_BASE_SMALL_H
 #define SELKIE_BASE_SMALL_H
 
-#include "base/inline.h"
+#include "base/firmware.h"
 #include "base/memory.h"
 
 #include <stdbool.h>

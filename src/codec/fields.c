@@ -265,7 +265,7 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
  *
  * record_put and record_get take a pointer and a size instead of a writer or reader, so that both stay in registers.
  * Each is compiled twice, as a fast path and a slow path. The fast path calls no function for the fields of a typical
- * identity. This saves a twelfth of the instructions for a full packet. With -Os there is only the slow path. */
+ * identity. This saves a twelfth of the instructions for a full packet. Firmware has only the slow path. */
 
 static const unsigned char invalid_value = 0; /* only its address is used */
 

@@ -54,7 +54,7 @@ void count_verdict(selkie *engine, enum selkie_verdict verdict) {
 }
 
 void count_maximum(selkie *engine, enum counter counter, uint32_t now) {
-    if (EXTENDED(engine->counters[counter] < now)) {
+    if (HAS_EXTENSIONS && engine->counters[counter] < now) {
         engine->counters[counter] = now;
     }
 }

@@ -5,7 +5,6 @@
  * memory, the allocator is an *arena*, which hands out consecutive pieces of that memory and never frees them. */
 #include "engine/create.h"
 
-#include "base/inline.h"
 #include "base/memory.h"
 #include "base/versioned.h"
 #include "engine/config.h"
@@ -86,7 +85,7 @@ static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->type = settings->type;
     engine->runtime = settings->runtime;
     engine->codec = settings->codec;
-    engine->has_packed_codec = EXTENDED(!FOR_SIZE && is_packed(&engine->codec)); /* is_packed links that codec */
+    engine->has_packed_codec = !FOR_SIZE && is_packed(&engine->codec); /* is_packed would link that codec */
     engine->config = settings->config;
     engine->cluster = settings->cluster;
     engine->has_max_members = settings->max_members != 0;

@@ -22,7 +22,7 @@ void data_send_changes(selkie *engine, const void *to, const struct data_list *l
 }
 
 bool data_has_changes(const selkie *engine) {
-    return EXTENDED(engine->data) && engine->data->change_count > 0;
+    return state_has_data(engine) && engine->data->change_count > 0;
 }
 
 /* Returns the position in the queue that a change of this item overwrites: its own if it is already queued, otherwise a

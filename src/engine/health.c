@@ -8,7 +8,10 @@ void health_decrease_score(selkie *engine) {
 }
 
 void health_increase_score(selkie *engine, uint64_t by) {
-    unsigned space = HAS_EXTENSIONS ? (unsigned)(engine->config.awareness_max - engine->health_score) : 0;
+    if (!EXTENDED(engine->config.awareness_max > 0)) {
+        return;
+    }
+    unsigned space = (unsigned)(engine->config.awareness_max - engine->health_score);
     engine->health_score = (uint8_t)(engine->health_score + (by < space ? by : space));
 }
 
@@ -19,6 +22,9 @@ void health_clamp_score(selkie *engine) {
 }
 
 uint64_t health_scale(uint64_t duration_us, unsigned score) {
-    uint64_t times = HAS_EXTENSIONS ? score + 1u : 1;
+    if (!EXTENDED(score > 0)) {
+        return duration_us;
+    }
+    uint64_t times = score + 1u;
     return duration_us > UINT64_MAX / times ? UINT64_MAX : duration_us * times;
 }

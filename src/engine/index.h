@@ -15,14 +15,10 @@ enum {
 };
 
 /* The maximum number of keys for index_prefetch. In firmware, batches would only cost stack. */
-#ifdef SELKIE_FREESTANDING
-enum { INDEX_BATCH = 1 };
-#else
-enum { INDEX_BATCH = 8 };
-#endif
+enum { INDEX_BATCH = FOR_SIZE ? 1 : 8 };
 
 static inline bool index_should_prefetch(uint32_t items) {
-    return INDEX_BATCH > 1 && items >= INDEX_LARGE;
+    return !FOR_SIZE && items >= INDEX_LARGE;
 }
 
 struct index {

@@ -1,5 +1,9 @@
-/* With SELKIE_PLAIN, the engine has only what foca has, and refuses the settings for anything else. EXTENDED marks the
- * conditions under which other code runs. That code is still compiled, and the optimiser drops it. */
+/* The *plain build*: with SELKIE_PLAIN, the engine has only what foca has, and config.c refuses the settings of all
+ * extensions. Both builds compile all code, and the optimiser drops what the plain build cannot reach.
+ *
+ * EXTENDED(condition) marks a condition that only an extension can make true. Read it as the condition itself: it only
+ * tells the compiler what is false in the plain build anyway. HAS_EXTENSIONS is for the few places where the builds
+ * really differ. */
 #ifndef SELKIE_ENGINE_PLAIN_H
 #define SELKIE_ENGINE_PLAIN_H
 

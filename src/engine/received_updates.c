@@ -105,7 +105,7 @@ int check_received_updates(const selkie *engine, struct selkie_reader *reader, u
     uint32_t remaining = state_copies_records(engine) ? count - skip_unchanged(engine, reader, count) : count;
     /* With the packed codec, the updates are redundant only if all were skipped as equal to our records. With other
      * codecs, we assume that they are until the loop finds a group that is not. */
-    *all_redundant = remaining == 0 || !engine->has_packed_codec;
+    *all_redundant = remaining == 0 || !state_copies_records(engine);
     for (; remaining > 0; remaining -= group.count) {
         int error = decode_group(engine, reader, remaining, &group);
         if (error != SELKIE_OK) {
