@@ -17,7 +17,7 @@
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *
  * Without optimisation, and in firmware, forced inlining would only make the objects large. */
-#if defined(__GNUC__) && defined(__OPTIMIZE__) && !FOR_SIZE
+#if defined(__GNUC__) && defined(__OPTIMIZE__) && !SELKIE_FOR_SIZE
 #define INLINE inline __attribute__((always_inline))
 #define FLATTEN __attribute__((flatten))
 #else
@@ -31,7 +31,7 @@
 #define OUTLINE
 #endif
 
-#if defined(__GNUC__) && defined(__OPTIMIZE__) && !FOR_SIZE && !defined(__clang__)
+#if defined(__GNUC__) && defined(__OPTIMIZE__) && !SELKIE_FOR_SIZE && !defined(__clang__)
 #define INLINE_ACROSS INLINE
 #else
 #define INLINE_ACROSS

@@ -6,8 +6,8 @@
 
 #include "base/firmware.h"
 
-/* With pages of 256 items, an engine without limits takes 65 KB for its first members. That is too much for firmware. */
-enum { PAGE_BITS = FOR_SIZE ? 3 : 8, PAGE_ITEMS = 1 << PAGE_BITS };
+/* With pages of 256 items, an engine without limits takes 65 KB for its first members: too much for firmware. */
+enum { PAGE_BITS = SELKIE_FOR_SIZE ? 3 : 8, PAGE_ITEMS = 1 << PAGE_BITS };
 
 struct pages {
     const struct selkie_allocator *allocator;

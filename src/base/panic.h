@@ -10,7 +10,7 @@
 /* With a smaller int the code would still compile, but constants and shifts would overflow. */
 _Static_assert((unsigned)-1 >= UINT32_MAX, "selkie needs an int of at least 32 bits");
 
-#if FOR_SIZE /* the name of the function is shorter, and almost as useful */
+#if SELKIE_FOR_SIZE /* the name of the function is shorter, and almost as useful */
 #define SELKIE_ASSERT(what) ((what) ? (void)0 : selkie_panic(__func__))
 #else
 #define SELKIE_ASSERT(what) ((what) ? (void)0 : selkie_panic("selkie: cannot happen: not (" #what ")"))

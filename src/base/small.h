@@ -34,7 +34,7 @@ static inline uint64_t small_half_word(const unsigned char *at) {
 /* The same for up to eight bytes. The missing ones count as zero. */
 static inline uint64_t small_number(const void *bytes, size_t size) {
     const unsigned char *at = (const unsigned char *)bytes;
-    if (!FOR_SIZE && size >= 4) { /* two halves, which may overlap */
+    if (!SELKIE_FOR_SIZE && size >= 4) { /* two halves, which may overlap */
         return small_half_word(at) | small_half_word(at + size - 4) << (8 * (size - 4));
     }
     uint64_t number = 0;
@@ -47,11 +47,11 @@ static inline uint64_t small_number(const void *bytes, size_t size) {
 /* Two words, which may overlap, cover any size from one word to two. */
 static inline bool small_equal(const void *a, const void *b, size_t size) {
     const unsigned char *left = (const unsigned char *)a, *right = (const unsigned char *)b;
-    if (!FOR_SIZE && size >= 8 && size <= 16) {
+    if (!SELKIE_FOR_SIZE && size >= 8 && size <= 16) {
         return ((small_load8(left) ^ small_load8(right)) |
                 (small_load8(left + size - 8) ^ small_load8(right + size - 8))) == 0;
     }
-    if (!FOR_SIZE && size >= 4 && size < 8) {
+    if (!SELKIE_FOR_SIZE && size >= 4 && size < 8) {
         return ((small_load4(left) ^ small_load4(right)) |
                 (small_load4(left + size - 4) ^ small_load4(right + size - 4))) == 0;
     }
@@ -61,11 +61,11 @@ static inline bool small_equal(const void *a, const void *b, size_t size) {
 static inline void small_copy(void *to, const void *from, size_t size) {
     unsigned char *target = (unsigned char *)to;
     const unsigned char *source = (const unsigned char *)from;
-    if (!FOR_SIZE && size >= 8 && size <= 16) {
+    if (!SELKIE_FOR_SIZE && size >= 8 && size <= 16) {
         uint64_t first = small_load8(source), last = small_load8(source + size - 8);
         memcpy(target, &first, sizeof first);
         memcpy(target + size - 8, &last, sizeof last);
-    } else if (!FOR_SIZE && size >= 4 && size < 8) {
+    } else if (!SELKIE_FOR_SIZE && size >= 4 && size < 8) {
         uint32_t first = small_load4(source), last = small_load4(source + size - 4);
         memcpy(target, &first, sizeof first);
         memcpy(target + size - 4, &last, sizeof last);

@@ -285,7 +285,7 @@ static INLINE unsigned char *record_put(enum number_format format, unsigned char
     struct selkie_writer writer = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes;
-        if (!slow_path || FOR_SIZE) { /* this is the slow path */
+        if (!slow_path || SELKIE_FOR_SIZE) { /* this is the slow path */
             field_bytes = field_put(format, &writer, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             field_bytes = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
@@ -314,7 +314,7 @@ static INLINE const unsigned char *record_get(enum number_format format, const u
     struct selkie_reader reader = {next, left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes;
-        if (!slow_path || FOR_SIZE) { /* this is the slow path */
+        if (!slow_path || SELKIE_FOR_SIZE) { /* this is the slow path */
             field_bytes = field_get(format, &reader, fields->kind, fields->size, at);
         } else if (fields->kind == SELKIE_FIELD_U16) {
             field_bytes = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);

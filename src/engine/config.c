@@ -1,6 +1,6 @@
 /* The presets, and the validation of options and configurations (P22).
  *
- * A validating function returns the first flaw that it finds, or NO_FLAW. To *load* a struct of the application is to
+ * A validating function returns its first error, or CONFIG_OK. To *load* a struct of the application is to
  * copy and validate it. The application may have been compiled with another version of that struct, so each struct
  * states its size. versioned_take copies one in, sets missing fields to zero, and fails if the struct is smaller than
  * in its first release (the constants *_OLDEST) or sets unknown fields. versioned_give copies one out. */
@@ -125,25 +125,35 @@ void selkie_config_wan_(struct selkie_config *config, size_t struct_size, uint32
 #define CODEC_OLDEST (offsetof(struct selkie_codec, decode_member) + sizeof(void *))
 #define BROADCASTS_OLDEST (offsetof(struct selkie_broadcasts, wants) + sizeof(void *))
 
-#define FLAW_TEXT(name, text) text,
-static const char *const flaw_texts[] = {NULL, FLAWS(FLAW_TEXT)};
-#undef FLAW_TEXT
+#define CONFIG_ERROR_TEXT(name, text) text,
+static const char *const config_error_texts[] = {NULL, CONFIG_ERRORS(CONFIG_ERROR_TEXT)};
+#undef CONFIG_ERROR_TEXT
 
 static bool is_invalid_periodic(const struct selkie_periodic *periodic) {
     return periodic->every_us != 0 && periodic->members == 0;
 }
 
-static bool uses_extensions(const struct selkie_config *config) {
-    return config->refutable_down || config->repair || config->suspicion_confirmations > 0 ||
-           config->awareness_max > 0 || config->suspects_hear_first || config->adapt_multiplier > 0 ||
-           config->broadcast_share_percent > 0 || config->neighbour_probes > 0 || config->announce_while_idle ||
-           config->reconnect_at_once;
+static bool uses_lifeguard(const struct selkie_config *config) {
+    return config->awareness_max > 0 || config->suspicion_max_factor > 0 || config->suspicion_confirmations > 0 ||
+           config->suspects_hear_first;
 }
 
-/* Returns the first setting with which the engine could not work. */
-static enum flaw config_validate(const struct selkie_config *config) {
+static bool uses_fast_detection(const struct selkie_config *config) {
+    return config->confirmed_down_after_us > 0 || config->confirmed_most_percent > 0 || config->neighbour_probes > 0 ||
+           config->refusal_checks > 0;
+}
+
+/* Returns true if a field that foca lacks is set. */
+static bool uses_extensions(const struct selkie_config *config) {
+    return uses_lifeguard(config) || uses_fast_detection(config) || config->broadcast_share_percent > 0 ||
+           config->announce_while_idle || config->reconnect_at_once || config->adapt_multiplier > 0 ||
+           config->refutable_down || config->repair;
+}
+
+/* Returns the error of the first setting with which the engine could not work. */
+static enum config_error config_validate(const struct selkie_config *config) {
     if (!HAS_EXTENSIONS && uses_extensions(config)) {
-        return BAD_EXTENSIONS;
+        return BAD_PLAIN_CONFIG;
     }
     if (config->probe_period_us == 0) {
         return BAD_PROBE_PERIOD;
@@ -187,10 +197,10 @@ static enum flaw config_validate(const struct selkie_config *config) {
     if (config->confirmed_most_percent > 100) {
         return BAD_CONFIRMED_MOST;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
-enum flaw config_load(struct selkie_config *to, const struct selkie_config *from) {
+enum config_error config_load(struct selkie_config *to, const struct selkie_config *from) {
     if (!versioned_take(to, sizeof *to, from, CONFIG_OLDEST)) {
         return BAD_CONFIG;
     }
@@ -199,7 +209,7 @@ enum flaw config_load(struct selkie_config *to, const struct selkie_config *from
 
 const char *selkie_config_validate(const struct selkie_config *config) {
     struct selkie_config copy;
-    return flaw_texts[config_load(&copy, config)];
+    return config_error_texts[config_load(&copy, config)];
 }
 
 static bool turned_on(const struct selkie_periodic *from, const struct selkie_periodic *to) {
@@ -248,7 +258,7 @@ size_t config_update_limit(const struct selkie_config *config, size_t header_max
 /* ---- options ---- */
 
 /* Loads the description of the application's identities. The address is the first `addr_size` bytes of an identity. */
-static enum flaw load_type(struct settings *settings, const struct selkie_identity_type *type) {
+static enum config_error load_type(struct settings *settings, const struct selkie_identity_type *type) {
     if (!type || !versioned_take(&settings->type, sizeof settings->type, type, TYPE_OLDEST)) {
         return BAD_TYPE;
     }
@@ -258,23 +268,23 @@ static enum flaw load_type(struct settings *settings, const struct selkie_identi
     if (settings->type.addr_size == 0 || settings->type.addr_size > settings->type.size) {
         return BAD_ADDR_SIZE;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
 /* Loads the runtime, which must at least be able to send packets and to schedule timers. */
-static enum flaw load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
+static enum config_error load_runtime(struct settings *settings, const struct selkie_runtime *runtime) {
     if (!runtime || !versioned_take(&settings->runtime, sizeof settings->runtime, runtime, RUNTIME_OLDEST)) {
         return BAD_RUNTIME;
     }
     if (!settings->runtime.send_to || !settings->runtime.submit_after) {
         return BAD_RUNTIME_FUNCTIONS;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
 /* Loads the codec. It needs all four functions, and the encoded sizes that it declares must be plausible, because
  * buffers and packets are laid out from them. The identity type must already be loaded. */
-static enum flaw load_codec(struct settings *settings, const struct selkie_codec *given) {
+static enum config_error load_codec(struct settings *settings, const struct selkie_codec *given) {
     struct selkie_codec *codec = &settings->codec;
     if (!given || !versioned_take(codec, sizeof *codec, given, CODEC_OLDEST)) {
         return BAD_CODEC;
@@ -288,15 +298,15 @@ static enum flaw load_codec(struct settings *settings, const struct selkie_codec
     if (codec->header_max == 0 || codec->member_min == 0 || codec->member_min > codec->member_max) {
         return BAD_CODEC_SIZES;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
 /* Loads the handler for broadcasts. It is optional, so `given` may be NULL. */
-static enum flaw load_broadcasts(struct settings *settings, const struct selkie_broadcasts *given) {
+static enum config_error load_broadcasts(struct settings *settings, const struct selkie_broadcasts *given) {
     struct selkie_broadcasts *broadcasts = &settings->broadcasts;
     settings->has_broadcasts = given != NULL;
     if (!given) {
-        return NO_FLAW;
+        return CONFIG_OK;
     }
     if (!versioned_take(broadcasts, sizeof *broadcasts, given, BROADCASTS_OLDEST)) {
         return BAD_BROADCASTS;
@@ -307,13 +317,13 @@ static enum flaw load_broadcasts(struct settings *settings, const struct selkie_
     if (broadcasts->key_size > SELKIE_BROADCAST_KEY_MAX) {
         return BAD_KEY_SIZE;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
-static enum flaw load_config(struct settings *settings, const struct selkie_config *config) {
+static enum config_error load_config(struct settings *settings, const struct selkie_config *config) {
     if (!config) {
         selkie_config_simple(&settings->config);
-        return NO_FLAW;
+        return CONFIG_OK;
     }
     return config_load(&settings->config, config);
 }
@@ -322,7 +332,7 @@ enum { LARGEST_LIMIT = 1 << 30 }; /* so that no count of slots or entries overfl
 
 /* Copies and validates the limits, and the seed of the engine's random numbers and hash keys. A seed of all zeros is
  * rejected, because the application has then probably forgotten to set it. */
-static enum flaw load_seed_and_limits(struct settings *settings, const struct selkie_options *options) {
+static enum config_error load_seed_and_limits(struct settings *settings, const struct selkie_options *options) {
     static const uint8_t zero[16] = {0};
     memcpy(settings->seed, options->seed, sizeof settings->seed);
     if (memcmp(settings->seed, zero, sizeof zero) == 0) {
@@ -332,6 +342,9 @@ static enum flaw load_seed_and_limits(struct settings *settings, const struct se
         options->max_suspicions > LARGEST_LIMIT) {
         return BAD_LIMITS;
     }
+    if (!HAS_EXTENSIONS && options->max_data_size > 0) {
+        return BAD_PLAIN_DATA;
+    }
     if (options->max_data_size > SELKIE_DATA_MAX) {
         return BAD_DATA_SIZE;
     }
@@ -340,14 +353,15 @@ static enum flaw load_seed_and_limits(struct settings *settings, const struct se
     settings->max_broadcast_bytes = options->max_broadcast_bytes;
     settings->max_suspicions = options->max_suspicions;
     settings->max_data_size = options->max_data_size;
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
 /* Returns true if an update about our own identity, `ours`, fits into a packet. If not, we could never even announce
  * that we leave (P22.5). To find out, it encodes a Down update into a scratch buffer. */
 bool config_fits_own_update(const struct selkie_config *config, const struct selkie_codec *codec,
                             const struct cluster *cluster, const struct selkie_identity_type *type, const void *ours) {
-    enum { SCRATCH = 4 * (SELKIE_IDENTITY_MAX + 1) };
+    /* The minimum is for verbose codecs, in which even a short identity takes many bytes. */
+    enum { SCRATCH = SELKIE_IDENTITY_MAX < 32 ? 128 : 4 * (SELKIE_IDENTITY_MAX + 1) };
     size_t space_for_updates = config_update_limit(config, config_header_max(codec, cluster));
     if (codec->member_max <= space_for_updates) {
         return true; /* every update fits */
@@ -368,41 +382,41 @@ bool config_fits_own_update(const struct selkie_config *config, const struct sel
     return written || !writer.failed; /* the writer fails only for lack of space; other encoding errors do not count */
 }
 
-/* Copies and validates each struct that the options point to. Returns the first flaw. */
-static enum flaw load_structs(struct settings *settings, const struct selkie_options *options) {
-    enum flaw flaw = load_type(settings, options->type);
-    if (flaw) {
-        return flaw;
+/* Copies and validates each struct that the options point to. Returns the first error. */
+static enum config_error load_structs(struct settings *settings, const struct selkie_options *options) {
+    enum config_error error = load_type(settings, options->type);
+    if (error) {
+        return error;
     }
-    flaw = load_runtime(settings, options->runtime);
-    if (flaw) {
-        return flaw;
+    error = load_runtime(settings, options->runtime);
+    if (error) {
+        return error;
     }
-    flaw = load_codec(settings, options->codec);
-    if (flaw) {
-        return flaw;
+    error = load_codec(settings, options->codec);
+    if (error) {
+        return error;
     }
-    flaw = load_broadcasts(settings, options->broadcasts);
-    if (flaw) {
-        return flaw;
+    error = load_broadcasts(settings, options->broadcasts);
+    if (error) {
+        return error;
     }
     return load_config(settings, options->config);
 }
 
-/* Loads the options, and the structs that they point to, into *settings. Returns the first flaw. */
-enum flaw settings_load(struct settings *settings, const struct selkie_options *given) {
+/* Loads the options, and the structs that they point to, into *settings. Returns the first error. */
+enum config_error settings_load(struct settings *settings, const struct selkie_options *given) {
     struct selkie_options options;
     memset(settings, 0, sizeof *settings);
     if (!given || !versioned_take(&options, sizeof options, given, OPTIONS_OLDEST)) {
         return BAD_OPTIONS;
     }
-    enum flaw flaw = load_structs(settings, &options);
-    if (flaw) {
-        return flaw;
+    enum config_error error = load_structs(settings, &options);
+    if (error) {
+        return error;
     }
-    flaw = load_seed_and_limits(settings, &options);
-    if (flaw) {
-        return flaw;
+    error = load_seed_and_limits(settings, &options);
+    if (error) {
+        return error;
     }
     if (!options.identity) {
         return BAD_IDENTITY;
@@ -411,16 +425,18 @@ enum flaw settings_load(struct settings *settings, const struct selkie_options *
         return BAD_ADDRESS;
     }
     settings->identity = options.identity;
-    if (HAS_EXTENSIONS) {
+    bool has_cluster_name = options.cluster && options.cluster[0] != 0;
+    if (!HAS_EXTENSIONS && has_cluster_name) {
+        return BAD_PLAIN_CLUSTER;
+    }
+    if (EXTENDED(has_cluster_name)) {
         settings->cluster = cluster_named(options.cluster);
-    } else if (options.cluster && options.cluster[0] != 0) {
-        return BAD_EXTENSIONS;
     }
     if (!config_fits_own_update(&settings->config, &settings->codec, &settings->cluster, &settings->type,
                                 settings->identity)) {
         return BAD_PACKET_TOO_SMALL;
     }
-    return NO_FLAW;
+    return CONFIG_OK;
 }
 
 /* Returns true if the member table and the queue of broadcasts have limits, as an engine in caller-provided memory
@@ -437,5 +453,5 @@ bool settings_bounded(const struct settings *settings) {
 
 const char *selkie_options_validate(const struct selkie_options *options) {
     struct settings settings;
-    return flaw_texts[settings_load(&settings, options)];
+    return config_error_texts[settings_load(&settings, options)];
 }

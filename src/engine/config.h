@@ -5,7 +5,7 @@
 #include "selkie/codec.h"
 
 #include "engine/cluster.h"
-#include "engine/flaws.h"
+#include "engine/config_errors.h"
 #include "engine/identity.h"
 
 /* A copy of selkie_options and of the structs that it points to. */
@@ -26,14 +26,14 @@ struct settings {
     struct cluster cluster;
 };
 
-/* Copies and validates the options. Returns their first flaw, or NO_FLAW, which is 0. */
-enum flaw settings_load(struct settings *settings, const struct selkie_options *given);
+/* Copies and validates the options. Returns their first error, or CONFIG_OK, which is 0. */
+enum config_error settings_load(struct settings *settings, const struct selkie_options *given);
 
 /* Returns true if every table and queue has a limit, as an engine in caller-provided memory requires. */
 bool settings_bounded(const struct settings *settings);
 
-/* Copies and validates a configuration. Returns its first flaw, or NO_FLAW. */
-enum flaw config_load(struct selkie_config *to, const struct selkie_config *from);
+/* Copies and validates a configuration. Returns its first error, or CONFIG_OK. */
+enum config_error config_load(struct selkie_config *to, const struct selkie_config *from);
 
 /* Return max_transmissions and the suspicion timeout of the presets for this many active members (P22.1). 0 members
  * count as 1. */

@@ -1,7 +1,7 @@
 /* Creates engines, with an allocator or in caller-provided memory, and computes their bounds on memory and timers.
  *
  * A struct settings is the validated copy of the application's options. settings_load makes it, and returns their
- * first flaw or 0. A max_members of 0 means no limit, and so does 0 for the limits on broadcasts. In caller-provided
+ * first error or 0. A max_members of 0 means no limit, and so does 0 for the limits on broadcasts. In caller-provided
  * memory, the allocator is an *arena*, which hands out consecutive pieces of that memory and never frees them. */
 #include "engine/create.h"
 
@@ -85,7 +85,7 @@ static void copy_settings(selkie *engine, const struct settings *settings) {
     engine->type = settings->type;
     engine->runtime = settings->runtime;
     engine->codec = settings->codec;
-    engine->has_packed_codec = !FOR_SIZE && is_packed(&engine->codec); /* is_packed would link that codec */
+    engine->has_packed_codec = !SELKIE_FOR_SIZE && is_packed(&engine->codec); /* is_packed would link that codec */
     engine->config = settings->config;
     engine->cluster = settings->cluster;
     engine->has_max_members = settings->max_members != 0;
@@ -178,7 +178,7 @@ static uint64_t memory_needed(const struct settings *settings) {
     bytes += update_queue_bytes(&settings->type, settings->max_members, member_sizes(settings));
     bytes += broadcasts_bytes(broadcast_handler(settings), settings->max_broadcasts, settings->max_broadcast_bytes);
     bytes += suspicion_table_bytes(&settings->type, suspicions_limit(settings), accusers_per_suspicion(settings));
-    if (settings->codec.can & SELKIE_CAN_NACK) {
+    if (relays_are_tracked(&settings->codec)) {
         bytes += arena_bytes(relays_bytes(&settings->type)); /* the probes that we relay as a helper */
     }
     if (settings_have_repair(settings)) {
@@ -242,7 +242,7 @@ uint32_t selkie_timers_max(const struct selkie_options *options) {
         TIMERS_PER_SLOT = 2,      /* RemoveDown, and the timer of an untracked suspicion */
         REPAIR_SCAN_TIMERS = 2    /* one each to continue the table scan for a request, and for a response */
     };
-    uint32_t nacks = settings.codec.can & SELKIE_CAN_NACK ? RELAYS_MAX : 0; /* one for each probe that we relay */
+    uint32_t nacks = relays_are_tracked(&settings.codec) ? RELAYS_MAX : 0;  /* one for each probe that we relay */
     uint32_t timers_per_suspicion = settings.config.refutable_down ? 2 : 1; /* the grace period has its own timer */
     uint32_t repair = settings_have_repair(&settings) ? (uint32_t)REPAIR_TIMERS_MAX + REPAIR_SCAN_TIMERS : 0;
     uint64_t maximum = REPEATING_TIMERS + SEND_INDIRECT_PROBES + JOIN_TIMERS_MAX + nacks + repair +

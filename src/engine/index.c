@@ -83,7 +83,7 @@ static INLINE struct index_location locate(const struct index *index, const void
     uint64_t short_key = is_short ? small_number(key, index->key_size) : 0;
     uint64_t hash = is_short ? hash_number(&index->hash_key, short_key) : hash_of(index, key);
     uint32_t link = *bucket_of(index, hash);
-    if (!FOR_SIZE && link != NO_LINK) {
+    if (!SELKIE_FOR_SIZE && link != NO_LINK) {
         const unsigned char *first = item_at_link(index, link);
         uint32_t found = has_key(index, first, key, short_key, is_short), next = next_link(index, first);
         link = (link & (0u - found)) | (next & (found - 1u)); /* found ? link : next; the loop stops at a match */
@@ -108,7 +108,7 @@ struct index_location index_locate(const struct index *index, const void *key) {
         struct index_location none = {INDEX_NONE, hash_of(index, key)};
         return none;
     }
-    return !FOR_SIZE && index->key_size <= sizeof(uint64_t) ? locate(index, key, true) : locate_long(index, key);
+    return !SELKIE_FOR_SIZE && index->key_size <= sizeof(uint64_t) ? locate(index, key, true) : locate_long(index, key);
 }
 
 uint32_t index_find(const struct index *index, const void *key) {

@@ -11,14 +11,13 @@
 
 enum {
     INDEX_LINK_BYTES = 4, /* the space that the index needs in each item */
+    INDEX_BATCH = 8,      /* the maximum number of keys for index_prefetch */
     INDEX_LARGE = 20000   /* from this many items on, they exceed the CPU caches and prefetching pays off */
 };
 
-/* The maximum number of keys for index_prefetch. In firmware, batches would only cost stack. */
-enum { INDEX_BATCH = FOR_SIZE ? 1 : 8 };
-
+/* Returns true if prefetching pays off in an index with this many items. In firmware, it would only cost flash. */
 static inline bool index_should_prefetch(uint32_t items) {
-    return !FOR_SIZE && items >= INDEX_LARGE;
+    return !SELKIE_FOR_SIZE && items >= INDEX_LARGE;
 }
 
 struct index {

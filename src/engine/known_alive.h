@@ -10,7 +10,9 @@
 
 #include "engine/plain.h"
 
-enum { KNOWN_ALIVE_MAX = HAS_EXTENSIONS ? 8 : 1 }; /* enough for a joining member to find the rest of the cluster */
+/* Enough for a joining member to find the rest of the cluster. The plain build uses none, but an array cannot be
+ * empty. */
+enum { KNOWN_ALIVE_MAX = HAS_EXTENSIONS ? 8 : 1 };
 
 struct known_alive_member {
     uint64_t identity_hash;

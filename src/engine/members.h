@@ -16,7 +16,8 @@
 
 #define MEMBERS_NO_LIMIT ((uint32_t)INT32_MAX)
 
-enum { MEMBERS_BATCH = INDEX_BATCH };
+/* How many members are looked up together. Firmware does not prefetch, so batches would only cost stack there. */
+enum { MEMBERS_BATCH = SELKIE_FOR_SIZE ? 1 : INDEX_BATCH };
 
 struct members {
     const struct selkie_identity_type *type;

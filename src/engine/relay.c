@@ -22,7 +22,7 @@ size_t relays_bytes(const struct selkie_identity_type *type) {
 }
 
 bool relays_reserve(selkie *engine) {
-    if (!HAS_EXTENSIONS || !(engine->codec.can & SELKIE_CAN_NACK)) {
+    if (!relays_are_tracked(&engine->codec)) {
         return true;
     }
     engine->relays.identities = (unsigned char *)memory_allocate(&engine->allocator, relays_bytes(&engine->type));

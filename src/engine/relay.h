@@ -8,13 +8,15 @@
 #ifndef SELKIE_ENGINE_RELAY_H
 #define SELKIE_ENGINE_RELAY_H
 
+#include "selkie/codec.h"
+
 #include "engine/identity.h"
 #include "engine/plain.h"
 #include "engine/timer.h"
 
 enum {
-    RELAYS_MAX = HAS_EXTENSIONS ? 16 : 1,
-    RELAY_UNANSWERED_CYCLES = 3 /* an unanswered probe is remembered for this many probe cycles */
+    RELAYS_MAX = HAS_EXTENSIONS ? 16 : 1, /* an array cannot be empty */
+    RELAY_UNANSWERED_CYCLES = 3           /* an unanswered probe is remembered for this many probe cycles */
 };
 
 struct relay {
@@ -28,10 +30,15 @@ struct relay {
 
 struct relays {
     struct relay entries[RELAYS_MAX];
-    unsigned char *identities;    /* the origin and the target of each entry; NULL if the codec has no nacks */
+    unsigned char *identities;    /* the origin and the target of each entry; NULL unless relays_are_tracked */
     uint32_t next_serial;         /* the serial of the next relay */
     uint32_t forget_all_at_cycle; /* the maximum over all entries, which lets most searches end immediately */
 };
+
+/* Returns true if an engine with this codec tracks the probes that it relays. Like foca, the plain build never does. */
+static inline bool relays_are_tracked(const struct selkie_codec *codec) {
+    return HAS_EXTENSIONS && (codec->can & SELKIE_CAN_NACK) != 0;
+}
 
 /* Allocates the storage for the identities. Returns false if there is no memory. */
 bool relays_reserve(selkie *engine);

@@ -94,7 +94,7 @@ static void add_to_index(struct suspicion_table *suspicions, uint32_t entry) {
  * the table is full. In both cases it supersedes an earlier suspicion of the address, which can no longer be looked
  * up. */
 uint32_t suspicion_table_add(struct suspicion_table *suspicions, const void *identity, uint16_t incarnation) {
-    if (HAS_EXTENSIONS) {
+    if (EXTENDED(suspicions->max_accusers > 0)) {
         unindex_previous(suspicions, identity);
     }
     uint32_t entry = suspicions->free_entry;

@@ -107,7 +107,7 @@ static void drop_leave_update_of(struct update_queue *queue, const void *address
  * neighbours. This prepares for queueing updates of these slots, which moves their entries within the backlog's linked
  * lists. */
 void update_queue_prefetch(const struct update_queue *queue, const uint32_t *slots, uint32_t count) {
-    uint32_t entries[MEMBERS_BATCH], queued = 0;
+    uint32_t entries[INDEX_BATCH], queued = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != SELKIE_NO_SLOT) {
             prefetch(pages_u32(&queue->entry_links, slots[i]));

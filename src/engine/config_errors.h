@@ -1,10 +1,12 @@
 /* What can be wrong with options or a configuration. Validation returns numbers, so that the texts are linked only into
  * a program that calls selkie_options_validate or selkie_config_validate. */
-#ifndef SELKIE_ENGINE_FLAWS_H
-#define SELKIE_ENGINE_FLAWS_H
+#ifndef SELKIE_ENGINE_CONFIG_ERRORS_H
+#define SELKIE_ENGINE_CONFIG_ERRORS_H
 
-#define FLAWS(X)                                                                                                       \
-    X(BAD_EXTENSIONS, "SELKIE_PLAIN has no extensions")                                                                \
+#define CONFIG_ERRORS(X)                                                                                               \
+    X(BAD_PLAIN_CONFIG, "SELKIE_PLAIN has no extensions: the fields of config from awareness_max on must be 0")        \
+    X(BAD_PLAIN_CLUSTER, "SELKIE_PLAIN has no cluster names: cluster must be empty")                                   \
+    X(BAD_PLAIN_DATA, "SELKIE_PLAIN has no member data: max_data_size must be 0")                                      \
     X(BAD_PROBE_PERIOD, "probe_period_us is 0")                                                                        \
     X(BAD_PROBE_RTT, "probe_rtt_us is 0")                                                                              \
     X(BAD_PROBE_RTT_TOO_LONG, "probe_rtt_us is not below probe_period_us")                                             \
@@ -40,8 +42,8 @@
     X(BAD_ADDRESS, "identity has an address that no member can have: type.is_valid_address refuses it")                \
     X(BAD_PACKET_TOO_SMALL, "config.max_packet_size is too small for this identity")
 
-#define FLAW_NAME(name, text) name,
-enum flaw { NO_FLAW, FLAWS(FLAW_NAME) };
-#undef FLAW_NAME
+#define CONFIG_ERROR_NAME(name, text) name,
+enum config_error { CONFIG_OK, CONFIG_ERRORS(CONFIG_ERROR_NAME) };
+#undef CONFIG_ERROR_NAME
 
 #endif
