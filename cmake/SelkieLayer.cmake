@@ -63,11 +63,12 @@ function(selkie_freestanding target)
     endif()
 endfunction()
 
-# A firmware project knows only the target selkie, so the options that it sets there apply to each layer. If nothing
-# names the processor, default_processor.h checks whether the compiler's default is plausible.
+# A firmware project knows only the target selkie, so the options and definitions that it sets there apply to each
+# layer. If nothing names the processor, default_processor.h checks whether the compiler's default is plausible.
 function(selkie_use_firmware_options target)
     set(options "$<TARGET_PROPERTY:selkie,COMPILE_OPTIONS>")
     target_compile_options(${target} PRIVATE "${options}")
+    target_compile_definitions(${target} PRIVATE "$<TARGET_PROPERTY:selkie,COMPILE_DEFINITIONS>")
     set(processor_flag "-m(cpu|arch)=")
     if(NOT CMAKE_C_FLAGS MATCHES "${processor_flag}")
         set(is_named "$<BOOL:$<FILTER:${options},INCLUDE,${processor_flag}>>")
