@@ -98,7 +98,7 @@ static bool begin_row(const char *name, const char *codec, uint32_t members) {
 
 static void measure_all(const char *codec_name, uint32_t n) {
     struct selkie_codec codec = {.struct_size = sizeof codec};
-    require(bench_codec(&codec, codec_name), "--codec takes packed and bincode1");
+    require(bench_codec(&codec, codec_name), "--codec takes packed, bincode1 and postcard");
     for (const struct bench_operation *operation = bench_operations; operation->name != NULL; operation++) {
         if (begin_row(operation->name, codec_name, n)) {
             measure(operation, &codec, n);

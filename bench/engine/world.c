@@ -31,6 +31,9 @@ bool bench_codec(struct selkie_codec *codec, const char *name) {
         selkie_codec_packed(codec, IDENTITY_BYTES);
         return true;
     }
+    if (strcmp(name, "postcard") == 0) {
+        return selkie_codec_postcard(codec, fields) == SELKIE_OK;
+    }
     return strcmp(name, "bincode1") == 0 && selkie_codec_bincode1(codec, fields) == SELKIE_OK;
 }
 

@@ -40,7 +40,7 @@ struct bench_world {
 
 /* ---- world.c ---- */
 
-/* Returns false unless the name is "packed" or "bincode1". */
+/* Returns false unless the name is "packed", "bincode1" or "postcard". */
 bool bench_codec(struct selkie_codec *codec, const char *name);
 
 struct bench_identity bench_identity(uint32_t n);
