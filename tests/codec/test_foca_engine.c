@@ -314,6 +314,7 @@ static void the_example_agents_announces_are_taken_whatever_generation_they_name
 
 /* ---- Without nacks and accusers ---- */
 
+#ifndef SELKIE_PLAIN /* tests/plain also runs this file, and that build refuses the preset `lan` */
 static void learn(struct world *world, const char *identity, uint8_t state, const char *accuser) {
     unsigned char bytes[IDENTITY_ROOM], accusing[IDENTITY_ROOM];
     format_unhex(identity, bytes, sizeof bytes);
@@ -364,6 +365,7 @@ static void an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers(
         close_world(&world);
     }
 }
+#endif
 
 /* A Nack is no message of foca's. Rules: P4.1, P29.4 */
 static void a_nack_does_not_decode(void **state) {
@@ -520,7 +522,9 @@ int main(void) {
         cmocka_unit_test(the_example_agent_with_integers_of_fixed_length_is_understood),
         cmocka_unit_test(the_example_agents_broadcast_is_read_and_written_as_the_same_bytes),
         cmocka_unit_test(the_example_agents_announces_are_taken_whatever_generation_they_name),
+#ifndef SELKIE_PLAIN
         cmocka_unit_test(an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers),
+#endif
         cmocka_unit_test(a_nack_does_not_decode),
         cmocka_unit_test(identities_of_ipv4_leave_more_room_for_broadcasts_until_a_longer_one_is_met),
         cmocka_unit_test(members_of_varying_size_need_no_more_memory_than_selkie_memory_size),

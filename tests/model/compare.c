@@ -111,7 +111,7 @@ static void compare_stats(struct fixture *fixture) {
     struct selkie_stats stats = {.struct_size = sizeof stats};
     fixture->model.stats.awareness = fixture->model.score;
     selkie_get_stats(fixture->engine, &stats);
-#define SELKIE_X(name, text) compare_number(fixture, #name, stats.name, fixture->model.stats.name);
+#define SELKIE_X(name, text) compare_number(fixture, #name, stats.name, PLAIN_BUILD ? 0 : fixture->model.stats.name);
     SELKIE_COUNTERS(SELKIE_X)
 #undef SELKIE_X
 }

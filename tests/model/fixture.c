@@ -415,7 +415,7 @@ static void choose_world(struct fixture *fixture) {
     fixture->cramped = roll < 5;
     fixture->bounded = roll >= 85;
     fixture->crowded = fixture->bounded && rng_chance(rng, 30);
-    fixture->plain = rng_chance(rng, 30);
+    fixture->plain = PLAIN_BUILD || rng_chance(rng, 30);
     fixture->mute = !fixture->bounded && rng_chance(rng, 3);
     fixture->restless = fixture->crowded || rng_chance(rng, 10);
     fixture->populous = !fixture->cramped && !fixture->bounded && rng_chance(rng, 1);

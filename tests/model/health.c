@@ -49,7 +49,7 @@ static struct relay *free_relay(struct model *model) {
 }
 
 void relay_probe(struct model *model, const struct header *header) {
-    bool owes_nack = header->flags & SELKIE_NACK_WANTED, remembers = ends_early(model);
+    bool owes_nack = !PLAIN_BUILD && header->flags & SELKIE_NACK_WANTED, remembers = ends_early(model);
     struct relay *relay = model->codec.can & SELKIE_CAN_NACK && (owes_nack || remembers) ? free_relay(model) : NULL;
     if (!relay) {
         return;

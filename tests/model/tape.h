@@ -12,6 +12,13 @@
 #define KEY_MAX 8u
 #define SEEN_MAX 512u
 
+/* The plain build of the engine refuses the settings of extensions, sends no nacks and counts nothing. */
+#ifdef SELKIE_PLAIN
+#define PLAIN_BUILD true
+#else
+#define PLAIN_BUILD false
+#endif
+
 /* An identity by value; bytes past the type's size are zero. */
 struct id {
     _Alignas(16) unsigned char bytes[ID_MAX];

@@ -477,7 +477,7 @@ static void check_pending(struct fixture *fixture) {
     if (counts[SEND_NACK] > RELAYS) {
         fixture_fail(fixture, "too many probes relayed");
     }
-    size_t relays = fixture->codec.can & SELKIE_CAN_NACK ? RELAYS : 0;
+    size_t relays = !PLAIN_BUILD && fixture->codec.can & SELKIE_CAN_NACK ? RELAYS : 0;
     size_t suspicions = counts[CHANGE_SUSPECT_TO_DOWN] + counts[LAST_CALL];
     if (counts[REMOVE_DOWN] + suspicions + relays + 4 * REPEATING_MAX > fixture->timers_max) {
         fixture_fail(fixture, "too many timers in flight, or selkie_timers_max is too small");

@@ -44,12 +44,15 @@ def names(option, path):
 
 
 def freestanding(folder, compiler, language, options):
-    """As firmware has it: by our macro, or in C by the compiler's flag."""
-    for flag in ("-DSELKIE_FREESTANDING", "-ffreestanding") if language == "c" else ("-DSELKIE_FREESTANDING",):
+    """As firmware has it: by our macro, also as the plain build, or in C by the compiler's flag."""
+    variants = [["-DSELKIE_FREESTANDING"], ["-DSELKIE_FREESTANDING", "-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"]]
+    if language == "c":
+        variants.append(["-ffreestanding"])
+    for flags in variants:
         must(
             compiler,
             *options,
-            flag,
+            *flags,
             "-fno-exceptions",
             "-c",
             "-x",
@@ -60,7 +63,7 @@ def freestanding(folder, compiler, language, options):
         )
         more = names("-u", folder / "bare.o") - NEEDS
         if more:
-            raise Failed(f"with {flag} it needs {more}")
+            raise Failed(f"with {flags} it needs {more}")
 
 
 def hosted(folder, compiler, c_compiler, language, options):

@@ -1,6 +1,7 @@
 """Structs that programs get from the library can be copied, so their size never changes: they end with reserved room,
 which later fields take. The sizes are in structs.txt, for 64 bits."""
 
+import os
 import pathlib
 import re
 import tempfile
@@ -53,6 +54,13 @@ def sizes_of(names):
         return _tree.run(program)[1].splitlines() if code == 0 else [text]
 
 
+def declarations(*definitions):
+    includes = [f"-include{header}" for header in HEADERS if header.name != "uv.h"]
+    code, text = _tree.run("cc", "-E", "-P", "-I", _tree.SOURCE / "include", *definitions, *includes, "-xc", os.devnull)
+    assert code == 0, text
+    return text
+
+
 structs = versioned_structs()
 names = handed_out(structs)
 complaints = [
@@ -64,6 +72,10 @@ now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]
 complaints += [f"structs.txt has `{line}`: a new field takes reserved room" for line in before if line not in now]
 complaints += [f"add `{line}` to tests/shape/structs.txt" for line in now if line.split()[0] not in known]
+
+# A program may have other definitions than its library. If they ever change a struct, such a pair must fail to link.
+if declarations() != declarations("-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"):
+    complaints.append("SELKIE_PLAIN or SELKIE_IDENTITY_MAX changes a declaration in the public headers")
 
 # A copy of a member starts as a copy of the struct, so a pointer that it does not redirect would dangle.
 copying = (_tree.SOURCE / "src/node/members/members.c").read_text()

@@ -1,0 +1,43 @@
+# The builds of the engine for firmware, on this machine: with the tests of other folders, and their own.
+
+# selkie_firmware_engine(<name> <definition>...): libselkie, with the engine compiled as in firmware. The hosted parts
+# are the ordinary ones, so tests can use selkie_new.
+function(selkie_firmware_engine name)
+    set(source ${PROJECT_SOURCE_DIR}/src)
+    file(GLOB sources CONFIGURE_DEPENDS ${source}/base/*.c ${source}/engine/*.c ${source}/codec/*.c)
+    add_library(${name} STATIC EXCLUDE_FROM_ALL ${sources} $<TARGET_OBJECTS:selkie_parts>)
+    set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+    selkie_compile_options(${name})
+    selkie_freestanding(${name})
+    selkie_reach(${name} engine codec)
+    target_compile_definitions(${name} PRIVATE SELKIE_FREESTANDING PUBLIC ${ARGN})
+    target_compile_options(${name} PRIVATE -Os)
+    target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR}/include)
+endfunction()
+
+selkie_firmware_engine(firmware_full)
+selkie_firmware_engine(firmware_plain SELKIE_PLAIN SELKIE_IDENTITY_MAX=26) # the identities of foca's example agent
+
+# selkie_plain_test(<name> <source>...)
+function(selkie_plain_test name)
+    add_executable(plain_${name} ${ARGN})
+    selkie_compile_options(plain_${name})
+    selkie_reach(plain_${name} codec)
+    target_compile_options(plain_${name} PRIVATE ${compile_quickly})
+    target_include_directories(plain_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+    target_include_directories(plain_${name} SYSTEM PRIVATE ${CMOCKA_INCLUDE_DIR})
+    target_link_libraries(plain_${name} PRIVATE firmware_plain ${CMOCKA_LIBRARY})
+    selkie_register(plain/${name} plain_${name})
+endfunction()
+
+selkie_plain_test(test_settings test_settings.c)
+selkie_plain_test(test_foca_engine ../codec/test_foca_engine.c ../codec/formats.c)
+
+file(GLOB model_sources CONFIGURE_DEPENDS ../model/*.c)
+add_executable(model_test_firmware_plain ${model_sources}) # the model has to know of SELKIE_PLAIN
+add_executable(model_test_firmware_full ../model/test_model.c $<TARGET_OBJECTS:model_shared>)
+foreach(build full plain)
+    selkie_compile_options(model_test_firmware_${build})
+    target_link_libraries(model_test_firmware_${build} PRIVATE firmware_${build} m)
+    selkie_register(model/test_firmware_${build} model_test_firmware_${build} --ops 300000)
+endforeach()
