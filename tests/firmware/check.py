@@ -1,5 +1,5 @@
-"""The amalgamation on bare metal: the program of docs/engine.md runs on a Cortex-M without a C library, and the sizes
-on that page are true. scripts/cross runs this, and it prints the rows of the page's table."""
+"""The amalgamation on bare metal: the program of docs/engine.md runs on a Cortex-M without a C library, and that page's
+table of fixed memory is true. scripts/cross runs this, and it prints the rows of that table."""
 
 import pathlib
 import re
@@ -26,10 +26,9 @@ def output(*command):
     return subprocess.check_output(command, text=True)
 
 
-def sizes(path):
-    """Bytes of code and constants, and of writable data."""
-    code, data, bss = map(int, output("size", path).splitlines()[1].split()[:3])
-    return code, data + bss
+def writable_bytes(path):
+    data, bss = map(int, output("size", path).splitlines()[1].split()[1:3])
+    return data + bss
 
 
 def measure(compiler, folder):
@@ -38,8 +37,7 @@ def measure(compiler, folder):
     compiler = [*compiler, *_tree.C11, "-Os", "-ffunction-sections", "-fdata-sections", "-I", folder]
     engine, program = folder / "selkie.o", folder / "program"
     output(*compiler, "-c", folder / "selkie.c", "-o", engine)
-    code, data = sizes(engine)
-    if is_arm and data > 0:  # on x86-64, the loader writes the tables of pointers
+    if is_arm and writable_bytes(engine) > 0:  # on x86-64, the loader writes the tables of pointers
         sys.exit("the engine has writable data")
 
     def run(source):
@@ -51,7 +49,7 @@ def measure(compiler, folder):
     if printed.strip() != _manual.block("docs/engine.md", "alice: member-up").strip():
         sys.exit(f"docs/engine.md does not show what the example prints:\n{printed}")
     memory = run(HERE / "memory.c")[0].split()
-    return [code, *map(int, memory), *map(int, stack.split())]
+    return [*map(int, memory), *map(int, stack.split())]
 
 
 page = (_tree.SOURCE / "docs/engine.md").read_text()

@@ -119,6 +119,13 @@ class OtherBuilds(unittest.TestCase):
         self.assertIn("big endian", attributes)
         self.assertNotIn("Tag_ARM_ISA_use", attributes)
 
+    def test_definitions_of_the_library_reach_the_engine(self):
+        definitions = _manual.block("docs/engine.md", "target_compile_definitions(selkie")
+        self.configure_firmware("-DSELKIE_WERROR=ON -DCMAKE_BUILD_TYPE=MinSizeRel", project=FIRMWARE + definitions)
+        self.shell("cmake --build build --target selkie")
+        flags = self.shell("ninja -C build -t commands selkie_engine").split()
+        self.assertLessEqual({"-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"}, set(flags))
+
     def test_firmware_for_the_default_processor_can_name_it(self):
         self.configure_firmware("-DCMAKE_C_FLAGS=-mcpu=arm7tdmi")
         self.shell("cmake --build build --target selkie_base")

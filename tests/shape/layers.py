@@ -60,6 +60,7 @@ MAY = {
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/lab": ({"cli", "lab", "common"} | PUBLIC, None),
     "tests/model": ({"model"} | PUBLIC, None),
+    "bench/firmware": (PUBLIC | {"bench"}, FREESTANDING | {"stdio.h", "string.h"}),  # of tests/firmware/libc
     "tests/cluster/test_foca_bump.c": ({"common", "examples"} | PUBLIC, None),
     "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
@@ -103,7 +104,7 @@ def complain(path, line, include, quoted):
         return None if allowed else "is not a header of the freestanding language"
     if "/" not in include and folder.startswith(("tests/", "examples", "bench/")) and (path.parent / include).exists():
         return None
-    if include == "selkie.h" and folder.endswith(("examples", "tests/firmware")):  # the amalgamation
+    if include == "selkie.h" and folder.endswith(("examples", "/firmware")):  # the amalgamation
         return None
     if not any(is_below(include.rpartition("/")[0], layer) for layer in layers):
         return f"is not below {folder}"
