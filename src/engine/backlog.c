@@ -106,6 +106,9 @@ bool backlog_grow(struct backlog *backlog, uint32_t more, uint32_t levels) {
     }
     levels = levels > backlog->reserved_levels ? levels : backlog->reserved_levels;
     uint32_t entry_capacity = pages_rounded(&backlog->entries, backlog->count + more);
+    if (entry_capacity < backlog->entries.capacity) {
+        entry_capacity = backlog->entries.capacity; /* backlog_has_capacity allows pushes up to that capacity */
+    }
     if (!pages_reserve(&backlog->buckets, buckets_needed(entry_capacity, backlog->size_count, levels)) ||
         !pages_reserve(&backlog->entries, entry_capacity)) {
         return false;

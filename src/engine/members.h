@@ -88,6 +88,11 @@ void members_init(struct members *members, const struct selkie_identity_type *ty
 
 void members_free(struct members *members);
 
+/* Returns the number of members after adding `more`, as far as the limit allows. */
+static inline uint32_t members_count_with(const struct members *members, uint32_t more) {
+    return more < members->limit - members->count ? members->count + more : members->limit;
+}
+
 /* members_reserve reserves memory for `more` new members, as far as the limit allows. It returns false if there is no
  * memory. members_grow is its slow path. */
 bool members_grow(struct members *members, uint32_t more);
