@@ -2,6 +2,7 @@
  * input chooses the memory, and is then a program of packets, timers and calls. */
 #include <string.h>
 
+#include "fuzz/capacities.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 
@@ -255,6 +256,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
             break;
         }
         must_hold_the_latest(&world);
+        capacities_must_agree(world.engine);
     }
     FUZZ_MUST(selkie_free(world.engine) == SELKIE_OK);
     return 0;

@@ -592,6 +592,22 @@ def member_data() -> Seeds:
     yield "malformed", b"\0" + up + own + b"".join(bytes([5, kind, 3]) + b"end" for kind in range(5))
 
 
+# ---- growth: programs for fuzz_growth.c; first whether settings adapt, and whether members have a limit ----
+
+
+def growth() -> Seeds:
+    batch, ping, gossip, broadcasts, transmissions, budget = range(6)
+    queued, repeated = 1, 2
+    for flags in range(4):
+        # The queue is empty and has four pages when its entries get more transmissions.
+        drain = [batch, 0, 250, queued, broadcasts, 150, gossip, 255]
+        refill = [transmissions, 13, batch, 0, 16, queued, broadcasts, 1, gossip, 9]
+        yield f"more_transmissions_{flags}", bytes([flags, *drain, *refill])
+    # A batch that seems to need four pages of members needs one. The budget ends at each of its allocations.
+    for steps in range(0, 100, 2):
+        yield f"needless_growth_{steps}", bytes([0, ping, 0, budget, steps, batch, 0, 250, repeated, ping, 0])
+
+
 # ---- node: datagrams, payloads, time and seeds; first whether there is a key, and a snapshot ----
 
 SELF = bytes([10, 0, 0, 1, 0x1F, 0x0A]) + bytes(6)
@@ -956,6 +972,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("schedule", schedule),
         ("handle_data", handle_data),
         ("member_data", member_data),
+        ("growth", growth),
         ("node", node),
         ("envelope", envelope),
         ("credentials", credential_seeds.credentials),

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "fuzz/capacities.h"
+
 /* ---- The trace ---- */
 
 /* FNV-1a. */
@@ -470,6 +472,7 @@ void world_leave(struct world *world, int result) {
     FUZZ_MUST(result != SELKIE_E_TIMER_LOST || world->refuse_timers || world->timer_count == WORLD_TIMERS);
     FUZZ_MUST(result != SELKIE_E_NO_MEMORY || world->allocations_left == 0);
     must_be_consistent(world);
+    capacities_must_agree(world->engine);
 }
 
 /* Does this error of handle_data mean that nothing at all happened? */

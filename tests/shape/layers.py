@@ -38,7 +38,7 @@ MAY = {
     "lab/page": (RESULT | {"lab/page"}, None),
     "examples": (PUBLIC, None),
     "contrib": (PUBLIC, None),
-    "fuzz": (PUBLIC | {"fuzz", "node", "uv", "cli", "agent", "commands", "tests/agent"}, None),
+    "fuzz": (PUBLIC | {"fuzz", "engine", "node", "uv", "cli", "agent", "commands", "tests/agent"}, None),
     "bench": (PUBLIC | {"bench", "common"}, None),
     "bench/query.c": (PUBLIC | {"node"}, None),
     "bench/api.c": (PUBLIC | {"bench", "agent", "common"}, None),
