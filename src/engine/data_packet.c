@@ -70,9 +70,7 @@ bool data_get_request_header(struct selkie_reader *fields, struct data_request *
 
 /* ---- items ---- */
 
-/* Writes one item: its owner, version, size and bytes. Returns false, and leaves the writer unchanged, if it does not
- * fit. */
-static bool put_item(selkie *engine, struct selkie_writer *writer, uint32_t item_index) {
+bool data_put_item(selkie *engine, struct selkie_writer *writer, uint32_t item_index) {
     const struct data_item *item = data_at(engine, item_index);
     struct selkie_writer before = *writer;
     struct selkie_member owner;
@@ -93,7 +91,7 @@ static bool put_item(selkie *engine, struct selkie_writer *writer, uint32_t item
 
 void data_put_items(selkie *engine, struct selkie_writer *writer, const struct data_list *list) {
     uint32_t items_written = 0;
-    while (items_written < list->count && put_item(engine, writer, list->items[items_written])) {
+    while (items_written < list->count && data_put_item(engine, writer, list->items[items_written])) {
         items_written++;
     }
     engine->data->items_written = items_written;

@@ -27,9 +27,17 @@ static void write_data_response(selkie *engine, struct selkie_writer *writer, co
     const struct data_response *response = (const struct data_response *)ctx;
     data_put_request_header(engine, writer, DATA_RESPONSE, response->request.salt, response->request.part);
     unsigned char *more_flag = writer_take(writer, 1); /* filled in below, when we know whether all items fit */
-    data_put_items(engine, writer, &response->missing);
+    bool has_more = response->more;
+    /* P18.27: items that the requester never stores must not hide the others. So the salt chooses the first item, and
+     * an item that does not fit leaves its space to smaller ones. */
+    uint32_t start = response->request.salt >> DATA_DEPTH_MAX; /* the lower bits chose the first list */
+    for (uint32_t i = 0; i < response->missing.count; i++) {
+        if (!data_put_item(engine, writer, response->missing.items[(start + i) % response->missing.count])) {
+            has_more = true;
+        }
+    }
     if (more_flag) {
-        *more_flag = response->more || engine->data->items_written < response->missing.count;
+        *more_flag = has_more;
     }
 }
 
@@ -47,10 +55,7 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
     struct data_list_range lists = data_lists_of_part(response->request.part);
     size_t max_item_size = selkie_data_limit(engine);
     uint32_t examined = 0, list_count = lists.end - lists.first;
-    /* With the hook `check`, the application can reject received items. If we have that hook, the requester probably
-     * has it too, and items that it always rejects could fill every response and hide those after them. So we then
-     * start at a random list, chosen by the salt (P18.27). */
-    uint32_t start = engine->hooks.check ? response->request.salt % list_count : 0;
+    uint32_t start = response->request.salt % list_count; /* P18.27: `missing` may not hold them all */
     for (uint32_t i = 0; i < list_count; i++) {
         uint32_t list = lists.first + ((start + i) & (list_count - 1)); /* modulo list_count, a power of two */
         uint32_t link = engine->data->list_heads[list];

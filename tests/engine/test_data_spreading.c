@@ -1,0 +1,116 @@
+/* Tests that member data spreads without periodic gossip, and past items that the requester does not store. */
+#include "common/test.h"
+
+#include "data_packets.h"
+#include "engine/view.h"
+
+/* Rules: P18.30 */
+static void without_periodic_gossip_probe_cycles_send_changes_and_requests(void **state) {
+    struct fixture *f = *state;
+    f->config.repair = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    assert_int_equal(selkie_set_data(f->engine, "blue", 4), SELKIE_OK);
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    assert_int_equal(count_lines(f, "> member-data"), 1);
+    assert_int_equal(sent_fields(f)[0], DATA_CHANGES);
+
+    struct fields digest = {.size = 0};
+    put(&digest, DATA_DIGEST, 1);
+    put(&digest, 1, 8);
+    hear_fields(f, "B1", &digest); /* our view is not in sync, so no request is sent immediately */
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    assert_int_equal(sent_fields(f)[0], DATA_REQUEST);
+}
+
+/* Rules: P18.30 */
+static void with_periodic_gossip_probe_cycles_send_no_data(void **state) {
+    struct fixture *f = *state;
+    with_data(f);
+    know(f, "B1@0 alive");
+    assert_int_equal(selkie_set_data(f->engine, "blue", 4), SELKIE_OK);
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    assert_int_equal(count_lines(f, "> member-data"), 0);
+}
+
+/* B1 requests all data, and has none. */
+static void hear_request(struct fixture *f, uint32_t salt) {
+    struct fields request = {.size = 0};
+    put(&request, DATA_REQUEST, 1);
+    put(&request, 0, 8); /* the digest */
+    put(&request, salt, 4);
+    put(&request, 0, 2 + 1); /* the whole, and an empty filter */
+    forget(f);
+    assert_int_equal(hear_fields(f, "B1", &request), SELKIE_OK);
+}
+
+static void store(struct fixture *f, const char *owner, const char *data) {
+    char member[TEXT_MAX] = "";
+    text_add(member, "%s@0 alive", owner);
+    know(f, member);
+    assert_int_equal(receive_changed_data(f, owner, 1, data), SELKIE_OK);
+}
+
+static uint8_t list_of(const struct fixture *f, const char *owner) {
+    return (uint8_t)(view_hash(f->engine, owner) >> 56);
+}
+
+/* Finds two identities with different addresses whose items are in the same list. */
+static void find_owners_in_one_list(const struct fixture *f, char *first, char *second) {
+    for (first[0] = 'C'; first[0] <= 'Z'; first[0]++) {
+        for (second[0] = (char)(first[0] + 1); second[0] <= 'Z'; second[0]++) {
+            for (second[1] = '1'; second[1] <= '9'; second[1]++) {
+                if (list_of(f, first) == list_of(f, second)) {
+                    return;
+                }
+            }
+        }
+    }
+    fail();
+}
+
+/* Rules: P18.27 */
+static void each_item_of_a_list_can_be_the_first_of_a_response(void **state) {
+    struct fixture *f = *state;
+    char first[] = "C1", second[] = "D1";
+    with_data(f);
+    find_owners_in_one_list(f, first, second);
+    know(f, "B1@0 alive");
+    store(f, first, "one");
+    store(f, second, "two");
+    hear_request(f, 0);
+    const unsigned char owner = sent_fields(f)[ANSWER];
+    hear_request(f, DATA_LISTS);
+    assert_int_not_equal(sent_fields(f)[ANSWER], owner);
+}
+
+/* Rules: P18.27 */
+static void small_items_use_the_space_that_a_large_one_leaves(void **state) {
+    struct fixture *f = *state;
+    enum { LARGE = 900, SMALL = 5 };
+    char large[LARGE + 1] = "", response[TEXT_MAX] = "";
+    memset(large, 'x', LARGE);
+    with_data(f);
+    know(f, "B1@0 alive");
+    store(f, "C1", large);
+    store(f, "D1", large);
+    store(f, "E1", large);
+    store(f, "F1", "small");
+    text_add(response, "> member-data from A1@0 to B1 () and %d bytes", ANSWER + ITEM + LARGE + ITEM + SMALL);
+    for (uint32_t start = 0; start < 4; start++) {
+        hear_request(f, start * DATA_LISTS);
+        assert_int_equal(count_lines(f, response), 1);
+        assert_int_equal(sent_fields(f)[ANSWER - 1], 1); /* the flag `more` */
+    }
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        test_of_one(without_periodic_gossip_probe_cycles_send_changes_and_requests),
+        test_of_one(with_periodic_gossip_probe_cycles_send_no_data),
+        test_of_one(each_item_of_a_list_can_be_the_first_of_a_response),
+        test_of_one(small_items_use_the_space_that_a_large_one_leaves),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
