@@ -77,7 +77,9 @@ static void init_parts(selkie *engine, const struct settings *settings) {
 static bool is_packed(const struct selkie_codec *codec) {
     struct selkie_codec packed;
     selkie_codec_packed(&packed, codec->identity_size);
-    return codec->encode_member == packed.encode_member && codec->can == packed.can;
+    bool has_same_decoders =
+        codec->decode_header == packed.decode_header && codec->decode_member == packed.decode_member;
+    return has_same_decoders && codec->encode_member == packed.encode_member && codec->can == packed.can;
 }
 
 /* Copies the settings into a new engine. */

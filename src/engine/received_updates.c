@@ -24,6 +24,9 @@ static int decode_group(const selkie *engine, struct selkie_reader *reader, uint
     size_t buffer_size = (engine->type.size + align - 1) / align * align; /* an identity, padded for alignment */
     unsigned char *position = group->storage[0].as.bytes, *end = position + sizeof group->storage;
     int error = SELKIE_OK;
+    if (decode_needs_cleared_outputs(engine)) {
+        memset(group->storage, 0, sizeof group->storage);
+    }
     group->count = 0;
     while (group->count < remaining && group->count < MEMBERS_BATCH && (size_t)(end - position) >= 2 * buffer_size) {
         error = decode_member(engine, reader, &group->updates[group->count], position, position + buffer_size);
