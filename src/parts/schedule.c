@@ -107,7 +107,7 @@ size_t selkie_schedule_memory_size(uint32_t timers) {
  * in order. Level k starts at entry 2^k - 1, and the last level may be incomplete. */
 int selkie_schedule_new_in(struct selkie_schedule **schedule, void *memory, size_t size, uint32_t timers) {
     size_t needed = selkie_schedule_memory_size(timers);
-    if (needed == SIZE_MAX || size < needed || (uintptr_t)memory % SELKIE_MEMORY_ALIGN != 0) {
+    if (memory == NULL || needed == SIZE_MAX || size < needed || (uintptr_t)memory % SELKIE_MEMORY_ALIGN != 0) {
         return SELKIE_E_NO_MEMORY;
     }
     struct selkie_schedule *created = (struct selkie_schedule *)memory;

@@ -134,6 +134,7 @@ static void fixed_memory_has_room_for_exactly_the_stated_timers(void **state) {
     void *memory = malloc(size);
     struct selkie_schedule *schedule;
     assert_int_equal(selkie_schedule_new_in(&schedule, memory, size - 1, 5), SELKIE_E_NO_MEMORY);
+    assert_int_equal(selkie_schedule_new_in(&schedule, NULL, size, 5), SELKIE_E_NO_MEMORY);
     assert_int_equal(selkie_schedule_new_in(&schedule, memory, size, 5), SELKIE_OK);
     for (uint64_t i = 0; i < 5; i++) {
         assert_true(selkie_schedule_push(schedule, &pool[i], i));
