@@ -193,7 +193,7 @@ static void a_packet_from_or_about_an_invalid_address_does_not_decode(void **sta
     struct fixture *f = *state;
     forbid_z(f);
     const char *packets[] = {"ping 1 from Z1@0", "announce from Z1@0", "gossip from Z1@0 (C1@0 alive)",
-                             "ping-req 7 for Z1 from B1@0", "indirect-ping 7 for Z1 from B1@0"};
+                             "ping-req 7 for Z1 from B1@0", "indirect-ack 7 for Z1 from B1@0"};
     for (size_t i = 0; i < sizeof packets / sizeof packets[0]; i++) {
         assert_int_equal(hear(f, packets[i]), SELKIE_E_DECODE);
         expect(f, "= DECODE");
@@ -209,6 +209,17 @@ static void updates_with_an_invalid_address_are_passed_over(void **state) {
     expect_members(f, "B1@0 alive, C1@0 alive, D1@0 alive");
     know(f, "Z1@0 suspect, E1@0 alive");
     expect_members(f, "B1@0 alive, C1@0 alive, D1@0 alive, E1@0 alive");
+}
+
+/* The origin would otherwise suspect us in each of its probes. */
+/* Rules: P11.2 */
+static void an_indirect_ping_for_an_invalid_address_is_answered_to_the_helper(void **state) {
+    struct fixture *f = *state;
+    forbid_z(f);
+    know(f, "B1@0 alive");
+    assert_int_equal(hear(f, "indirect-ping 7 for Z1 from B1@0"), SELKIE_OK);
+    expect(f, "> indirect-ack 7 for Z1 from A1@0 to B1 ()");
+    expect_members(f, "B1@0 alive");
 }
 
 int main(void) {
@@ -227,6 +238,7 @@ int main(void) {
         test_of_one(an_invalid_address_gets_no_announce),
         test_of_one(a_packet_from_or_about_an_invalid_address_does_not_decode),
         test_of_one(updates_with_an_invalid_address_are_passed_over),
+        test_of_one(an_indirect_ping_for_an_invalid_address_is_answered_to_the_helper),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -505,7 +505,8 @@ static void take_share(struct model *model, const struct id *source, struct selk
         repair->learned = false;
         return;
     }
-    bool introduced = repair->introduced, more = repair->fruitless < repair->slices;
+    bool introduced = repair->introduced && repair->fruitless < repair->slices + 2 * FRUITLESS_MOST;
+    bool more = repair->fruitless < repair->slices;
     repair->introduced = false;
     if (introduced || more) {
         repair->settled = false;
@@ -572,7 +573,7 @@ bool is_doubtful(struct model *model, const struct update *update) {
     if (!doubts_unknown_members(model) || !unknown) {
         return false;
     }
-    if (is_active(update) && has_room(model)) {
+    if (is_active(update) && (has_room(model) || model_active_count(model) < model->member_count)) {
         expect_introduction(model, &update->id);
         model->repair.introduced = true;
         if (model->repair.fruitless >= FRUITLESS_MOST && model->strangers < 16) {
@@ -581,6 +582,12 @@ bool is_doubtful(struct model *model, const struct update *update) {
         }
     }
     return true;
+}
+
+void note_verified(struct model *model) {
+    if (model->repair.fruitless > FRUITLESS_MOST) {
+        model->repair.fruitless = FRUITLESS_MOST;
+    }
 }
 
 /* Does a helper say that an unknown member has answered? */

@@ -1,0 +1,115 @@
+/* Tests of the verification of members that a Share lists: whom we ping, and when repair backs off. */
+#include <string.h>
+
+#include "common/test.h"
+
+#include "engine/state.h"
+#include "engine/view.h"
+#include "fixture.h"
+#include "text.h"
+
+/* B1 sends a Sync, or the Share for our latest request. */
+static void hear_digest(struct fixture *f, const char *packet, uint64_t digest) {
+    unsigned char bytes[TEXT_PACKET_MAX];
+    size_t size = text_to_packet(packet, selkie_identity(f->engine), bytes);
+    for (unsigned i = 0; i < 8; i++) {
+        bytes[size++] = (unsigned char)(digest >> 8 * i);
+    }
+    for (unsigned i = 0; i < 4 && strncmp(packet, "share", 5) == 0; i++) {
+        bytes[size++] = (unsigned char)(f->engine->repair.salt >> 8 * i);
+    }
+    assert_int_equal(hear_bytes(f, bytes, size), SELKIE_OK);
+}
+
+/* We complete the initial sync with B1, whose digest then differs. */
+static void start_repair(struct fixture *f) {
+    f->config.repair = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    hear_digest(f, "sync from B1@0 ()", view_digest(f->engine));
+    fire(f, TIMER_REPAIR);
+    hear_digest(f, "sync from B1@0 ()", 1);
+    forget(f);
+}
+
+/* Sends the next request, to which this Share responds. Returns the delay before the request after it. */
+static uint64_t exchange(struct fixture *f, const char *share) {
+    const unsigned before = f->engine->repair.latest_serial;
+    while (f->engine->repair.latest_serial == before) { /* superseded timers send nothing */
+        fire(f, TIMER_REPAIR);
+    }
+    hear_digest(f, share, 1);
+    return f->engine->repair.latest_delay_us;
+}
+
+static bool is_not_z(void *ctx, const void *identity) {
+    (void)ctx;
+    return *(const char *)identity != 'Z';
+}
+
+/* Rules: P1.7, P17.15 */
+static void an_invalid_address_is_not_verified(void **state) {
+    struct fixture *f = *state;
+    f->type.is_valid_address = is_not_z;
+    start_repair(f);
+    exchange(f, "share from B1@0 (Z1@0 alive, C1@0 alive)");
+    assert_int_equal(count_lines_with(f, " to C1"), 1);
+    assert_int_equal(count_lines_with(f, " to Z1"), 0);
+}
+
+/* Rules: P17.15, P25.1 */
+static void a_verified_member_replaces_a_down_member_in_a_full_table(void **state) {
+    struct fixture *f = *state;
+    f->options.max_members = 2;
+    start_repair(f);
+    know(f, "C1@0 alive");
+    know(f, "C1@0 down");
+    exchange(f, "share from B1@0 (D1@0 alive)");
+    assert_int_equal(count_lines(f, "> ping 128 from A1@0 to D1"), 1);
+    expect_members(f, "B1@0 alive, C1@0 down");
+    hear(f, "ack 128 from D1@0");
+    expect_members(f, "B1@0 alive, D1@0 alive");
+    exchange(f, "share from B1@0 (E1@0 alive)"); /* now it has no slot to give */
+    assert_int_equal(count_lines_with(f, " to E1"), 0);
+}
+
+/* Rules: P17.13 */
+static void a_member_that_never_replies_does_not_prevent_the_backoff(void **state) {
+    struct fixture *f = *state;
+    start_repair(f);
+    for (int request = 1; request <= 10; request++) {
+        assert_true(exchange(f, "share from B1@0 (C1@0 alive)") < SELKIE_MS(100));
+    }
+    for (int request = 11; request <= 20; request++) {
+        exchange(f, "share from B1@0 (C1@0 alive)");
+    }
+    assert_int_equal(exchange(f, "share from B1@0 (C1@0 alive)"), SELKIE_S(10));
+}
+
+/* Shares that only lead to verifications change nothing themselves, so they count as unproductive. */
+static void verify_many(struct fixture *f, const char *before_member, const char *after_member) {
+    start_repair(f);
+    for (char address = 'C'; address <= 'Z'; address++) {
+        char share[TEXT_MAX] = "", reply[TEXT_MAX] = "";
+        text_add(share, "share from B1@0 (%c1@0 alive)", address);
+        text_add(reply, "%s%c1%s", before_member, address, after_member);
+        assert_true(exchange(f, share) < SELKIE_MS(100));
+        assert_int_equal(hear(f, reply), SELKIE_OK);
+    }
+}
+
+/* Rules: P17.13 */
+static void repair_does_not_back_off_while_verifications_succeed(void **state) {
+    verify_many(*state, "ack 128 from ", "@0");
+    verify_many(*state, "forwarded-ack 128 for ", " from B1@0");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        test_of_one(an_invalid_address_is_not_verified),
+        test_of_one(a_verified_member_replaces_a_down_member_in_a_full_table),
+        test_of_one(a_member_that_never_replies_does_not_prevent_the_backoff),
+        test_of_one(repair_does_not_back_off_while_verifications_succeed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
