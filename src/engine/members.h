@@ -193,6 +193,7 @@ enum members_timer {
 };
 bool members_has_timer(const struct members *members, uint32_t slot, enum members_timer timer);
 void members_set_timer(struct members *members, uint32_t slot, enum members_timer timer, bool pending);
+void members_clear_timers(struct members *members); /* no slot has a pending timer any more */
 
 /* Store and return the refutation window (instability.h) in which the member in this slot last refuted. 0 means that it
  * has not refuted under its current identity. */

@@ -50,5 +50,6 @@ bool timer_submit(selkie *engine, struct timer timer, uint64_t delay_us) {
         return true;
     }
     engine->timer_lost = true;
+    engine->has_rejected_timers = true;
     return false;
 }

@@ -344,7 +344,8 @@ static void revive_begins_all_suspicions_anew_by_their_slots(void **state) {
     agree(f);
     know(f, "C1@2 suspect by D1, B1@0 suspect by D1, H1@0 down");
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
-    expect(f, "timer probe in 1500 ms", "timer suspect in 4000 ms", "timer suspect in 4000 ms");
+    expect(f, "timer probe in 1500 ms", "timer remove in 86400000 ms", "timer suspect in 4000 ms",
+           "timer suspect in 4000 ms");
     assert_int_equal(accuser_of(f, "B1"), '-');
     struct selkie_timer lost = take_timer(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     take_timer(f, TIMER_CHANGE_SUSPECT_TO_DOWN);

@@ -312,6 +312,55 @@ static void notifications_that_were_not_asked_for_do_not_come(void **state) {
     }
 }
 
+/* Rules: P25.3 */
+static void a_notice_from_a_stranger_to_a_full_table_is_refuted(void **state) {
+    struct fixture *f = *state;
+    f->config.refutable_down = true;
+    f->options.max_members = 1;
+    restart(f);
+    know(f, "B1@0 alive");
+    hear(f, "gossip from C1@0 (B1@0 down)"); /* not about us */
+    expect_nothing(f);
+    hear(f, "gossip from C1@0 (A1@0 down)");
+    assert_int_equal(count_lines(f, "> gossip from A1@1 to C1"), 1);
+    expect_members(f, "B1@0 alive");
+}
+
+/* The runtime accepts every pending timer, and never fires it. */
+static void lose_timers(struct fixture *f) {
+    for (unsigned i = 0; i < f->timer_count; i++) {
+        f->timers[i].fired = true;
+    }
+}
+
+/* Rules: P21.14 */
+static void restarting_timers_replaces_removals_that_were_accepted_and_lost(void **state) {
+    struct fixture *f = *state;
+    f->refuse_timers = true;
+    assert_int_equal(learn(f, "B1@0 down"), SELKIE_E_TIMER_LOST);
+    f->refuse_timers = false;
+    assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK); /* so the rejection is dealt with */
+    lose_timers(f);
+    assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
+    assert_int_equal(in_flight(f, TIMER_REMOVE_DOWN), 1);
+    fire(f, TIMER_REMOVE_DOWN);
+    expect_members(f, "");
+}
+
+/* Rules: P21.14 */
+static void restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion(void **state) {
+    struct fixture *f = *state;
+    f->config.suspicion_confirmations = 1;
+    f->config.suspicion_max_factor = 2;
+    f->options.max_suspicions = 1;
+    restart(f);
+    know(f, "B1@0 suspect, C1@0 suspect");
+    assert_int_equal(counted(f, suspicions_untracked), 1);
+    lose_timers(f);
+    assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
+    assert_int_equal(in_flight(f, TIMER_CHANGE_SUSPECT_TO_DOWN), 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(a_down_member_is_forgotten_when_its_timer_comes),
@@ -331,6 +380,9 @@ int main(void) {
         test_of_one(a_suspect_that_is_alive_again_has_refuted),
         test_of_one(a_member_that_is_forgotten_is_notified_when_its_slot_is_free),
         test_of_one(notifications_that_were_not_asked_for_do_not_come),
+        test_of_one(a_notice_from_a_stranger_to_a_full_table_is_refuted),
+        test_of_one(restarting_timers_replaces_removals_that_were_accepted_and_lost),
+        test_of_one(restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -241,7 +241,7 @@ static void revive_submits_it_anew_if_it_was_out(void **state) {
     know(f, "B1@0 alive");
     know(f, "B1@0 down");
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
-    expect(f, "timer announce-down in 65000 ms");
+    expect(f, "timer announce-down in 65000 ms", "timer remove in 86400000 ms");
     take_timer(f, TIMER_PERIODIC_ANNOUNCE_DOWN);
     take_timer(f, TIMER_PERIODIC_ANNOUNCE_DOWN);
     fire(f, TIMER_PERIODIC_ANNOUNCE_DOWN);
@@ -249,7 +249,7 @@ static void revive_submits_it_anew_if_it_was_out(void **state) {
     f->config.announce_while_idle = false;
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
-    expect_nothing(f);
+    expect(f, "timer remove in 86400000 ms");
 }
 
 int main(void) {

@@ -209,5 +209,6 @@ uint64_t expect_submit(struct model *model, enum timer_kind kind, const struct u
     model->submitted[model->submitted_count++] =
         (struct submitted){.engines = event->timer, .models = timer, .delay_us = delay_us, .kept = event->answer};
     model->timer_lost |= !event->answer;
+    model->has_rejected_timers |= !event->answer;
     return event->answer ? timer.serial : 0;
 }

@@ -216,12 +216,34 @@ static void op_apply_many(struct fixture *fixture) {
     fixture_end(fixture, engines, model_apply_many(&fixture->model, updates, count, disseminate));
 }
 
+static void drop_pending(struct fixture *fixture, size_t which) {
+    fixture->pending_count--;
+    memmove(&fixture->pending[which], &fixture->pending[which + 1],
+            (fixture->pending_count - which) * sizeof *fixture->pending);
+}
+
+static void lose_timers_of_members(struct fixture *fixture) {
+    for (size_t i = fixture->pending_count; i-- > 0;) {
+        const struct timer *timer = &fixture->pending[i].models;
+        bool is_of_member = timer->kind == REMOVE_DOWN;
+        for (size_t j = 0; j < fixture->model.untracked_count; j++) {
+            is_of_member |= fixture->model.untracked[j].timer == timer->serial;
+        }
+        if (is_of_member) {
+            drop_pending(fixture, i);
+        }
+    }
+}
+
 /* It takes the timers in flight for lost, so that there may be more than the bounds say if they were not. */
 static void op_revive(struct fixture *fixture) {
     if (fixture->crowded) {
         return;
     }
     fixture_compare_members(fixture); /* the order of what comes is that of the slots, which have to be known */
+    if (!fixture->model.has_rejected_timers) {
+        lose_timers_of_members(fixture);
+    }
     fixture_begin(fixture, "revive");
     int engines = selkie_restart_timers(fixture->engine);
     fixture_end(fixture, engines, model_revive(&fixture->model));
@@ -358,12 +380,6 @@ static void begin_life(struct fixture *fixture) {
 }
 
 /* ---- timers ---- */
-
-static void drop_pending(struct fixture *fixture, size_t which) {
-    fixture->pending_count--;
-    memmove(&fixture->pending[which], &fixture->pending[which + 1],
-            (fixture->pending_count - which) * sizeof *fixture->pending);
-}
 
 static size_t first_due(const struct fixture *fixture) {
     size_t first = 0;
