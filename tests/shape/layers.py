@@ -48,6 +48,7 @@ MAY = {
     "tests/codec": ({"codec", "base", "common"} | PUBLIC, None),
     "tests/parts": ({"parts", "common"} | PUBLIC, None),
     "tests/node": ({"node", "common", "base"} | PUBLIC, None),
+    "tests/unequal_swarm": ({"swarm"} | PUBLIC, None),
     "tests/node_swarm": ({"node_swarm", "node", "swarm", "common"} | PUBLIC, None),
     "tests/discovery_swarm": ({"node_swarm", "agent"} | PUBLIC, None),
     "tests/network": ({"node"} | PUBLIC, None),
