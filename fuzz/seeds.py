@@ -381,6 +381,8 @@ def handle_data() -> Seeds:
     yield "older-self", world() + packet(
         GOSSIP, 1, updates=[about(US - NEWER, ALIVE), about(US + NEWER, SUSPECT, 2)]
     ) + due(8)
+    full_table = world(BOUNDED, tasks=LAN, bounds=1) + join(3, 4, 5)
+    yield "notice-to-a-full-table", full_table + packet(GOSSIP, 9, updates=[about(US, DOWN)])
     yield "superseded-source", world() + packet(GOSSIP, 1 + NEWER) + packet(GOSSIP, 1, updates=[about(2, ALIVE)])
     yield "all-precedence", world() + b"".join(
         packet(GOSSIP, 1, updates=[about(2 + NEWER * generation, bits, incarnation) for bits in (ALIVE, SUSPECT, DOWN)])
