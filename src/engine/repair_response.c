@@ -131,7 +131,8 @@ static bool send_share(selkie *engine) {
     /* member_hash_sum adds up the hashes that the requester put into the filter, and common_hash_sum those of our view
      * that we found in it. If they are equal, all of the requester's members are active here too, so the disputed
      * members were false positives of the filter. */
-    if (incoming->common_hash_sum == incoming->request.member_hash_sum) {
+    bool has_all_of_filter = incoming->common_hash_sum == incoming->request.member_hash_sum;
+    if (has_all_of_filter) {
         incoming->disputed_count = 0;
     }
     bool trailer_fits = packet_fits_update(engine, SHARE_TRAILER_BYTES); /* it takes the place of updates */
@@ -145,6 +146,11 @@ static bool send_share(selkie *engine) {
         if (is_down && !members_is_final(&engine->members, slot)) {
             send_notice(engine, members_identity(&engine->members, slot));
         }
+    }
+    /* P17.6: the difference is in another slice, and may be one that the requester cannot repair. If we replied with
+     * requests, each of them would reset its backoff. */
+    if (has_all_of_filter && incoming->request.unproductive_requests >= REPAIR_ATTEMPTS_BEFORE_FALLBACK) {
+        return false;
     }
     /* If the views differ although the requester has all our members, it must have one that we lack. */
     return incoming->missing_count == 0 && !incoming->digests_match;

@@ -86,6 +86,27 @@ static void a_member_that_never_replies_does_not_prevent_the_backoff(void **stat
     assert_int_equal(exchange(f, "share from B1@0 (C1@0 alive)"), SELKIE_S(10));
 }
 
+/* B1 requests a slice in which both views are empty, and its digest differs. */
+static void hear_request_for_empty_slice(struct fixture *f, uint8_t attempts) {
+    const unsigned char fields[25 + 1] = {[20] = 2 /* slices */, [22] = 2 /* slice */, [24] = attempts};
+    unsigned char bytes[TEXT_PACKET_MAX];
+    const size_t size = text_to_packet("sync from B1@0 ()", selkie_identity(f->engine), bytes);
+    memcpy(bytes + size, fields, sizeof fields);
+    assert_int_equal(hear_bytes(f, bytes, size + sizeof fields), SELKIE_OK);
+}
+
+/* Two members would otherwise reset each other's backoff for ever. */
+/* Rules: P17.6 */
+static void a_failing_repair_with_an_equal_slice_draws_no_request(void **state) {
+    struct fixture *f = *state;
+    start_repair(f);
+    hear_digest(f, "sync from B1@0 ()", view_digest(f->engine));
+    hear_request_for_empty_slice(f, REPAIR_ATTEMPTS_BEFORE_FALLBACK);
+    assert_true(f->engine->repair.in_sync);
+    hear_request_for_empty_slice(f, REPAIR_ATTEMPTS_BEFORE_FALLBACK - 1);
+    assert_false(f->engine->repair.in_sync);
+}
+
 /* Shares that only lead to verifications change nothing themselves, so they count as unproductive. */
 static void verify_many(struct fixture *f, const char *before_member, const char *after_member) {
     start_repair(f);
@@ -109,6 +130,7 @@ int main(void) {
         test_of_one(an_invalid_address_is_not_verified),
         test_of_one(a_verified_member_replaces_a_down_member_in_a_full_table),
         test_of_one(a_member_that_never_replies_does_not_prevent_the_backoff),
+        test_of_one(a_failing_repair_with_an_equal_slice_draws_no_request),
         test_of_one(repair_does_not_back_off_while_verifications_succeed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

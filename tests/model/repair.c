@@ -448,7 +448,7 @@ static void answer(struct model *model, struct id asker, const struct ask_fields
             expect_notice(model, &accused[i].id);
         }
     }
-    if (lacking == 0 && !same) {
+    if (lacking == 0 && !same && (known != ask->known || ask->fruitless < FRUITLESS_MOST)) {
         lack(model, &asker);
     }
 }
