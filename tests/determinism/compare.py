@@ -2,7 +2,7 @@
 and clang, with and without optimisation, for 64 and 32 bits, and compares the hashes of the runs, with each other and
 with expected.txt. `--cross` adds a big-endian machine (s390x, under qemu). What cannot be built here is said and left
 out, except with --cross, which wants all of them. Each runs twice, the second time with all that goes beyond SWIM
-off: that hash is what engines came to before they had any of it.
+off: that hash must not change with the extensions.
 
 A change of expected.txt is a change of what engines do (or of the cluster that runs them): whoever makes it says why.
 `--accept` writes it."""

@@ -324,6 +324,12 @@ static void a_notice_from_a_stranger_to_a_full_table_is_refuted(void **state) {
     hear(f, "gossip from C1@0 (A1@0 down)");
     assert_int_equal(count_lines(f, "> gossip from A1@1 to C1"), 1);
     expect_members(f, "B1@0 alive");
+
+    f->config.refutable_down = false; /* only a new identity helps then */
+    restart(f);
+    know(f, "B1@0 alive");
+    hear(f, "gossip from C1@0 (A1@0 down)");
+    assert_int_equal(count_lines(f, "> gossip from A2@0 to C1"), 1);
 }
 
 /* The runtime accepts every pending timer, and never fires it. */
