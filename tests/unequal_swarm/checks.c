@@ -4,18 +4,24 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* An idle member of a uniform cluster sends about 130 packets a minute. Each probe of a member that filters the prober
- * needs five PingReqs more. */
-enum { PACKETS_PER_MINUTE_MAX = 600, PING_REQS_PER_MINUTE = 5 * 60 };
+/* Packets per minute. An idle member of a uniform cluster sends about 130. */
+enum { PACKETS_MAX = 600, PACKETS_MAX_WITH_SUSPICIONS = 900 };
 
-static bool is_quiet(const struct cluster *cluster, const struct member *member) {
-    uint32_t limit = PACKETS_PER_MINUTE_MAX;
-    for (uint32_t other = 0; other < cluster->size && member->number == FILTERED_MEMBER; other++) {
-        if (cluster->traits[other][ADDRESS_FILTER]) {
-            limit += PING_REQS_PER_MINUTE / (cluster->size - 1);
+/* If the target and all helpers of a probe filter the prober, no reply may be sent to it. Such probes keep causing
+ * suspicions and refutations. */
+static bool can_probes_keep_failing(const struct cluster *cluster) {
+    enum { HELPERS = 5 }; /* of FILTERED_MEMBER, which has the preset `lan` */
+    uint32_t filters = 0;
+    for (uint32_t number = 0; number < cluster->size; number++) {
+        if (cluster->traits[number][ADDRESS_FILTER]) {
+            filters++;
         }
     }
-    return member->packets_sent <= limit;
+    return filters >= 1 + HELPERS;
+}
+
+static bool is_quiet(const struct cluster *cluster, const struct member *member) {
+    return member->packets_sent <= (can_probes_keep_failing(cluster) ? PACKETS_MAX_WITH_SUSPICIONS : PACKETS_MAX);
 }
 
 static bool is_active_at(const struct member *observer, const void *identity) {
