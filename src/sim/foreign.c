@@ -141,6 +141,10 @@ void selkie_sim_wake_at(selkie_sim *sim, uint32_t member, uint64_t time_us) {
         wake_us = time_us > now_us ? clock_after(host, time_us - now_us) : sim->now_us;
         wake_us = sim_later(wake_us, time_us > now_us && host->clock_ppm != 0); /* rather too late than too early */
     }
+    const bool waits_in_inbox = host->slow_us > 0 && host->wake_us < sim->now_us;
+    if (waits_in_inbox && wake_us == sim->now_us) {
+        return; /* A new timer would go to the end of the inbox, and never get its turn while packets arrive. */
+    }
     if (wake_us != host->wake_us && wake_us != SELKIE_SIM_NEVER) {
         events_push(
             &sim->events,

@@ -41,8 +41,24 @@ static void handle_now(struct host *host, const struct event *event) {
 
 /* ---- Slow members handle one event after the other ---- */
 
+/* A program of the caller has one timer, so the times that it has replaced cause no work. */
+static bool is_stale_timer(const struct host *host, const struct event *event) {
+    return host->foreign != NULL && event->kind == EVENT_TIMER && event->time_us != host->wake_us;
+}
+
+static void drop_stale_timers(struct host *host) {
+    struct event stale;
+    while (host->inbox.count > 0 && is_stale_timer(host, inbox_first(&host->inbox))) {
+        inbox_take(&host->inbox, &stale);
+    }
+}
+
 static void begin_work(struct host *host) {
-    if (!host->working && !host->paused && host->inbox.count > 0) {
+    if (host->working || host->paused) {
+        return;
+    }
+    drop_stale_timers(host);
+    if (host->inbox.count > 0) {
         host->working = true;
         events_push(&host->sim->events, &(struct event){.time_us = sim_later(host->sim->now_us, host->slow_us),
                                                         .member = host->number,

@@ -38,6 +38,10 @@ void inbox_put(struct inbox *inbox, const struct event *event) {
     inbox->packets += event->kind == EVENT_PACKET;
 }
 
+const struct event *inbox_first(struct inbox *inbox) {
+    return inbox->count > 0 ? at(inbox, 0) : NULL;
+}
+
 bool inbox_take(struct inbox *inbox, struct event *event) {
     if (inbox->count == 0) {
         return false;

@@ -13,6 +13,8 @@ struct inbox {
 
 void inbox_free(struct inbox *inbox); /* including its events */
 
+const struct event *inbox_first(struct inbox *inbox); /* NULL: there is none */
+
 void inbox_put(struct inbox *inbox, const struct event *event); /* takes ownership of the event */
 bool inbox_take(struct inbox *inbox, struct event *event);      /* takes the first event; false: there is none */
 void inbox_sort(struct inbox *inbox, bool packets_first); /* packets before timers or after; both keep their order */
