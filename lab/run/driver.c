@@ -2,7 +2,6 @@
 #include "lab/run/driver.h"
 
 #include "cli/memory.h"
-#include "lab/run/blocked_members.h"
 #include "lab/run/member_actions.h"
 #include "lab/run/network_faults.h"
 
@@ -36,12 +35,14 @@ static const struct event *event_in_force(const struct driver *driver, enum even
 /* An event that changes a member itself began or ended. network_faults.c has those that change the network. */
 static void update_member(struct driver *driver, enum event_kind kind, uint32_t member) {
     static const struct event none;
-    if (kind != EVENT_SLOW && kind != EVENT_CLOCK && kind != EVENT_BANDWIDTH) {
+    if (kind != EVENT_BLOCK && kind != EVENT_SLOW && kind != EVENT_CLOCK && kind != EVENT_BANDWIDTH) {
         return;
     }
     const struct event *event = event_in_force(driver, kind, member);
     event = event != NULL ? event : &none;
-    if (kind == EVENT_SLOW) {
+    if (kind == EVENT_BLOCK) {
+        selkie_sim_block(driver->sim, member, event != &none);
+    } else if (kind == EVENT_SLOW) {
         selkie_sim_slow(driver->sim, member, event->amount);
     } else if (kind == EVENT_CLOCK) {
         selkie_sim_clock(driver->sim, member, event->clock_ppm);
@@ -106,9 +107,6 @@ static void begin_for_members(struct occurrence *occurrence) {
         }
         begin_for_member(driver, event, member);
     }
-    if (event->kind == EVENT_BLOCK) {
-        block_members(occurrence);
-    }
     network_faults_update(occurrence);
     recorder_event_began(driver->recorder, occurrence->event, members, count);
     free(members);
@@ -152,9 +150,6 @@ static void end_occurrence(selkie_sim *sim, void *ctx) {
     for (uint32_t i = 0; i < occurrence->count; i++) {
         end_for_member(occurrence->driver, event, occurrence->members[i]);
         recorder_event_ended(occurrence->driver->recorder, occurrence->event, occurrence->members[i]);
-    }
-    if (event->kind == EVENT_BLOCK) {
-        unblock_members(occurrence);
     }
     network_faults_update(occurrence);
     if (event->gap_us != NEVER) {

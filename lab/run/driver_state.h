@@ -15,7 +15,6 @@ struct occurrence {
     const uint32_t *members;
     uint32_t count;
     bool is_on;
-    uint64_t until_us; /* when an EVENT_BLOCK that is on ends */
 };
 
 /* A member that ends soon, but not during the current call. */

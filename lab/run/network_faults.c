@@ -157,7 +157,7 @@ static uint32_t add_losses(struct driver *driver, const struct occurrence *occur
     return network_ppm;
 }
 
-void network_faults_set_losses(struct driver *driver) {
+static void apply_losses(struct driver *driver) {
     uint32_t network_ppm = driver->scenario->link.loss_ppm;
     reset_links(driver);
     for (uint32_t i = 0; i < driver->occurrence_count; i++) {
@@ -179,6 +179,6 @@ void network_faults_update(const struct occurrence *occurrence) {
     } else if (cuts_off(kind)) {
         apply_cuts(occurrence->driver);
     } else if (kind == EVENT_LOSSY) {
-        network_faults_set_losses(occurrence->driver);
+        apply_losses(occurrence->driver);
     }
 }

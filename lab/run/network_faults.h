@@ -8,7 +8,4 @@
 /* An event has begun or ended. */
 void network_faults_update(const struct occurrence *occurrence);
 
-/* Apply the losses again, after links were changed by others. */
-void network_faults_set_losses(struct driver *driver);
-
 #endif

@@ -1,4 +1,4 @@
-/* Gives packets and timers to the program of a member: at once, or later if the member is paused or busy. */
+/* Gives packets and timers to the program of a member: at once, or later if it is paused, blocked or busy. */
 #include "sim/host.h"
 
 #include "sim/addresses.h"
@@ -93,8 +93,18 @@ static bool is_busy(const struct host *host) {
     return host->paused || host->slow_us > 0 || host->inbox.count > 0;
 }
 
+/* A packet that was sent before its sender blocked has left. */
+static bool is_blocked_at_an_end(const struct host *receiver, const struct packet *packet) {
+    const struct host *sender = &receiver->sim->hosts[packet->from];
+    return receiver->blocked || (sender->blocked && packet->sent_us >= sender->blocked_us);
+}
+
 void host_handle(struct host *host, const struct event *event) {
     bool is_packet = event->kind == EVENT_PACKET;
+    if (event_has_packet(event) && is_blocked_at_an_end(host, event->what.packet)) {
+        inbox_put(&host->sim->held, event);
+        return;
+    }
     if (!host->runs && is_packet) {
         handle_without_program(host, event->what.packet);
     } else if (!host->runs || (!is_packet && event->life != host->life)) {
@@ -128,6 +138,26 @@ void host_end_life(struct host *host) {
 void selkie_sim_slow(selkie_sim *sim, uint32_t member, uint64_t per_event_us) {
     sim_host(sim, member)->slow_us = per_event_us;
     record_scenario(sim, "slow m%" PRIu32 ", %" PRIu64 " us for each event", member, per_event_us);
+}
+
+/* All packets arrive again, and host_handle holds those that still have to wait. */
+static void release_held_packets(selkie_sim *sim) {
+    struct event event;
+    while (inbox_take(&sim->held, &event)) {
+        event.time_us = sim->now_us;
+        events_push(&sim->events, &event);
+    }
+}
+
+void selkie_sim_block(selkie_sim *sim, uint32_t member, bool is_blocked) {
+    struct host *host = sim_host(sim, member);
+    record_scenario(sim, "%s m%" PRIu32, is_blocked ? "block" : "unblock", member);
+    if (!is_blocked) {
+        release_held_packets(sim);
+    } else if (!host->blocked) {
+        host->blocked_us = sim->now_us;
+    }
+    host->blocked = is_blocked;
 }
 
 void selkie_sim_pause(selkie_sim *sim, uint32_t member) {

@@ -83,6 +83,9 @@ void selkie_sim_calm(selkie_sim *sim) {
         if (host->clock_ppm != 0) {
             selkie_sim_clock(sim, member, 0);
         }
+        if (host->blocked) {
+            selkie_sim_block(sim, member, false);
+        }
         if (host->paused) {
             selkie_sim_resume(sim, member);
         }

@@ -135,11 +135,14 @@ static uint64_t report_links(const selkie_sim *sim, FILE *out) {
 /* ---- Members ---- */
 
 static bool is_disturbed(const struct host *host) {
-    return host->paused || host->slow_us > 0 || host->clock_ppm != 0 || host->uplink.bytes_per_s > 0;
+    return host->paused || host->blocked || host->slow_us > 0 || host->clock_ppm != 0 || host->uplink.bytes_per_s > 0;
 }
 
 static void print_member(const struct host *host, FILE *out) {
     fprintf(out, "    m%" PRIu32 "%s", host->number, host->paused ? " is paused" : "");
+    if (host->blocked) {
+        fprintf(out, ", is blocked");
+    }
     if (host->slow_us > 0) {
         fprintf(out, ", takes %" PRIu64 " us for each event", host->slow_us);
     }

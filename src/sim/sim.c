@@ -145,6 +145,7 @@ void selkie_sim_free(selkie_sim *sim) {
         }
         free(sim->hosts[member].data);
     }
+    inbox_free(&sim->held);
     free_observers(sim);
     sim_events_free(&sim->events);
     journal_free(&sim->journal);

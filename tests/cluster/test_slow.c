@@ -71,6 +71,28 @@ static void a_slow_member_does_one_thing_after_the_other(void **state) {
     finish(sim);
 }
 
+static void a_packet_waits_until_neither_end_is_blocked(void **state) {
+    (void)state;
+    struct answers answers;
+    selkie_sim *sim = callers(&answers, 0);
+    selkie_sim_block(sim, 0, true);
+    selkie_sim_block(sim, 2, true);
+    selkie_sim_block(sim, 3, true);
+    call(&answers);
+    selkie_sim_block(sim, 2, true); /* which changes nothing */
+    selkie_sim_run(sim, 500);
+    selkie_sim_block(sim, 4, true); /* its packet has left */
+    selkie_sim_run(sim, 9500);
+    selkie_sim_block(sim, 0, false);
+    selkie_sim_run(sim, 10000);
+    selkie_sim_block(sim, 2, false);
+    selkie_sim_run(sim, 10000);
+    selkie_sim_calm(sim);
+    selkie_sim_run(sim, 10000);
+    expect_answers(&answers, (const uint64_t[]){10000, 20000, 30000, 10000, 10000, 10000});
+    finish(sim);
+}
+
 static void a_slow_members_inbox_overflows(void **state) {
     (void)state;
     struct answers answers;
@@ -254,6 +276,7 @@ static void a_member_that_cannot_send_enough_is_called_down(void **state) {
 }
 
 SCENARIOS(cmocka_unit_test(a_slow_member_does_one_thing_after_the_other),
+          cmocka_unit_test(a_packet_waits_until_neither_end_is_blocked),
           cmocka_unit_test(a_slow_members_inbox_overflows),
           cmocka_unit_test(events_that_wait_are_handled_at_once_when_a_member_is_fast_again),
           cmocka_unit_test(a_slow_member_that_was_paused_works_off_what_came),

@@ -52,8 +52,8 @@ bool is_calm(const selkie_sim *sim) {
     }
     for (uint32_t member = 0; member < sim->options.members; member++) {
         const struct host *host = &sim->hosts[member];
-        if (host->paused || host->side != sim->hosts[0].side || host->slow_us > 0 || host->clock_ppm != 0 ||
-            host->uplink.bytes_per_s > 0) {
+        if (host->paused || host->blocked || host->side != sim->hosts[0].side || host->slow_us > 0 ||
+            host->clock_ppm != 0 || host->uplink.bytes_per_s > 0) {
             return false;
         }
     }
