@@ -1,6 +1,9 @@
 /* Translates events into links and sides of the simulator. */
 #include "lab/run/network_faults.h"
 
+#include "cli/memory.h"
+
+#include <stdlib.h>
 #include <string.h>
 
 static bool cuts_off(enum event_kind kind) {
@@ -10,12 +13,37 @@ static bool cuts_off(enum event_kind kind) {
 
 /* ---- Cuts and partitions ---- */
 
-/* Each split has a side of its own; all other members are on side 0. */
-static void apply_split(struct driver *driver, uint32_t number) {
+struct sides {
+    uint32_t *of_member;
+    uint32_t count; /* the next unused side */
+};
+
+/* A split takes its members from side 0 to a side of its own. Members that another split has separated stay apart, so
+ * each other side that the split divides gets a new one. */
+static void apply_split(struct driver *driver, uint32_t number, struct sides *sides) {
     const struct occurrence *occurrence = &driver->occurrences[number];
+    uint32_t *new_sides = memory_zeroed(sides->count, sizeof *new_sides);
+    new_sides[0] = number + 1;
     for (uint32_t i = 0; i < occurrence->count; i++) {
-        selkie_sim_put_on_side(driver->sim, occurrence->members[i], number + 1);
+        uint32_t member = occurrence->members[i], side = sides->of_member[member];
+        if (new_sides[side] == 0) {
+            new_sides[side] = sides->count++;
+        }
+        sides->of_member[member] = new_sides[side];
+        selkie_sim_put_on_side(driver->sim, member, new_sides[side]);
     }
+    free(new_sides);
+}
+
+static void apply_splits(struct driver *driver) {
+    struct sides sides = {.of_member = memory_zeroed(driver->scenario->members, sizeof *sides.of_member),
+                          .count = driver->occurrence_count + 1};
+    for (uint32_t i = 0; i < driver->occurrence_count; i++) {
+        if (driver->occurrences[i].is_on && event_of(&driver->occurrences[i])->kind == EVENT_SPLIT) {
+            apply_split(driver, i, &sides);
+        }
+    }
+    free(sides.of_member);
 }
 
 static void cut_from_peers(struct driver *driver, const struct occurrence *occurrence, uint32_t member) {
@@ -55,11 +83,7 @@ static void apply_cut(struct driver *driver, const struct occurrence *occurrence
 /* Splits come first, because a member that is also isolated is alone. */
 static void apply_cuts(struct driver *driver) {
     selkie_sim_heal(driver->sim);
-    for (uint32_t i = 0; i < driver->occurrence_count; i++) {
-        if (driver->occurrences[i].is_on && event_of(&driver->occurrences[i])->kind == EVENT_SPLIT) {
-            apply_split(driver, i);
-        }
-    }
+    apply_splits(driver);
     for (uint32_t i = 0; i < driver->occurrence_count; i++) {
         if (driver->occurrences[i].is_on) {
             apply_cut(driver, &driver->occurrences[i]);

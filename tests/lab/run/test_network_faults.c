@@ -93,6 +93,15 @@ static void a_member_that_is_split_off_and_isolated_is_alone_until_both_end(void
     close_stage(&stage);
 }
 
+static void a_second_split_joins_nothing_that_the_first_divides(void **state) {
+    struct stage stage;
+    (void)state;
+    open_stage(&stage, "--members 6 --split m1-3@1s --split m2-4@2s,for=1s");
+    EXPECT(&stage, SELKIE_MS(2500), "m1 on side 1", "m2 on side 3", "m3 on side 3", "m4 on side 2");
+    EXPECT(&stage, SELKIE_MS(3500), "m1 on side 1", "m2 on side 1", "m3 on side 1", "!m4 on side");
+    close_stage(&stage);
+}
+
 static void a_heal_ends_what_divides_and_what_repeats_divides_again(void **state) {
     struct stage stage;
     (void)state;
@@ -142,7 +151,9 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cuts_end_each_at_its_own_time),
         cmocka_unit_test(a_member_that_is_split_off_and_isolated_is_alone_until_both_end),
+        cmocka_unit_test(a_second_split_joins_nothing_that_the_first_divides),
         cmocka_unit_test(a_heal_ends_what_divides_and_what_repeats_divides_again),
-        cmocka_unit_test(losses_add_up_on_both_ends), cmocka_unit_test(faults_of_members_end_with_their_event)};
+        cmocka_unit_test(losses_add_up_on_both_ends),
+        cmocka_unit_test(faults_of_members_end_with_their_event)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
