@@ -167,7 +167,7 @@ static void add_events(struct findings *findings, const struct result *result) {
         unnoticeable += result->subjects[i].observers == 0;
     }
     if (unnoticeable > 0) {
-        add(findings, true, "Nobody was left to notice what happened to %" PRIu32 " %smember%s.", unnoticeable,
+        add(findings, true, "Nobody could notice what happened to %" PRIu32 " %smember%s.", unnoticeable,
             unnoticeable < result->subject_count ? "other " : "", unnoticeable == 1 ? "" : "s");
     }
 }

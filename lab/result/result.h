@@ -7,7 +7,7 @@
  * - A member is *healthy* while it runs and is not impaired.
  * - A *subject* is a member to which something happened that others can notice. Its *observers* are the members that
  *   were healthy and knew it as active at that time. An observer that crashes or becomes impaired before it notices no
- *   longer counts. */
+ *   longer counts. If no healthy member knew the subject, those that learn of it during the event observe it. */
 #ifndef SELKIE_LAB_RESULT_RESULT_H
 #define SELKIE_LAB_RESULT_RESULT_H
 
@@ -31,7 +31,7 @@ struct subject {
     uint32_t member;
     uint32_t event;    /* its number in the scenario */
     uint64_t at_us;    /* since the start of the run */
-    uint64_t until_us; /* when the event ended for this member, or another began */
+    uint64_t until_us; /* when the event ended for this member, or a later event ended its life */
     uint32_t observers;
     uint32_t informed;                /* observers that declared it down by the end of the run */
     uint64_t first_ping_us;           /* from the event to the first Ping that was sent to it */

@@ -21,7 +21,9 @@ struct open_subject {
     uint8_t *observers; /* a bitset */
     uint32_t observer_count;
     uint32_t removed_suspecting; /* removed observers that had noticed the suspicion */
+    bool was_unknown;            /* it began without observers, so the members that learn of it become observers */
     struct notices suspected, down;
+    struct open_subject *earlier; /* about the same member */
 };
 
 void detection_init(struct detection *detection, uint32_t members) {
@@ -51,7 +53,10 @@ static void take_times(struct detection_times *times, const struct notices *noti
     times->count = notices->count;
 }
 
-static void close_subject(struct detection *detection, struct open_subject *open) {
+/* Removes the subject from its list. */
+static void close_subject(struct detection *detection, struct open_subject **link) {
+    struct open_subject *open = *link;
+    *link = open->earlier;
     struct subject *subject = &detection->subjects[open->subject];
     subject->observers = open->observer_count;
     subject->informed = open->down.count;
@@ -65,8 +70,9 @@ static void close_subject(struct detection *detection, struct open_subject *open
 
 void detection_finish(struct detection *detection) {
     for (uint32_t i = 0; i < detection->open_count; i++) {
-        close_subject(detection, detection->open[detection->open_members[i]]);
-        detection->open[detection->open_members[i]] = NULL;
+        while (detection->open[detection->open_members[i]] != NULL) {
+            close_subject(detection, &detection->open[detection->open_members[i]]);
+        }
     }
     detection->open_count = 0;
 }
@@ -86,58 +92,92 @@ static void set_end(struct detection *detection, const struct open_subject *open
     }
 }
 
-static struct open_subject *open_subject(struct detection *detection, uint32_t member, uint64_t now_us) {
-    if (detection->open[member] != NULL) {
-        set_end(detection, detection->open[member], now_us);
-        close_subject(detection, detection->open[member]);
-    } else {
-        detection->open_members[detection->open_count++] = member;
+/* An earlier subject stays open while its event or the effects last, so that the next event does not hide them. */
+static void close_former_subjects(struct detection *detection, const struct subject *next, bool ends_life,
+                                  uint64_t settled_us) {
+    struct open_subject **link = &detection->open[next->member];
+    while (*link != NULL) {
+        const struct subject *former = &detection->subjects[(*link)->subject];
+        /* Notices of a life that has ended name its generation, so they are never about the next event. */
+        const bool has_settled = !(*link)->ends_life && former->until_us < settled_us;
+        if (ends_life || former->event == next->event || has_settled) {
+            set_end(detection, *link, next->at_us);
+            close_subject(detection, link);
+        } else {
+            link = &(*link)->earlier;
+        }
     }
-    return detection->open[member] = memory_zeroed(1, sizeof *detection->open[member]);
 }
 
-void detection_begin(struct detection *detection, const struct subject *subject, uint64_t generation, bool ends_life,
-                     bool (*observes)(void *ctx, uint32_t observer, uint32_t member), void *ctx) {
-    struct open_subject *open = open_subject(detection, subject->member, subject->at_us);
+void detection_begin(struct detection *detection, const struct subject *subject,
+                     const struct subject_context *context) {
+    if (detection->open[subject->member] == NULL) {
+        detection->open_members[detection->open_count++] = subject->member;
+    }
+    close_former_subjects(detection, subject, context->ends_life, context->settled_us);
+    struct open_subject *open = memory_zeroed(1, sizeof *open);
+    open->earlier = detection->open[subject->member];
+    detection->open[subject->member] = open;
     size_t size = bitset_size(detection->members);
     detection->subjects =
         memory_for_one_more(detection->subjects, detection->count, &detection->room, sizeof *detection->subjects);
     detection->subjects[detection->count] = *subject;
     detection->subjects[detection->count].until_us = detection->subjects[detection->count].first_ping_us = NEVER;
     open->subject = detection->count++;
-    open->generation = generation;
-    open->ends_life = ends_life;
+    open->generation = context->generation;
+    open->ends_life = context->ends_life;
     open->observers = memory_zeroed(1, size);
     open->suspected.observers = memory_zeroed(1, size);
     open->down.observers = memory_zeroed(1, size);
     for (uint32_t observer = 0; observer < detection->members; observer++) {
-        if (observer != subject->member && observes(ctx, observer, subject->member)) {
+        if (observer != subject->member && context->observes(context->ctx, observer, subject->member)) {
             bitset_put(open->observers, observer, true);
             open->observer_count++;
         }
     }
+    open->was_unknown = open->observer_count == 0;
 }
 
 /* ---- While it is open ---- */
 
 void detection_event_ended(struct detection *detection, uint32_t event, uint32_t member, uint64_t now_us) {
-    const struct open_subject *open = detection->open[member];
-    if (open != NULL && detection->subjects[open->subject].event == event) {
-        set_end(detection, open, now_us);
+    for (const struct open_subject *open = detection->open[member]; open != NULL; open = open->earlier) {
+        if (detection->subjects[open->subject].event == event && !open->ends_life) {
+            set_end(detection, open, now_us);
+        }
     }
 }
 
 void detection_member_started(struct detection *detection, uint32_t member, uint64_t now_us) {
-    const struct open_subject *open = detection->open[member];
-    if (open != NULL && open->ends_life) {
-        set_end(detection, open, now_us);
+    for (const struct open_subject *open = detection->open[member]; open != NULL; open = open->earlier) {
+        if (open->ends_life) {
+            set_end(detection, open, now_us);
+        }
     }
 }
 
 void detection_ping(struct detection *detection, uint32_t member, uint64_t now_us) {
-    const struct open_subject *open = detection->open[member];
-    if (open != NULL && detection->subjects[open->subject].first_ping_us == NEVER) {
-        detection->subjects[open->subject].first_ping_us = now_us - detection->subjects[open->subject].at_us;
+    for (const struct open_subject *open = detection->open[member]; open != NULL; open = open->earlier) {
+        struct subject *subject = &detection->subjects[open->subject];
+        if (subject->first_ping_us == NEVER) {
+            subject->first_ping_us = now_us - subject->at_us;
+        }
+    }
+}
+
+static bool is_about(const struct open_subject *open, uint64_t generation) {
+    return open->ends_life ? generation == open->generation : generation >= open->generation;
+}
+
+void detection_learned(struct detection *detection, uint32_t observer, uint32_t member, uint64_t generation) {
+    for (struct open_subject *open = detection->open[member]; open != NULL; open = open->earlier) {
+        const bool is_on = detection->subjects[open->subject].until_us == NEVER;
+        const bool is_counted =
+            bitset_get(open->observers, observer) || bitset_get(open->suspected.observers, observer);
+        if (open->was_unknown && is_on && !is_counted && is_about(open, generation)) {
+            bitset_put(open->observers, observer, true);
+            open->observer_count++;
+        }
     }
 }
 
@@ -152,25 +192,27 @@ static void add_notice(struct notices *notices, uint32_t observer, uint64_t afte
 
 void detection_notice(struct detection *detection, uint32_t observer, uint32_t member, uint64_t generation,
                       bool is_down, uint64_t now_us) {
-    struct open_subject *open = detection->open[member];
-    if (open == NULL || !bitset_get(open->observers, observer) || generation < open->generation ||
-        (open->ends_life && generation != open->generation)) {
-        return;
-    }
-    uint64_t after_us = now_us - detection->subjects[open->subject].at_us;
-    add_notice(&open->suspected, observer, after_us);
-    if (is_down) {
-        add_notice(&open->down, observer, after_us);
+    for (struct open_subject *open = detection->open[member]; open != NULL; open = open->earlier) {
+        if (!bitset_get(open->observers, observer) || !is_about(open, generation)) {
+            continue;
+        }
+        uint64_t after_us = now_us - detection->subjects[open->subject].at_us;
+        add_notice(&open->suspected, observer, after_us);
+        if (is_down) {
+            add_notice(&open->down, observer, after_us);
+        }
     }
 }
 
 void detection_remove_observer(struct detection *detection, uint32_t observer) {
     for (uint32_t i = 0; i < detection->open_count; i++) {
-        struct open_subject *open = detection->open[detection->open_members[i]];
-        if (bitset_get(open->observers, observer) && !bitset_get(open->down.observers, observer)) {
-            bitset_put(open->observers, observer, false);
-            open->observer_count--;
-            open->removed_suspecting += bitset_get(open->suspected.observers, observer);
+        for (struct open_subject *open = detection->open[detection->open_members[i]]; open != NULL;
+             open = open->earlier) {
+            if (bitset_get(open->observers, observer) && !bitset_get(open->down.observers, observer)) {
+                bitset_put(open->observers, observer, false);
+                open->observer_count--;
+                open->removed_suspecting += bitset_get(open->suspected.observers, observer);
+            }
         }
     }
 }

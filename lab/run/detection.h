@@ -8,7 +8,7 @@ struct open_subject;
 
 struct detection {
     uint32_t members;
-    struct open_subject **open; /* the last subject about each member, which others can still notice; NULL: none */
+    struct open_subject **open; /* for each member, a list of the subjects that others can still notice */
     uint32_t *open_members;     /* those that have one */
     uint32_t open_count;
     struct subject *subjects;
@@ -19,14 +19,23 @@ struct detection {
 void detection_init(struct detection *detection, uint32_t members);
 void detection_free(struct detection *detection); /* the subjects stay */
 
-/* Something happened to a member, whose identity had this generation. `ends_life`: if it comes back, that is another
- * life. `observes` says whether another member is an observer. */
-void detection_begin(struct detection *detection, const struct subject *subject, uint64_t generation, bool ends_life,
-                     bool (*observes)(void *ctx, uint32_t observer, uint32_t member), void *ctx);
+struct subject_context {
+    uint64_t generation; /* of the member's identity */
+    bool ends_life;      /* if the member comes back, that is another life */
+    uint64_t settled_us; /* the member's events that ended before this time have no further effects */
+    bool (*observes)(void *ctx, uint32_t observer, uint32_t member);
+    void *ctx;
+};
 
-/* The event ended for a member, or the member started again. */
+/* Something happened to a member. */
+void detection_begin(struct detection *detection, const struct subject *subject, const struct subject_context *context);
+
+/* The event ended for a member. A crash or a leave lasts until the member starts again. */
 void detection_event_ended(struct detection *detection, uint32_t event, uint32_t member, uint64_t now_us);
 void detection_member_started(struct detection *detection, uint32_t member, uint64_t now_us);
+
+/* A healthy member has learned that another member is active. */
+void detection_learned(struct detection *detection, uint32_t observer, uint32_t member, uint64_t generation);
 
 /* A Ping was sent to a member. */
 void detection_ping(struct detection *detection, uint32_t member, uint64_t now_us);

@@ -3,114 +3,12 @@
 
 #include "cli/memory.h"
 #include "lab/run/member_actions.h"
+#include "lab/run/member_events.h"
 #include "lab/run/network_faults.h"
 
 #include <stdlib.h>
 
-/* ---- Conditions of members ---- */
-
-static bool is_on_for(const struct driver *driver, uint32_t event, uint32_t member) {
-    for (uint32_t i = 0; i < driver->occurrence_count; i++) {
-        const struct occurrence *occurrence = &driver->occurrences[i];
-        for (uint32_t one = 0; occurrence->is_on && occurrence->event == event && one < occurrence->count; one++) {
-            if (occurrence->members[one] == member) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* Of several events of this kind, the last one in the scenario counts. NULL: none is on for this member. */
-static const struct event *event_in_force(const struct driver *driver, enum event_kind kind, uint32_t member) {
-    for (uint32_t i = driver->scenario->event_count; i-- > 0;) {
-        const struct event *event = &driver->scenario->events[i];
-        if (event->kind == kind && is_on_for(driver, i, member)) {
-            return event;
-        }
-    }
-    return NULL;
-}
-
-/* An event that changes a member itself began or ended. network_faults.c has those that change the network. */
-static void update_member(struct driver *driver, enum event_kind kind, uint32_t member) {
-    static const struct event none;
-    if (kind != EVENT_BLOCK && kind != EVENT_SLOW && kind != EVENT_CLOCK && kind != EVENT_BANDWIDTH) {
-        return;
-    }
-    const struct event *event = event_in_force(driver, kind, member);
-    event = event != NULL ? event : &none;
-    if (kind == EVENT_BLOCK) {
-        selkie_sim_block(driver->sim, member, event != &none);
-    } else if (kind == EVENT_SLOW) {
-        selkie_sim_slow(driver->sim, member, event->amount);
-    } else if (kind == EVENT_CLOCK) {
-        selkie_sim_clock(driver->sim, member, event->clock_ppm);
-    } else {
-        selkie_sim_bandwidth(driver->sim, member, event->amount, (uint32_t)event->queue);
-    }
-}
-
 /* ---- Events ---- */
-
-static void begin_for_member(struct driver *driver, const struct event *event, uint32_t member) {
-    switch (event->kind) {
-    case EVENT_JOIN:
-        driver->is_awaited[member] = false;
-        start_member(driver, member);
-        break;
-    case EVENT_CRASH:
-        crash_member(driver, member);
-        break;
-    case EVENT_RESTART:
-        crash_member(driver, member);
-        start_member(driver, member);
-        break;
-    case EVENT_LEAVE:
-        leave_with_member(driver, member);
-        break;
-    case EVENT_PAUSE:
-        pause_member(driver, member);
-        break;
-    default:
-        update_member(driver, event->kind, member);
-        break;
-    }
-}
-
-static void end_for_member(struct driver *driver, const struct event *event, uint32_t member) {
-    switch (event->kind) {
-    case EVENT_CRASH:
-    case EVENT_LEAVE:
-        start_member(driver, member);
-        break;
-    case EVENT_PAUSE:
-        if (event_in_force(driver, EVENT_PAUSE, member) == NULL) {
-            resume_member(driver, member, event->notices_pause);
-        }
-        break;
-    default:
-        update_member(driver, event->kind, member);
-        break;
-    }
-}
-
-/* The recorder is only told about members to which the event really happens. */
-static void begin_for_members(struct occurrence *occurrence) {
-    struct driver *driver = occurrence->driver;
-    const struct event *event = event_of(occurrence);
-    uint32_t *members = memory_zeroed(occurrence->count, sizeof *members), count = 0;
-    for (uint32_t i = 0; i < occurrence->count; i++) {
-        uint32_t member = occurrence->members[i];
-        if (event->kind == EVENT_LEAVE ? member_can_leave(driver, member) : member_runs(driver, member)) {
-            members[count++] = member;
-        }
-        begin_for_member(driver, event, member);
-    }
-    network_faults_update(occurrence);
-    recorder_event_began(driver->recorder, occurrence->event, members, count);
-    free(members);
-}
 
 /* Calls after the end of the run are left out. */
 static void schedule(struct occurrence *occurrence, uint64_t time_us, void (*call)(selkie_sim *sim, void *ctx)) {
@@ -134,7 +32,8 @@ static void begin_occurrence(selkie_sim *sim, void *ctx) {
         return;
     }
     occurrence->is_on = true;
-    begin_for_members(occurrence);
+    member_events_begin(occurrence);
+    network_faults_update(occurrence);
     if (event->for_us != NEVER) {
         uint64_t end_us = add_times(now_us, event->for_us);
         schedule(occurrence, repeats && event->until_us < end_us ? event->until_us : end_us, end_occurrence);
@@ -147,10 +46,7 @@ static void end_occurrence(selkie_sim *sim, void *ctx) {
     struct occurrence *occurrence = ctx;
     const struct event *event = event_of(occurrence);
     occurrence->is_on = false;
-    for (uint32_t i = 0; i < occurrence->count; i++) {
-        end_for_member(occurrence->driver, event, occurrence->members[i]);
-        recorder_event_ended(occurrence->driver->recorder, occurrence->event, occurrence->members[i]);
-    }
+    member_events_end(occurrence);
     network_faults_update(occurrence);
     if (event->gap_us != NEVER) {
         schedule(occurrence, add_times(selkie_sim_now(sim), event->gap_us), begin_occurrence);
@@ -165,6 +61,7 @@ static void schedule_event(struct driver *driver, uint32_t number) {
         struct occurrence *occurrence = &driver->occurrences[driver->occurrence_count++];
         *occurrence = (struct occurrence){
             .driver = driver, .event = number, .members = list->members + i, .count = is_staggered ? 1 : list->count};
+        occurrence->effects = memory_zeroed(occurrence->count, sizeof *occurrence->effects);
         schedule(occurrence, add_times(event->at_us, i * event->stagger_us), begin_occurrence);
     }
 }
@@ -179,17 +76,23 @@ static uint32_t count_occurrences(const struct driver *driver) {
 
 /* ---- The start of the cluster ---- */
 
+static void start_founder(struct driver *driver, uint32_t member) {
+    if (!driver->joins_later[member]) {
+        member_events_start(driver, member);
+    }
+}
+
 static void join_all(selkie_sim *sim, void *ctx) {
     struct driver *driver = ctx;
     (void)sim;
     for (uint32_t member = 1; member < driver->scenario->members; member++) {
-        start_member(driver, member);
+        start_founder(driver, member);
     }
 }
 
 static void join_next(selkie_sim *sim, void *ctx) {
     struct driver *driver = ctx;
-    start_member(driver, driver->next_to_join);
+    start_founder(driver, driver->next_to_join);
     if (++driver->next_to_join < driver->scenario->members) {
         selkie_sim_at(sim, add_times(selkie_sim_now(sim), driver->scenario->join_wait_us), join_next, driver);
     }
@@ -214,7 +117,7 @@ static void await_members(struct driver *driver) {
     for (uint32_t event = 0; event < driver->scenario->event_count; event++) {
         const struct member_list *list = &driver->picked->events[event];
         for (uint32_t i = 0; driver->scenario->events[event].kind == EVENT_JOIN && i < list->count; i++) {
-            driver->is_awaited[list->members[i]] = true;
+            driver->joins_later[list->members[i]] = true;
         }
     }
 }
@@ -222,15 +125,16 @@ static void await_members(struct driver *driver) {
 static uint32_t count_founders(const struct driver *driver) {
     uint32_t count = 0;
     for (uint32_t member = 0; member < driver->scenario->members; member++) {
-        count += !driver->is_awaited[member];
+        count += !driver->joins_later[member];
     }
     return count;
 }
 
 static void start_acquainted(struct driver *driver, uint64_t spread_us) {
     for (uint32_t member = 0; member < driver->scenario->members; member++) {
-        if (!driver->is_awaited[member]) {
+        if (!driver->joins_later[member]) {
             selkie_sim_start(driver->sim, member);
+            driver->has_started[member] = true;
         }
     }
     selkie_sim_acquaint_running(driver->sim, spread_us);
@@ -246,7 +150,7 @@ static void start_cluster(struct driver *driver) {
         start_acquainted(driver, scenario->join == JOIN_ALIGNED ? 0 : config.probe_period_us);
         return;
     }
-    start_member(driver, 0);
+    start_founder(driver, 0);
     if (scenario->members > 1) {
         selkie_sim_at(driver->sim, scenario->join_wait_us, scenario->join == JOIN_TOGETHER ? join_all : join_next,
                       driver);
@@ -259,7 +163,8 @@ void driver_start(struct driver *driver, const struct scenario *scenario, const 
     *driver = (struct driver){
         .scenario = scenario, .picked = picked, .recorder = recorder, .nodes = nodes, .sim = sim, .next_to_join = 1};
     driver->occurrences = memory_zeroed(count_occurrences(driver), sizeof *driver->occurrences);
-    driver->is_awaited = memory_zeroed(members, sizeof *driver->is_awaited);
+    driver->joins_later = memory_zeroed(members, sizeof *driver->joins_later);
+    driver->has_started = memory_zeroed(members, sizeof *driver->has_started);
     driver->is_paused = memory_zeroed(members, sizeof *driver->is_paused);
     driver->is_leaving = memory_zeroed(members, sizeof *driver->is_leaving);
     driver->departures = memory_zeroed(members, sizeof *driver->departures);
@@ -274,8 +179,12 @@ void driver_start(struct driver *driver, const struct scenario *scenario, const 
 }
 
 void driver_free(struct driver *driver) {
+    for (uint32_t i = 0; i < driver->occurrence_count; i++) {
+        free(driver->occurrences[i].effects);
+    }
     free(driver->occurrences);
-    free(driver->is_awaited);
+    free(driver->has_started);
+    free(driver->joins_later);
     free(driver->is_paused);
     free(driver->is_leaving);
     free(driver->departures);

@@ -8,11 +8,19 @@
 
 struct driver;
 
+/* What an event that is on does to one of its members. */
+enum effect {
+    EFFECT_WAITING, /* the event happens when the member starts or resumes */
+    EFFECT_APPLIED,
+    EFFECT_OVER /* a start of the member has ended this crash, leave or pause */
+};
+
 /* An event of the scenario as it happens: to all its members at once or, if they are staggered, to one of them. */
 struct occurrence {
     struct driver *driver;
     uint32_t event; /* its number in the scenario */
     const uint32_t *members;
+    enum effect *effects; /* for each of the members */
     uint32_t count;
     bool is_on;
 };
@@ -37,7 +45,8 @@ struct driver {
 
     /* Of each member: */
     bool *is_paused;
-    bool *is_awaited; /* an EVENT_JOIN will start it for the first time */
+    bool *joins_later; /* an EVENT_JOIN starts it for the first time */
+    bool *has_started;
     bool *is_leaving; /* it has left, and its engine still gossips that */
     struct departure *departures;
     uint32_t *send_loss_ppm, *receive_loss_ppm; /* besides that of the network */

@@ -27,9 +27,10 @@ void start_member(struct driver *driver, uint32_t member) {
     if (driver->is_leaving[member]) {
         end_member(driver, member);
     }
-    if (member_runs(driver, member) || driver->is_awaited[member]) {
+    if (member_runs(driver, member)) {
         return;
     }
+    driver->has_started[member] = true;
     selkie_sim_start(driver->sim, member);
     recorder_member_started(driver->recorder, member);
     uint32_t seed = first_other_member(driver, member);
@@ -39,7 +40,7 @@ void start_member(struct driver *driver, uint32_t member) {
 }
 
 void crash_member(struct driver *driver, uint32_t member) {
-    if (member_runs(driver, member)) {
+    if (member_runs(driver, member) || driver->is_leaving[member]) {
         end_member(driver, member);
     }
 }

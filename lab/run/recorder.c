@@ -10,6 +10,7 @@
 
 void recorder_init(struct recorder *recorder, const struct scenario *scenario) {
     *recorder = (struct recorder){.scenario = scenario, .joined_us = NEVER, .agreed_us = NEVER};
+    scenario_config(scenario, &recorder->config);
     member_views_init(&recorder->views, scenario->members);
     detection_init(&recorder->detection, scenario->members);
     arrivals_init(&recorder->arrivals, scenario->members);
@@ -117,6 +118,9 @@ static void judge(struct recorder *recorder, uint32_t observer, uint32_t about, 
 static void notified_active(struct recorder *recorder, uint32_t observer, uint32_t about, uint64_t generation) {
     if (is_about_this_life(recorder, about, generation)) {
         arrivals_learned(&recorder->arrivals, observer, about, selkie_sim_now(recorder->sim));
+    }
+    if (is_healthy(recorder, observer)) {
+        detection_learned(&recorder->detection, observer, about, generation);
     }
 }
 
@@ -282,6 +286,15 @@ static void impair(struct recorder *recorder, uint32_t member) {
     }
 }
 
+/* After an event, a probe can still fail, and a suspicion can still end in Down. */
+static uint64_t settled_us(const struct recorder *recorder, uint32_t member) {
+    const uint64_t now_us = selkie_sim_now(recorder->sim), period_us = recorder->config.probe_period_us;
+    if (recorder->views.of[member].suspects_at > 0 || now_us < period_us) {
+        return 0;
+    }
+    return now_us - period_us;
+}
+
 void recorder_event_began(struct recorder *recorder, uint32_t event, const uint32_t *members, uint32_t count) {
     const struct event *details = &recorder->scenario->events[event];
     bool ends_life = details->kind == EVENT_CRASH || details->kind == EVENT_LEAVE;
@@ -296,8 +309,12 @@ void recorder_event_began(struct recorder *recorder, uint32_t event, const uint3
     }
     for (uint32_t i = 0; i < count; i++) {
         struct subject subject = {.member = members[i], .event = event, .at_us = selkie_sim_now(recorder->sim)};
-        detection_begin(&recorder->detection, &subject, current_generation(recorder, members[i]), ends_life,
-                        is_observer, recorder);
+        struct subject_context context = {.generation = current_generation(recorder, members[i]),
+                                          .ends_life = ends_life,
+                                          .settled_us = settled_us(recorder, members[i]),
+                                          .observes = is_observer,
+                                          .ctx = recorder};
+        detection_begin(&recorder->detection, &subject, &context);
     }
 }
 

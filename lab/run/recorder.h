@@ -18,6 +18,7 @@ struct member_record {
 
 struct recorder {
     const struct scenario *scenario;
+    struct selkie_config config;
     selkie_sim *sim;
     struct member_views views;
     struct detection detection;

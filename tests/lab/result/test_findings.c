@@ -48,7 +48,7 @@ static void crashes_and_farewells_are_noticed_or_not(void **state) {
                   "The member that crashed ran again before all others had noticed.");
     expect_of_run("--members 20 --crash 3@5s,for=1s", true,
                   "3 of 3 members that crashed ran again before all others had noticed.");
-    expect_of_run("--members 20 --crash all@5s", true, "Nobody was left to notice what happened to 20 members.");
+    expect_of_run("--members 20 --crash all@5s", true, "Nobody could notice what happened to 20 members.");
     expect_of_run("--members 20 --leave 1@5s --duration 5001ms", false,
                   "Not all others learned that the member left by the end.");
     expect_of_run("--members 20 --leave 3@5s --duration 5001ms", false,

@@ -13,7 +13,8 @@ static bool all_but_nine(void *ctx, uint32_t observer, uint32_t member) {
 
 static void begin(struct detection *detect, uint32_t member, uint64_t at_us, bool ends_life) {
     struct subject subject = {.member = member, .at_us = at_us};
-    detection_begin(detect, &subject, 5, ends_life, all_but_nine, NULL);
+    struct subject_context context = {.generation = 5, .ends_life = ends_life, .observes = all_but_nine};
+    detection_begin(detect, &subject, &context);
 }
 
 static void finish(struct detection *detect) {

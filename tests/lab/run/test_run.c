@@ -251,7 +251,7 @@ static void events_that_cannot_happen_to_a_crashed_member_are_skipped(void **sta
                   "--pause m2@10s,for=5s --pause m2@11s,for=1s --leave m2@11500ms --crash m1@20s,for=1s "
                   "--restart m3@30s --duration 60s --checks");
     (void)state;
-    assert_int_equal(result->running, 5);
+    assert_int_equal(result->running, 4); /* m2 has left */
     assert_int_equal(result->violations, 0);
     free_result(result);
 }
@@ -261,20 +261,22 @@ static void an_event_ends_what_it_began_and_nothing_else(void **state) {
     struct result *result = result_of("--members 10 --slow m3@5s,by=10ms,for=15s --crash m3@10s --slow m4@5s,by=10ms "
                                       "--crash m4@6s,for=5s --slow m4@20s,by=20ms --restart m4@25s --duration 30s");
     (void)state;
-    assert_int_equal(result->subject_count, 5);
-    assert_int_equal(result->subjects[0].until_us, SELKIE_S(10)); /* it happened again */
+    assert_int_equal(result->subject_count, 6);
+    assert_int_equal(result->subjects[0].until_us, SELKIE_S(10)); /* the crash ended it */
     assert_int_equal(result->subjects[2].until_us, SELKIE_S(11)); /* m4 is back */
     assert_int_equal(result->subjects[3].member, 3);
-    assert_true(result->subjects[3].until_us == NEVER); /* m3 is not */
-    assert_true(result->subjects[4].until_us == NEVER); /* m4 is as slow after its restart */
+    assert_true(result->subjects[3].until_us == NEVER);        /* m3 is not */
+    assert_int_equal(result->subjects[4].at_us, SELKIE_S(11)); /* m4 is still slow when it is back */
+    assert_true(result->subjects[5].until_us == NEVER);        /* and as slow after its restart */
     free_result(result);
 }
 
-static void a_member_that_is_stopped_says_no_farewell(void **state) {
-    struct result *result = result_of("--members 10 --pause m3@5s,for=10s --leave m3@8s --duration 30s");
+static void a_paused_member_leaves_when_it_resumes(void **state) {
+    struct result *result = result_of("--members 10 --pause m3@5s,for=2s --leave m3@6s --duration 30s");
     (void)state;
-    assert_int_equal(result->subject_count, 1);
-    assert_int_equal(result->running, 10);
+    assert_int_equal(result->subject_count, 2);
+    assert_int_equal(result->subjects[1].at_us, SELKIE_S(7));
+    assert_int_equal(result->running, 9);
     free_result(result);
 }
 
@@ -542,7 +544,7 @@ int main(void) {
         cmocka_unit_test(only_those_are_subjects_that_it_is_about),
         cmocka_unit_test(events_that_cannot_happen_to_a_crashed_member_are_skipped),
         cmocka_unit_test(an_event_ends_what_it_began_and_nothing_else),
-        cmocka_unit_test(a_member_that_is_stopped_says_no_farewell),
+        cmocka_unit_test(a_paused_member_leaves_when_it_resumes),
         cmocka_unit_test(a_lasting_event_is_not_ended_by_another_of_its_kind),
         cmocka_unit_test(the_time_of_healthy_members_is_that_in_which_false_alarms_are_possible),
         cmocka_unit_test(a_repeated_event_happens_until_its_end),
