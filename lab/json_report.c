@@ -112,13 +112,12 @@ static json_t *curves_of(const struct summary *summary) {
 /* ---- False alarms ---- */
 
 /* If there were none, their rate has an upper bound. */
-static json_t *incidents_of(const struct sample *of_runs, double hours) {
+static json_t *incidents_of(const struct sample *of_runs, double hours, double exposure_s) {
     json_t *object = json_object();
     double incidents = sample_mean(of_runs) * (double)of_runs->count;
     json_put(object, "incidents", json_number(incidents));
     json_put(object, "per_member_hour", json_number(hours > 0 ? incidents / hours : NAN));
-    json_put(object, "per_member_hour_at_most",
-             json_number(hours > 0 && incidents == 0 ? most_incidents() / hours : NAN));
+    json_put(object, "per_member_hour_at_most", json_number(incidents == 0 ? incident_rate_bound(exposure_s) : NAN));
     return object;
 }
 
@@ -126,8 +125,10 @@ static json_t *false_alarms_of(const struct summary *summary) {
     json_t *object = json_object();
     double hours = summary->healthy_s / 3600;
     json_put(object, "member_hours", json_number(hours));
-    json_put(object, "suspected", incidents_of(&summary->samples[SAMPLE_suspicion_incidents], hours));
-    json_put(object, "declared_down", incidents_of(&summary->samples[SAMPLE_down_incidents], hours));
+    json_put(object, "suspected",
+             incidents_of(&summary->samples[SAMPLE_suspicion_incidents], hours, summary->exposure.suspect_s));
+    json_put(object, "declared_down",
+             incidents_of(&summary->samples[SAMPLE_down_incidents], hours, summary->exposure.down_s));
     return object;
 }
 

@@ -54,7 +54,7 @@ static void print_scenario(FILE *out, const struct scenario *scenario) {
     struct selkie_config config;
     char members[HUMAN_TEXT_SIZE], duration[VALUE_TEXT_SIZE], text[EVENT_TEXT_SIZE], period[VALUE_TEXT_SIZE];
     scenario_config(scenario, &config);
-    fprintf(out, "\n%s %s%s for %s, %s, a probe each %s; a packet ", human_count(members, scenario->members),
+    fprintf(out, "%s %s%s for %s, %s, a probe each %s; a packet ", human_count(members, scenario->members),
             scenario->nodes ? "node" : "member", plural(scenario->members),
             format_duration(duration, scenario->duration_us), engine_preset_names[scenario->engine.preset],
             format_duration(period, config.probe_period_us));
@@ -206,16 +206,20 @@ static void print_arrivals(FILE *out, const struct result *result, bool is_new) 
 
 /* How many incidents there were, or how rare they are if there were none. */
 static void print_false_alarms(FILE *out, const char *what, uint64_t incidents, uint64_t all, uint64_t by_healthy,
-                               double healthy_s) {
+                               double healthy_s, double exposure_s) {
     char number[HUMAN_TEXT_SIZE], rate[HUMAN_TEXT_SIZE], pairs[HUMAN_TEXT_SIZE], healthy[HUMAN_TEXT_SIZE];
     double hours = healthy_s / 3600;
     if (all == 0 && hours == 0) {
         fprintf(out, "  %s: none, because no member was healthy\n", what);
         return;
     }
+    if (all == 0 && exposure_s == 0) {
+        fprintf(out, "  %s: none, but the run was too short to bound the rate\n", what);
+        return;
+    }
     if (all == 0) {
         fprintf(out, "  %s: none; with 95 %% confidence, at most %s per member-hour\n", what,
-                human_number(rate, most_incidents() / hours));
+                human_number(rate, incident_rate_bound(exposure_s)));
         return;
     }
     fprintf(out,
@@ -230,9 +234,10 @@ static void print_alarms(FILE *out, const struct result *result) {
                         *impaired = &alarms->about_impaired;
     char suspects[HUMAN_TEXT_SIZE], downs[HUMAN_TEXT_SIZE], returns[HUMAN_TEXT_SIZE];
     fprintf(out, "\nFalse alarms, about healthy members\n");
-    print_false_alarms(out, "declared down", alarms->down_incidents, all->downs, by_healthy->downs, alarms->healthy_s);
+    print_false_alarms(out, "declared down", alarms->down_incidents, all->downs, by_healthy->downs, alarms->healthy_s,
+                       alarms->exposure.down_s);
     print_false_alarms(out, "suspected", alarms->suspicion_incidents, all->suspects, by_healthy->suspects,
-                       alarms->healthy_s);
+                       alarms->healthy_s, alarms->exposure.suspect_s);
     if (impaired->suspects + impaired->downs > 0) {
         fprintf(out, "\nNotifications about impaired members, at healthy ones: %s suspected, %s down, %s back\n",
                 human_count(suspects, impaired->suspects), human_count(downs, impaired->downs),
@@ -311,6 +316,18 @@ static void print_end(FILE *out, const struct result *result) {
     }
 }
 
+/* These checks come due only in a cluster that is calm for long, which many runs never are. */
+static void print_late_check(FILE *out, enum selkie_sim_check check, uint64_t bound_us, uint64_t duration_us) {
+    char time[HUMAN_TEXT_SIZE];
+    fprintf(out, "  %s ", selkie_sim_check_name(check));
+    if (bound_us == SELKIE_SIM_NEVER) {
+        fprintf(out, "is not checked with these settings\n");
+        return;
+    }
+    fprintf(out, "is checked only after at least %s without faults%s\n", human_duration(time, (double)bound_us),
+            bound_us > duration_us ? ", so not in this run" : "");
+}
+
 static void print_violations(FILE *out, const struct result *result) {
     char count[HUMAN_TEXT_SIZE];
     if (result->violation != NULL) {
@@ -318,7 +335,9 @@ static void print_violations(FILE *out, const struct result *result) {
                 plural(result->violations), (double)result->violation_us / 1e6,
                 selkie_sim_check_name(result->violation_check), result->violation);
     } else if (result->scenario.checks) {
-        fprintf(out, "\nAll checks passed.\n");
+        fprintf(out, "\nNo check failed.\n");
+        print_late_check(out, SELKIE_SIM_CHECK_DETECTION, result->detection_bound_us, result->duration_us);
+        print_late_check(out, SELKIE_SIM_CHECK_CONVERGENCE, result->convergence_bound_us, result->duration_us);
     }
 }
 
@@ -330,6 +349,7 @@ void text_report_run(FILE *out, const struct result *result) {
     sample_add_all(&bucket_bytes, &result->load.bucket_bytes);
     findings_of_run(&findings, result);
     print_findings(out, &findings);
+    fprintf(out, "\n");
     print_scenario(out, &result->scenario);
     print_detections(out, result);
     print_arrivals(out, result, true);
@@ -383,8 +403,14 @@ static void format_hourly(char text[HUMAN_TEXT_SIZE], const struct column *colum
     const struct sample *sample = &summary->samples[column->sample];
     double sum = sample_mean(sample) * (double)sample->count;
     char number[HUMAN_TEXT_SIZE];
-    double rate = summary->healthy_s > 0 ? (sum > 0 ? sum : most_incidents()) / summary->healthy_s * 3600 : NAN;
-    snprintf(text, HUMAN_TEXT_SIZE, "%s%.30s", sum > 0 ? "" : "<", column->format(number, rate));
+    if (sum > 0) {
+        column->format(text, sum / summary->healthy_s * 3600);
+    } else if (summary->exposure.down_s > 0) {
+        snprintf(text, HUMAN_TEXT_SIZE, "<%.30s",
+                 column->format(number, incident_rate_bound(summary->exposure.down_s)));
+    } else {
+        snprintf(text, HUMAN_TEXT_SIZE, "unknown");
+    }
 }
 
 static void add_value(struct table *table, const struct column *column, struct summary *summary) {
@@ -462,6 +488,17 @@ static void print_notes(FILE *out, const struct scenario *scenario) {
     }
 }
 
+/* The scenario without the sweep may have values that no point has. */
+static void print_first_point(FILE *out, const struct sweep_result *result) {
+    fprintf(out, "\n");
+    if (result->count > 1) {
+        char name[200];
+        sweep_format_point(name, sizeof name, result->sweep, result->points[0].values);
+        fprintf(out, "The first point, %s:\n", name);
+    }
+    print_scenario(out, &result->points[0].scenario);
+}
+
 void text_report_sweep(FILE *out, const struct scenario *scenario, struct sweep_result *result) {
     struct findings findings;
     uint32_t runs = 0;
@@ -470,7 +507,7 @@ void text_report_sweep(FILE *out, const struct scenario *scenario, struct sweep_
     }
     findings_of_sweep(&findings, result);
     print_findings(out, &findings);
-    print_scenario(out, scenario);
+    print_first_point(out, result);
     fprintf(out, "%" PRIu32 " point%s, %" PRIu32 " run%s\n", result->count, plural(result->count), runs, plural(runs));
     print_points(out, result);
     print_notes(out, scenario);

@@ -25,7 +25,7 @@ static void describe_axes(char *text, size_t size, const struct sweep *sweep) {
         }
     }
     if (used + 1 < size) {
-        snprintf(text + used, size - used, ".");
+        snprintf(text + used, size - used, ". The lines above describe the first point.");
     }
 }
 

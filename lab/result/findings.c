@@ -219,8 +219,8 @@ static void add_arrivals(struct findings *findings, const struct result *result,
 /* ---- False alarms and agreement ---- */
 
 /* exp(-3) is 5 %: with three expected incidents, there is none so rarely. */
-double most_incidents(void) {
-    return -log(0.05);
+double incident_rate_bound(double exposure_s) {
+    return exposure_s > 0 ? -log(0.05) / (exposure_s / 3600) : NAN;
 }
 
 static void add_false_alarms(struct findings *findings, const struct alarm_totals *alarms) {
@@ -299,11 +299,12 @@ void findings_of_run(struct findings *findings, const struct result *result) {
 struct totals {
     uint32_t runs, agreed, points_with_alarms;
     uint64_t violations;
-    double incidents, healthy_s;
+    double incidents;
+    double least_exposure_s; /* each point has a rate of its own, so their times do not add up */
 };
 
 static struct totals add_up(const struct sweep_result *result) {
-    struct totals totals = {0};
+    struct totals totals = {.least_exposure_s = INFINITY};
     for (uint32_t i = 0; i < result->count; i++) {
         const struct summary *summary = &result->points[i].summary;
         const struct sample *incidents = &summary->samples[SAMPLE_down_incidents];
@@ -311,7 +312,7 @@ static struct totals add_up(const struct sweep_result *result) {
         totals.runs += summary->runs;
         totals.agreed += summary->runs_agreed;
         totals.violations += summary->violations;
-        totals.healthy_s += summary->healthy_s;
+        totals.least_exposure_s = fmin(totals.least_exposure_s, summary->exposure.down_s);
         totals.incidents += sum;
         totals.points_with_alarms += sum > 0;
     }
@@ -408,7 +409,6 @@ static void add_events_of_sweep(struct findings *findings, const struct sweep_re
 void findings_of_sweep(struct findings *findings, const struct sweep_result *result) {
     struct totals totals = add_up(result);
     char rate[CHART_NUMBER_MOST], incidents[CHART_NUMBER_MOST];
-    chart_number(rate, most_incidents() / (totals.healthy_s / 3600), CHART_RATE);
     findings->count = 0;
     add_events_of_sweep(findings, result);
     if (totals.incidents > 0) {
@@ -416,7 +416,10 @@ void findings_of_sweep(struct findings *findings, const struct sweep_result *res
         add(findings, false,
             "Healthy members were declared down in %s incidents; %" PRIu32 " of %" PRIu32 " points had some.",
             incidents, totals.points_with_alarms, result->count);
+    } else if (totals.least_exposure_s == 0) {
+        add(findings, true, "No healthy member was declared down in any run, but a suspicion can outlast a run.");
     } else {
+        chart_number(rate, incident_rate_bound(totals.least_exposure_s), CHART_RATE);
         add(findings, true,
             "No healthy member was declared down in any run: with 95 %% confidence, this happens at most %s times per "
             "member-hour.",

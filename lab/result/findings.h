@@ -20,8 +20,8 @@ struct findings {
 void findings_of_run(struct findings *findings, const struct result *result);
 void findings_of_sweep(struct findings *findings, const struct sweep_result *result);
 
-/* If there was no incident, this many are to be expected at most in as much time: with 95 % confidence, if they are
- * independent. It is about three. */
-double most_incidents(void);
+/* The highest rate per member-hour that fits no incident in this time (struct exposure): with 95 % confidence, if
+ * incidents are independent. NAN: the time is 0, so any rate fits. */
+double incident_rate_bound(double exposure_s);
 
 #endif

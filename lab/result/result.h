@@ -62,6 +62,12 @@ struct alarms {
     uint64_t returns;  /* MemberUp of a member that was down there, in the same life: it flaps */
 };
 
+/* How long members were healthy, together, and a false alarm could have shown. A run without an alarm bounds the rate
+ * only for this time. */
+struct exposure {
+    double suspect_s, down_s;
+};
+
 /* Alarms about healthy members are false. Lifeguard's FP is about_healthy.downs, and FP- by_healthy.downs.
  *
  * An incident begins when a first member raises a false alarm, and ends when all have taken it back. */
@@ -71,8 +77,9 @@ struct alarm_totals {
     struct alarms by_healthy;     /* of those, raised by healthy members */
     struct alarms about_impaired; /* not crashed, raised by healthy members */
     double healthy_s;             /* how long members were healthy, together */
-    uint32_t members_hit;         /* different healthy members that were declared down */
-    uint64_t renewals;            /* a running member learned that it is down, and renewed its identity */
+    struct exposure exposure;
+    uint32_t members_hit; /* different healthy members that were declared down */
+    uint64_t renewals;    /* a running member learned that it is down, and renewed its identity */
 };
 
 /* ---- Load ---- */
@@ -160,6 +167,7 @@ struct result {
     char *violation;     /* the first one. NULL: there was none */
     enum selkie_sim_check violation_check;
     uint64_t violation_us;
+    uint64_t detection_bound_us, convergence_bound_us; /* of the checks, at the end; NEVER: there is none */
 };
 
 void result_free(struct result *result);

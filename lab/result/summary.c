@@ -84,6 +84,11 @@ void summary_add_arrival(struct summary *summary, const struct arrival *arrival)
     add(summary, SAMPLE_known_by_all, time_of(arrival->known_by_all_us));
 }
 
+static void add_exposure(struct exposure *total, const struct exposure *exposure) {
+    total->suspect_s += exposure->suspect_s;
+    total->down_s += exposure->down_s;
+}
+
 static void add_alarms(struct summary *summary, const struct alarm_totals *alarms) {
     add(summary, SAMPLE_suspicion_incidents, (double)alarms->suspicion_incidents);
     add(summary, SAMPLE_down_incidents, (double)alarms->down_incidents);
@@ -159,6 +164,7 @@ void summary_add_result(struct summary *summary, const struct result *result) {
         summary_add_arrival(summary, &result->arrivals[i]);
     }
     summary->healthy_s += result->alarms.healthy_s;
+    add_exposure(&summary->exposure, &result->alarms.exposure);
     add_alarms(summary, &result->alarms);
     add(summary, SAMPLE_joined, time_of(result->joined_us));
     add(summary, SAMPLE_agreed, time_of(result->agreed_us));
@@ -189,6 +195,7 @@ void summary_add(struct summary *summary, const struct summary *other) {
     summary->violations += other->violations;
     summary->seconds += other->seconds;
     summary->healthy_s += other->healthy_s;
+    add_exposure(&summary->exposure, &other->exposure);
     summary->probe_period_us = other->probe_period_us;
     add_traffic(&summary->traffic, &other->traffic);
     for (unsigned sample = 0; sample < SUMMARY_SAMPLE_COUNT; sample++) {

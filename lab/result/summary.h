@@ -85,6 +85,7 @@ struct summary {
     uint64_t violations;
     double seconds;   /* how long the runs took, in the time of their clusters */
     double healthy_s; /* how long members were healthy, together */
+    struct exposure exposure;
     double probe_period_us;
     struct traffic traffic;
     struct sample samples[SUMMARY_SAMPLE_COUNT];

@@ -6,6 +6,7 @@
 #include "lab/run/bitset.h"
 #include "selkie/inet.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 void recorder_init(struct recorder *recorder, const struct scenario *scenario) {
@@ -42,13 +43,42 @@ static bool is_healthy(const struct recorder *recorder, uint32_t member) {
     return recorder->members[member].runs && !recorder->members[member].is_impaired;
 }
 
+/* A probe begins within one period, and fails at the end of the next. */
+static double time_to_suspect_us(const struct selkie_config *config) {
+    return 2 * (double)config->probe_period_us;
+}
+
+/* A false suspicion is rarely confirmed, so it lasts its longest time. */
+static double time_to_down_us(const struct selkie_config *config, uint32_t members) {
+    const double adapted_us = config->adapt_multiplier * fmax(1, log10(members)) * (double)config->probe_period_us;
+    const bool can_last_longer = config->suspicion_max_factor > 1 && config->suspicion_confirmations > 0;
+    const double factor = can_last_longer ? config->suspicion_max_factor : 1;
+    return time_to_suspect_us(config) + factor * fmax((double)config->suspect_to_down_after_us, adapted_us);
+}
+
+/* The time before an event says nothing about the alarms that the event causes. */
+static uint64_t exposed_since_us(const struct recorder *recorder, uint32_t member) {
+    uint64_t since_us = recorder->members[member].healthy_since_us;
+    for (uint32_t i = 0; i < recorder->scenario->event_count; i++) {
+        const uint64_t at_us = recorder->scenario->events[i].at_us;
+        since_us = at_us > since_us ? at_us : since_us;
+    }
+    return since_us;
+}
+
 /* To be called before a member stops being healthy, and at the end. */
 static void count_healthy_time(struct recorder *recorder, uint32_t member) {
-    if (is_healthy(recorder, member)) {
-        uint64_t now_us = selkie_sim_now(recorder->sim);
-        recorder->alarms.healthy_s += (double)(now_us - recorder->members[member].healthy_since_us) / 1e6;
-        recorder->members[member].healthy_since_us = now_us;
+    if (!is_healthy(recorder, member)) {
+        return;
     }
+    struct alarm_totals *alarms = &recorder->alarms;
+    const uint64_t now_us = selkie_sim_now(recorder->sim);
+    const double exposed_us = (double)now_us - (double)exposed_since_us(recorder, member);
+    alarms->healthy_s += (double)(now_us - recorder->members[member].healthy_since_us) / 1e6;
+    alarms->exposure.suspect_s += fmax(0, exposed_us - time_to_suspect_us(&recorder->config)) / 1e6;
+    alarms->exposure.down_s +=
+        fmax(0, exposed_us - time_to_down_us(&recorder->config, recorder->scenario->members)) / 1e6;
+    recorder->members[member].healthy_since_us = now_us;
 }
 
 /* To be called after each change of the views. */
@@ -350,6 +380,10 @@ static void take_counters(const struct recorder *recorder, struct result *result
     result->load.throttled = counters.throttled;
     result->load.unheard = counters.unheard;
     result->violations = counters.violations;
+    if (recorder->scenario->checks) {
+        result->detection_bound_us = selkie_sim_detection_bound_us(recorder->sim);
+        result->convergence_bound_us = selkie_sim_convergence_bound_us(recorder->sim);
+    }
 }
 
 void recorder_finish(struct recorder *recorder, struct result *result) {

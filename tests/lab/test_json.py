@@ -87,8 +87,10 @@ class Numbers(unittest.TestCase):
         self.assertEqual((of["count"], of["never"], of["mean"], of["p50"]), (1, 1, None, None))
 
     def test_without_false_alarms_there_is_an_upper_bound(self):
-        alarms = _selkie.result("--members 60 --duration 60s")["false_alarms"]
-        self.assertEqual(alarms["member_hours"], 1)
+        # A probe can fail after 2 s, and a suspicion lasts 24 s. That leaves one member-hour.
+        alarms = _selkie.result("--members 10 --duration 386s")["false_alarms"]
+        self.assertAlmostEqual(alarms["member_hours"], 10 * 386 / 3600, places=3)
+        self.assertAlmostEqual(alarms["suspected"]["per_member_hour_at_most"], 3 * 360 / 384, places=1)
         self.assertEqual(alarms["declared_down"]["incidents"], 0)
         self.assertAlmostEqual(alarms["declared_down"]["per_member_hour_at_most"], 3, places=2)
         some = _selkie.result("--members 30 --loss 50% --preset lan-plain")
@@ -97,6 +99,15 @@ class Numbers(unittest.TestCase):
         self.assertEqual(alarms["incidents"], some["verdicts"]["down_incidents"])
         self.assertAlmostEqual(alarms["per_member_hour"], 2 * alarms["incidents"])
         self.assertIsNone(alarms["per_member_hour_at_most"])
+
+    def test_there_is_no_bound_if_a_suspicion_can_outlast_the_run(self):
+        for flags in ("--loss 100% --duration 20s", "--lossy all@50s,by=100% --duration 60s"):
+            with self.subTest(flags):
+                alarms = _selkie.result(f"--members 10 {flags}")["false_alarms"]["declared_down"]
+                self.assertEqual(alarms["incidents"], 0)
+                self.assertIsNone(alarms["per_member_hour_at_most"])
+                self.assertIn("declared down: none, but the run was too short", _selkie.sim(f"--members 10 {flags}")[1])
+                self.assertRegex(_selkie.sim(f"--members 10 {flags} --seeds 1..2")[1], r"member-hour .*\n *unknown ")
 
     def test_the_scenario_in_it_asks_for_the_same(self):
         run = _selkie.result(RUN)

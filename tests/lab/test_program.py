@@ -79,7 +79,16 @@ class Outcome(unittest.TestCase):
         code, out, _ = _selkie.sim(VIOLATES.replace("--seed 1291", "--seeds 1291,1292"))
         self.assertEqual(code, 3)
         self.assertRegex(out, r"\d+ of the simulator's checks failed")
-        self.assertIn("All checks passed.", _selkie.sim(QUICKLY + " --checks")[1])
+
+    def test_checks_that_cannot_come_due_are_named(self):
+        out = _selkie.sim("--members 5 --duration 30s --checks")[1]
+        self.assertRegex(out, r"No check failed\.\n  DETECTION .* not in this run\n  CONVERGENCE .* not in this run\n")
+        out = _selkie.sim("--members 5 --duration 10m --checks --preset simple")[1]
+        self.assertRegex(out, r"DETECTION .* without faults\n  CONVERGENCE is not checked with these settings\n")
+
+    def test_a_sweep_is_headed_by_its_first_point(self):
+        out = _selkie.sim("--duration 5s --sweep members=5,10")[1]
+        self.assertIn("\nThe first point, members=5:\n5 members for 5s, ", out)
 
 
 class Scenarios(unittest.TestCase):

@@ -114,7 +114,7 @@ static void false_alarms_are_counted_as_incidents(void **state) {
 
 static void three_expected_incidents_are_the_bound_when_there_was_none(void **state) {
     (void)state;
-    assert_true(fabs(exp(-most_incidents()) - 0.05) < 1e-9);
+    assert_true(fabs(exp(-incident_rate_bound(3600)) - 0.05) < 1e-9);
 }
 
 static void expect_of_sweep(const char *flags, const char *sentence) {
@@ -142,6 +142,14 @@ static void a_sweep_says_what_became_of_its_events(void **state) {
     expect_of_sweep("--members 20 --pause 1@5s,for=1s --seeds 1..2", "No paused member was declared down in any run.");
 }
 
+/* A suspicion can end 26 s after the start. That leaves 10 members 36 s, or 0.1 member-hours, in the shorter run. */
+static void a_sweep_quotes_the_highest_bound_of_its_points(void **state) {
+    (void)state;
+    expect_of_sweep(
+        "--members 10 --sweep duration=600s,62s",
+        "No healthy member was declared down in any run: with 95 % confidence, this happens at most 30.0 times");
+}
+
 static void a_sweep_names_the_point_that_was_too_short(void **state) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
     struct sweep_result result;
@@ -151,10 +159,8 @@ static void a_sweep_names_the_point_that_was_too_short(void **state) {
     assert_true(read_flags(options, "--members 10 --crash 1@2s --duration 14s --sweep preset=lan,wan", &error));
     assert_true(run_sweep(&options->sweep, &options->scenario, 2, &result, NULL, NULL, &error));
     findings_of_sweep(&findings, &result);
-    expect_finding(
-        &findings, true,
-        "No healthy member was declared down in any run: with 95 % confidence, this happens at most 42.1 times "
-        "per member-hour.");
+    expect_finding(&findings, true,
+                   "No healthy member was declared down in any run, but a suspicion can outlast a run.");
     expect_finding(&findings, false, "The run with preset=wan was too short for suspicions to end: use --duration ");
     expect_finding(&findings, false, "At the end of 1 of 2 runs, they did not agree on who was there.");
     sweep_result_free(&result);
@@ -170,6 +176,7 @@ int main(void) {
                                        cmocka_unit_test(false_alarms_are_counted_as_incidents),
                                        cmocka_unit_test(three_expected_incidents_are_the_bound_when_there_was_none),
                                        cmocka_unit_test(a_sweep_says_what_became_of_its_events),
+                                       cmocka_unit_test(a_sweep_quotes_the_highest_bound_of_its_points),
                                        cmocka_unit_test(a_sweep_names_the_point_that_was_too_short)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
