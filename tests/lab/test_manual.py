@@ -1,4 +1,5 @@
-"""The commands and the output that lab/docs/sim.md quotes first, and the networks of lab/docs/tuning.md."""
+"""The commands and the output that lab/docs/sim.md quotes first, the networks of lab/docs/tuning.md, and what
+docs/interop.md says about partitions."""
 
 import re
 import unittest
@@ -24,6 +25,14 @@ class Manual(unittest.TestCase):
             (same,) = [other for other in printed if NUMBER.sub("", other).split() == NUMBER.sub("", line).split()]
             for before, now in zip(NUMBER.findall(line), NUMBER.findall(same), strict=True):
                 self.assertAlmostEqual(float(before), float(now), delta=float(now) / 5, msg=same)
+
+    def test_members_with_the_simple_preset_need_two_settings_to_rejoin_after_a_partition(self):
+        split = "--members 10 --preset simple --split 4@10s,for=60s --duration 5m"
+        notify = "--set notify_down_members=yes"
+        announce = " ".join(f"--set periodic_announce_to_down_members.{value}" for value in ("every=10s", "members=2"))
+        for settings in ("", notify, announce):
+            self.assertFalse(_selkie.result(f"{split} {settings}")["agreed"], settings)
+        self.assertTrue(_selkie.result(f"{split} {notify} {announce}")["agreed"])
 
 
 if __name__ == "__main__":
