@@ -46,6 +46,27 @@ static void look_inside(struct fixture *f) {
     }
 }
 
+/* ---- what the headers promise to every callback ---- */
+
+static void expect_aligned(const void *identity) {
+    assert_int_equal((uintptr_t)identity % _Alignof(max_align_t), 0);
+}
+
+static void expect_enabled(const struct fixture *f, enum selkie_notification_kind kind) {
+    static const uint32_t bits[SELKIE_NOTIFICATION_COUNT] = {
+        [SELKIE_NOTIFY_DATA_RECEIVED] = SELKIE_OBSERVE_DATA_RECEIVED,
+        [SELKIE_NOTIFY_DATA_SENT] = SELKIE_OBSERVE_DATA_SENT,
+        [SELKIE_NOTIFY_PROBE_FAILED] = SELKIE_OBSERVE_PROBE_FAILED,
+        [SELKIE_NOTIFY_MEMBER_SUSPECT] = SELKIE_OBSERVE_MEMBER_SUSPECT,
+        [SELKIE_NOTIFY_MEMBER_REFUTED] = SELKIE_OBSERVE_MEMBER_REFUTED,
+        [SELKIE_NOTIFY_MEMBER_REMOVED] = SELKIE_OBSERVE_MEMBER_REMOVED,
+        [SELKIE_NOTIFY_MEMBER_ACCUSED] = SELKIE_OBSERVE_MEMBER_ACCUSED};
+    struct selkie_config config;
+    SELKIE_INIT(&config);
+    selkie_get_config(f->engine, &config);
+    assert_int_equal(config.observe & bits[kind], bits[kind]);
+}
+
 /* ---- the runtime ---- */
 
 static void add_notification(char line[TEXT_MAX], const struct selkie_notification *n) {
@@ -81,6 +102,10 @@ static void add_notification(char line[TEXT_MAX], const struct selkie_notificati
 static void notify(void *ctx, const struct selkie_notification *notification) {
     struct fixture *f = ctx;
     char line[TEXT_MAX] = "";
+    expect_enabled(f, notification->kind);
+    expect_aligned(notification->member.identity);
+    expect_aligned(notification->member.accuser);
+    expect_aligned(notification->old_identity);
     add_notification(line, notification);
     write_down(f, line);
     look_inside(f);
@@ -93,6 +118,7 @@ static void send_to(void *ctx, const void *identity, const void *bytes, size_t s
     SELKIE_INIT(&config);
     selkie_get_config(f->engine, &config);
     assert_true(size <= config.max_packet_size);
+    expect_aligned(identity);
     text_of_packet(bytes, size, line);
     char destination[TEXT_MAX] = " to ";
     text_add(destination, "%.2s", (const char *)identity);
@@ -113,6 +139,7 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
     bool refused = f->refuse_timers || kind_of(timer) == f->refused_kind;
     bool whole = delay_us % 1000 == 0;
     char line[TEXT_MAX] = "";
+    assert_true(delay_us <= UINT64_MAX / 2);
     text_add(line, "%s %s in %" PRIu64 " %s", refused ? "refused" : "timer", kind, whole ? delay_us / 1000 : delay_us,
              whole ? "ms" : "us");
     write_down(f, line);
@@ -133,6 +160,7 @@ static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, co
     char line[TEXT_MAX] = "";
     text_add(line, "%s \"%.*s\"", sender ? "heard" : "offered", (int)size, text);
     if (sender) {
+        expect_aligned(sender);
         text_add(line, " from %.2s", (const char *)sender);
     }
     write_down(f, line);
@@ -144,6 +172,7 @@ static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, co
 static bool wants(void *ctx, const void *identity) {
     struct fixture *f = ctx;
     char line[TEXT_MAX] = "";
+    expect_aligned(identity);
     text_add(line, "wants %.2s", (const char *)identity);
     if (f->trace_wants) {
         write_down(f, line);
@@ -168,12 +197,16 @@ static void done(void *ctx, const void *key, enum selkie_broadcast_end end) {
 static bool renew(void *ctx, void *identity) {
     (void)ctx;
     char *id = identity;
+    expect_aligned(identity);
     id[1]++;
     return true;
 }
 
 static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     struct fixture *f = ctx;
+    const bool allocates = memory == NULL && old_size == 0 && new_size > 0;
+    const bool frees = memory != NULL && old_size > 0 && new_size == 0;
+    assert_true(allocates || frees);
     if (new_size != 0 && ++f->allocations == f->fail_allocation) {
         return NULL;
     }
@@ -183,7 +216,6 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
         free(memory);
         return NULL;
     }
-    assert_null(memory);
     void *block = malloc(new_size);
     assert_non_null(block);
     memset(block, 0xa5, new_size);

@@ -181,6 +181,8 @@ static bool renew(void *ctx, void *identity) {
 }
 
 static bool wins(void *ctx, const void *a, const void *b) {
+    assert_memory_equal(a, b, ADDRESS_SIZE);
+    assert_memory_not_equal(a, b, IDENTITY_SIZE);
     enter(ctx, PLACE_WINS);
     return memcmp(a, b, IDENTITY_SIZE) > 0;
 }

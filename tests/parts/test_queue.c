@@ -377,10 +377,10 @@ static void a_size_that_no_memory_has_is_a_loss_and_no_overflow(void **state) {
 }
 
 static void an_identity_size_that_cannot_be_is_refused(void **state) {
-    (void)state;
-    struct selkie_queue *queue;
+    struct selkie_queue *const untouched = (void *)state, *queue = untouched;
     assert_int_equal(selkie_queue_new(&queue, NULL, 0, 0), SELKIE_E_INVALID_CONFIG);
     assert_int_equal(selkie_queue_new(&queue, NULL, SELKIE_IDENTITY_MAX + 1, 0), SELKIE_E_INVALID_CONFIG);
+    assert_ptr_equal(queue, untouched);
     assert_int_equal(selkie_queue_new(&queue, NULL, SELKIE_IDENTITY_MAX, 0), SELKIE_OK);
     selkie_queue_free(queue);
     selkie_queue_free(NULL);

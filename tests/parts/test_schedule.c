@@ -277,8 +277,9 @@ static void more_than_there_can_be_is_refused(void **state) {
     (void)state;
     struct memory memory = {.chance = 100};
     struct selkie_allocator allocator = memory_allocator(&memory);
-    struct selkie_schedule *schedule;
+    struct selkie_schedule *const untouched = (void *)&memory, *schedule = untouched;
     assert_int_equal(selkie_schedule_new(&schedule, &allocator, UINT32_MAX), SELKIE_E_NO_MEMORY);
+    assert_ptr_equal(schedule, untouched);
     memory.chance = 0;
     assert_int_equal(selkie_schedule_new(&schedule, &allocator, 1), SELKIE_OK);
     assert_true(selkie_schedule_push(schedule, &pool[0], 1));
