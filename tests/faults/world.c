@@ -117,9 +117,18 @@ static bool encode_member(const struct selkie_codec *codec, struct selkie_writer
     return world->packed.encode_member(&world->packed, writer, member);
 }
 
+static void expect_cleared(const void *identity) {
+    static const unsigned char zeros[IDENTITY_SIZE];
+    assert_memory_equal(identity, zeros, IDENTITY_SIZE);
+}
+
 static int decode_header(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_header *header,
                          void *source, void *destination, void *peer) {
     struct world *world = codec->ctx;
+    expect_cleared(source);
+    expect_cleared(destination);
+    expect_cleared(peer);
+    assert_int_equal(header->source_incarnation | header->message | header->probe_number | header->flags, 0);
     enter(world, PLACE_DECODE_HEADER);
     return world->packed.decode_header(&world->packed, reader, header, source, destination, peer);
 }
@@ -127,6 +136,10 @@ static int decode_header(const struct selkie_codec *codec, struct selkie_reader 
 static int decode_member(const struct selkie_codec *codec, struct selkie_reader *reader, struct selkie_member *member,
                          void *identity, void *accuser) {
     struct world *world = codec->ctx;
+    expect_cleared(identity);
+    expect_cleared(accuser);
+    assert_int_equal(member->incarnation | member->state | member->flags, 0);
+    assert_null(member->accuser);
     enter(world, PLACE_DECODE_MEMBER);
     return world->packed.decode_member(&world->packed, reader, member, identity, accuser);
 }
