@@ -12,6 +12,7 @@
 #include "selkie/node.h"
 
 struct kv_entry;
+struct kv_update;
 
 #define KV_LASTING_US (30 * SELKIE_S(86400)) /* the lifetime of a lasting tombstone */
 #define KV_BRIEF_US SELKIE_S(3600)           /* and of any other */
@@ -36,6 +37,9 @@ void kv_tombstones_note_claimed_horizon(selkie_node *node, uint64_t time);
 /* Returns our horizon, capped in that way. Neighbours drop values of an old file because of this horizon (P39.16). An
  * eviction can raise our horizon to a recent time, which must not make their file count as old. */
 uint64_t kv_tombstones_proven_horizon(const selkie_node *node);
+
+/* P39.7: corrects the time left of a lasting tombstone that has arrived. */
+void kv_tombstones_subtract_transit(const selkie_node *node, struct kv_update *tombstone);
 
 /* For a new tombstone that has replaced no entry. Evicts it if it would be the next to go, without waiting until the
  * neighbours and the file have it. */

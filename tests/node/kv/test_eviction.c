@@ -107,6 +107,35 @@ static void expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite(void **
     assert_int_equal(stores.hosts[0].begun_rewrites, rewrites);
 }
 
+/* Rules: P39.7. Otherwise each reconciliation would exchange tombstones, and those would displace others. */
+static void full_stores_evict_the_same_deletes_despite_the_time_in_transit(void **state) {
+    (void)state;
+    stores_init(2, SMALL_LIMIT);
+    stores.network.delay_us = SELKIE_MS(40);
+    stores_start(0, 0);
+    stores_start(1, 2); /* clocks may differ a little */
+    stores_until_equal(SELKIE_S(20));
+    for (unsigned i = 0; i < CAPACITY + 500; i++) {
+        stores_delete(i % 2, stores_long_key("old/", i));
+        stores_run(SELKIE_MS(1));
+    }
+    stores_run(SELKIE_S(70));
+    assert_int_equal(stores_status(0).tombstones, CAPACITY);
+    assert_int_equal(stores_node(0)->kv->entries.total_sum, stores_node(1)->kv->entries.total_sum);
+}
+
+/* Rules: P39.7 */
+static void a_wrong_clock_does_not_age_a_delete(void **state) {
+    (void)state;
+    stores_init(2, SMALL_LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 6); /* more than any time in transit */
+    stores_until_equal(SELKIE_S(20));
+    stores_delete(0, "gone");
+    stores_run(SELKIE_S(1));
+    assert_in_range(stores_update(1, "gone").ttl_us, DAYS(30) - SELKIE_S(1), DAYS(30));
+}
+
 /* ---- Signers ---- */
 
 /* Rules: P43.7 */
@@ -285,6 +314,8 @@ int main(void) {
         STORES_TEST(an_ephemeral_delete_holds_against_a_member_that_has_missed_it),
         STORES_TEST(a_flood_of_brief_tombstones_evicts_only_brief_ones),
         STORES_TEST(expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite),
+        STORES_TEST(full_stores_evict_the_same_deletes_despite_the_time_in_transit),
+        STORES_TEST(a_wrong_clock_does_not_age_a_delete),
         STORES_TEST(the_old_deletes_of_many_signers_give_way_to_recent_deletes),
         STORES_TEST(a_signer_displaces_only_its_allowance_of_the_deletes_of_others),
         STORES_TEST(a_confirmed_burst_of_deletes_reaches_all_members),
