@@ -341,6 +341,25 @@ static void a_member_that_bypasses_the_root_itself_is_no_bypass_for_an_older_one
 }
 
 /* Rules: P39.13 */
+static void a_new_member_becomes_a_bypass_only_once_it_has_the_store(void **state) {
+    (void)state;
+    enum { ENTRIES = 1000, VALUE_SIZE = 1000 };
+    stores_init(3, LIMIT);
+    stores.network.delay_us = SELKIE_MS(40); /* so that the catch-up outlasts the choice of a bypass */
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_fill(0, 0, ENTRIES, VALUE_SIZE);
+    stores_until_equal(SELKIE_S(20));
+    kv_topology_note_failure(stores_node(1), stores_link(1, 0)); /* the link itself goes on working */
+    const uint64_t sent_before = stores.network.members[1].sent_bytes;
+    stores_start(2, 0);
+    stores_until_equal(SELKIE_S(20));
+    STORES_UNTIL(stores_link(1, 2) != NULL && kv_link_is_complete(stores_link(1, 2)), SELKIE_S(5));
+    assert_ptr_equal(stores_node(1)->kv->links.bypass, stores_link(1, 2));
+    assert_true(stores.network.members[1].sent_bytes - sent_before < ENTRIES * VALUE_SIZE / 10);
+}
+
+/* Rules: P39.13 */
 static void a_root_that_is_short_of_memory_is_bypassed(void **state) {
     (void)state;
     stores_form(3, LIMIT);
@@ -435,6 +454,7 @@ int main(void) {
         STORES_TEST(the_second_oldest_finds_the_only_member_whose_link_to_a_sick_root_works),
         STORES_TEST(a_sick_root_dismisses_the_children_that_write_nothing),
         STORES_TEST(a_member_that_bypasses_the_root_itself_is_no_bypass_for_an_older_one),
+        STORES_TEST(a_new_member_becomes_a_bypass_only_once_it_has_the_store),
         STORES_TEST(a_root_that_is_short_of_memory_is_bypassed),
         STORES_TEST(a_broken_path_between_the_two_oldest_is_bypassed_outside_the_subtree),
         STORES_TEST(a_link_whose_other_end_is_gone_closes),
