@@ -412,6 +412,35 @@ static void digests_repair_what_the_tree_has_not_brought(void **state) {
     assert_int_equal(stores_status(3).links, 1);
 }
 
+static void run_repair_timer(unsigned member) {
+    stores_node(member)->kv->repair.send_at = 0;
+    kv_wake(stores_node(member));
+    selkie_node_wake(stores_node(member));
+}
+
+/* Rules: P39.17. The parent is about to send the whole store, and a repair link would bring a second copy. */
+static void a_new_member_opens_no_repair_link_before_its_parent_has_answered(void **state) {
+    (void)state;
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+    stores_set(0, "a", "1");
+    stores_until_equal(SELKIE_S(20));
+    stores_start(2, 0);
+    while (stores_parent(2) != 0) {
+        stores_run(stores.network.delay_us / 2); /* so that the cut comes before the answer */
+        run_repair_timer(2);
+    }
+    stores_cut(0, 2);
+    for (unsigned i = 0; i < 150; i++) { /* longer than the pause between repairs, but the Open does not time out */
+        run_repair_timer(1);
+        run_repair_timer(2);
+        stores_run(SELKIE_MS(10));
+    }
+    assert_int_equal(stores_stats(2).kv_links_opened, 1);
+    stores_until_equal(SELKIE_S(2)); /* through the bypass */
+}
+
 /* Rules: P39.17 */
 static void members_that_differ_only_in_tombstones_do_not_repair(void **state) {
     (void)state;
@@ -447,6 +476,7 @@ int main(void) {
         STORES_TEST(lists_of_large_buckets_are_split_without_a_gap),
         STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up),
         STORES_TEST(digests_repair_what_the_tree_has_not_brought),
+        STORES_TEST(a_new_member_opens_no_repair_link_before_its_parent_has_answered),
         STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
