@@ -16,8 +16,8 @@ enum { STORE_SIZE = 2 * AGEING_TOMBSTONE_RESERVE };
 enum { WORKLOAD_KEYS_MAX = 40, WORKLOAD_VALUE_MAX = 300 };
 enum { DELETE_BYTES = SELKIE_KV_ENTRY_COST + SELKIE_KV_KEY_MAX, CERTIFICATE_BYTES = 700 };
 enum { DELETES_AT_ONCE = 20, FILLING_DELETES = 5 * STORE_SIZE / 4 / DELETE_BYTES };
-enum { EDGE_LATENCIES = 16 }; /* measured: up to 14. A hop takes up to two, and each resending adds hops */
-enum { MANY_SIGNERS = 200 };  /* their certificates are most of a file */
+enum { EDGE_LATENCIES = 2 }; /* one hop */
+enum { MANY_SIGNERS = 200 }; /* their certificates are most of a file */
 enum { LONG_CERTIFICATE_DATAGRAM_SIZE = 1232 };
 enum { SIGNER_BYTES = 2 << 10, FORMER_MEMBER_BYTES = 4 << 10 };
 

@@ -49,8 +49,7 @@ void ageing_delete_long_key(struct world *world, selkie_node *node, unsigned num
 /* Returns about what the past leaves in the file of a store. */
 uint64_t ageing_store_bytes(const struct plan *plan);
 
-/* About the size of the *edge*: the oldest tombstones, of which full stores keep different ones. The time in transit
- * does not count for the age of a tombstone, so members disagree on the order of deletes that were that close. */
+/* About the size of the *edge*: the deletes of one hop, on whose order full stores may disagree (P39.7). */
 uint64_t ageing_edge_bytes(const struct plan *plan);
 
 /* Returns the most memory that the past and the steady load may take in a process. */

@@ -78,8 +78,8 @@ static bool has_store_without_file(const struct plan *plan) {
 }
 
 /* The bytes of the past that a drill may send, shared out among the machines. A process that restarts without a file
- * has to get the whole store. It gets a second copy if it opens a repair link before its parent has answered (P39.17).
- * Each reconciliation (P39.15) also sends the edge again. */
+ * has to get the whole store. Two may restart at once, and then one may begin with the other as its parent.
+ * Each reconciliation (P39.15) may also send the edge again. */
 static uint64_t resent_bytes(const struct plan *plan, const struct drill *drill) {
     const bool copies_store = drill->restarts && has_store_without_file(plan);
     const uint64_t copied_bytes = copies_store ? 2 * ageing_store_bytes(plan) / plan->machine_count : 0;
