@@ -37,7 +37,7 @@ struct ageing_plan {
 void ageing_draw(struct plan *plan);
 void ageing_print(const struct plan *plan);
 
-/* Lives through the past, once the cluster has formed. Afterwards no visitor runs, or is listed as live. */
+/* Lives through the past, once the cluster has formed. Afterwards no visitor runs. */
 void ageing_run_past(struct world *world);
 
 /* Deletes a key under AGEING_KEYS at any node with a store. */

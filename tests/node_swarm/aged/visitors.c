@@ -280,12 +280,18 @@ static void check_all_are_forgotten(const struct process *process) {
     }
 }
 
-void visitors_check_settled(struct world *world) {
-    const struct past_plan *past = &world->plan->ageing.past;
+void visitors_check_down(struct world *world) {
     FOR_EACH_PROCESS(world, process) {
         if (world->visitors.count != 0) {
             check_none_is_active(process);
         }
+    }
+}
+
+void visitors_check_settled(struct world *world) {
+    const struct past_plan *past = &world->plan->ageing.past;
+    visitors_check_down(world);
+    FOR_EACH_PROCESS(world, process) {
         if (past->forget_after_us != 0) {
             check_all_are_forgotten(process);
         }

@@ -47,6 +47,8 @@ uint64_t visitors_signing_us(unsigned signers);
 /* Carries a datagram of a process to a visitor. */
 void visitors_receive(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
 
+/* The cluster is unsettled while a process considers a visitor active. visitors_check_settled includes that. */
+void visitors_check_down(struct world *world);
 void visitors_check_settled(struct world *world);
 void visitors_stop(struct world *world);
 
