@@ -46,7 +46,8 @@ class Disposable(unittest.TestCase):
 
     def test_the_recipe_leaves_only_what_still_matters_of_a_crashed_worker(self):
         settings, failures = self.agents.folder / "agent.conf", self.agents.folder / "failures"
-        settings.write_text(_manual.block("docs/maintenance.md", "forget-after").replace("15m", "3s"))
+        *_, forget_after = _manual.file("docs/maintenance.md", "/etc/selkie/conf.d/cluster.conf").commands
+        settings.write_text(forget_after.replace("15m", "3s"))
         server = self.start("server", "--on", f"member-failed=touch {failures}")
         other = self.start("other")
         worker = self.start("worker", "--config", settings, "--tag", "role=worker", "--service", "preview:80")

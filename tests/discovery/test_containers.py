@@ -161,11 +161,11 @@ class Containers(unittest.TestCase):
 
         with self.no_request_fails():
             _agents.until(lambda: all(s["stot"] != "0" for s in self.servers_in_use()))
-            self.follow(machine, _manual.block("docs/discovery.md", "selkie drain --all").splitlines(), reboot)
+            self.follow(machine, _manual.block("docs/maintenance.md", "selkie drain --all").splitlines(), reboot)
             machine.agent.until_prints("kernel update", "services")
             other.agent.until_prints("kernel update", "services")
             self.assertEqual(self.haproxy_uses(), instances_of(other))
-            self.follow(machine, _manual.block("docs/discovery.md", "selkie undrain --all").splitlines())
+            self.follow(machine, _manual.block("docs/maintenance.md", "selkie undrain --all").splitlines())
             self.until_haproxy_uses(instances_of(machine, other))
 
     def servers_in_use(self):

@@ -1,5 +1,5 @@
 /* readers-agree  DNS, the sum of the events, `selkie services`, the metrics, the targets and the Consul API show each
- *                instance of an agent's catalog as the table in docs/discovery.md says, and show no other instance.
+ *                instance of an agent's catalog as the table in docs/catalog.md says, and show no other instance.
  *                What they leave out of impaired and unresponsive members is computed here, from all instances.
  *                While the catalog is not ready, none of them claims that a service does not exist. */
 #ifndef DISCOVERY_SWARM_CHECK_READERS_H

@@ -71,7 +71,7 @@ class Machine(_machines.Machine):
             if line == "sudo systemctl restart web":
                 self.stop_service()
                 self.start_service()
-            elif line == "sudo reboot":
+            elif line == "sudo systemctl reboot":
                 self.is_on = False
                 self.stop_service()
                 self.stop()

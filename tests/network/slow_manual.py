@@ -12,6 +12,7 @@ import subprocess
 import tempfile
 import unittest
 
+import _manual
 import _network
 from _manual import block
 from _network import _agents, _selkie
@@ -28,7 +29,9 @@ def install(path, text):
 
 
 def comparable(text):
-    """Its lines in any order, without what differs from run to run: times, durations and the widths of columns."""
+    """Its lines in any order, without what differs from run to run: times, terms and the widths of columns."""
+    text = re.sub(r"\b\d{16}\b", "TERM", text)
+    text = re.sub(r"(?m)^\d+(?= \d+ \d+ \S+\.selkie\.$)", "PRIORITY", text)  # of an SRV record: it grows with the RTT
     text = re.sub(r"(\d{4}-\d\d-\d\d )?\d\d:\d\d(:\d\d)?|[\d.]+ [mu]?s\b|(?<=ttl_s\":)[\d.]+", "TIME", text)
     return sorted(" ".join(line.split()) for line in text.splitlines() if line)
 
@@ -143,7 +146,7 @@ class Manual(unittest.TestCase):
         balancer.start(agent)
         web.start(block("docs/discovery.md", "selkie agent --key cluster.key --cluster demo --join lb"))
         balancer.until(block("docs/discovery.md", "selkie services"), "web +passing +web-1 +10.0.0.6:8080")
-        balancer.run(block("docs/discovery.md", "dig "), r"A\s+10.0.0.6$.*SRV\s+\d+ 1 8080 web-1.node.selkie")
+        balancer.transcript(block("docs/discovery.md", "$ dig "))
         balancer.run(block("docs/troubleshooting.md", "dig "), r"A\s+10.0.0.6$")
 
     def test_configuration(self):
@@ -155,19 +158,54 @@ class Manual(unittest.TestCase):
             install(path, "nmae web-1\n")
             host.run(f"! {command}", r"\.conf:1: ")
 
+    def test_changing_a_setting(self):
+        (host,) = self.hosts("web-1")
+        install("/etc/selkie/agent.conf", "name web-1\n")
+        host.start_agent(flags="--config /etc/selkie/conf.d")
+        setting = _manual.file("docs/configuration.md", "/etc/selkie/conf.d/tags.conf")
+        install(setting.path, setting)
+        host.transcript(block("docs/configuration.md", "$ selkie validate"))
+
+    def test_the_first_health_check_fails_for_a_server_on_loopback(self):
+        first, second = self.cluster("web-1", "web-2")
+        first.start(WEB_SERVER.format(8080))
+        second.start(WEB_SERVER.format("8080 --bind 127.0.0.1"))
+        second.until("curl -fsS 127.0.0.1:8080/health", "")
+        for host in first, second:
+            host.configure(block("docs/health-checks.md", "service web:8080"))
+        second.transcript(block("docs/health-checks.md", "$ selkie services"))
+
+    def test_maintenance(self):
+        first, second = self.cluster("web-1", "web-2")
+        second.run(block("docs/maintenance.md", "selkie drain --all").commands[0])
+        during, _ = _manual.blocks("docs/maintenance.md", "$ selkie status")
+        first.transcript(during)
+
+    def test_an_autoscaling_group(self):
+        first, _ = self.cluster("host1", "host2", settings="cluster prod")
+        worker = Host(self, "worker-1", "10.0.0.9")
+        worker.start_agent(_manual.file("docs/maintenance.md", "/etc/selkie/conf.d/cluster.conf").replace("15m", "3s"))
+        first.until("selkie members", r"worker-1 +\S+ +alive")
+        worker.agent.kill()
+        _, shown = _manual.blocks("docs/maintenance.md", "$ selkie status")[1].splitlines()
+        # The summary names a departure for 15 minutes, and the test has not waited that long.
+        first.until("selkie status", lambda output: re.sub("; worker-1 left .* ago", "", output) == shown + "\n")
+
     def test_services_and_health_checks(self):
         (host,) = self.hosts("web-1")
         host.run("ip address add 172.17.0.2/32 dev eth0")
-        for port in (5432, 8080, 8081, 8082, 9000):
+        for port in (5432, 6379, 8080, 8081, 8082, 9000):
             host.start(WEB_SERVER.format(port))
         install("/usr/local/bin/check-replication", LOGGER)
         install(host.home / "redis-cli", f"{LOGGER}echo master\n")
         host.start_agent("check-every 1s")
         host.configure(block("docs/health-checks.md", "service web:8080"))
         host.configure(block("docs/health-checks.md", "service shop:8080"))
+        host.configure(block("docs/health-checks.md", "service cache:6379"))
+        host.configure(block("docs/health-checks.md", "service web:8081"))
         host.configure(block("docs/health-checks.md", "check db=timeout"))
         host.configure(block("docs/health-checks.md", "check db=sh"))
-        host.until("selkie services", lambda output: output.count(" passing") == 4)
+        host.until("selkie services", lambda output: output.count(" passing") == 5)
         host.until("sort calls", "check-replication --max-lag 10s.*redis-cli -h 172.17.0.2 -p 5432 role")
         host.run("dig @127.0.0.1 -p 8600 +short canary.web.service.selkie SRV", r"\A1 5 8081 \S+\n\Z")
         host.run("rm ready")
@@ -182,7 +220,10 @@ class Manual(unittest.TestCase):
         (host,) = self.hosts("web-1")
         host.start_agent()
         register, deregister = block("docs/registration.md", "selkie register web:172").commands
-        host.run(f"{register}; selkie services", "172.17.0.5:8080 .*canary")
+        host.run("ip address add 172.17.0.5/32 dev eth0")
+        host.start(WEB_SERVER.format(8080))
+        host.run(register)
+        host.transcript(block("docs/registration.md", "$ selkie services"))
         self.assertNotIn("172.17.0.5", host.run(f"{deregister} >/dev/null; selkie services"))
         for path in (host.home / "api-server", "/usr/local/bin/api-server"):
             install(path, f"#!/bin/sh\n{WEB_SERVER.format('$2')}\n")
@@ -290,6 +331,7 @@ class Manual(unittest.TestCase):
         install("/usr/local/bin/systemctl", '#!/bin/sh\necho "$*" >state\n')
         first, second, _ = self.cluster("db-1", "db-2", "db-3", settings=f"service db:5432\n{settings}")
         first.until("selkie leader db --transfer db-1; cat state", "^start scheduler")
+        second.transcript(block("docs/leader.md", "$ selkie leader db"))
         old_term = json.loads(first.run("selkie leader db --json"))["leader"]["term"]
         first.run(block("docs/leader.md", "selkie leader db --transfer") + "cat state", "^stop scheduler")
         second.until("cat state", "^start scheduler")

@@ -16,6 +16,7 @@ class PlannedWork(_site.Case):
         """All machines but those of haproxy and the application, which the site has only once."""
         for machine in (*self.webs, *self.machines):
             machine.run(*_manual.block("docs/maintenance.md", "selkie drain --all").commands)
+            machine.run(*_manual.block("docs/maintenance.md", "selkie undrain --all").commands)
 
     def fingerprints(self, machine):
         return set(re.findall(r"\b[0-9a-f]{8,}\b", machine.run("selkie keys")))

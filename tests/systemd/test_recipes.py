@@ -92,11 +92,11 @@ class Recipes(unittest.TestCase):
         self.exercise("haproxy", lambda machine: self.balance(machine, 80))
 
         first, second = self.machines
-        commands = _manual.block("docs/discovery.md", "selkie drain --all").commands
+        commands = _manual.block("docs/maintenance.md", "selkie drain --all").commands
         second.reboot(" && ".join(commands).replace("sudo ", ""))
         second.succeed("selkie wait --members 2")
         self.assertEqual(set(first.succeed("for i in 1 2 3 4; do curl -sS 127.0.0.1; echo; done").split()), {"host1"})
-        second.succeed(_manual.block("docs/discovery.md", "selkie undrain --all"))
+        second.succeed(_manual.block("docs/maintenance.md", "selkie undrain --all"))
         self.balance(first, 80)
 
     def test_nginx(self):
