@@ -20,7 +20,7 @@ from _network import _selkie
 TEN = [f"10.0.0.{number}" for number in range(11, 75, 7)]
 MANY = [f"10.0.1.{number}" for number in range(1, 121)]
 SERVICES = [f"ten:{address}:80" for address in TEN] + [f"many:{address}:80" for address in MANY]
-SERVICES += ["one:10.0.0.9:80", "alias:one.service.selkie:80"]
+SERVICES += ["one:10.0.0.9:80", "alias:one.service.selkie:80", "web:80"]
 HINTS = ". 3600 NS a.root.\na.root. 3600 A 127.0.0.9\n"
 DIGEST = 64 * "0"
 UNBOUND = f"""server:
@@ -77,6 +77,7 @@ class Resolvers(unittest.TestCase):
 
     def check_names(self, settings=""):
         self.start_agent(f"dns-max-addresses 3\n{settings}")
+        self.host.transcript(_manual.block("docs/dns.md", "$ dig "))
         self.host.until("glibc one.service.selkie 1", "10.0.0.9")
         for library in "glibc", "musl":
             for name in "one.service", "one.service.dc1", "alias.service":
