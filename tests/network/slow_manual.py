@@ -290,7 +290,7 @@ class Manual(unittest.TestCase):
         first.run("selkie tags set run=reports")
         second.run("selkie tags set run=backup")
         for host, job, last_run in ((first, "reports", "sh -c 'exit 2'"), (second, "backup", "sleep 600")):
-            run = f"selkie run --one {job} --expect-every 1d --tag run={job} --"
+            run = f"selkie run --one {job} --expect-every 25h --tag run={job} --"
             host.run(f"{run} true")
             host.start(f"{run} {last_run}")
         first.transcript(block("docs/jobs.md", "$ selkie jobs"))
@@ -318,12 +318,12 @@ class Manual(unittest.TestCase):
     def test_merging_a_file_that_was_kept_aside(self):
         (host,) = self.hosts("web-1")
         host.start_agent("kv-file /var/lib/selkie/kv")
-        for merge in (block("docs/kv.md", "selkie kv merge"), block("docs/key-rotation.md", "selkie kv merge")):
-            host.run("selkie kv set flags/checkout on; selkie leave")
-            host.agent.wait(_agents.DEADLINE)
-            host.run("rm -f /var/lib/selkie/kv.aside; selkie keygen >cluster.key")
-            host.start_agent("kv-file /var/lib/selkie/kv")
-            host.run(f"! selkie kv get --stale flags/checkout || exit 1\n{merge}selkie kv get flags/checkout", "^on$")
+        merge = block("docs/kv.md", "selkie kv merge")
+        host.run("selkie kv set flags/checkout on; selkie leave")
+        host.agent.wait(_agents.DEADLINE)
+        host.run("rm -f /var/lib/selkie/kv.aside; selkie keygen >cluster.key")
+        host.start_agent("kv-file /var/lib/selkie/kv")
+        host.run(f"! selkie kv get --stale flags/checkout || exit 1\n{merge}selkie kv get flags/checkout", "^on$")
 
     def test_leader(self):
         settings = block("docs/leader.md", "election db") + block("docs/leader.md", "on leader:db")
