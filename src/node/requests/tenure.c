@@ -141,11 +141,16 @@ void tenure_paused(selkie_node *node, uint64_t duration_us) {
     }
 }
 
+/* A program may join long after it has created its node, and a seed may answer late. */
+static uint64_t time_since_join_us(const selkie_node *node) {
+    return node->leader.joined_at != NEVER ? node->now - node->leader.joined_at : 0;
+}
+
 /* P38.16: after a restart, each member sends a notice. Refusing requests after each of them would miss short deadlines.
- * It is also needless, because no request has failed over from a process that is too young to have failed. */
+ * It is also needless, because no request has failed over from a process that has joined too recently to have failed. */
 void tenure_receive_notice(selkie_node *node) {
     struct tenure *tenure = node->requests.tenure;
-    if (is_long_enough_to_fail(node, node->now - node->created_at)) {
+    if (is_long_enough_to_fail(node, time_since_join_us(node))) {
         tenure_break(node);
     } else if (tenure != NULL) {
         renew_all_tenures(node, tenure);

@@ -196,6 +196,20 @@ static void a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_n
     assert_true(time_request_after_notice() >= SELKIE_MS(500));
 }
 
+/* Rules: P38.16 */
+static void the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    ledger.network.partition = RETURNER;
+    exchange_restart(RETURNER);
+    ledger_run(SELKIE_S(3));
+    ledger.network.partition = 0;
+    assert_int_equal(selkie_node_join(ledger_node(RETURNER), "10.0.0.1"), 0);
+    ledger_run(SELKIE_S(2));
+    assert_true(time_request_after_notice() < SELKIE_MS(100));
+}
+
 /* Rules: P37.4 */
 static void a_notice_releases_no_message_that_waits_for_the_join(void **state) {
     struct selkie_member unused;
@@ -258,6 +272,7 @@ int main(void) {
         LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice),
         LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process),
         LEDGER_TEST(a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice),
+        LEDGER_TEST(the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed),
         LEDGER_TEST(a_notice_releases_no_message_that_waits_for_the_join),
         LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
         LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
