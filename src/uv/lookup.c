@@ -136,14 +136,15 @@ static void on_found(uv_async_t *async) {
     list_append_all(&done, &inner->lookups->done);
     pthread_mutex_unlock(&inner->lookups->lock);
     LIST_EACH_SAFE (lookup, &done, struct lookup, link) {
-        if (!inner->closing && lookup->count > 0) {
-            selkie_node_resolved(inner->handle->node, lookup->number, lookup->addresses, lookup->count);
-        } else if (!inner->closing) {
-            selkie_node_resolve_failed(inner->handle->node, lookup->number, lookup->error);
+        selkie_node *node = inner->handle->node; /* NULL after a start that has failed, and after closing */
+        if (node != NULL && lookup->count > 0) {
+            selkie_node_resolved(node, lookup->number, lookup->addresses, lookup->count);
+        } else if (node != NULL) {
+            selkie_node_resolve_failed(node, lookup->number, lookup->error);
         }
         free(lookup);
     }
-    if (!inner->closing) {
+    if (inner->handle->node != NULL) {
         advertise_check(inner);
     }
 }

@@ -241,6 +241,24 @@ static void a_start_that_fails_waits_for_the_revocation_of_a_callback(void **sta
     close_loop();
 }
 
+static void join_on_snapshot(void *ctx, const void *snapshot, size_t size) {
+    (void)ctx, (void)snapshot, (void)size;
+    assert_int_equal(selkie_node_join(subject(), "localhost"), 0);
+}
+
+static void a_lookup_of_a_start_that_has_failed_is_dropped(void **state) {
+    const struct selkie_host host = {.struct_size = sizeof host, .write_snapshot = join_on_snapshot};
+    (void)state;
+    open_loop();
+    open_subject();
+    assert_int_equal(try_start(&subject_handle, &host, subject_options(BAD_SEED)), UV_EINVAL);
+    for (unsigned i = 0; i < 20; i++) { /* nothing tells when the lookup has ended */
+        run();
+    }
+    close_subject();
+    close_loop();
+}
+
 static void without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses(void **state) {
     static const struct {
         const char *bind;
@@ -268,6 +286,7 @@ int main(void) {
         cmocka_unit_test(a_failed_start_writes_no_snapshot_and_can_be_repeated_with_other_files),
         cmocka_unit_test(a_handle_can_be_closed_in_a_callback_of_a_start_that_fails),
         cmocka_unit_test(a_start_that_fails_waits_for_the_revocation_of_a_callback),
+        cmocka_unit_test(a_lookup_of_a_start_that_has_failed_is_dropped),
         cmocka_unit_test(without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
