@@ -144,8 +144,16 @@ int kv_loading_load(struct selkie_uv_inner *inner) {
 
 /* ---- Merging ---- */
 
+static int explain_cancellation(struct selkie_uv_inner *inner, const char *path) {
+    return describe_file_error(inner, path, UV_ECANCELED,
+                               "the member is stopping, and may have merged only a part: merge the file again");
+}
+
 static int explain_merge_error(struct selkie_uv_inner *inner, const char *path, int error) {
     char text[190];
+    if (inner->closing) { /* a callback has closed the handle, so there is no node to ask */
+        return explain_cancellation(inner, path);
+    }
     switch (error) {
     case SELKIE_NODE_E_INVALID:
         return describe_file_error(inner, path, UV_EINVAL,
@@ -268,8 +276,7 @@ static struct merge_job *current_merge(const struct selkie_uv_inner *inner) {
 
 static int explain_merge_job(struct selkie_uv_inner *inner, const struct merge_job *job) {
     if (inner->closing || job->node_error == SELKIE_NODE_E_LEAVING) {
-        return describe_file_error(inner, job->path, UV_ECANCELED,
-                                   "the member is stopping, and may have merged only a part: merge the file again");
+        return explain_cancellation(inner, job->path);
     }
     if (job->is_own_file) {
         return refuse_own_file(inner, job->path);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <utime.h>
 
+#include "common/authority.h"
 #include "common/test.h"
 
 #include "selkie/schedule.h"
@@ -556,6 +557,29 @@ static void a_merge_says_when_it_has_taken_only_a_part(void **state) {
     assert_not_merged(second, "large", UV_ENOSPC, "part");
 }
 
+static void close_on_change(void *ctx, const struct selkie_kv_entry *entry) {
+    (void)entry;
+    selkie_uv_close(ctx, on_closed);
+}
+
+/* The member may write only one key of the file, and the message for the other would need the node. */
+static void a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right(void **state) {
+    (void)state;
+    const struct selkie_host host = {.struct_size = sizeof host, .kv_changed = close_on_change};
+    const struct selkie_node_options node = {.struct_size = sizeof node,
+                                             .host = &host,
+                                             .credential = authority_credential(1, "web-1", "store:flag", 10),
+                                             .kv_size = SELKIE_KV_SIZE_DEFAULT};
+    const struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node};
+    write_file("old", &old_file);
+    *first = (struct member){.is_open = true};
+    assert_int_equal(selkie_uv_init(&loop, &first->handle), 0);
+    first->handle.data = first;
+    assert_int_equal(selkie_uv_start(&first->handle, &options), 0);
+    assert_int_equal(selkie_uv_kv_merge(&first->handle, "old"), UV_ECANCELED);
+    UNTIL(!first->is_open);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void) {
@@ -576,6 +600,7 @@ int main(void) {
         TEST(leaving_and_closing_cancel_merges),
         TEST(a_merge_needs_a_running_store),
         TEST(a_merge_says_when_it_has_taken_only_a_part),
+        TEST(a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right),
     };
     return cmocka_run_group_tests(tests, make_old_file, NULL);
 }
