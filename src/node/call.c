@@ -79,11 +79,22 @@ int call_end(selkie_node *node, int result) {
     return result;
 }
 
-/* Replaces host.send when the host frees its node inside a callback. The call that is in progress may still send, but
- * the host must not be called any more. */
+/* These three replace the host's functions when it frees its node inside a callback. The call that is in progress may
+ * still need them, but the host must not be called any more. */
+
 static int discard_datagram(void *ctx, const struct selkie_inet *to, const void *bytes, size_t size) {
     (void)ctx, (void)to, (void)bytes, (void)size;
     return 0;
+}
+
+static int discard_discovery(void *ctx, const void *bytes, size_t size) {
+    (void)ctx, (void)bytes, (void)size;
+    return 0;
+}
+
+static uint64_t read_time_of_call(void *ctx) {
+    const selkie_node *node = ctx;
+    return node->now;
 }
 
 void selkie_node_free(selkie_node *node) {
@@ -91,7 +102,8 @@ void selkie_node_free(selkie_node *node) {
         return;
     }
     node->freed = true;
-    node->host = (struct selkie_host){.send = discard_datagram};
+    node->host = (struct selkie_host){
+        .ctx = node, .now = read_time_of_call, .send = discard_datagram, .discover = discard_discovery};
     if (node->depth == 0) {
         node_destroy(node);
     }

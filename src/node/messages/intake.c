@@ -176,7 +176,7 @@ static bool must_yield_to_host(const selkie_node *node) {
     if (count == 0 || node_is_leaving(node)) {
         return false;
     }
-    if (count >= OWN_PER_CALL || node->freed) { /* a freed node has no clock */
+    if (count >= OWN_PER_CALL) {
         return true;
     }
     return node->host.now(node->host.ctx) - node->now >= OWN_TIME_PER_CALL_US;
