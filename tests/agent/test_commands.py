@@ -82,6 +82,13 @@ class Commands(unittest.TestCase):
         self.refused("the name and tags of a member are limited to", "tags", "set", "small=1", "large=" + 2000 * "x")
         self.assertEqual(self.web.json("tags"), {"role": "web", "zone": "a"})  # all changes or none
 
+    def test_one_tag_can_grow_while_another_shrinks(self):
+        long = 900 * "x"
+        self.addCleanup(self.db.run, "tags", "delete", "first", "second")
+        for first, second in (("1", long), (long, "1"), ("1", long)):
+            self.assertEqual(self.db.run("tags", "set", f"first={first}", f"second={second}"), (0, "", ""))
+            self.assertEqual(self.db.json("tags"), {"role": "db", "first": first, "second": second})
+
     def test_rtt_is_known_after_some_probes(self):
         until(lambda: self.web.json("rtt", "db-1")[0]["rtt_s"], self.web)
         self.assertRegex(self.web.run("rtt")[1], rf"^[\d.]+ [mu]?s  db-1  {self.db.address}\n$")
