@@ -1,7 +1,7 @@
 #include "agent/settings/credential_file.h"
 
 #include "agent/settings/key_file.h"
-#include "cli/text_file.h"
+#include "agent/settings/reloadable_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@ bool credential_file_read(const char *path, struct credential_file *file, struct
     if (access(path, F_OK) != 0 && (strpbrk(path, " \t\n") != NULL || key_file_may_be_key(path))) {
         return error_set(error, "%s. A file is expected, not the credential itself", strerror(errno));
     }
-    char *text = text_file_read(path, error);
+    char *text = reloadable_file_read(path, error);
     if (text == NULL) {
         return false;
     }

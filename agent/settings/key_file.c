@@ -1,7 +1,7 @@
 #include "agent/settings/key_file.h"
 
+#include "agent/settings/reloadable_file.h"
 #include "cli/memory.h"
-#include "cli/text_file.h"
 #include "selkie/key_file.h"
 
 #include <stdlib.h>
@@ -59,7 +59,7 @@ static char *read_text(const char *path, struct error *error) {
         error_set(error, "there is no such file. A file with the key is expected, not the key itself");
         return NULL;
     }
-    return text_file_read(path, error);
+    return reloadable_file_read(path, error);
 }
 
 static void free_text(char *text, size_t size) {

@@ -3,10 +3,10 @@
 #include "agent/base/path.h"
 #include "agent/base/redact.h"
 #include "agent/settings/origins.h"
+#include "agent/settings/reloadable_file.h"
 #include "cli/config_file.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
-#include "cli/text_file.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -50,7 +50,7 @@ static void add_file(struct config_paths *paths, const char *path, const struct 
 
 /* ---- The files of --config: directories ---- */
 
-/* Only regular files are read, since a FIFO would block the agent in a reload. */
+/* Only regular files are read, since a stray FIFO would block the start. */
 static bool add_entry(struct config_paths *paths, const char *path, struct origins *origins, struct error *error) {
     struct stat about;
     struct error message;
@@ -128,7 +128,7 @@ static bool read_file(struct agent_options *options, const struct config_path *p
                       struct error *error) {
     struct file_being_read file = {origins, path->text};
     const struct config_observer observer = {on_line, &file};
-    char *text = text_file_read(path->text, error);
+    char *text = reloadable_file_read(path->text, error);
     bool good = text != NULL;
     if (good && path->is_in_directory && is_blank(text)) {
         struct error message;

@@ -1,8 +1,8 @@
 #include "agent/settings/token.h"
 
 #include "agent/settings/options.h"
+#include "agent/settings/reloadable_file.h"
 #include "cli/plain_text.h"
-#include "cli/text_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -49,7 +49,7 @@ static bool read_token(const char *setting, const char *path, const struct clust
         return error_set(error, "--%s: %s. A file with the token is expected, not the token itself", setting,
                          strerror(errno));
     }
-    char *text = text_file_read(path, error);
+    char *text = reloadable_file_read(path, error);
     if (text == NULL) {
         error_prefix(error, "--%s: ", setting);
         return false;

@@ -5,11 +5,18 @@
 #include "cli/utf8.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 enum { USUAL_MAX_MIB = 64, FIRST_CAPACITY = 1 << 16 /* so that no file of secrets is moved by realloc */ };
+
+/* For a pipe that is opened without blocking: the time for a writer to open it, and then to finish. */
+enum { WRITER_OPENS_MS = 100, WRITER_FINISHES_S = 2 };
 
 struct bytes {
     unsigned char *at; /* NUL-terminated */
@@ -30,12 +37,48 @@ static bool has_three_zeros(const unsigned char *at, size_t count) {
     return zeros == 3;
 }
 
+static int64_t monotonic_ms(void) {
+    struct timespec now = {0};
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* Returns false at the deadline. */
+static bool wait_until_readable(int file, int64_t deadline_ms) {
+    struct pollfd request = {.fd = file, .events = POLLIN};
+    for (int64_t now_ms = monotonic_ms(); now_ms < deadline_ms; now_ms = monotonic_ms()) {
+        if (poll(&request, 1, (int)(deadline_ms - now_ms)) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Like fread, but waits until the deadline if the stream does not block. After that, errno is EAGAIN. */
+static size_t read_some(FILE *in, unsigned char *at, size_t size, int64_t deadline_ms) {
+    for (;;) {
+        const size_t got = fread(at, 1, size, in);
+        if (!ferror(in) || errno != EAGAIN) {
+            return got;
+        }
+        if (got == 0 && !wait_until_readable(fileno(in), deadline_ms)) {
+            errno = EAGAIN;
+            return 0;
+        }
+        clearerr(in);
+        if (got > 0) {
+            return got;
+        }
+    }
+}
+
 /* Stops early in a binary file, which may be endless, and which check_text refuses. */
 static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *bytes, struct error *error) {
+    const int64_t deadline_ms = monotonic_ms() + (int64_t)WRITER_FINISHES_S * 1000;
     size_t capacity = FIRST_CAPACITY, got;
     bytes->at = memory_resize(NULL, capacity, 1);
     errno = 0;
-    while ((got = fread(bytes->at + bytes->count, 1, capacity - bytes->count - 1, in)) > 0) {
+    while ((got = read_some(in, bytes->at + bytes->count, capacity - bytes->count - 1, deadline_ms)) > 0) {
         bytes->count += got;
         if (bytes->count > max_mib << 20) {
             return error_set(error, "%s: a text file has at most %zu MiB", path, max_mib);
@@ -49,6 +92,9 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
         }
     }
     bytes->at[bytes->count] = '\0';
+    if (ferror(in) && errno == EAGAIN) {
+        return error_set(error, "%s: its writer has not finished within %d s", path, WRITER_FINISHES_S);
+    }
     return !ferror(in) || error_set(error, "%s: %s", path, strerror(errno));
 }
 
@@ -138,6 +184,13 @@ static char *read_text(FILE *in, const char *path, size_t max_mib, struct error 
     return (char *)bytes.at;
 }
 
+static char *read_and_close(FILE *in, const char *path, size_t max_mib, struct error *error) {
+    (void)setvbuf(in, NULL, _IONBF, 0); /* fclose would free a buffer without wiping it */
+    char *text = read_text(in, path, max_mib, error);
+    fclose(in);
+    return text;
+}
+
 char *text_file_read_from(FILE *in, const char *path, struct error *error) {
     return read_text(in, path, USUAL_MAX_MIB, error);
 }
@@ -151,12 +204,25 @@ char *text_file_read_large(const char *path, size_t max_mib, struct error *error
         error_set(error, "%s: %s", path, strerror(errno));
         return NULL;
     }
-    (void)setvbuf(in, NULL, _IONBF, 0); /* fclose would free a buffer without wiping it */
-    char *text = read_text(in, path, max_mib, error);
-    fclose(in);
-    return text;
+    return read_and_close(in, path, max_mib, error);
 }
 
 char *text_file_read(const char *path, struct error *error) {
     return text_file_read_large(path, USUAL_MAX_MIB, error);
+}
+
+char *text_file_read_with_timeout(const char *path, struct error *error) {
+    const int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (file < 0) {
+        error_set(error, "%s: %s", path, strerror(errno));
+        return NULL;
+    }
+    FILE *in = fdopen(file, "r");
+    if (in == NULL) {
+        error_set(error, "%s: %s", path, strerror(errno));
+        (void)close(file);
+        return NULL;
+    }
+    (void)wait_until_readable(file, monotonic_ms() + WRITER_OPENS_MS); /* a writer may be between two readers */
+    return read_and_close(in, path, USUAL_MAX_MIB, error);
 }

@@ -14,6 +14,10 @@ char *text_file_read(const char *path, struct error *error);
 /* Like text_file_read, with another limit than 64 MiB. */
 char *text_file_read_large(const char *path, size_t max_mib, struct error *error);
 
+/* Like text_file_read, for a caller that must not hang. A pipe without a writer is empty, and a writer that takes more
+ * than 2 seconds is an error. "-" is an ordinary name. */
+char *text_file_read_with_timeout(const char *path, struct error *error);
+
 /* Like text_file_read, for an open file. `path` is used only in error messages. */
 char *text_file_read_from(FILE *in, const char *path, struct error *error);
 

@@ -84,9 +84,10 @@ class Agent:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 [str(word) for word in command],
-                stdin=subprocess.DEVNULL,
+                stdin=streams.get("stdin", subprocess.DEVNULL),
                 stdout=streams.get("stdout", log),
                 stderr=streams.get("stderr", log),
+                pass_fds=streams.get("pass_fds", ()),
                 env={**os.environ, **(environment or {})},
             )
 

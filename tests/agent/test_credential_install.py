@@ -130,13 +130,14 @@ class Install(CertifiedCase):
         config.unlink()
         os.mkfifo(config)  # holds up the reload
         command = [_selkie.SELKIE, "credential", "install", source, "--socket", agent.socket]
+        pipe = self.enterContext(config.open("r+b", buffering=0))  # a reload waits only if there is a writer
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
-            until(lambda: self.path.read_text() != before)
+            until(lambda: self.path.read_text() != before or process.poll() is not None)
             process.send_signal(signal.SIGHUP)
-            with config.open("w") as pipe:
-                config.unlink()
-                config.write_text("service db:5432\n")  # for the reload of the restored file
-                pipe.write("service db:5432\n")
+            config.unlink()
+            config.write_text("service db:5432\n")  # for the reload of the restored file
+            pipe.write(b"service db:5432\n")
+            pipe.close()
             process.wait(DEADLINE)
         self.assertEqual(self.path.read_text(), before)
 
