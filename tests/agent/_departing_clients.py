@@ -43,6 +43,7 @@ ROWS = [
     Row("GET /v1/leader", "?election=db"),
     Row("GET /v1/elections"),
     Row("GET /v1/jobs"),
+    Row("GET /v1/jobs", "?brief=true"),
     Row("GET /v1/credentials"),
     Row("GET /v1/revocations"),
     Row("GET /v1/stats"),
