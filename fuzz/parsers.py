@@ -235,7 +235,6 @@ EXEMPT = {
     "agent/runtime/preflight.c": "a constant address, and settings that were accepted",
     "agent/settings/consul_files.c": "an error that the agent has written; translate.c parses the files",
     "agent/settings/origins.c:report_override": "settings that were accepted",
-    "agent/runtime/member_data.c:find_value": "tags that tag_list.c has accepted",
     "agent/instances/own_states.c:own_states_hold": "JSON that format_state has just written",
     "agent/runtime/revocations.c:revocations_apply_file": "the agent's own file, whose lines the library parses",
     "agent/settings/credential.c:format_group_name": "settings that were accepted",
