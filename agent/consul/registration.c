@@ -67,25 +67,22 @@ static bool is_default_check_id(const char *check_id, const char *service_id) {
     return rest[0] == '\0' || (rest[0] == ':' && rest[1 + strspn(rest + 1, "0123456789")] == '\0');
 }
 
-static bool has_check_named(const json_t *checks, const char *name) {
-    for (size_t i = 0; i < json_array_size(checks); i++) {
-        if (strcmp(json_text_of(json_array_get(checks, i), "name"), name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Default IDs change with the number of checks, and nobody would renew a TTL check under its former ID. A check that
- * was added separately can have such an ID too, but it has a name of its own. */
-static bool is_replaced(const json_t *old_check, const json_t *new_checks, const char *service_id) {
+/* Returns false if the check has an ID of its own, or was certainly added separately. A registration numbers all its
+ * default IDs or none, and its checks precede the added ones. So its default IDs have the form of the first. */
+static bool is_default_check(const json_t *old_check, const json_t *old_checks, const char *service_id) {
     const char *id = json_text_of(old_check, "id");
-    const char *name = json_text_of(old_check, "name");
-    if (id[0] == '\0' || consul_index_of_id(new_checks, id) < json_array_size(new_checks)) {
+    if (!is_default_check_id(id, service_id)) {
+        return id[0] == '\0';
+    }
+    if (strncmp(json_text_of(old_check, "name"), CONSUL_CHECK_NAME_PREFIX, strlen(CONSUL_CHECK_NAME_PREFIX)) == 0) {
         return true;
     }
-    const bool has_default_name = strncmp(name, CONSUL_CHECK_NAME_PREFIX, strlen(CONSUL_CHECK_NAME_PREFIX)) == 0;
-    return is_default_check_id(id, service_id) && (has_default_name || has_check_named(new_checks, name));
+    const char *first = "";
+    for (size_t i = 0; !is_default_check_id(first, service_id); i++) {
+        first = json_text_of(json_array_get(old_checks, i), "id");
+    }
+    const size_t plain_length = strlen("service:") + strlen(service_id);
+    return first[plain_length] == id[plain_length];
 }
 
 /* Vault and Nomad add their checks separately, and then register the service again without them. A request
@@ -102,14 +99,14 @@ static void keep_old_checks(struct registry *registry, json_t *definition) {
             json_put(definition, field, json_incref(value));
         }
     }
-    json_t *given = json_copy(checks);
     for (size_t i = 0; has_checks && i < json_array_size(previous_checks); i++) {
         json_t *check = json_array_get(previous_checks, i);
-        if (!is_replaced(check, given, service_id)) {
+        const bool is_given = consul_index_of_id(checks, json_text_of(check, "id")) < json_array_size(checks);
+        /* Default IDs change with the number of checks, and nobody would renew a TTL check under its former ID. */
+        if (!is_given && !is_default_check(check, previous_checks, service_id)) {
             json_append(checks, json_incref(check));
         }
     }
-    json_decref(given);
     json_decref(previous);
 }
 

@@ -186,6 +186,20 @@ class Registration(Case):
         register(one, Name="alike", Checks=[{**TTL, "Name": "alive"}, TTL])
         self.assertEqual(set(statuses(one, "alike")), {"service:alike:1", "service:alike:2", "service:alike:3"})
 
+    def test_registering_again_drops_a_named_check_that_it_no_longer_has(self):
+        a, b, c = ({**TTL, "Name": name, "Status": "passing"} for name in "abc")
+        for checks, suffixes in (
+            ([a, b, c], {":1", ":2", ":3"}),
+            ([a, b], {":1", ":2"}),  # one is removed
+            ([a], {""}),  # two become one
+            ([b, c], {":1", ":2"}),  # one becomes two, with other names
+        ):
+            register(one, Name="named", Checks=checks)
+            self.assertEqual(set(statuses(one, "named")), {"service:named" + suffix for suffix in suffixes})
+        put(one, "agent/check/deregister/service:named:1")
+        register(one, Name="named", Check=a)
+        self.assertEqual(statuses(one, "named"), {"service:named": "passing"})
+
     def test_registering_again_keeps_statuses_and_added_checks(self):
         register(one, Name="again", Port=1, Checks=[TTL, TTL])
         put(one, "agent/check/register", {"Name": "sealed", "ServiceID": "again", **TTL})
