@@ -93,16 +93,20 @@ static bool is_busy(const struct host *host) {
     return host->paused || host->slow_us > 0 || host->inbox.count > 0;
 }
 
-/* A packet that was sent before its sender blocked has left. */
-static bool is_blocked_at_an_end(const struct host *receiver, const struct packet *packet) {
-    const struct host *sender = &receiver->sim->hosts[packet->from];
-    return receiver->blocked || (sender->blocked && packet->sent_us >= sender->blocked_us);
+/* The end at which a packet has to wait, or NULL. A packet that was sent before its sender blocked has left. */
+static struct host *blocked_end(struct host *receiver, const struct packet *packet) {
+    struct host *sender = &receiver->sim->hosts[packet->from];
+    if (sender->blocked && packet->sent_us >= sender->blocked_us) {
+        return sender;
+    }
+    return receiver->blocked ? receiver : NULL;
 }
 
 void host_handle(struct host *host, const struct event *event) {
     bool is_packet = event->kind == EVENT_PACKET;
-    if (event_has_packet(event) && is_blocked_at_an_end(host, event->what.packet)) {
-        inbox_put(&host->sim->held, event);
+    struct host *holder = event_has_packet(event) ? blocked_end(host, event->what.packet) : NULL;
+    if (holder != NULL) {
+        inbox_put(&holder->held, event);
         return;
     }
     if (!host->runs && is_packet) {
@@ -140,12 +144,12 @@ void selkie_sim_slow(selkie_sim *sim, uint32_t member, uint64_t per_event_us) {
     record_scenario(sim, "slow m%" PRIu32 ", %" PRIu64 " us for each event", member, per_event_us);
 }
 
-/* All packets arrive again, and host_handle holds those that still have to wait. */
-static void release_held_packets(selkie_sim *sim) {
+/* The packets arrive again, and host_handle holds those that have to wait at their other end. */
+static void release_held_packets(struct host *host) {
     struct event event;
-    while (inbox_take(&sim->held, &event)) {
-        event.time_us = sim->now_us;
-        events_push(&sim->events, &event);
+    while (inbox_take(&host->held, &event)) {
+        event.time_us = host->sim->now_us;
+        events_push(&host->sim->events, &event);
     }
 }
 
@@ -153,7 +157,7 @@ void selkie_sim_block(selkie_sim *sim, uint32_t member, bool is_blocked) {
     struct host *host = sim_host(sim, member);
     record_scenario(sim, "%s m%" PRIu32, is_blocked ? "block" : "unblock", member);
     if (!is_blocked) {
-        release_held_packets(sim);
+        release_held_packets(host);
     } else if (!host->blocked) {
         host->blocked_us = sim->now_us;
     }

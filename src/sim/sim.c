@@ -139,13 +139,13 @@ void selkie_sim_free(selkie_sim *sim) {
     }
     for (uint32_t member = 0; member < sim->options.members; member++) {
         inbox_free(&sim->hosts[member].inbox);
+        inbox_free(&sim->hosts[member].held);
         refusals_free(&sim->hosts[member].refusals);
         if (sim->hosts[member].runs) {
             sim->program->stop(&sim->hosts[member]);
         }
         free(sim->hosts[member].data);
     }
-    inbox_free(&sim->held);
     free_observers(sim);
     sim_events_free(&sim->events);
     journal_free(&sim->journal);

@@ -32,6 +32,7 @@ struct host {
     struct inbox inbox; /* what became due while it was paused or busy */
     bool blocked;
     uint64_t blocked_us; /* since when it is blocked */
+    struct inbox held;   /* packets from and to it that wait until it is unblocked */
     bool paused;
     uint64_t paused_us; /* since when it is paused */
     bool working;       /* on the first event of the inbox; an EVENT_WORK is on its way */
@@ -123,7 +124,6 @@ struct selkie_sim {
 
     struct links links;
     struct pairs cuts; /* the cuts; its bits are NULL if there are none */
-    struct inbox held; /* packets that wait for a blocked member */
     bool rejoin;
 
     struct call call;

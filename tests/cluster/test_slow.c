@@ -93,6 +93,21 @@ static void a_packet_waits_until_neither_end_is_blocked(void **state) {
     finish(sim);
 }
 
+/* Otherwise a lasting block and a repeated one take a time that grows with the square of the run. */
+static void the_end_of_a_block_causes_no_work_for_packets_of_another(void **state) {
+    (void)state;
+    struct answers answers;
+    selkie_sim *sim = callers(&answers, 0);
+    selkie_sim_block(sim, 0, true);
+    call(&answers);
+    selkie_sim_run(sim, 10000);
+    selkie_sim_block(sim, 1, true);
+    selkie_sim_block(sim, 1, false);
+    const bool has_work = selkie_sim_step(sim) && selkie_sim_now(sim) == 10000;
+    check(sim, !has_work);
+    finish(sim);
+}
+
 static void a_slow_members_inbox_overflows(void **state) {
     (void)state;
     struct answers answers;
@@ -277,6 +292,7 @@ static void a_member_that_cannot_send_enough_is_called_down(void **state) {
 
 SCENARIOS(cmocka_unit_test(a_slow_member_does_one_thing_after_the_other),
           cmocka_unit_test(a_packet_waits_until_neither_end_is_blocked),
+          cmocka_unit_test(the_end_of_a_block_causes_no_work_for_packets_of_another),
           cmocka_unit_test(a_slow_members_inbox_overflows),
           cmocka_unit_test(events_that_wait_are_handled_at_once_when_a_member_is_fast_again),
           cmocka_unit_test(a_slow_member_that_was_paused_works_off_what_came),
