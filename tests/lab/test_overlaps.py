@@ -58,6 +58,14 @@ class Overlaps(unittest.TestCase):
                 with self.subTest(f"{fault} {extra}"):
                     self.assertEqual(verdict(f"{fault} {extra}"), alone)
 
+    def test_a_later_event_sets_another_speed(self):
+        for flags in (
+            "--slow m3@10s,by=2s --slow m3@11s,by=0",
+            "--bandwidth m3@10s,by=1,queue=0 --bandwidth m3@11s,by=1MB",
+        ):
+            with self.subTest(flags):
+                self.assertFalse(verdict(flags)["declared down"])
+
     def test_the_end_of_a_brief_crash_starts_no_member_that_is_down_for_good(self):
         for fault in ("--crash m3@10s", "--leave m3@10s"):
             for crash in ("--crash m3@9s,for=2s", "--crash m3@11s,for=1us"):
