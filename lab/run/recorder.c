@@ -49,11 +49,9 @@ static double time_to_suspect_us(const struct selkie_config *config) {
 }
 
 /* A false suspicion is rarely confirmed, so it lasts its longest time. */
-static double time_to_down_us(const struct selkie_config *config, uint32_t members) {
-    const double adapted_us = config->adapt_multiplier * fmax(1, log10(members)) * (double)config->probe_period_us;
-    const bool can_last_longer = config->suspicion_max_factor > 1 && config->suspicion_confirmations > 0;
-    const double factor = can_last_longer ? config->suspicion_max_factor : 1;
-    return time_to_suspect_us(config) + factor * fmax((double)config->suspect_to_down_after_us, adapted_us);
+static double time_to_down_us(const struct recorder *recorder) {
+    const struct selkie_config *config = &recorder->config;
+    return time_to_suspect_us(config) + (double)scenario_longest_suspicion_us(recorder->scenario, config);
 }
 
 /* The time before an event says nothing about the alarms that the event causes. */
@@ -76,8 +74,7 @@ static void count_healthy_time(struct recorder *recorder, uint32_t member) {
     const double exposed_us = (double)now_us - (double)exposed_since_us(recorder, member);
     alarms->healthy_s += (double)(now_us - recorder->members[member].healthy_since_us) / 1e6;
     alarms->exposure.suspect_s += fmax(0, exposed_us - time_to_suspect_us(&recorder->config)) / 1e6;
-    alarms->exposure.down_s +=
-        fmax(0, exposed_us - time_to_down_us(&recorder->config, recorder->scenario->members)) / 1e6;
+    alarms->exposure.down_s += fmax(0, exposed_us - time_to_down_us(recorder)) / 1e6;
     recorder->members[member].healthy_since_us = now_us;
 }
 

@@ -330,10 +330,8 @@ uint64_t longer_duration_us(const struct scenario *scenario, const struct selkie
     if (at_us == NEVER) {
         return 0;
     }
-    bool can_last_longer = config->suspicion_max_factor > 1 && config->suspicion_confirmations > 0;
-    uint64_t short_us = at_us + probing_us + config->suspect_to_down_after_us;
-    uint64_t long_us =
-        at_us + probing_us + config->suspect_to_down_after_us * (can_last_longer ? config->suspicion_max_factor : 1);
+    uint64_t short_us = at_us + probing_us + scenario_least_suspicion_us(scenario, config);
+    uint64_t long_us = at_us + probing_us + scenario_longest_suspicion_us(scenario, config);
     uint64_t needed_us = end_us < short_us ? short_us : end_us < long_us ? long_us : 0;
     return (needed_us + 999999) / 1000000 * 1000000;
 }

@@ -1,6 +1,7 @@
 /* Default values and checks of scenarios. */
 #include "lab/scenario/scenario.h"
 
+#include <math.h>
 #include <string.h>
 
 void scenario_init(struct scenario *scenario) {
@@ -25,6 +26,21 @@ void scenario_config(const struct scenario *scenario, struct selkie_config *conf
         config->refutable_down = config->repair = true; /* a node does so in any case */
     }
     config->observe = SELKIE_OBSERVE_MEMBER_SUSPECT | SELKIE_OBSERVE_MEMBER_REFUTED; /* for run/recorder.c */
+}
+
+/* An engine that adapts chooses the timeout for up to twice the members that it knows. */
+uint64_t scenario_least_suspicion_us(const struct scenario *scenario, const struct selkie_config *config) {
+    if (config->adapt_multiplier == 0) {
+        return config->suspect_to_down_after_us;
+    }
+    const double periods = config->adapt_multiplier * fmax(1, log10(2.0 * scenario->members - 1));
+    const double given_us = fmax((double)config->suspect_to_down_after_us, (double)config->confirmed_down_after_us);
+    return (uint64_t)fmax(periods * (double)config->probe_period_us, given_us);
+}
+
+uint64_t scenario_longest_suspicion_us(const struct scenario *scenario, const struct selkie_config *config) {
+    const bool can_last_longer = config->suspicion_max_factor > 1 && config->suspicion_confirmations > 0;
+    return scenario_least_suspicion_us(scenario, config) * (can_last_longer ? config->suspicion_max_factor : 1);
 }
 
 bool scenario_measures(const struct scenario *scenario, enum event_kind kind) {

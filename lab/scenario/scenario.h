@@ -50,6 +50,10 @@ bool scenario_check(const struct scenario *scenario, struct error *error);
 /* The configuration of its engines. */
 void scenario_config(const struct scenario *scenario, struct selkie_config *config);
 
+/* The timeout of a suspicion with all its confirmations, and with none. `config` is that of the scenario. */
+uint64_t scenario_least_suspicion_us(const struct scenario *scenario, const struct selkie_config *config);
+uint64_t scenario_longest_suspicion_us(const struct scenario *scenario, const struct selkie_config *config);
+
 /* Returns true if members to which this happens are subjects (result.h), if others can notice it. */
 bool scenario_measures(const struct scenario *scenario, enum event_kind kind);
 

@@ -87,10 +87,10 @@ class Numbers(unittest.TestCase):
         self.assertEqual((of["count"], of["never"], of["mean"], of["p50"]), (1, 1, None, None))
 
     def test_without_false_alarms_there_is_an_upper_bound(self):
-        # A probe can fail after 2 s, and a suspicion lasts 24 s. That leaves one member-hour.
-        alarms = _selkie.result("--members 10 --duration 386s")["false_alarms"]
-        self.assertAlmostEqual(alarms["member_hours"], 10 * 386 / 3600, places=3)
-        self.assertAlmostEqual(alarms["suspected"]["per_member_hour_at_most"], 3 * 360 / 384, places=1)
+        # A probe can fail after 2 s, and a suspicion lasts 60 s. That leaves one member-hour.
+        alarms = _selkie.result("--members 10 --set confirmed_down_after=10s --duration 422s")["false_alarms"]
+        self.assertAlmostEqual(alarms["member_hours"], 10 * 422 / 3600, places=3)
+        self.assertAlmostEqual(alarms["suspected"]["per_member_hour_at_most"], 3 * 360 / 420, places=1)
         self.assertEqual(alarms["declared_down"]["incidents"], 0)
         self.assertAlmostEqual(alarms["declared_down"]["per_member_hour_at_most"], 3, places=2)
         some = _selkie.result("--members 30 --loss 50% --preset lan-plain")
@@ -101,7 +101,12 @@ class Numbers(unittest.TestCase):
         self.assertIsNone(alarms["per_member_hour_at_most"])
 
     def test_there_is_no_bound_if_a_suspicion_can_outlast_the_run(self):
-        for flags in ("--loss 100% --duration 20s", "--lossy all@50s,by=100% --duration 60s"):
+        for flags in (
+            "--loss 100% --duration 30s",
+            "--loss 100% --duration 51s --members 100",
+            "--loss 100% --duration 200s --set confirmed_down_after=60s",
+            "--lossy all@50s,by=100% --duration 60s",
+        ):
             with self.subTest(flags):
                 alarms = _selkie.result(f"--members 10 {flags}")["false_alarms"]["declared_down"]
                 self.assertEqual(alarms["incidents"], 0)

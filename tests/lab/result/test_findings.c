@@ -142,11 +142,11 @@ static void a_sweep_says_what_became_of_its_events(void **state) {
     expect_of_sweep("--members 20 --pause 1@5s,for=1s --seeds 1..2", "No paused member was declared down in any run.");
 }
 
-/* A suspicion can end 26 s after the start. That leaves 10 members 36 s, or 0.1 member-hours, in the shorter run. */
+/* A suspicion can end 62 s after the start. That leaves 10 members 36 s, or 0.1 member-hours, in the shorter run. */
 static void a_sweep_quotes_the_highest_bound_of_its_points(void **state) {
     (void)state;
     expect_of_sweep(
-        "--members 10 --sweep duration=600s,62s",
+        "--members 10 --set confirmed_down_after=10s --sweep duration=600s,98s",
         "No healthy member was declared down in any run: with 95 % confidence, this happens at most 30.0 times");
 }
 

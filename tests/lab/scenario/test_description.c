@@ -167,10 +167,16 @@ static void a_suspicion_without_confirmations_takes_longer(void **state) {
     expect_longer(text, 0);
 }
 
+static void a_suspicion_lasts_as_long_as_a_member_may_be_silent(void **state) {
+    (void)state;
+    expect_longer("--set confirmed_down_after=60s --crash 1@5s --duration 60s", 5 + 5 + 60);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_run_has_to_last_until_suspicions_end),
         cmocka_unit_test(a_suspicion_without_confirmations_takes_longer),
+        cmocka_unit_test(a_suspicion_lasts_as_long_as_a_member_may_be_silent),
         cmocka_unit_test(each_event_is_a_sentence),
         cmocka_unit_test(a_short_title_names_everything),
         cmocka_unit_test(the_network_and_how_members_join_are_sentences),
