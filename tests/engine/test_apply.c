@@ -329,7 +329,19 @@ static void a_notice_from_a_stranger_to_a_full_table_is_refuted(void **state) {
     restart(f);
     know(f, "B1@0 alive");
     hear(f, "gossip from C1@0 (A1@0 down)");
-    assert_int_equal(count_lines(f, "> gossip from A2@0 to C1"), 1);
+    assert_int_equal(count_lines(f, "> gossip from A2@0 to B1"), 1);
+}
+
+/* The stranger would answer each reply with the same notice, as fast as the network allows. */
+/* Rules: P25.3 */
+static void a_notice_that_a_full_table_cannot_refute_gets_no_reply(void **state) {
+    struct fixture *f = *state;
+    f->config.refutable_down = false;
+    f->options.max_members = 1;
+    restart(f);
+    know(f, "B1@0 alive");
+    hear(f, "gossip from C1@0 (A2@0 alive)");
+    expect_nothing(f);
 }
 
 /* The runtime accepts every pending timer, and never fires it. */
@@ -387,6 +399,7 @@ int main(void) {
         test_of_one(a_member_that_is_forgotten_is_notified_when_its_slot_is_free),
         test_of_one(notifications_that_were_not_asked_for_do_not_come),
         test_of_one(a_notice_from_a_stranger_to_a_full_table_is_refuted),
+        test_of_one(a_notice_that_a_full_table_cannot_refute_gets_no_reply),
         test_of_one(restarting_timers_replaces_removals_that_were_accepted_and_lost),
         test_of_one(restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion),
     };
