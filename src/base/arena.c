@@ -28,6 +28,10 @@ struct selkie_allocator arena_allocator(struct arena *arena) {
     return allocator;
 }
 
+bool allocator_is_arena(const struct selkie_allocator *allocator) {
+    return allocator->resize == arena_resize;
+}
+
 void *memory_allocate(const struct selkie_allocator *allocator, size_t size) {
     return size == 0 ? NULL : allocator->resize(allocator->ctx, NULL, 0, size);
 }

@@ -14,6 +14,7 @@ uint64_t arena_bytes(uint64_t size);
 
 /* Returns an allocator that takes memory from *arena, which must outlive it. */
 struct selkie_allocator arena_allocator(struct arena *arena);
+bool allocator_is_arena(const struct selkie_allocator *allocator);
 
 /* Call an allocator. memory_allocate returns NULL if there is no memory, or if size is 0. */
 void *memory_allocate(const struct selkie_allocator *allocator, size_t size);

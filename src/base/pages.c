@@ -6,13 +6,14 @@
 #include "base/inline.h"
 #include "base/memory.h"
 
-static uint32_t pages_for(uint32_t items) {
-    return items / PAGE_ITEMS + (items % PAGE_ITEMS != 0);
+static uint32_t pages_for(uint32_t items, uint32_t items_per_page) {
+    return items / items_per_page + (items % items_per_page != 0);
 }
 
 /* Returns how many items the page that starts with item `first` holds. */
-static uint32_t page_items(uint32_t first, uint32_t limit) {
-    return limit - first < PAGE_ITEMS ? limit - first : (uint32_t)PAGE_ITEMS;
+static uint32_t page_items(const struct pages *pages, uint32_t first) {
+    uint32_t left = pages->limit - first, full = pages_items_per_page(pages);
+    return left < full ? left : full;
 }
 
 OUTLINE void pages_init(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
@@ -24,6 +25,7 @@ OUTLINE void pages_init(struct pages *pages, const struct selkie_allocator *allo
     pages->capacity = 0;
     pages->limit = limit;
     pages->zeroed = true;
+    pages->page_bits = SELKIE_FOR_SIZE && !allocator_is_arena(allocator) ? SMALL_PAGE_BITS : PAGE_BITS;
 }
 
 OUTLINE void pages_init_raw(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
@@ -50,7 +52,7 @@ static bool directory_grow(struct pages *pages, uint32_t needed) {
 }
 
 static bool add_page(struct pages *pages) {
-    uint32_t items = page_items(pages->capacity, pages->limit);
+    uint32_t items = page_items(pages, pages->capacity);
     size_t bytes = (size_t)items * pages->item_size;
     unsigned char *page = (unsigned char *)memory_allocate(pages->allocator, bytes);
     if (!page) {
@@ -59,7 +61,7 @@ static bool add_page(struct pages *pages) {
     if (pages->zeroed) {
         memset(page, 0, bytes);
     }
-    pages->directory[pages->capacity / PAGE_ITEMS] = page;
+    pages->directory[pages->capacity >> pages_bits(pages)] = page;
     pages->capacity += items;
     return true;
 }
@@ -68,7 +70,7 @@ bool pages_grow(struct pages *pages, uint32_t capacity) {
     if (capacity > pages->limit) {
         return false;
     }
-    uint32_t needed = pages_for(capacity);
+    uint32_t needed = pages_for(capacity, pages_items_per_page(pages));
     if (needed > pages->directory_room && !directory_grow(pages, needed)) {
         return false;
     }
@@ -85,15 +87,15 @@ void pages_free(struct pages *pages) {
     pages->directory = NULL;
     pages->directory_room = 0;
     pages->capacity = 0;
-    for (uint32_t first = 0; first < old.capacity; first += PAGE_ITEMS) {
-        size_t bytes = (size_t)page_items(first, old.limit) * old.item_size;
-        memory_free(old.allocator, old.directory[first / PAGE_ITEMS], bytes);
+    for (uint32_t first = 0; first < old.capacity; first += pages_items_per_page(&old)) {
+        size_t bytes = (size_t)page_items(&old, first) * old.item_size;
+        memory_free(old.allocator, old.directory[first >> pages_bits(&old)], bytes);
     }
     memory_free(old.allocator, old.directory, old.directory_room * sizeof *old.directory);
 }
 
 uint64_t pages_bytes(size_t item_size, uint32_t limit) {
     uint64_t full = limit / PAGE_ITEMS, rest = limit % PAGE_ITEMS;
-    return arena_bytes(pages_for(limit) * sizeof(unsigned char *)) +
+    return arena_bytes(pages_for(limit, PAGE_ITEMS) * sizeof(unsigned char *)) +
            full * arena_bytes((uint64_t)PAGE_ITEMS * item_size) + arena_bytes(rest * item_size);
 }

@@ -6,8 +6,9 @@
 
 #include "base/firmware.h"
 
-/* With pages of 256 items, an engine without limits takes 65 KB for its first members: too much for firmware. */
-enum { PAGE_BITS = SELKIE_FOR_SIZE ? 3 : 8, PAGE_ITEMS = 1 << PAGE_BITS };
+/* With pages of 256 items, an engine without limits takes 65 KB for its first members. So firmware has small pages,
+ * except in an arena: all is allocated at once there, and small pages would only need a larger directory. */
+enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS, SMALL_PAGE_BITS = 3 };
 
 struct pages {
     const struct selkie_allocator *allocator;
@@ -17,7 +18,17 @@ struct pages {
     uint32_t capacity; /* items that there is room for */
     uint32_t limit;    /* the most items; the last page is cut to it */
     bool zeroed;       /* new items are all zero */
+    uint8_t page_bits; /* read it with pages_bits, which is a constant except in firmware */
 };
+
+/* Returns the binary logarithm of the number of items in a full page. */
+static inline unsigned pages_bits(const struct pages *pages) {
+    return SELKIE_FOR_SIZE ? pages->page_bits : (unsigned)PAGE_BITS;
+}
+
+static inline uint32_t pages_items_per_page(const struct pages *pages) {
+    return (uint32_t)1 << pages_bits(pages);
+}
 
 /* Makes an empty array of items of `item_size` bytes (not 0), at most `limit` of them (UINT32_MAX: no limit). Allocates
  * nothing. New items are all zero. */
@@ -35,7 +46,7 @@ static inline bool pages_reserve(struct pages *pages, uint32_t capacity) {
 
 /* Returns how many items there will be room for after reserving `capacity` items. */
 static inline uint32_t pages_rounded(const struct pages *pages, uint32_t capacity) {
-    uint32_t over = (0u - capacity) & (PAGE_ITEMS - 1);
+    uint32_t over = (0u - capacity) & (pages_items_per_page(pages) - 1);
     uint32_t rounded = capacity <= UINT32_MAX - over ? capacity + over : UINT32_MAX;
     return rounded < pages->limit ? rounded : pages->limit;
 }
@@ -47,7 +58,7 @@ uint64_t pages_bytes(size_t item_size, uint32_t limit);
 
 /* Returns an item, for callers that know its size at compile time. */
 static inline void *pages_at_sized(const struct pages *pages, uint32_t item, size_t item_size) {
-    return pages->directory[item >> PAGE_BITS] + (item & (PAGE_ITEMS - 1)) * item_size;
+    return pages->directory[item >> pages_bits(pages)] + (item & (pages_items_per_page(pages) - 1)) * item_size;
 }
 
 static inline void *pages_at(const struct pages *pages, uint32_t item) {
