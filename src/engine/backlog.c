@@ -29,7 +29,11 @@ struct bucket {
     uint32_t next_to_commit;          /* the next bucket from which the same fill took entries */
 };
 
-enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = 3, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
+enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = BACKLOG_PRIORITIES - 1, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
+
+/* Adaptation raises max_transmissions in the middle of a call, which can then no longer fail for lack of memory. So
+ * there are always buckets for the most that it can choose: config_transmissions_for(UINT32_MAX). */
+enum { LEVELS_MIN = 38 };
 
 #define RANK_PER_TRANSMISSION ((uint32_t)1 << 16) /* one transmission fewer raises the rank by this much */
 
@@ -70,7 +74,7 @@ static uint32_t buckets_needed(uint32_t entries, uint32_t sizes, uint32_t levels
  * the limits of the two arrays, and allocates nothing. */
 OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
                           uint32_t limit, uint32_t size_count) {
-    uint32_t levels_max = TRANSMISSIONS_MAX * (PRIORITY_MAX + 1);
+    uint32_t levels_max = TRANSMISSIONS_MAX * BACKLOG_PRIORITIES;
     limit = smaller(limit, ENTRIES_MAX);
     pages_init_raw(&backlog->entries, allocator, sizeof(struct backlog_entry), limit);
     pages_init_raw(&backlog->buckets, allocator, sizeof(struct bucket), buckets_needed(limit, size_count, levels_max));
@@ -82,7 +86,7 @@ OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator
     backlog->used_buckets = 0;
     backlog->root = BACKLOG_NONE;
     backlog->size_count = size_count;
-    backlog->reserved_levels = 1;
+    backlog->reserved_levels = LEVELS_MIN;
 }
 
 void backlog_free(struct backlog *backlog) {
@@ -92,7 +96,7 @@ void backlog_free(struct backlog *backlog) {
 }
 
 uint64_t backlog_bytes(uint32_t limit, uint32_t sizes) {
-    uint32_t levels_max = TRANSMISSIONS_MAX * (PRIORITY_MAX + 1);
+    uint32_t levels_max = TRANSMISSIONS_MAX * BACKLOG_PRIORITIES;
     return pages_bytes(sizeof(struct backlog_entry), limit) +
            pages_bytes(sizeof(struct bucket), buckets_needed(limit, sizes, levels_max));
 }
@@ -354,11 +358,11 @@ static unsigned highest_transmissions(const struct backlog *backlog) {
 
 /* Gives every entry `by` more transmissions, or fewer if an entry would exceed TRANSMISSIONS_MAX. Returns false, and
  * changes nothing, if there is no memory. All ranks change by the same amount, so the treap stays ordered. */
-bool backlog_add_transmissions(struct backlog *backlog, unsigned by) {
+bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned priorities) {
     unsigned highest = highest_transmissions(backlog);
     by = by < TRANSMISSIONS_MAX - highest ? by : TRANSMISSIONS_MAX - highest;
     /* As they are sent, the entries will spread over more levels, and so need more buckets. */
-    uint32_t levels = (highest + by) * (PRIORITY_MAX + 1);
+    uint32_t levels = (highest + by) * priorities;
     levels = levels > backlog->reserved_levels ? levels : backlog->reserved_levels;
     uint32_t buckets = buckets_needed(backlog->entries.capacity, backlog->size_count, levels);
     buckets = buckets < backlog->buckets.limit ? buckets : backlog->buckets.limit;

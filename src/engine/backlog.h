@@ -11,6 +11,8 @@
 
 #define BACKLOG_NONE UINT32_MAX
 
+enum { BACKLOG_PRIORITIES = 4 };
+
 /* A bucket holds all entries with the same priority, transmissions left and size. The entries and the bucket itself
  * form a circular doubly linked list. An entry therefore needs no reference to its bucket, and a series of entries can
  * move to another bucket in one step. */
@@ -79,8 +81,8 @@ void backlog_remove(struct backlog *backlog, uint32_t entry);
 size_t backlog_first_size(const struct backlog *backlog);
 
 /* Gives every entry `by` more transmissions. `by` is reduced if an entry would exceed 255. Returns false, and changes
- * nothing, if there is no memory. */
-bool backlog_add_transmissions(struct backlog *backlog, unsigned by);
+ * nothing, if there is no memory. `priorities` is the number of different priorities that the owner uses. */
+bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned priorities);
 
 /* An iterator that chooses the entries for one packet. A candidate is an entry that it offers. Get each candidate with
  * backlog_fill_next, and either take it or skip it. Then call backlog_fill_commit to count the transmissions. The

@@ -11,8 +11,7 @@
 #include "base/panic.h"
 
 enum {
-    CHUNK_BYTES = 28, /* with its link, a chunk takes 32 bytes */
-    PRIORITIES = 4,
+    CHUNK_BYTES = 28,            /* with its link, a chunk takes 32 bytes */
     BROADCAST_SIZE_COUNT = 65536 /* the number of different sizes that the 16-bit length field allows */
 };
 
@@ -123,7 +122,7 @@ bool broadcasts_reserve(struct broadcasts *broadcasts, size_t size, unsigned tra
     if (chunks > broadcasts->chunks.limit) {
         chunks = broadcasts->chunks.limit;
     }
-    uint32_t levels = transmissions * PRIORITIES; /* the pairs of priority and transmissions left that can occur */
+    uint32_t levels = transmissions * BACKLOG_PRIORITIES; /* the possible pairs of priority and transmissions left */
     return backlog_reserve(&broadcasts->backlog, 1, levels) && pages_reserve(&broadcasts->items, items) &&
            pages_reserve(&broadcasts->keys, items) && pages_reserve(&broadcasts->chunks, chunks) &&
            reserve_index(broadcasts);

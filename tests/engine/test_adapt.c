@@ -3,6 +3,7 @@
 
 #include "common/test.h"
 
+#include "engine/config.h"
 #include "engine/state.h"
 #include "fixture.h"
 #include "text.h"
@@ -190,8 +191,8 @@ static void transmissions_rise_by_the_same_for_all_and_never_exceed_255(void **s
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     learn_and_tell(f, "Y1@0 down");
     assert_int_equal(broadcast(f, "x"), 1);
-    assert_true(backlog_add_transmissions(&f->engine->update_queue.backlog, 7)); /* one is possible */
-    assert_true(backlog_add_transmissions(&f->engine->broadcasts.backlog, 7));
+    assert_true(backlog_add_transmissions(&f->engine->update_queue.backlog, 7, 1)); /* one is possible */
+    assert_true(backlog_add_transmissions(&f->engine->broadcasts.backlog, 7, BACKLOG_PRIORITIES));
     forget(f);
     for (int i = 0; i < 270; i++) {
         hear(f, "ping 1 from B1@0");
@@ -199,6 +200,13 @@ static void transmissions_rise_by_the_same_for_all_and_never_exceed_255(void **s
     assert_int_equal(count_lines_with(f, "X1@0 down"), 255);
     assert_int_equal(count_lines_with(f, "Y1@0 down"), 6);
     assert_int_equal(count_lines_with(f, "\"x\""), 12); /* each queue for itself */
+}
+
+/* Rules: P23.5 */
+static void the_queue_is_prepared_for_the_transmissions_of_any_cluster(void **state) {
+    struct fixture *f = *state;
+    follow_the_size(f, 4);
+    assert_true(f->engine->update_queue.backlog.reserved_levels >= config_transmissions_for(UINT32_MAX));
 }
 
 /* ---- other configurations ---- */
@@ -325,6 +333,7 @@ int main(void) {
         test_of_one(a_suspicion_that_begins_goes_by_the_new_time),
         test_of_one(queued_updates_gain_the_additional_transmissions),
         test_of_one(transmissions_rise_by_the_same_for_all_and_never_exceed_255),
+        test_of_one(the_queue_is_prepared_for_the_transmissions_of_any_cluster),
         test_of_one(a_configuration_that_was_read_can_be_set_again),
         test_of_one(another_value_ends_it_and_both_hold_as_given),
         test_of_one(zero_ends_it_and_the_values_given_hold),
