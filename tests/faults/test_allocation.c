@@ -7,6 +7,13 @@
 #include "common/test.h"
 #include "scenario.h"
 
+/* The scale of the scenario, the members that fill several pages of a table, and some that fill a part of a page. */
+#ifdef SMALL_PAGES /* as in firmware */
+enum { SCALE = SCENARIO_SMALL, SEVERAL_PAGES = 100, PART_OF_PAGE = 3 };
+#else
+enum { SCALE = SCENARIO_LARGE, SEVERAL_PAGES = 600, PART_OF_PAGE = 20 };
+#endif
+
 /* A call returned NO_MEMORY: it must not have changed anything. */
 static void check_untouched(const struct world *world, const struct snapshot *before, uint32_t outputs) {
     struct snapshot after = snapshot_take(world->engine);
@@ -54,14 +61,14 @@ static int take(struct world *world, const struct reference *reference, uint32_t
     }
     uint32_t outputs = world->outputs, denied = world->memory.denied;
     uint64_t untold = updates_untold(world);
-    int result = scenario_take(world, step, SCENARIO_LARGE);
+    int result = scenario_take(world, step, SCALE);
     assert_true(watched || world->memory.denied == denied);
     while (result == SELKIE_E_NO_MEMORY) {
         check_untouched(world, &before, outputs);
         if (!again) {
             return result;
         }
-        result = scenario_take(world, step, SCENARIO_LARGE);
+        result = scenario_take(world, step, SCALE);
     }
     if (result < 0 && (again || result != SELKIE_E_NOT_UNDEAD)) { /* it is not, if there was no memory to leave */
         fail_msg("step %u: %s", (unsigned)step, selkie_strerror(result));
@@ -95,13 +102,13 @@ static struct reference undisturbed(bool by_equal_keys) {
     reference.asked_by_start = world.memory.asked;
     assert_in_range(scenario_length(), 1, SCENARIO_STEPS_MAX);
     for (uint32_t step = 0; step < scenario_length(); step++) {
-        assert_true(scenario_take(&world, step, SCENARIO_LARGE) >= 0);
+        assert_true(scenario_take(&world, step, SCALE) >= 0);
         reference.asked_after[step] = world.memory.asked;
     }
     reference.trace = world.trace;
     reference.asked = world.memory.asked;
     reference.end = snapshot_take(world.engine);
-    assert_true(reference.end.count > 600); /* several pages */
+    assert_true(reference.end.count > SEVERAL_PAGES);
     assert_int_equal(let_go(&reference.end), 0);
     scenario_check_usable(&world);
     world_end(&world);
@@ -254,7 +261,7 @@ static void an_identity_is_not_renewed_without_memory_to_tell_of_it(void **state
 /* Rules: P23.5 */
 static void known_updates_are_accepted_without_memory(void **state) {
     (void)state;
-    enum { TOLD = 20 };
+    enum { TOLD = PART_OF_PAGE };
     uint32_t denied = 0, refused = 0;
     for (uint32_t members = 200; members < 250; members++) {
         struct world world;
