@@ -36,11 +36,14 @@ def frames() -> Iterator[tuple[str, bytes]]:
     to_second = b"".join(bytes([FRAME + SECOND_NODE]) + control[1:] for control in controls)
     owners = b"".join(bytes([ASK, key, 0]) for key in (1, 3, 5, 7))
     yield "control-frames", frame(CANCELLATION, bytes(9), NOTICE) + to_second + owners + run + wait + responses
+    # A notice makes a node send requests back, unless it is too young to have failed.
+    all_owners = b"".join(bytes([ASK, key, 0]) for key in range(1, 16, 2))
+    yield "sent-back", wait * 2 + to_second + all_owners + run + wait + responses
     refusals = (b"\xff", b"\xff" + struct.pack("<Q", 1), b"\xff" + struct.pack("<Q", 5 * 10**6) + b"role=\n\xff")
     answers = [frame(forged, bytes(9) + refusal, LEAVING) for refusal in refusals]
     yield "refusals", b"".join(bytes([ASK, key, 0]) + b"".join(answers) for key in range(1, 16, 2)) + wait
     yield "filters", bytes([ASK, 0x81, 0, ASK + SECOND_NODE, 0x81, 0]) + run + responses + wait
-    leaving = b"".join(bytes([ASK, key, 0]) for key in range(1, 16, 2)) + run + bytes([RESPOND + SECOND_NODE, 3, 1]) * 8
+    leaving = all_owners + run + bytes([RESPOND + SECOND_NODE, 3, 1]) * 8
     yield "leaving-is-no-refusal", leaving + run + wait
     yield "wrong-channel", frame(RESPONSE, bytes(9)) + frame(REQUEST + IN_ANSWERS, bytes(30))
     receipts = b"".join(bytes([RECEIPT, seen]) for seen in (0, 1, 2, 200))
