@@ -391,12 +391,13 @@ static void report_down(selkie_node *node, const struct selkie_member *member) {
 void changes_add_absent(selkie_node *node, const struct selkie_member *member, bool is_unreported) {
     struct reported_member *reported = find_reported(node, member->slot);
     struct selkie_member live;
-    if (reported->status == REPORTED_FAILED) {
-        is_unreported = false; /* gossip has brought its failure in this run, and that was reported */
+    /* What this run has reported outranks the snapshot. Gossip may have brought the member's failure. Or the member has
+     * returned and failed, and only looks absent because there was no memory to retain its data. */
+    if (reported->status == REPORTED_NOTHING) {
+        reported->status = is_unreported ? REPORTED_ALIVE : REPORTED_FAILED;
+        reported->is_from_snapshot = true;
     }
-    reported->status = is_unreported ? REPORTED_ALIVE : REPORTED_FAILED;
-    reported->is_from_snapshot = true;
-    if (is_unreported) {
+    if (is_active_for_host(reported)) {
         queue_down(node, member);
     } else if (duplicate_names_find_replacement(node, member, &live)) {
         duplicate_names_mark_replaced(node, member);

@@ -274,6 +274,38 @@ static void a_member_of_the_snapshot_that_is_back_before_its_failure_was_reporte
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 2);
 }
 
+/* Without memory for its data, a member that has returned and failed looks as if it had been absent all along. */
+static void list_as_absent_without_memory(bool was_alive_in_snapshot) {
+    struct selkie_member absent;
+    start_ledger();
+    selkie_node *node = network.members[0].node;
+    lacks_memory = true;
+    network_run(&network, SELKIE_S(15));
+    assert_true(selkie_find(node->engine, &network.members[1].address, &absent));
+    assert_int_equal(absent.state, SELKIE_DOWN);
+    assert_int_equal(ledger[1], SELKIE_MEMBER_ALIVE);
+    changes_add_absent(node, &absent, was_alive_in_snapshot);
+    lacks_memory = false;
+}
+
+/* Rules: P31.49, P31.51 */
+static void a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_absent(void **state) {
+    (void)state;
+    list_as_absent_without_memory(true);
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
+}
+
+/* Rules: P31.49, P31.51 */
+static void a_failure_in_the_snapshot_does_not_hide_one_of_this_run(void **state) {
+    (void)state;
+    list_as_absent_without_memory(false);
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(ledger[1], SELKIE_MEMBER_FAILED);
+}
+
 /* Rules: P31.49, P31.51 */
 static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
     (void)state;
@@ -366,6 +398,8 @@ int main(void) {
         NETWORK_TEST(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
         NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
         NETWORK_TEST(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
+        NETWORK_TEST(a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_absent),
+        NETWORK_TEST(a_failure_in_the_snapshot_does_not_hide_one_of_this_run),
         NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined),
         NETWORK_TEST(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
         NETWORK_TEST(a_mass_change_is_reported_over_several_calls),
