@@ -114,6 +114,14 @@ void aged_start_worker(struct visitor *visitor) {
     publish_instances(visitor);
 }
 
+/* It may crash together with workers, so it must not outlast them. */
+void aged_start_signer(struct visitor *visitor) {
+    struct aged *aged = &visitor->world->guest->aged;
+    struct disposal *disposal = &aged->workers[visitor->number];
+    disposal->forget_after_us = aged->has_lasting_workers ? 0 : SELKIE_S(20);
+    set_forget_after(visitor->world, visitor->node, disposal);
+}
+
 static void run_for(struct world *world, uint64_t duration_us) {
     world_run_until(world, world->now_us + duration_us);
 }

@@ -41,6 +41,7 @@ void aged_adapt_plan(struct plan *plan);
 void aged_init(struct world *world);
 void aged_on_start(struct process *process);
 void aged_start_worker(struct visitor *visitor);
+void aged_start_signer(struct visitor *visitor);
 void aged_end_past(struct world *world);
 bool aged_run_drills(struct world *world);
 

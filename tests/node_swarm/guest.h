@@ -43,6 +43,7 @@ struct guest {
 
     /* With --aged; each may be NULL. Each twin is a run of its own, and `on_change` also reports visitors. */
     void (*start_visitor)(struct visitor *visitor); /* before it joins */
+    void (*start_signer)(struct visitor *visitor);  /* likewise, for the one that only signs deletes */
     void (*end_past)(struct world *world);          /* before the first sample */
     bool (*run_drills)(struct world *world);        /* with drills_run, and returns false as soon as that does */
 };

@@ -228,6 +228,9 @@ void visitors_sign_deletes(struct world *world, unsigned signers, unsigned long_
         snprintf(rights + strlen(rights), sizeof ",event:e000", ",event:e%03u", i % 1000);
     }
     struct visitor *visitor = start_visitor(world, true);
+    if (guest != NULL && guest->start_signer != NULL) {
+        guest->start_signer(visitor);
+    }
     join_cluster(visitor);
     for (unsigned i = 0; i < signers; i++) {
         char credential[CREDENTIAL_TEXT_SIZE], key[KV_KEY_TEXT_SIZE];
