@@ -1,6 +1,7 @@
 #include "agent/settings/reloadable_file.h"
 
 #include "agent/settings/key_file.h"
+#include "base/list.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
 
@@ -10,27 +11,28 @@
 #include <sys/stat.h>
 
 struct kept_file {
-    struct kept_file *next;
+    struct list_link link;
     char *path, *text;
 };
 
-static struct kept_file *kept_files;
+static struct list kept_files;
 static const struct log *reload_log; /* NULL outside a reload */
 
 static struct kept_file *find_kept(const char *path) {
-    struct kept_file *file = kept_files;
-    while (file != NULL && strcmp(file->path, path) != 0) {
-        file = file->next;
+    LIST_EACH (file, &kept_files, struct kept_file, link) {
+        if (strcmp(file->path, path) == 0) {
+            return file;
+        }
     }
-    return file;
+    return NULL;
 }
 
 static void keep_text(const char *path, const char *text) {
     struct kept_file *file = find_kept(path);
     if (file == NULL) {
         file = memory_zeroed(1, sizeof *file);
-        *file = (struct kept_file){.next = kept_files, .path = memory_copy(path)};
-        kept_files = file;
+        file->path = memory_copy(path);
+        list_append(&kept_files, &file->link);
     } else {
         secret_wipe(file->text, strlen(file->text));
         free(file->text);
