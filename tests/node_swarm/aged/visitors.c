@@ -275,6 +275,10 @@ static void check_none_is_active(const struct process *process) {
 static void check_all_are_forgotten(const struct process *process) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
+    /* P31.63: the time of a visitor in an old snapshot begins only once the process has listed it as failed. */
+    if (selkie_node_awaits_absent(process->node)) {
+        report_unsettled(process->world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s waits for absent members", process->name);
+    }
     while (selkie_node_next(process->node, &cursor, &member)) {
         if (is_visitor(&member.address) && member.status == SELKIE_MEMBER_FAILED && member.name[0] != '\0') {
             report_unsettled(process->world, MEMBERS_CONVERGE, NO_SUBJECTS, "%s does not forget %s", process->name,
