@@ -24,6 +24,13 @@ void send_notice(selkie *engine, const void *identity) {
     }
 }
 
+void recovery_renew_replaced(selkie *engine, const void *identity) {
+    bool is_replaced = members_find_identity(&engine->members, identity) == SELKIE_NO_SLOT;
+    if (is_replaced && engine->config.notify_down_members) {
+        packet_send(engine, SELKIE_TURN_UNDEAD, identity, NULL, 0);
+    }
+}
+
 void send_limited_notice(selkie *engine, const void *identity) {
     if (state_refutable_down(engine)) {
         if (engine->recovery.limited_notices_sent >= RECOVERY_NOTICES_MAX) {

@@ -14,6 +14,7 @@ static struct member {
     struct identity identity;
     selkie *engine;
     struct selkie_queue *queue;
+    bool is_off; /* it sends nothing */
 } members[2];
 
 static uint64_t now_us;
@@ -27,26 +28,31 @@ static bool renew(void *ctx, void *identity) {
     return ++renewed->generation != 0;
 }
 
-static void start(struct identity identity) {
+static void start_with(struct identity identity, const struct selkie_config *config) {
     struct member *self = &members[identity.address];
     const struct selkie_identity_type type = {
         .struct_size = sizeof type, .ctx = &self->identity, .size = sizeof identity, .addr_size = 1, .renew = renew};
     const struct identity seed = {0};
     struct selkie_codec codec;
-    struct selkie_config config;
     self->identity = identity;
+    self->is_off = false;
     selkie_codec_packed(&codec, sizeof identity);
-    selkie_config_lan(&config, 2);
     assert_int_equal(selkie_queue_new(&self->queue, NULL, sizeof identity, 0), 0);
     const struct selkie_options options = {.struct_size = sizeof options,
                                            .identity = &identity,
                                            .type = &type,
                                            .codec = &codec,
-                                           .config = &config,
+                                           .config = config,
                                            .runtime = selkie_queue_runtime(self->queue),
                                            .seed = {1, identity.generation}};
     assert_int_equal(selkie_new(&self->engine, &options), 0);
     assert_int_equal(selkie_join(self->engine, &seed, 1), 0);
+}
+
+static void start(struct identity identity) {
+    struct selkie_config config;
+    selkie_config_lan(&config, 2);
+    start_with(identity, &config);
 }
 
 static void crash(struct member *member) {
@@ -59,7 +65,7 @@ static void run_member(uint8_t address) {
     while ((item = selkie_queue_next_due(members[address].queue, now_us)) != NULL) {
         if (item->kind == SELKIE_QUEUED_TIMER) {
             selkie_handle_timer(members[address].engine, &item->timer);
-        } else if (item->kind == SELKIE_QUEUED_SEND) {
+        } else if (item->kind == SELKIE_QUEUED_SEND && !members[address].is_off) {
             selkie_handle_data(members[*(const uint8_t *)item->identity].engine, item->bytes, item->size);
         }
     }
@@ -93,9 +99,41 @@ static void renew_gets_the_winning_identity_and_can_restore_the_own_fields(void 
     crash(&members[1]);
 }
 
+/* Such a member takes the identity in a notice for a former one of its own, as foca does. */
+/* Rules: P9.12 */
+static void a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity(void **state) {
+    const struct identity seed = {0, 1, "seed"};
+    const uint64_t outages_us[] = {0, SELKIE_S(60)}; /* the former identity is still Alive, or already Down */
+    struct selkie_config simple;
+    (void)state;
+    selkie_config_simple(&simple);
+    simple.notify_down_members = true;
+    simple.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(30), 2};
+    for (size_t i = 0; i < 2; i++) {
+        struct selkie_member seen = {.struct_size = sizeof seen};
+        start(seed);
+        start_with((struct identity){1, 9, "same"}, &simple);
+        run_for(SELKIE_S(5));
+        members[1].is_off = true;
+        run_for(outages_us[i]);
+        crash(&members[1]);
+        start_with((struct identity){1, 3, "same"}, &simple);
+        run_for(SELKIE_S(60));
+
+        assert_memory_equal(selkie_identity(members[0].engine), &seed, sizeof seed);
+        assert_true(selkie_find(members[0].engine, selkie_identity(members[1].engine), &seen));
+        assert_memory_equal(seen.identity, selkie_identity(members[1].engine), sizeof seed);
+        assert_int_equal(seen.state, SELKIE_ALIVE);
+        assert_int_equal(selkie_active_count(members[1].engine), 1);
+        crash(&members[0]);
+        crash(&members[1]);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(renew_gets_the_winning_identity_and_can_restore_the_own_fields),
+        cmocka_unit_test(a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

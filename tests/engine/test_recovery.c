@@ -151,7 +151,7 @@ static void a_down_member_that_sends_a_packet_gets_a_notice(void **state) {
     refute(f);
     know(f, "B1@3 down, C2@5 alive, D1@0 down left, E1@0 alive, E1@0 suspect");
     hear(f, "ping 1 from B1@3");
-    hear(f, "ping 1 from C1@0");
+    hear(f, "gossip from C1@0");
     hear(f, "gossip from D1@0 (B1@4 alive)");
     expect(f, "> gossip from A1@0 to B1 (B1@3 down)", "> gossip from A1@0 to C1 (C2@5 alive)",
            "> turn-undead from A1@0 to D1");
@@ -161,6 +161,22 @@ static void a_down_member_that_sends_a_packet_gets_a_notice(void **state) {
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
     forget(f);
     hear(f, "ping 1 from B1@3");
+    expect_nothing(f);
+}
+
+/* Rules: P9.12 */
+static void a_ping_of_a_replaced_identity_also_gets_a_turn_undead(void **state) {
+    struct fixture *f = *state;
+    refute(f);
+    know(f, "B2@5 alive");
+    hear(f, "ping 1 from B1@0");
+    expect(f, "> gossip from A1@0 to B1 (B2@5 alive)", "> turn-undead from A1@0 to B1");
+    hear(f, "announce from B1@0");
+    expect(f, "> gossip from A1@0 to B1 (B2@5 alive)");
+    f->config.notify_down_members = false;
+    restart(f);
+    know(f, "B2@5 alive");
+    hear(f, "ping 1 from B1@0");
     expect_nothing(f);
 }
 
@@ -650,6 +666,7 @@ int main(void) {
         test_of_one(a_suspicion_that_only_we_had_is_the_shorter_for_it),
         test_of_one(an_update_that_is_final_or_known_or_of_an_unknown_member_is_applied_unchanged),
         test_of_one(a_down_member_that_sends_a_packet_gets_a_notice),
+        test_of_one(a_ping_of_a_replaced_identity_also_gets_a_turn_undead),
         test_of_one(an_evicted_member_is_told_unless_notify_down_members_is_off),
         test_of_one(a_member_that_left_gets_no_update_about_itself),
         test_of_one(a_member_that_repeats_its_leave_update_gets_a_notice),
