@@ -441,6 +441,77 @@ static void a_new_member_opens_no_repair_link_before_its_parent_has_answered(voi
     stores_until_equal(SELKIE_S(2)); /* through the bypass */
 }
 
+static bool drops_large_datagrams_to_member_2(struct network *network, struct datagram *datagram) {
+    return datagram->size < 500 || !selkie_inet_same_address(&datagram->to, &network->members[2].address);
+}
+
+/* Starts member 2, and runs until it has the data of member 1. That of the root is too large to arrive. */
+static void start_without_data_of_root(void) {
+    char tag[240] = {0};
+    memset(tag, 't', sizeof tag - 1);
+    assert_int_equal(selkie_node_set_tag(stores_node(0), "a", tag), 0);
+    assert_int_equal(selkie_node_set_tag(stores_node(0), "b", tag), 0);
+    stores_set(0, "a", "1");
+    stores_until_equal(SELKIE_S(20));
+    stores_run(SELKIE_S(10));
+    stores.network.on_datagram = drops_large_datagrams_to_member_2;
+    stores_start(2, 0);
+    assert_int_equal(selkie_node_set_tag(stores_node(1), "a", "1"), 0); /* so that its data travels alone */
+    STORES_UNTIL(stores_node(2)->kv->topology.store_count == 1, SELKIE_MS(500));
+    assert_true(stores_node(2)->kv->topology.has_unknown_older);
+}
+
+static void start_two_of_three(void) {
+    stores_init(3, LIMIT);
+    stores_start(0, 0);
+    stores_start(1, 0);
+}
+
+/* Rules: P39.12, P39.17. Member 1 would send the whole store, and then the root would send it again. */
+static void a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late(void **state) {
+    (void)state;
+    start_two_of_three();
+    start_without_data_of_root();
+    stores.network.on_datagram = NULL;
+    while (stores_node(2)->kv->topology.has_unknown_older) {
+        run_repair_timer(2);
+        stores_run(SELKIE_MS(10));
+    }
+    STORES_UNTIL(stores_status(2).is_synced, SELKIE_MS(100));
+    assert_int_equal(stores_parent(2), 0);
+    assert_int_equal(stores_stats(2).kv_links_opened, 1);
+}
+
+/* Rules: P39.12 */
+static void a_new_member_waits_only_a_second_for_the_data_of_an_older_one(void **state) {
+    (void)state;
+    start_two_of_three();
+    start_without_data_of_root();
+    STORES_UNTIL(stores_status(2).is_synced, SELKIE_MS(1200));
+    assert_int_equal(stores_parent(2), 1);
+}
+
+/* Rules: P39.12 */
+static void a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one(void **state) {
+    (void)state;
+    stores_form(3, LIMIT);
+    stores_run(SELKIE_S(1));
+    stores_crash(2);
+    start_without_data_of_root();
+    assert_int_equal(stores_parent(2), 1);
+}
+
+/* Rules: P39.12, P39.27 */
+static void a_leaving_member_does_not_wait_for_the_data_of_an_older_one(void **state) {
+    (void)state;
+    start_two_of_three();
+    start_without_data_of_root();
+    stores_set(2, "b", "2");
+    assert_int_equal(selkie_node_leave(stores_node(2), SELKIE_MS(500)), 0);
+    stores_run(SELKIE_MS(300));
+    assert_string_equal(stores_get(1, "b"), "2");
+}
+
 /* Rules: P39.17 */
 static void members_that_differ_only_in_tombstones_do_not_repair(void **state) {
     (void)state;
@@ -477,6 +548,10 @@ int main(void) {
         STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up),
         STORES_TEST(digests_repair_what_the_tree_has_not_brought),
         STORES_TEST(a_new_member_opens_no_repair_link_before_its_parent_has_answered),
+        STORES_TEST(a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late),
+        STORES_TEST(a_new_member_waits_only_a_second_for_the_data_of_an_older_one),
+        STORES_TEST(a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one),
+        STORES_TEST(a_leaving_member_does_not_wait_for_the_data_of_an_older_one),
         STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
