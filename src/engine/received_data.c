@@ -112,19 +112,10 @@ static bool is_valid_data(const selkie *engine, const void *identity, uint32_t v
     return !engine->hooks.check || engine->hooks.check(engine->hooks.ctx, identity, version, bytes, size);
 }
 
-/* P18.31: returns true if an older item replaces ours all the same. If the owner itself responds with it, ours is from
- * an earlier process. Sending ours back would make the owner supersede it, but our packets may be too small for that.
- * The hook `check` cannot tell who sent an item, so with that hook, data never goes back to an older version. */
-static bool owner_overrules(const selkie *engine, const void *source, const struct received_data *received,
-                            uint32_t item_index) {
-    return identity_equal(&engine->type, source, received->owner.identity.as.bytes) && !engine->hooks.check &&
-           data_at(engine, item_index)->size > selkie_data_limit(engine);
-}
-
 /* Handles one received item. A newer item of another member is stored, and counted in `result`. A newer item of our own
  * identity stems from an earlier process, so we give our data a still higher version, or report in `result` that there
  * is none. If the item is older, our copy is added to `corrections`, to be sent back (P18.15). */
-static void receive_item(selkie *engine, const void *source, const struct received_data *received, bool requested,
+static void receive_item(selkie *engine, const struct received_data *received, bool requested,
                          struct data_result *result, struct data_list *corrections) {
     uint32_t slot;
     if (!find_owner(engine, received->owner.identity.as.bytes, &slot)) {
@@ -132,9 +123,6 @@ static void receive_item(selkie *engine, const void *source, const struct receiv
     }
     uint32_t item_index = data_find(engine, slot);
     enum data_precedence precedence = compare_data(engine, item_index, received);
-    if (precedence == DATA_OLDER && requested && owner_overrules(engine, source, received, item_index)) {
-        precedence = DATA_NEWER;
-    }
     /* P18.26: the hook sees every item that could replace ours, and every item of our own identity that differs from
      * our data. */
     bool needs_check = precedence == DATA_NEWER || (precedence == DATA_OLDER && slot == DATA_OWN);
@@ -171,7 +159,7 @@ struct data_result data_store_items(selkie *engine, const void *source, struct s
     corrections.count = 0;
     while (fields.left > 0 && result.error == SELKIE_OK) {
         if (read_data(engine, &fields, &received)) {
-            receive_item(engine, source, &received, requested, &result, &corrections);
+            receive_item(engine, &received, requested, &result, &corrections);
         } else {
             result.error = SELKIE_E_MALFORMED_PACKET;
         }

@@ -62,17 +62,6 @@ static inline int receive_changed_data(struct fixture *f, const char *owner, uin
     return hear_fields(f, "B1", &fields);
 }
 
-/* `source` responds to a request with an item of C1. */
-static inline int receive_requested_data(struct fixture *f, const char *source, uint32_t version, const char *data) {
-    struct fields fields = {.size = 0};
-    put(&fields, 2, 1);
-    put(&fields, 0, 8);
-    put(&fields, f->engine->data->salt, 4);
-    put(&fields, 0, 3);
-    put_item(&fields, "C1", version, data);
-    return hear_fields(f, source, &fields);
-}
-
 #define expect_data(f, owner, text) expect_data_at((f), (owner), (text), __LINE__)
 static inline void expect_data_at(const struct fixture *f, const char *owner, const char *text, int line) {
     size_t size = 1;

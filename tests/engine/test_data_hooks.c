@@ -90,37 +90,12 @@ static void a_notice_that_a_hook_refuses_is_not_answered(void **state) {
     assert_int_equal(count_lines(f, "> "), 0);
 }
 
-/* Rules: P18.31 */
-static void the_owner_replaces_data_that_we_cannot_send_back_unless_data_is_checked(void **state) {
-    struct fixture *f = *state;
-    static const char large[] = "more than a packet of 64 bytes has space for, in version 3";
-    with_data(f);
-    know(f, "B1@0 alive, C1@0 alive");
-    assert_int_equal(receive_changed_data(f, "C1", 3, large), SELKIE_OK);
-    assert_int_equal(receive_requested_data(f, "C1", 1, "new 1"), SELKIE_OK);
-    expect_data(f, "C1", large); /* it was sent back */
-
-    set_packet_size(f, 64);
-    assert_int_equal(receive_requested_data(f, "B1", 1, "new 1"), SELKIE_OK); /* not from the owner */
-    assert_int_equal(receive_changed_data(f, "B1", 3, large), SELKIE_OK);
-    assert_int_equal(receive_changed_data(f, "B1", 1, "new 1"), SELKIE_OK); /* not requested */
-    set_hooks(f);
-    assert_int_equal(receive_requested_data(f, "C1", 1, "new 1"), SELKIE_OK);
-    expect_data(f, "B1", large);
-    expect_data(f, "C1", large);
-
-    assert_int_equal(selkie_set_data_hooks(f->engine, NULL), SELKIE_OK);
-    assert_int_equal(receive_requested_data(f, "C1", 1, "new 1"), SELKIE_OK);
-    expect_data(f, "C1", "new 1");
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(hooks_sign_our_data_and_refuse_that_of_others),
         test_of_one(with_hooks_answers_begin_with_different_data),
         test_of_one(a_hook_refuses_updates),
         test_of_one(a_notice_that_a_hook_refuses_is_not_answered),
-        test_of_one(the_owner_replaces_data_that_we_cannot_send_back_unless_data_is_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
