@@ -97,7 +97,8 @@ class Registrations(unittest.TestCase):
         self.assertLess(time.monotonic() - ended, 5)
         self.assertEqual(reports.failures(), [])
         self.assertLess(max(heap_growth), 96)
-        self.assertLess(max(growth), 384)  # the history of 1,000 log lines is still filling
+        elsewhere = [total - heap for total, heap in zip(growth, heap_growth)]
+        self.assertLess(max(elsewhere), 384)  # the history, whose size is fixed, fills another 320 KiB
         _agents.until(lambda: all(open_files(each) <= before for each, before in zip(self.members, files)))
 
 
