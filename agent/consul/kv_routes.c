@@ -6,6 +6,7 @@
 #include "agent/http/respond.h"
 #include "agent/http/slices.h"
 #include "agent/kv/lines.h"
+#include "agent/kv/store.h"
 #include "agent/kv/waits.h"
 #include "cli/memory.h"
 
@@ -181,6 +182,7 @@ void consul_put_kv(const struct consul_call *call) {
 struct prefix_deletion {
     struct consul *consul;
     struct http_request *request;
+    struct kv_deletion in_store;
     struct kv_walk walk;
     bool has_checked_rights;
     bool lacks_right;
@@ -198,12 +200,22 @@ static bool step_deletion(void *context, struct http_body *unused) {
         deletion->walk.position = KV_WALK_AT_START;
         return !was_last_walk;
     }
-    if (is_visible(&entry) && deletion->has_checked_rights) {
+    if (!is_visible(&entry) || json_object_get(deletion->in_store.later_keys, entry.key) != NULL) {
+        return true;
+    }
+    if (deletion->has_checked_rights) {
         deletion->failed = delete_entry(deletion->consul, deletion->walk.key);
-    } else if (is_visible(&entry)) {
+    } else {
         deletion->lacks_right = !own_rights_allow(deletion->consul->context->member->node, "store:", entry.key);
     }
     return deletion->failed == 0 && !deletion->lacks_right;
+}
+
+static void free_deletion(void *context) {
+    struct prefix_deletion *deletion = context;
+    list_remove(&deletion->consul->store->deletions, &deletion->in_store.link);
+    json_decref(deletion->in_store.later_keys);
+    free(deletion);
 }
 
 /* The message does not name the key, which the client may not be allowed to read. */
@@ -215,7 +227,7 @@ static void finish_deletion(void *context) {
     } else {
         respond_to_write(deletion->consul, deletion->request, deletion->failed);
     }
-    free(deletion);
+    free_deletion(deletion);
 }
 
 static void delete_prefix(const struct consul_call *call) {
@@ -227,8 +239,10 @@ static void delete_prefix(const struct consul_call *call) {
     struct prefix_deletion *deletion = memory_zeroed(1, sizeof *deletion);
     *deletion = (struct prefix_deletion){.consul = call->consul, .request = call->request};
     snprintf(deletion->walk.prefix, sizeof deletion->walk.prefix, "%s", call->name);
+    deletion->in_store.later_keys = json_object();
+    list_append(&call->consul->store->deletions, &deletion->in_store.link);
     const struct http_producer producer = {.step = step_deletion,
-                                           .release = free,
+                                           .release = free_deletion,
                                            .context = deletion,
                                            .respond = finish_deletion,
                                            .outlives_client = true};

@@ -86,7 +86,7 @@ class Writes(_departing_clients.Case):
         expected = {"first": "", "kept": "cancelled", "ephemeral": "cancelled", "imported": "last", "again": "last"}
         self.assertEqual(_kv.values(server.agent), expected | dict.fromkeys(("set", "stale", "put"), "later"))
 
-    def test_a_recursive_delete_goes_on_after_a_reset(self):
+    def test_a_recursive_delete_goes_on_after_a_reset_and_spares_a_later_write(self):
         server = self.start_running()
         for first in range(0, 10240, 256):
             entries = [{"key": f"old/{number}", "value": ""} for number in range(first, first + 256)]
@@ -95,7 +95,10 @@ class Writes(_departing_clients.Case):
         client = server.send("consul", Row("DELETE kv/", "old/?recurse"))
         until(lambda: request(server.agent, "GET", "kv/get?key=old/0")[0] == 404, server.agent)
         reset(client)
-        until(lambda: _kv.status(server.agent)["entries"] == 1, server.agent)
+        _kv.post(server.agent, "set", key="old/later", value="kept")  # the delete comes to this key last
+        until(lambda: request(server.agent, "GET", "kv/get?key=old/9999")[0] == 404, server.agent)
+        until(lambda: _kv.status(server.agent)["entries"] <= 2, server.agent)
+        self.assertEqual(request(server.agent, "GET", "kv/get?key=old/later")[0], 200)
 
 
 class Resuming(_departing_clients.Case):
