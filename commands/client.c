@@ -1,6 +1,7 @@
 #include "commands/client.h"
 
 #include "agent/http/parser.h"
+#include "base/minmax.h"
 #include "cli/help.h"
 #include "cli/memory.h"
 #include "commands/line_reader.h"
@@ -18,7 +19,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { RESPONSE_MAX = 1 << 28, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
+enum { RESPONSE_MAX = 1 << 28, DEFAULT_WAIT_SECONDS = 15, LONG_WAIT_SECONDS = 60, PROBE_SECONDS = 2 };
 
 #define QUERY_DEFAULT_US SELKIE_S(5) /* the agent's timeout for a query without "timeout_s" */
 
@@ -126,6 +127,35 @@ void client_print_line(const json_t *object) {
     free(line);
 }
 
+/* ---- Timeouts ---- */
+
+static uint64_t unresponsive_at_us; /* when the agent last failed to respond; 0: never */
+
+uint64_t client_start_timeout(struct client_options *options, uint64_t timeout_us, unsigned grace_s) {
+    options->deadline_us = selkie_clock_us() + timeout_us;
+    options->grace_s = grace_s;
+    return options->deadline_us;
+}
+
+static bool has_given_up(const struct client_options *options) {
+    return options->deadline_us != 0 && unresponsive_at_us >= options->deadline_us;
+}
+
+/* Rounds up. */
+static uint64_t seconds_between(uint64_t from_us, uint64_t to_us) {
+    return to_us > from_us ? (to_us - from_us + SELKIE_S(1) - 1) / SELKIE_S(1) : 0;
+}
+
+/* Returns the timeout for a response that is due at `due_us`, counted from then. */
+static unsigned response_timeout_s(const struct client_options *options, uint64_t due_us) {
+    const unsigned wait_s = options->wait_s != 0 ? options->wait_s : DEFAULT_WAIT_SECONDS;
+    if (options->deadline_us == 0) {
+        return wait_s;
+    }
+    const uint64_t remaining_s = seconds_between(due_us, options->deadline_us);
+    return (unsigned)min_u64(max_u64(remaining_s, options->grace_s), wait_s);
+}
+
 /* ---- The connection ---- */
 
 static bool has_seen_revocation;
@@ -173,6 +203,9 @@ static bool is_timeout(int why) {
 
 /* `why` is an errno, or 0 if the connection was closed. */
 static bool set_no_response_error(int why, struct error *error) {
+    if (is_timeout(why)) {
+        unresponsive_at_us = selkie_clock_us();
+    }
     const char *reason = is_timeout(why) ? "is it stopped, or out of file descriptors? See its log" : strerror(why);
     return error_set(error, "the agent does not respond: %s", why == 0 ? "it has exited" : reason);
 }
@@ -202,18 +235,21 @@ static void limit_wait(int file, unsigned seconds) {
     (void)setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
 }
 
-static unsigned response_timeout_s(const struct client_options *options) {
-    return options->wait_s != 0 ? options->wait_s : CLIENT_WAIT_SECONDS;
-}
-
 /* Returns a file that is connected to the agent, or -1 after an error. */
 static int connect_to_agent(const struct client_options *options, int *code, struct error *error) {
+    if (has_given_up(options)) {
+        *code = EXIT_FAILURE;
+        set_no_response_error(EAGAIN, error);
+        return -1;
+    }
     bool no_agent;
     int file = control_socket_connect(options->socket, &no_agent, error);
     *code = no_agent ? EXIT_NO_AGENT : EXIT_FAILURE;
     if (file >= 0) {
         (void)fcntl(file, F_SETFD, FD_CLOEXEC);
-        limit_wait(file, response_timeout_s(options));
+        limit_wait(file, response_timeout_s(options, selkie_clock_us()));
+    } else if (!no_agent) { /* the backlog of a frozen agent fills up */
+        unresponsive_at_us = selkie_clock_us();
     }
     return file;
 }
@@ -581,15 +617,11 @@ bool client_request_all_lines(const struct client_options *options, const char *
 
 /* ---- Queries ---- */
 
-static unsigned seconds_until(uint64_t time_us) {
-    const uint64_t now_us = selkie_clock_us();
-    return time_us > now_us ? (unsigned)((time_us - now_us + SELKIE_S(1) - 1) / SELKIE_S(1)) : 0;
-}
-
 /* The timeout applies to each read, so that the time that the command spends on its own output does not count. */
 static json_t *read_reply(const struct client_options *options, struct line_reader *reader, uint64_t query_ends_us,
                           struct error *error) {
-    limit_wait(reader->file, seconds_until(query_ends_us) + response_timeout_s(options));
+    const unsigned query_s = (unsigned)seconds_between(selkie_clock_us(), query_ends_us);
+    limit_wait(reader->file, query_s + response_timeout_s(options, query_ends_us));
     const char *text = line_reader_next(reader);
     if (text != NULL) {
         return parse_line(text, error);

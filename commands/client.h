@@ -6,7 +6,7 @@
 #include "cli/command.h"
 #include "cli/json.h"
 
-enum { CLIENT_WAIT_SECONDS = 15 }; /* the default timeout for a response */
+enum { CLIENT_GRACE_SECONDS = 5 }; /* enough for a busy agent, if the request waits for nothing */
 
 /* The first member of the options of each command. */
 struct client_options {
@@ -18,7 +18,14 @@ struct client_options {
     bool will_retry;     /* for streams: an agent that is busy, leaving or silent also gives EXIT_NO_AGENT */
     bool *was_forbidden; /* unless NULL, status 403 sets it: this is a client socket, and a retry cannot succeed */
     const char *probe; /* unless NULL, client_request_lines GETs this target while it is idle, to warn of revocation */
+    uint64_t deadline_us; /* of client_start_timeout; 0: none */
+    unsigned grace_s;
 };
+
+/* Starts the timeout of a command, so that a frozen agent cannot keep the command long beyond it. No response is
+ * awaited beyond the deadline, except that each gets at least `grace_s`. Once the agent has failed to respond after the
+ * deadline, further requests fail immediately. Returns the deadline, a time of selkie_clock_us. */
+uint64_t client_start_timeout(struct client_options *options, uint64_t timeout_us, unsigned grace_s);
 
 /* The `main` of all client commands. Parses the command line into the command's options, and calls its `run`, which
  * returns the exit status. If `run` sets an error, it is printed. */

@@ -4,13 +4,15 @@
 #include "commands/leader.h"
 #include "commands/member_list.h"
 #include "commands/rotation.h"
-#include "selkie/schedule.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 enum { SERVICES_AT_ONCE = 100, REASON_SIZE = 1024 /* the agent checks the limit */ };
+
+/* Before it responds, the agent may wait 3 s for each of two files, or 5 s for members to confirm records. */
+enum { GRACE_SECONDS = 8 };
 
 struct drain_options {
     struct client_options common;
@@ -169,8 +171,8 @@ static int wait_until_known(const struct drain_options *options, const char *wit
 }
 
 static int drain(void *values, const struct arguments *arguments, struct error *error) {
-    const struct drain_options *options = values;
-    uint64_t deadline_us = selkie_clock_us() + options->timeout_us;
+    struct drain_options *options = values;
+    const uint64_t deadline_us = client_start_timeout(&options->common, options->timeout_us, GRACE_SECONDS);
     int code;
     if (!check_selection(options, arguments, error)) {
         return EXIT_USAGE;
@@ -195,8 +197,8 @@ static int drain(void *values, const struct arguments *arguments, struct error *
 }
 
 static int undrain(void *values, const struct arguments *arguments, struct error *error) {
-    const struct drain_options *options = values;
-    uint64_t deadline_us = selkie_clock_us() + options->timeout_us;
+    struct drain_options *options = values;
+    const uint64_t deadline_us = client_start_timeout(&options->common, options->timeout_us, GRACE_SECONDS);
     if (!check_selection(options, arguments, error)) {
         return EXIT_USAGE;
     }

@@ -2,6 +2,7 @@
 #include "agent/base/address_text.h"
 #include "commands/commands.h"
 #include "commands/member_list.h"
+#include "selkie/schedule.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -119,8 +120,9 @@ static void wait_for_names(const struct join_options *options) {
     }
 }
 
-static int wait_for(const struct join_options *options, const struct arguments *arguments, struct error *error) {
-    for (uint64_t waited_us = 0;; waited_us += POLL_US) {
+static int wait_for(const struct join_options *options, const struct arguments *arguments, uint64_t deadline_us,
+                    struct error *error) {
+    for (;;) {
         int code;
         json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, error);
         if (agent == NULL) {
@@ -131,7 +133,7 @@ static int wait_for(const struct join_options *options, const struct arguments *
         if (progress.is_joined) {
             wait_for_names(options);
             print_joined(options, agent);
-        } else if (is_over || waited_us >= options->wait_us) {
+        } else if (is_over || selkie_clock_us() >= deadline_us) {
             set_join_error(&progress, error);
             is_over = true;
         }
@@ -146,14 +148,15 @@ static int wait_for(const struct join_options *options, const struct arguments *
 /* ---- The command ---- */
 
 static int join(void *values, const struct arguments *arguments, struct error *error) {
-    const struct join_options *options = values;
+    struct join_options *options = values;
+    const uint64_t deadline_us = client_start_timeout(&options->common, options->wait_us, CLIENT_GRACE_SECONDS);
     json_t *body = json_object(), *seeds = json_array();
     for (size_t i = 0; i < arguments->word_count; i++) {
         json_append(seeds, json_text(arguments->words[i].text));
     }
     json_put(body, "seeds", seeds);
     int code = client_post(&options->common, "/v1/join", body, error);
-    return code == EXIT_SUCCESS && options->wait_us > 0 ? wait_for(options, arguments, error) : code;
+    return code == EXIT_SUCCESS && options->wait_us > 0 ? wait_for(options, arguments, deadline_us, error) : code;
 }
 
 const struct command join_command = {

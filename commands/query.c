@@ -134,6 +134,7 @@ static int query(void *values, const struct arguments *arguments, struct error *
     struct output output = {.json = options->common.json, .missing = json_array()};
     json_t *body = describe_request(options, arguments, error);
     int code = EXIT_USAGE;
+    (void)client_start_timeout(&options->common, options->timeout_us, CLIENT_GRACE_SECONDS);
     if (body != NULL && client_query(&options->common, body, on_reply, &output, &code, error)) {
         code = judge_answers(&output, error);
     }

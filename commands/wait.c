@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { POLL_MS = 200, BUSY_RETRY_US = 2000000, RESPONSE_MIN_S = 5 };
+enum { POLL_MS = 200, BUSY_RETRY_US = 2000000 };
 
 /* An item is a member or an instance in the member list, and costs the agent about 20 us. */
 enum {
@@ -318,18 +318,10 @@ static bool poll_with_seeds(const struct wait_options *options, json_t *agent, s
     return poll_once(&now, agent, last, error);
 }
 
-/* A frozen agent must not keep the command long beyond its timeout, and a busy agent still gets time to respond. */
-static void limit_responses(struct client_options *options, uint64_t deadline_us) {
-    const uint64_t now_us = selkie_clock_us();
-    const uint64_t remaining_s = deadline_us > now_us ? (deadline_us - now_us) / SELKIE_S(1) : 0;
-    options->wait_s = (unsigned)min_u64(max_u64(remaining_s, RESPONSE_MIN_S), CLIENT_WAIT_SECONDS);
-}
-
-static bool poll_until(struct wait_options *options, uint64_t deadline_us, struct last_list *last,
+static bool poll_until(const struct wait_options *options, uint64_t deadline_us, struct last_list *last,
                        struct error *error) {
     for (;;) {
         int code;
-        limit_responses(&options->common, deadline_us);
         json_t *agent = client_request(&options->common, "GET", "/v1/agent", NULL, &code, error);
         const bool is_last_poll = selkie_clock_us() >= deadline_us;
         if (agent == NULL) {
@@ -359,7 +351,8 @@ static int wait_for_members(void *values, const struct arguments *arguments, str
         return EXIT_USAGE;
     }
     options->filter.name = options->name[0] != '\0' ? options->name : NULL;
-    const bool holds = poll_until(options, selkie_clock_us() + options->timeout_us, &last, error);
+    const uint64_t deadline_us = client_start_timeout(&options->common, options->timeout_us, CLIENT_GRACE_SECONDS);
+    const bool holds = poll_until(options, deadline_us, &last, error);
     forget_list(&last);
     if (!holds) {
         return EXIT_FAILURE;

@@ -30,6 +30,8 @@ WITH_KEY = [
     Row("report api passing"),
     Row("drain web", hints=4),
     Row("undrain web"),
+    Row("drain --all", hints=4),
+    Row("undrain --all"),
     Row("deregister api"),
     Row("join {other}", hints=1),
     Row("wait --members 2 --timeout 0"),

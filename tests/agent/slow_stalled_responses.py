@@ -8,14 +8,23 @@ from _broken_responses import break_points
 
 AT_ONCE = 80  # they all sleep
 
-# Both leave a margin for a busy machine. A command can wait for several responses in turn, or a minute for one.
+# All limits leave a margin for a busy machine. A command can wait for several responses in turn, or a minute for one.
 LIMIT_S = 130
-WAIT_LIMIT_S = 25  # `selkie wait` has a timeout of its own
+
+# The commands that have a timeout: the flags that set it unless the row does, and the limit.
+WITH_TIMEOUT = {
+    "wait": ([], 25),
+    "drain": (["--timeout", "2s"], 25),
+    "undrain": (["--timeout", "2s"], 25),
+    "query": (["--timeout", "1s"], 14),  # less than the default timeout for one response
+    "join": (["--wait", "2s"], 14),
+}
 
 
 class Stalls(_broken_responses.BrokenResponses):
     def stall(self, recording, index, size):
-        timeout = WAIT_LIMIT_S if recording.words[0] == "wait" else LIMIT_S
+        flags, timeout = WITH_TIMEOUT.get(recording.words[0], ([], LIMIT_S))
+        recording = recording._replace(words=recording.words + flags)
         outcome = self.replay(recording, index, size, stalls=True, timeout=timeout)
         return self.find_fault(recording, index, size, outcome)
 
