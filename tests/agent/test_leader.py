@@ -106,6 +106,20 @@ class Leader(Case):
         begun = [line.split()[-1] for line in self.read("runs").splitlines() if "begins" in line]
         self.assertEqual(begun[-3:], ["start", "stop", "start"])
 
+    def test_a_leader_that_is_leaving_refuses_a_reload(self):
+        gate = self.folder / "gate"
+        wait = f"[ $do = start ] || until [ -e {gate} ]; do sleep 0.1; done"
+        (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
+        gate.touch()
+        member = self.start("m1", "--lead")
+        self.leader([member])
+        gate.unlink()
+        member.signal(signal.SIGTERM)
+        until(lambda: self.read("runs").endswith("begins to stop\n"), member)
+        status, answer = _agents.request(member, "POST", "reload", {})
+        gate.touch()
+        self.assertEqual((status, member.exit_code()), (503, 0), answer)
+
     def test_leave_reports_a_handler_that_failed_to_stop(self):
         (self.folder / "service").write_text(SERVICE + "[ $do = start ]\n")
         member = self.start("m1", "--lead")
