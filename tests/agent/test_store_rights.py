@@ -2,10 +2,12 @@
 
 import concurrent.futures
 import signal
+import socket
 import subprocess
 import unittest
 
 import _jobs
+import _kv
 from _agents import DEADLINE, _selkie, request, until
 from _certified import CertifiedCase
 from _registration import instances, stop
@@ -73,6 +75,20 @@ class Readers(Case):
         self.assertEqual(status, 403, answer)
         self.assertRegex(answer["error"], "not confirmed: .* store-read")
         self.assertIn("has lost the right store-read", watch.communicate(timeout=DEADLINE)[1])
+
+    def test_a_listing_is_cut_when_the_right_goes(self):
+        agent = self.start("reader", "all")
+        for number in range(100):  # more than the kernel buffers
+            _kv.put(agent, f"key{number}", 16000 * "v")
+        client = self.enterContext(socket.socket(socket.AF_UNIX))
+        client.settimeout(DEADLINE)
+        client.connect(str(agent.socket))
+        client.sendall(b"GET /v1/kv?stale=true HTTP/1.1\r\nHost: selkie\r\n\r\n")
+        listing = self.enterContext(client.makefile("rb"))
+        self.assertIn(b" 200 ", listing.readline())
+        self.assertEqual(self.reissue(agent, "reader", "none")[0], 200)
+        self.assertNotEqual(listing.read()[-3:], b"]}\n")
+        self.assertEqual(request(agent, "GET", "kv")[0], 403)
 
 
 class Writers(Case):
