@@ -505,6 +505,19 @@ static void another_machine_at_the_address_of_a_failed_member_is_no_flap(void **
     RUN_UNTIL(has_metric("selkie_members_flapped_total 2\n"), SELKIE_S(60));
 }
 
+static void with_credentials_only_the_same_name_flaps_too(void **state) {
+    (void)state;
+    signers_init(2, 1, false);
+    signers_start();
+    snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
+             authority_credential(0, "other", "all", 1));
+    fail_and_start_as("other");
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+    assert_int_equal(selkie_node_flap_count(node_of(0)), 0);
+    fail_and_start_as("other");
+    assert_int_equal(selkie_node_flap_count(node_of(0)), 1);
+}
+
 static void the_return_of_a_member_that_was_forced_to_leave_is_no_flap(void **state) {
     (void)state;
     for (unsigned forcer = 0; forcer <= 2; forcer += 2) {
@@ -595,6 +608,7 @@ int main(void) {
         NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way),
         NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
         NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),
+        NETWORK_TEST(with_credentials_only_the_same_name_flaps_too),
         NETWORK_TEST(the_return_of_a_member_that_was_forced_to_leave_is_no_flap),
         NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all),
         NETWORK_TEST(a_reachability_test_pings_the_latest_of_the_old_failures),
