@@ -404,6 +404,49 @@ static void queries_of_askers_that_are_gone_give_way(void **state) {
     }
 }
 
+/* Rules: P32.29 */
+static void queries_of_an_asker_that_has_restarted_give_way(void **state) {
+    (void)state;
+    enum { ASKER = 1, WORKER = 2, ELSEWHERE = 3 };
+    for (unsigned address = WORKER; address <= ELSEWHERE; address++) {
+        network_init(&network, 4, 1);
+        network.on_question = note_query;
+        network.on_reply = count_answer;
+        start(0, "");
+        join(ASKER);
+        ask(0, "slow");
+        const uint64_t own = latest_query; /* the engine does not list this asker either */
+        join(WORKER);
+        while (node_of(0)->queries.incoming_count < INCOMING_QUERIES_MAX) {
+            ask(WORKER, "slow");
+        }
+        crash(WORKER);
+        network.options.name = "m2";
+        network_date(&network, address);
+        network_start(&network, address, "10.0.0.1");
+        network_run(&network, HOUR / 3); /* the engine drops an address that is replaced */
+
+        answer_count = 0;
+        ask(ASKER, "selkie:version");
+        assert_int_equal(answer_count, 1);
+        assert_int_equal(selkie_node_answer(node_of(0), own, "late", 4), 0);
+        network_free(&network);
+    }
+}
+
+/* Rules: P32.29 */
+static void new_queries_of_an_unknown_asker_keep_their_place(void **state) {
+    (void)state;
+    const struct selkie_inet asker = network_address("10.9.0.1:7946");
+    network_init(&network, 1, 1);
+    start(0, "");
+    network_run(&network, HOUR);
+    for (uint64_t id = 0; id < INCOMING_QUERIES_MAX; id++) {
+        assert_non_null(answers_add_query(node_of(0), id, &asker, network.now + HOUR));
+    }
+    assert_null(answers_add_query(node_of(0), INCOMING_QUERIES_MAX, &asker, network.now + HOUR));
+}
+
 static bool drop_from_first(struct network *where, struct datagram *datagram) {
     (void)where;
     return member_number(&datagram->from) != 0 || member_number(&datagram->to) != 2;
@@ -605,6 +648,8 @@ int main(void) {
         NETWORK_TEST(events_store_a_snapshot_with_many_former_members_rarely_unless_they_are_replayed),
         NETWORK_TEST(a_restart_asks_about_few_of_the_old_failures),
         NETWORK_TEST(queries_of_askers_that_are_gone_give_way),
+        NETWORK_TEST(queries_of_an_asker_that_has_restarted_give_way),
+        NETWORK_TEST(new_queries_of_an_unknown_asker_keep_their_place),
         NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way),
         NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
         NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),

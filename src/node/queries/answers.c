@@ -13,6 +13,7 @@
 #define BACKOFF_MAX SELKIE_MS(800)
 #define ANSWER_INTERVAL_US UINT64_C(250)     /* between answers at the asker: over ten times what each costs it */
 #define HANDSHAKE_INTERVAL_US UINT64_C(1000) /* the same if each answer may need a handshake */
+#define UNKNOWN_ASKER_US SELKIE_S(60)        /* a query can arrive before the gossip about its asker */
 
 /* ---- Incoming queries ---- */
 
@@ -40,10 +41,17 @@ void answers_remove_query(selkie_node *node, struct incoming_query *query) {
     node_release(node, query, sizeof *query);
 }
 
-/* Returns true if the asker has failed or left. A key query that still waits must be applied all the same. */
+/* Returns true if the asker is down or has restarted. A key query that still waits must be applied anyway. */
 static bool is_abandoned(const selkie_node *node, const struct incoming_query *query) {
+    if (query->waits_for_keys || selkie_inet_same_address(&query->asker, node_self(node))) {
+        return false;
+    }
     struct selkie_member asker;
-    return !query->waits_for_keys && selkie_find(node->engine, &query->asker, &asker) && asker.state == SELKIE_DOWN;
+    if (!selkie_find(node->engine, &query->asker, &asker)) {
+        /* The engine drops the former address of a member that has restarted elsewhere. */
+        return node->now - query->arrived_at >= UNKNOWN_ASKER_US;
+    }
+    return asker.state == SELKIE_DOWN || selkie_inet_generation(asker.identity) > selkie_inet_generation(&query->asker);
 }
 
 enum query_share { SHARE_ALL, SHARE_RESTRICTED };
@@ -80,7 +88,7 @@ struct incoming_query *answers_add_query(selkie_node *node, uint64_t id, const s
         node->stats.queries_ignored++;
         return NULL;
     }
-    *query = (struct incoming_query){.id = id, .ends_at = ends_at, .asker = *asker};
+    *query = (struct incoming_query){.id = id, .arrived_at = node->now, .ends_at = ends_at, .asker = *asker};
     list_prepend(&node->queries.incoming, &query->link);
     node->queries.incoming_count++;
     node_lower_deadline(node, DEADLINE_QUERY, ends_at);

@@ -20,7 +20,7 @@
 #include "selkie/node.h"
 
 enum {
-    INCOMING_QUERIES_MAX = 64,       /* when full, a query whose asker is down loses, or else the new query */
+    INCOMING_QUERIES_MAX = 64,       /* when full, a query whose asker is gone loses, or else the new query */
     ANSWERS_AT_ONCE = 128,           /* short answers that fill half of a socket's receive buffer on Linux */
     ANSWER_DATAGRAM_MAX = 1024,      /* bytes of an answer in a datagram, if max_datagram_size allows */
     ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* the header before these bytes */
@@ -31,7 +31,7 @@ enum { ANSWER_V6 = 1, ANSWER_NONE = 2, ANSWER_WHOLE = 4, ANSWER_CUT = 8 };
 
 struct incoming_query {
     struct list_link link;
-    uint64_t id, ends_at;
+    uint64_t id, arrived_at, ends_at;
     struct selkie_inet asker;
     struct certified_sender signer;
     bool is_restricted;     /* the signer has no `event` right */
