@@ -206,6 +206,15 @@ void leave_send_forced_notices(selkie_node *node) {
     }
 }
 
+/* The engine does not notify us when a failed member is marked as left. Gossip may have done that before the notice
+ * arrived, so this does not ask whether the notice has changed anything. */
+void leave_note_forced(selkie_node *node, const struct notice *notice) {
+    struct selkie_member member;
+    if (selkie_find(node->engine, &notice->about, &member) && member_was_forced_to_leave(node, &member)) {
+        snapshot_change(node, false);
+    }
+}
+
 void leave_free(selkie_node *node) {
     while (!list_is_empty(&node->leave.forced)) {
         remove_forced(node);

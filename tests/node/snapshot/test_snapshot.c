@@ -258,15 +258,13 @@ static void force_to_leave(bool is_deaf) {
     assert_int_equal(selkie_node_force_leave(network.members[1].node, &network.members[2].address), 0);
     network_run(&network, SELKIE_S(30));
     assert_int_equal(network_status(&network, 0, 2), SELKIE_MEMBER_LEFT);
-    assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(5)), 0); /* so that the snapshot is stored */
-    network_run(&network, SELKIE_S(30));
     restart_first();
     assert_null(find_remembered(0, 2));
     assert_non_null(find_remembered(0, 1));
     network_free(&network);
 }
 
-/* Rules: P33.8 */
+/* Rules: P33.6 P33.8 */
 static void a_member_that_was_forced_to_leave_is_not_remembered(void **state) {
     (void)state;
     force_to_leave(false);
