@@ -4,12 +4,13 @@ import concurrent.futures
 import signal
 import socket
 import subprocess
+import time
 import unittest
 
 import _jobs
 import _kv
 from _agents import DEADLINE, _selkie, request, until
-from _certified import CertifiedCase
+from _certified import CertifiedCase, live_names
 from _registration import instances, stop
 
 WEB = "service:shop,store-read"
@@ -120,6 +121,32 @@ class Writers(Case):
         self.assertEqual(self.reissue(web, "web", rights)[0], 200)
         until(lambda: _jobs.jobs(ops)["backup"]["state"] == "succeeded", ops)
         self.until_lists(ops, "new")
+
+    def assert_late_result_yields(self, flags, is_ready):
+        """The first run ends during a revocation. The next one fails on ops, which web cannot reach at its reload."""
+        rights = "job:backup,tag:role=web"
+        ops = self.start("ops", "all", "--tag", "ops=1", *flags)
+        web = self.start("web", rights, "--tag", "role=web", *flags, join=ops)
+        self.succeed(web.run("wait", "--members", "2", "--synced"))
+        run = _jobs.Run(self, web, "backup", "--tag", "role=web").started()
+        _jobs.until_state(ops, "backup", "running")
+        self.succeed(self.authority.revoke(ops, "web"))
+        until(lambda: "is revoked" in web.text(), web)
+        self.assertEqual(run.end()[0], 0)
+        self.assertEqual(_jobs.Run(self, ops, "backup", "--tag", "ops").started().end(3)[0], 3)
+        with _jobs.stopped(ops):
+            until(lambda: is_ready(web), web)
+            self.assertEqual(self.reissue(web, "web", rights)[0], 200)
+            time.sleep(5)  # longer than the agent gives its store to catch up
+        _jobs.until_state(web, "backup", "failed")
+        time.sleep(5)  # the agent has considered its result by now
+        self.assertEqual([_jobs.jobs(agent)["backup"]["state"] for agent in (ops, web)], ["failed", "failed"])
+
+    def test_a_late_result_waits_while_the_other_members_count_as_failed(self):
+        self.assert_late_result_yields(["--profile", "local"], lambda web: "ops" not in live_names(web))
+
+    def test_a_late_result_waits_while_a_live_member_is_silent(self):
+        self.assert_late_result_yields(_jobs.PATIENT, lambda web: "ops" in live_names(web))
 
     def test_a_revoked_agent_starts_and_publishes_its_records_with_the_next_credential(self):
         flags = "--service", "shop:none id=one", "--snapshot", self.folder / "snapshot"
