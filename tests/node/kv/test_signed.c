@@ -203,6 +203,29 @@ static void an_ephemeral_entry_that_was_forged_in_advance_never_appears(void **s
     stores_expect_everywhere("real@2=1");
 }
 
+/* Rules: P39.25 */
+static void waits_fail_once_the_right_to_the_store_is_gone(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    stores_crash(0); /* member 1 still lists it as alive */
+    stores_set(1, "a", "1");
+    assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(60), NULL), 0);
+    certified_issue(1, 0, "service:web", 2);
+    STORES_UNTIL(stores.hosts[1].waits == 1, SELKIE_S(1));
+    assert_int_equal(stores.hosts[1].waited.error, SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+}
+
+/* Rules: P39.25 */
+static void a_revoked_member_does_not_confirm_its_writes_alone(void **state) {
+    (void)state;
+    certified_form(RIGHTS_OF("all", "all"), LIMIT);
+    stores_set(1, "a", "1");
+    certified_revoke(0, 1);
+    STORES_UNTIL(selkie_node_get_state(stores_node(1)) == SELKIE_NODE_STATE_ALONE, SELKIE_S(60));
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+}
+
 /* Rules: P43.2 */
 static void a_member_without_the_right_gets_no_records(void **state) {
     (void)state;
@@ -584,6 +607,8 @@ int main(void) {
         STORES_TEST(a_relay_cannot_give_a_value_an_end),
         STORES_TEST(a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time),
         STORES_TEST(an_ephemeral_entry_that_was_forged_in_advance_never_appears),
+        STORES_TEST(waits_fail_once_the_right_to_the_store_is_gone),
+        STORES_TEST(a_revoked_member_does_not_confirm_its_writes_alone),
         STORES_TEST(a_member_without_the_right_gets_no_records),
         STORES_TEST(only_a_writer_can_return_a_value_whose_delete_is_forgotten),
         STORES_TEST(a_relay_cannot_revive_an_expired_value),
