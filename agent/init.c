@@ -9,7 +9,11 @@ static void deliver_event(void *agent, const struct agent_event *event) {
 
 static bool free_member_data(void *host) {
     struct agent *agent = host;
-    const bool has_made_room = own_table_make_room_for_settings(&agent->services.table);
+    struct own_table *table = &agent->services.table;
+
+    /* An evicted registration stays out until the next reload, so none is evicted while more room is about to come. */
+    const bool may_evict = !elections_will_free_room(&agent->elections);
+    const bool has_made_room = may_evict ? own_table_make_room_for_settings(table) : own_table_displace_entry(table);
     if (has_made_room) {
         services_commit_soon(&agent->services);
     }

@@ -286,6 +286,22 @@ class Room(Case):
         self.reload(agent)
         self.assertEqual(instances(agent), before)
 
+    def test_an_election_that_waits_for_the_room_of_another_evicts_nothing(self):
+        handler, gate = self.folder / "handler", self.folder / "gate"
+        handler.write_text(f'#!/bin/sh\nwhile [ "$SELKIE_IS_LEADER" = no ] && [ -e {gate} ]; do sleep 0.1; done\n')
+        handler.chmod(0o755)
+        old, new, common = 63 * "a", 63 * "b", ("kv off", f"on leader:*={handler}")
+        self.write(*common, "tag pad=" + 700 * "p", f"election {old} quorum=1")
+        agent = self.agents.start(*self.flags, "--name", "a")
+        self.register(agent, "web:80")
+        until(lambda: leads(agent, old), agent)
+        gate.touch()
+        self.assertEqual(self.reload(agent, *common, "tag pad=" + 850 * "p", f"election {new} quorum=1")[0], 200)
+        until(lambda: "Retrying" in agent.text(), agent)
+        gate.unlink()
+        until(lambda: leads(agent, new), agent)
+        self.assertEqual(instances(agent), {"web:80": "passing"})
+
     def test_a_reload_refuses_what_the_next_start_would_refuse(self):
         agent = self.agents.start(*self.flags)
         status, answer = self.reload(agent, "kv off", *services(100))
