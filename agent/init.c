@@ -20,6 +20,12 @@ static bool free_member_data(void *host) {
     return has_made_room;
 }
 
+/* Until its commit, an evicted registration still has checks and a stream, whose callbacks expect it to be offered. */
+static void commit_member_data(void *host) {
+    struct agent *agent = host;
+    services_flush(&agent->services);
+}
+
 void agent_init(struct agent *agent) {
     struct agent_context *context = &agent->context;
     context->loop = &agent->loop;
@@ -36,5 +42,6 @@ void agent_init(struct agent *agent) {
                                           .handlers = &agent->handlers,
                                           .host = agent,
                                           .deliver = deliver_event,
-                                          .free_member_data = free_member_data};
+                                          .free_member_data = free_member_data,
+                                          .commit_member_data = commit_member_data};
 }

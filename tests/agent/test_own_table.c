@@ -346,6 +346,35 @@ static void the_digest_of_a_registration_may_use_the_room_for_maintenance(void *
     assert_string_equal(published(), "[a 80 passing]"); /* it also compares the digest */
 }
 
+/* An evicted row still has its checks and its stream, whose callbacks must not meet it. */
+static void the_retry_of_an_election_commits_its_evictions_at_once(void **state) {
+    struct agent *agent = &served.agent;
+    struct own_table *own = &agent->services.table;
+    (void)state;
+    served_init_with_store(&served, 0);
+    unsigned count = 0;
+    do {
+        struct definition definition = {.spec.id.address.port = {0, 80}};
+        snprintf(definition.spec.id.service, sizeof definition.spec.id.service, "web-%040u", count++);
+        assert_int_equal(own_table_put(own, &(struct own_request){.definition = &definition}, &error), SERVICE_OK);
+    } while (services_commit(&agent->services, &error) == SERVICE_OK);
+    const struct instance_id newest = *own_id(CONTAINER_OF(own->rows.last, struct own_instance, link));
+    assert_non_null(own_table_find(own, &newest));
+
+    /* The timer of the elections finds three that the node has refused, and the next commit is not due for long. */
+    elections_use_settings(&agent->elections, &agent->options);
+    agent->options.elections.count = 3;
+    for (unsigned i = 0; i < 3; i++) {
+        snprintf(agent->options.elections.items[i].name, ELECTION_NAME_SIZE, "e%060u", i);
+    }
+    error_set(&agent->elections.join_error, "no room");
+    agent->services.results_due_ms = uv_now(&agent->loop) + 3600000;
+    (void)uv_run(&agent->loop, UV_RUN_NOWAIT);
+    assert_null(own_table_find(own, &newest));
+    assert_true(list_is_empty(&own->changed));
+    served_free(&served);
+}
+
 #define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void) {
@@ -364,6 +393,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(steps_publish_the_same_drain_as_one_commit, start_with_room, stop),
         cmocka_unit_test_setup_teardown(an_abort_between_steps_revives_no_removed_instance, start_with_room, stop),
         cmocka_unit_test_setup_teardown(an_instance_can_return_before_its_step, start_with_room, stop),
+        cmocka_unit_test(the_retry_of_an_election_commits_its_evictions_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
