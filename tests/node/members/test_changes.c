@@ -47,6 +47,9 @@ static void each_change_of_tags_is_reported_once(void **state) {
     set_round("1"); /* as it is */
     network_run(&network, SELKIE_S(10));
     expect_updates(0);
+    assert_int_equal(selkie_node_set_maintenance(network.members[0].node, "new data with the same tags"), 0);
+    network_run(&network, SELKIE_S(10));
+    expect_updates(0);
 }
 
 /* Rules: P31.47 */
