@@ -267,6 +267,7 @@ def requests() -> Seeds:
     late = (("raise-term", '{"term": 5}'), ("event", '{"name": "a"}'), ("query", '{"name": "a"}'))
     while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
     yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
+    yield "leaving-with-instance", b"---\n".join((announce, instance))
     yield from requests_over_tcp()
     yield from requests_of_clients(request)
     yield from kv_requests()

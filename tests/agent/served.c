@@ -135,7 +135,10 @@ void served_free(struct served *served) {
     run_loop(served);
     pass_time(served, SELKIE_S(3600)); /* the end of all queries */
     agent_leave(agent);
-    pass_time(served, SELKIE_S(10));
+    do { /* the agent may delay its leave in real time, but the leave then times out in simulated time */
+        (void)agent_skip_leave_delay(agent);
+        pass_time(served, SELKIE_S(10));
+    } while (!agent->context.has_left);
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
     demand(uv_loop_close(&agent->loop) == 0, "a handle is still open");
     (void)uv_run(&served->check_loop, UV_RUN_NOWAIT); /* all checks are closing by now */
