@@ -77,6 +77,7 @@ class Tables(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
             (result,) = json.load(file)
         self.assertEqual(len(result["requests"]), 2 * 50)
+        self.assertEqual([2 < mib < 50 for mib in result["agents_mib"]], 9 * [True])  # the tenth has crashed
         self.assertLessEqual({"ok", "bad-instance"}, {request["outcome"] for request in result["requests"]})
         self.assertRegex(done.stdout, r"\n\| `crash` (\| [\d.]+ / [\d.]+ ){2}\| \d / \d \|\n")
 
