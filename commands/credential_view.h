@@ -15,6 +15,9 @@ json_t *credential_view_get(const struct client_options *options, int *code, str
 /* For an authority, which often works offline: returns NULL if no agent responds soon. */
 json_t *credential_view_try(const struct client_options *options);
 
+/* Takes the response to GET /v1/agent. */
+bool credential_view_may_be_isolated(const json_t *agent);
+
 /* Fails if the agent may be isolated, so that its view lacks the other members, or if it does not respond. */
 bool credential_view_check_joined(const struct client_options *options, struct error *error);
 
@@ -39,6 +42,6 @@ json_t *credential_answer_holder(const char *answer, const char *name);
 const char *serial_format(char text[SERIAL_TEXT_SIZE], uint64_t serial);
 
 /* `selkie credentials --check`. Returns the exit status. */
-int credentials_check(const struct client_options *options, const json_t *view, struct error *error);
+int credentials_check(const struct client_options *options, struct error *error);
 
 #endif

@@ -86,20 +86,20 @@ static int list_credentials(void *values, const struct arguments *arguments, str
     const struct credentials_options *options = values;
     int code;
     (void)arguments;
+    if (options->check) {
+        return credentials_check(&options->common, error);
+    }
     json_t *view = credential_view_get(&options->common, &code, error);
     if (view == NULL) {
         return code;
     }
-    code = EXIT_SUCCESS;
-    if (options->check) {
-        code = credentials_check(&options->common, view, error);
-    } else if (options->common.json) {
+    if (options->common.json) {
         json_print(stdout, json_incref(view));
     } else {
         print_view(view);
     }
     json_decref(view);
-    return code;
+    return EXIT_SUCCESS;
 }
 
 static const struct setting credentials_flags[] = {

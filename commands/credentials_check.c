@@ -2,6 +2,7 @@
  *
  * In pass 1 all members trust the new authority, in pass 2 they get its credentials, and in pass 3 they stop trusting
  * anything else. A pass is the next one as soon as one member has finished the previous pass. */
+#include "agent/catalog/catalog.h"
 #include "cli/printable.h"
 #include "commands/authority/authority.h"
 #include "commands/credential_view.h"
@@ -111,6 +112,16 @@ static void find_next_pass(struct migration *migration) {
 }
 
 /* ---- Checks ---- */
+
+/* In both cases, the view can lack members. */
+static void check_agent(struct migration *migration, const json_t *agent) {
+    if (credential_view_may_be_isolated(agent)) {
+        json_append(migration->blockers, json_string(ISOLATED_TEXT));
+    } else if (json_flag_of(agent, "awaits_members")) {
+        json_append(migration->blockers, json_string("the agent has restarted, and a former member is neither back nor "
+                                                     "listed as failed: repeat the check in 2 minutes"));
+    }
+}
 
 static void check_name(struct migration *migration, const json_t *member) {
     const char *name = json_text_of(member, "name"), *dot = strchr(name, '.');
@@ -360,7 +371,8 @@ static bool collect_jobs(struct migration *migration, const struct client_option
 }
 
 /* The new authority is the last one in the agent's file, because `selkie credential install` appends. */
-int credentials_check(const struct client_options *options, const json_t *view, struct error *error) {
+static int check_view(const struct client_options *options, const json_t *agent, const json_t *view,
+                      struct error *error) {
     const json_t *trusted = json_object_get(view, "trusted");
     const char *last = json_string_value(json_array_get(trusted, json_array_size(trusted) - 1));
     struct migration migration = {.authority = last != NULL ? last : "",
@@ -368,11 +380,8 @@ int credentials_check(const struct client_options *options, const json_t *view, 
                                   .refused = json_object(),
                                   .blockers = json_array(),
                                   .notes = json_array()};
-    struct error isolation;
     int code;
-    if (!credential_view_check_joined(options, &isolation)) {
-        json_append(migration.blockers, json_text(isolation.text));
-    }
+    check_agent(&migration, agent);
     if (collect_answers(&migration, options, &code, error) && collect_jobs(&migration, options, view, &code, error)) {
         check_cluster(&migration, view);
         if (options->json) {
@@ -387,5 +396,21 @@ int credentials_check(const struct client_options *options, const json_t *view, 
     json_decref(migration.jobs);
     json_decref(migration.blockers);
     json_decref(migration.notes);
+    return code;
+}
+
+int credentials_check(const struct client_options *options, struct error *error) {
+    int code;
+    /* This comes first, since the agent could list a member just after it has sent a view without that member. */
+    json_t *agent = client_request(options, "GET", "/v1/agent", NULL, &code, error);
+    if (agent == NULL) {
+        return code;
+    }
+    json_t *view = credential_view_get(options, &code, error);
+    if (view != NULL) {
+        code = check_view(options, agent, view, error);
+    }
+    json_decref(view);
+    json_decref(agent);
     return code;
 }

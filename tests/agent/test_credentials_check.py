@@ -173,6 +173,24 @@ class Check(CertifiedCase):
         self.assertEqual(blockers, ["DB_1 will change its name", "gone-1 has failed"])
         self.assertRegex("".join(report["notes"]), "^a.web will change its name, for example to a: ")
 
+    def test_a_member_that_is_still_down_after_a_restart_of_all_blocks(self):
+        self.key_file()
+        snapshot = ("--snapshot", self.folder / "ops-1.snapshot")
+        ops = self.start_with_key("ops-1", *snapshot)
+        db, web = self.start_with_key("db-1", join=ops), self.start_with_key("web-1", join=ops)
+        until_joined(ops, db, web)
+        addresses = {agent: agent.address for agent in (ops, db, web)}
+        ops.signal(signal.SIGTERM)  # so its snapshot has the others as alive
+        ops.exit_code()
+        for agent in (db, web):
+            agent.signal(signal.SIGKILL)
+            agent.exit_code()
+        ops = self.start_with_key("ops-1", *snapshot, bind=addresses[ops])
+        until_joined(ops, self.start_with_key("db-1", join=ops, bind=addresses[db]))
+        self.expect(ops, 1, "^not ready for pass 1.*\n  the agent has restarted, and a former member is neither back")
+        self.start_with_key("web-1", join=ops, bind=addresses[web])
+        self.expect(ops, 0, "^ready for pass 1")
+
     def test_it_knows_how_much_member_data_fits(self):
         self.key_file()
         ops = self.start_with_key("ops-1", *(word for key in "abcd" for word in ("--tag", f"{key}={'x' * 180}")))

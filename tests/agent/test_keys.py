@@ -29,12 +29,12 @@ class Keys(unittest.TestCase):
         path.chmod(0o600)
         return path
 
-    def start(self, name, address=None):
+    def start(self, name, address=None, more_flags=()):
         file = self.agents.folder / f"{name}.key"
         if not file.exists():
             shutil.copy(self.old, file)
         join = self.all[0] if self.all else None
-        flags = ("--profile", "local", "--name", name, "--key", file)
+        flags = ("--profile", "local", "--name", name, "--key", file, *more_flags)
         agent = self.agents.start(*flags, join=join, bind=address or free_address())
         agent.file = file
         self.all.append(agent)
@@ -94,6 +94,34 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.keys("use", new)[0], 0)
         self.assertEqual(self.keys("remove", old)[0], 0)
         until(self.agree, *self.all)
+
+    def test_a_member_that_is_still_down_after_a_restart_of_all_is_not_locked_out(self):
+        snapshot = ("--snapshot", self.agents.folder / "d.snapshot")
+        restarted = self.start("d", more_flags=snapshot)
+        until(self.agree, *self.all)
+        addresses = {agent.file.stem: agent.address for agent in self.all}
+        self.leave(restarted)  # so its snapshot has the others as alive
+        while self.all:
+            self.all[-1].signal(signal.SIGKILL)
+            self.all.pop().exit_code()
+        self.start("d", addresses["d"], snapshot)
+        for name in ("a", "b"):
+            self.start(name, addresses[name])
+        until(self.agree, *self.all)
+        old, new = self.change()
+        self.assertEqual(self.keys("use", "--ignore-failed", old)[::2], (0, ""))
+
+        command = [_selkie.SELKIE, "keys", "--socket", self.all[0].socket, "use", new]
+        use = self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(use.kill)
+        self.assertIn("the agent has restarted: waiting", use.stderr.readline())
+        self.start("c", addresses["c"])
+        self.assertEqual(use.wait(_agents.DEADLINE), 1)
+        self.assertRegex(use.stderr.read(), rf"^selkie keys: (c|{addresses['c']})\b")  # its name may arrive later
+
+        until(self.agree, *self.all)
+        self.assertEqual(self.keys("install", self.agents.folder / "new.key")[0], 0)
+        self.assertEqual(self.keys("use", new)[::2], (0, ""))  # all are back, so it does not wait
 
     def test_an_agent_that_has_not_joined_does_not_lock_itself_out(self):
         self.all = [self.agents.start("--name", "late", "--key", self.old, "--join", free_address())]
