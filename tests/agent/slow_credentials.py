@@ -10,7 +10,7 @@ import unittest
 
 from _agents import request, until
 from _certified import Authority, CertifiedCase, install, live_names, revoked_names, until_joined, write_secret
-from _jobs import PATIENT, Run
+from _jobs import PATIENT, Run, until_state
 
 
 def store_of(agent):
@@ -168,6 +168,23 @@ class Procedures(CertifiedCase):
         for agent in (ops, old, self.start("new-1", "store-read", join=old)):
             until(lambda: store_of(agent) == expected, agent)
             until(lambda: request(agent, "GET", "credentials")[1]["unendorsed_records"] == 0, agent)
+
+    def test_a_stalled_store_does_not_hold_a_late_job_result_back(self):
+        ops = self.start("ops", "store:*", "--kv-size", "64KiB")
+        web = self.start("web", "store:k*,job:*,tag:role=web", "--tag", "role=web", join=ops)
+        self.succeed(web.run("wait", "--members", "2", "--synced"))
+        run = Run(self, web, "backup", "--tag", "role=web").started()
+        until_state(ops, "backup", "running")
+        for number in range(20):
+            self.assertEqual(request(web, "POST", "kv/set", {"key": f"k{number}", "value": 15000 * "x"})[0], 200)
+        self.assertEqual(web.run("kv", "set", "k", "v", "--wait")[0], 1)
+        self.authority.issue("web", "store:k*,tag:role=web")
+        self.succeed(web.run("reload", "--force"))
+        self.assertEqual(run.end()[0], 0)
+        self.authority.issue("web", "store:k*,job:*,tag:role=web")
+        self.succeed(web.run("reload"))
+        time.sleep(50)  # the agent first waits that long for ops
+        until_state(web, "backup", "succeeded")
 
 
 if __name__ == "__main__":
