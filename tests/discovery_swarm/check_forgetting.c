@@ -207,10 +207,6 @@ static void check_catalog(struct process *process) {
 static void check_local(struct process *process, const struct subject *subject) {
     struct world *world = process->world;
     const struct machine *machine = world->network.machine_at[subject->number];
-    if (subject->is_revoked) {
-        /* P41.9: it counts as having left. Snapshots keep only that, and agents pass it on after a restart. */
-        world->guest->sites[machine->index].has_left = true;
-    }
     const bool has_left = world->guest->sites[machine->index].has_left || machine->declared_left_us != 0 ||
                           (machine->process != NULL && machine->process->is_leaving);
     if (has_left || machine->address != subject->number || subject->is_revoked) {

@@ -263,6 +263,50 @@ static void data_from_the_snapshot_is_checked(void **state) {
     assert_int_equal(network_status(&network, 0, 3), -1);
 }
 
+/* Member 2 misses that member 0 revokes member 1. Then member 0 stores its snapshot, and crashes. */
+static void revoke_behind_member_2(void) {
+    signers_form(3, "all", 0);
+    network_run(&network, SELKIE_S(15));
+    network_crash(&network, 2);
+    revoke(0, "m1", SERIAL + 1);
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_LEFT);
+    network_crash(&network, 0);
+    network.options.revocations = authority_revocation(AUTHORITY, "m1", SERIAL + 1);
+}
+
+/* Rules: P33.8, P41.9 */
+static void a_revoked_member_is_not_missed_after_a_restart(void **state) {
+    (void)state;
+    revoke_behind_member_2();
+    network_crash(&network, 1);
+    network_start(&network, 0, "");
+    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(3600)), 1); /* member 2 */
+    network.options.revocations = NULL;
+    network_start(&network, 2, "10.0.0.1");
+    network_run(&network, SELKIE_S(130));
+    assert_int_equal(network_status(&network, 0, 1), -1);
+    assert_int_equal(network_status(&network, 2, 1), SELKIE_MEMBER_LEFT);
+    assert_int_equal(network.members[2].changes[SELKIE_NODE_FAILED], 0);
+}
+
+/* Rules: P31.8, P33.8, P41.9 */
+static void a_revocation_does_not_become_a_leave_by_a_restart(void **state) {
+    (void)state;
+    revoke_behind_member_2();
+    assert_int_equal(install(1, "m1", "all", SERIAL + 2), 0);
+    network_start(&network, 2, "10.0.0.2");
+    signers_agree(SELKIE_S(90));
+    network_run(&network, SELKIE_S(15));
+    network_crash(&network, 1);
+    network_crash(&network, 2);
+
+    network_start(&network, 0, "");
+    network_start(&network, 2, "10.0.0.1");
+    network_run(&network, SELKIE_S(130));
+    assert_int_equal(network_status(&network, 2, 1), SELKIE_MEMBER_FAILED);
+}
+
 /* ---- Migration ---- */
 
 /* Rules: P41.2, P41.8 */
@@ -435,6 +479,8 @@ int main(void) {
         NETWORK_TEST(a_revoked_member_that_is_gossiped_as_alive_is_no_voter),
         NETWORK_TEST(a_failed_member_that_is_revoked_has_left),
         NETWORK_TEST(data_from_the_snapshot_is_checked),
+        NETWORK_TEST(a_revoked_member_is_not_missed_after_a_restart),
+        NETWORK_TEST(a_revocation_does_not_become_a_leave_by_a_restart),
         NETWORK_TEST(migration_and_rollback_lose_no_member),
         NETWORK_TEST(data_that_arrived_before_its_authority_was_trusted_is_verified),
         NETWORK_TEST(removing_the_key_drops_unsigned_data),
