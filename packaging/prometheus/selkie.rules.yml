@@ -65,12 +65,13 @@ groups:
 
       # Agents are scraped at different times, so fire only if one agent sees fewer members than another for minutes,
       # or if agents keep different member lists. The equal halves of a partition differ only in their lists.
+      # A new agent does not count yet: its samples are not from the same minutes as those of one that has gone.
       - alert: SelkieMembersDisagree
         expr: >-
-          max by (job) (min_over_time(selkie_members{status="alive"}[3m]))
-          > min by (job) (max_over_time(selkie_members{status="alive"}[3m]))
-          or count by (job)
-          (count_values by (job) ("hash", selkie_members_hash and changes(selkie_members_hash[2m]) == 0)) > 1
+          max by (job) (min_over_time(selkie_members{status="alive"}[3m]) and selkie_members offset 3m)
+          > min by (job) (max_over_time(selkie_members{status="alive"}[3m]) and selkie_members offset 3m)
+          or count by (job) (count_values by (job) ("hash",
+          selkie_members_hash and changes(selkie_members_hash[2m]) == 0 and selkie_members_hash offset 2m)) > 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -177,6 +177,17 @@ tests:
         exp_samples: [{labels: '{alertname="SelkieMembersDisagree", severity="critical"}', value: 1}]
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 16m}
 
+  - name: workers go and come, and each new one is scraped before the next has joined
+    interval: 1m
+    input_series:
+      - {series: 'selkie_members{status="alive", instance="stays"}', values: 3x5 4x20}
+      - {series: 'selkie_members{status="alive", instance="goes"}', values: 3x5 stale}
+      - {series: 'selkie_members{status="alive", instance="comes"}', values: _x6 4x20}
+      - {series: 'selkie_members_hash{instance="comes"}', values: _x6 1 3x20}
+      - {series: 'selkie_members_hash{instance="next"}', values: _x6 2 3x20}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="SelkieMembersDisagree"}[15m])', eval_time: 15m}
+
   - name: one service loses its last instance and is deregistered later, one has another, and one is only cut off
     interval: 1m
     input_series:
