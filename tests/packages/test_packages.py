@@ -31,8 +31,10 @@ OLD_CONF = """# Settings of the agent that systemd runs: `selkie help agent` lis
 CHANGED_CONF = OLD_CONF.replace("#key", "key").replace("#tag role=web", "tag role=db") + "bind 127.0.0.1:7950\n"
 
 
-def make_earlier(package, work, commit, version, settings=None):
-    """The same package with the program, unit and settings of an earlier version. Returns the name of its file."""
+def make_earlier(package, work, commit, version, conffile=None):
+    """The same package with the program, unit and settings of an earlier version. Returns the name of its file.
+
+    Up to version 0.6 the settings were a conffile, with the given text. Since 0.7, postinst copies them."""
     tree = _earlier.source(work, commit)
     _earlier.build(work / "build", tree, "selkie_program", "-DCMAKE_INSTALL_PREFIX=/usr")
     folder = work / "package"
@@ -40,8 +42,11 @@ def make_earlier(package, work, commit, version, settings=None):
     shutil.copy(work / "build/selkie", folder / "usr/bin")
     unit = next(tree.glob("**/selkie.service.in")).read_text()
     next(folder.glob("**/selkie.service")).write_text(re.sub(r"@\w+@", "/usr/bin", unit))
-    (folder / CONF.lstrip("/")).write_text(settings or (tree / "packaging/systemd/agent.conf").read_text())
-    (folder / "DEBIAN/conffiles").write_text(f"{CONF}\n")  # up to version 0.6
+    if conffile:
+        (folder / CONF.lstrip("/")).write_text(conffile)
+        (folder / "DEBIAN/conffiles").write_text(f"{CONF}\n")
+    else:
+        shutil.copyfile(tree / "packaging/systemd/agent.conf", folder / "usr/share/selkie/agent.conf")
     control = folder / "DEBIAN/control"
     control.write_text(re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.M))
     call("dpkg-deb", "--build", folder, package.parent / f"earlier-{version}.deb")
