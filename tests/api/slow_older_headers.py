@@ -9,7 +9,14 @@ import test_api
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
 import _earlier  # noqa: E402
 
-COMMITS = {"0.2": "cf4a4946", "0.3": "b6a0e4a6", "0.4": "43e69f99", "0.5": "3aaa9c95", "0.6": "499b78a1"}
+COMMITS = {
+    "0.2": "cf4a4946",
+    "0.3": "b6a0e4a6",
+    "0.4": "43e69f99",
+    "0.5": "3aaa9c95",
+    "0.6": "499b78a1",
+    "0.7": "2e01496e",
+}
 setUpModule = test_api.setUpModule
 
 

@@ -36,7 +36,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = dict.fromkeys(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7"], "0.2")  # by release, oldest first
+SONAMES = dict.fromkeys(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"], "0.2")  # by release, oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
@@ -333,7 +333,8 @@ class Examples(Api):
 
     def test_each_example_does_what_it_did(self):
         self.runs = {}
-        self.for_each("examples/*.c", self.check_example)
+        versions = [version for version in VERSIONS if (version / "examples").is_dir()]  # 0.8 changed none
+        self.for_each("examples/*.c", self.check_example, versions)
 
 
 class Agents(Api):

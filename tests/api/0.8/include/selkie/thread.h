@@ -17,6 +17,8 @@
  * - There are no callbacks. Notifications wait in a queue that your program reads with selkie_thread_next.
  *   The node stays a member even if the program never reads them.
  * - The thread blocks all signals.
+ * - Do not cancel a thread (pthread_cancel) that may be inside one of these calls: it would keep the node's locks. To
+ *   end a wait, use selkie_thread_interrupt.
  * - The node does not survive fork; a child that needs a node starts its own. The fork closes the child's copy of the
  *   socket and of the lock of kv_path. In the child, calls on the parent's node return FORKED, or else no notification,
  *   member, owner or leader, and selkie_thread_stop only closes the other file descriptors. A daemon starts the node
@@ -38,7 +40,8 @@ typedef struct selkie_thread selkie_thread;
 #define SELKIE_THREAD_TAG_LIST_MAX 16u                 /* the capacity of tag_list */
 #define SELKIE_THREAD_STALL_TIMEOUT_MIN SELKIE_MS(100) /* the lower limit of stall_timeout_us */
 
-/* Zero selects the default. */
+/* Zero selects the default. Paths are used as given, so a program that changes its directory needs absolute paths: see
+ * struct selkie_uv_options. */
 struct selkie_thread_options {
     size_t struct_size;
     const char *bind, *advertise, *snapshot_path; /* as in selkie/uv.h */
@@ -306,7 +309,8 @@ SELKIE_API int selkie_thread_call(selkie_thread *thread, int (*function)(selkie_
 /* ---- Credentials ------------------------------------------------------------------------------------------------- */
 
 /* These are the functions of selkie/credential.h and selkie/node.h with the same names. They change neither
- * credential_file nor key_file. A member confirms a revocation to `selkie revoke` only if it has a revocations_path. */
+ * credential_file nor key_file. A member confirms a revocation to `selkie revoke` only if it has a revocations_path.
+ * selkie_thread_set_credential reads that file again, for the authorities that the new credential trusts. */
 SELKIE_API int selkie_thread_set_credential(selkie_thread *thread, const char *credential) SELKIE_CHECK;
 SELKIE_API int selkie_thread_revoke(selkie_thread *thread, const char *text) SELKIE_CHECK;
 SELKIE_API int selkie_thread_remove_key(selkie_thread *thread, const unsigned char *key) SELKIE_CHECK;

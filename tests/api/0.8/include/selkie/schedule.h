@@ -32,7 +32,7 @@ SELKIE_API int selkie_schedule_new(struct selkie_schedule **schedule, const stru
                                    uint32_t reserve) SELKIE_CHECK;
 
 /* Creates a schedule for at most `timers` timers in your memory, which must be aligned to SELKIE_MEMORY_ALIGN.
- * NO_MEMORY: `size` is less than selkie_schedule_memory_size(timers), or the memory is misaligned. */
+ * NO_MEMORY: `size` is less than selkie_schedule_memory_size(timers), or the memory is NULL or misaligned. */
 SELKIE_API int selkie_schedule_new_in(struct selkie_schedule **schedule, void *memory, size_t size,
                                       uint32_t timers) SELKIE_CHECK;
 SELKIE_API size_t selkie_schedule_memory_size(uint32_t timers); /* SIZE_MAX: too many timers */

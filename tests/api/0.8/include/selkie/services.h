@@ -105,10 +105,23 @@ SELKIE_API int selkie_node_drain_instance(selkie_node *node, const char *service
  * restart. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_maintenance(selkie_node *node, const char *reason) SELKIE_CHECK;
 
+/* Instances and digests leave room for maintenance, or fail with TOO_LARGE. While this is allowed, they may use that
+ * room, as tags always may. Only for selkie's own programs. */
+SELKIE_API void selkie_node_allow_reserve(selkie_node *node, bool is_allowed);
+
 /* Counts the members in the snapshot of which this run has seen nothing, also under another address. Members that left,
  * that failed more than `failed_within_us` ago, or that have been gone for long, do not count. Only for selkie's
  * own programs. */
 SELKIE_API size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us);
+
+/* Returns 32 bytes that the host may change at any time. Each later snapshot has them, and the next run starts with
+ * them, or else with zeros. Only for selkie's own programs. */
+SELKIE_API uint8_t *selkie_node_host_note(selkie_node *node);
+
+/* For a host that tests a network by the replies (host.contact): searches `lan`, and resolves and asks the seeds
+ * although they are members. A node with N other members acts on one call in N + 1, so all members may call this every
+ * second. Only for selkie's own programs. */
+SELKIE_API void selkie_node_probe_seeds(selkie_node *node);
 
 /* Returns true while a member of the snapshot is neither back nor listed as failed. Only for selkie's own programs. */
 SELKIE_API bool selkie_node_awaits_absent(const selkie_node *node);
@@ -120,6 +133,10 @@ SELKIE_API bool selkie_node_awaits_absent(const selkie_node *node);
  * member is known only from the snapshot, and that knowledge is outdated: another member has seen it with other data,
  * or it has been gone for a long time. Only for selkie's own programs. */
 SELKIE_API uint64_t selkie_node_failure_age(const selkie_node *node, const struct selkie_inet *address);
+
+/* Returns how often a failed member has come back under its name. The engine knows no names, so its counter
+ * members_flapped also counts another machine that gets the address. Only for selkie's own programs. */
+SELKIE_API uint64_t selkie_node_flap_count(const selkie_node *node);
 
 /* Sets what selkie_node_record_digest returns for this node. Only for selkie's own programs. TOO_LARGE, LEAVING,
  * NO_MEMORY. */
@@ -141,11 +158,28 @@ SELKIE_API int selkie_node_set_problem(selkie_node *node, uint8_t code) SELKIE_C
  * selkie's own programs. */
 SELKIE_API uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address);
 
+/* Declares this member disposable: once it has been down for so long, other members forget it. They then list it as
+ * left, and report no change. 0: never. At most a day. Only for selkie's own programs. INVALID, TOO_LARGE, LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_forget_after(selkie_node *node, uint64_t duration_us) SELKIE_CHECK;
+
+/* Returns that time for the member at this address, or 0 if it has none or is a voter. Only for selkie's own
+ * programs. */
+SELKIE_API uint64_t selkie_node_forget_after(const selkie_node *node, const struct selkie_inet *address);
+
+/* Returns true if this node has forgotten the member with this address and name, or knows no such member although it
+ * is not joining. Returns false if the member is known at another address. Only for selkie's own programs. */
+SELKIE_API bool selkie_node_has_forgotten(const selkie_node *node, const struct selkie_inet *address, const char *name);
+
 /* Returns true if another agent at this address has left by itself, and was not in maintenance. Then sets *election,
  * unless that is NULL, to the first named election in which the agent voted and which has no voter now, or else to
  * NULL. The name is valid as long as the pointers of a member. Only for selkie's own programs. */
 SELKIE_API bool selkie_node_is_expected_back(const selkie_node *node, const struct selkie_inet *address,
                                              const char **election);
+
+/* Returns true if another member at this address has failed or left, and voted in the election until then. Returns
+ * false if it is revoked, or has restarted at another address. Only for selkie's own programs. */
+SELKIE_API bool selkie_node_was_voter(const selkie_node *node, const struct selkie_inet *address, const char *election);
 
 #ifdef __cplusplus
 }

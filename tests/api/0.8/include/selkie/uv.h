@@ -14,6 +14,8 @@
  * - With revocations_path, selkie_uv_close and selkie_uv_revocations_status wait until that file is written, however
  *   long the disk takes. Otherwise the loop waits for that file for at most 50 ms at a time.
  *
+ * Do not cancel a thread (pthread_cancel) that may be inside one of these calls, or that runs the handle's loop.
+ *
  * Functions that return int return 0 on success, or a negative error of libuv (UV_E...), which uv_strerror explains.
  * For the errors of calls on the handle's `node`, use selkie_node_strerror. */
 #ifndef SELKIE_UV_H
@@ -42,7 +44,11 @@ struct selkie_uv {
 /* The default port. */
 #define SELKIE_UV_PORT 7946u
 
-/* Addresses are written "10.0.0.5", "10.0.0.5:7946", "2001:db8::5", "[2001:db8::5]:7946" or ":7946". */
+/* Addresses are written "10.0.0.5", "10.0.0.5:7946", "2001:db8::5", "[2001:db8::5]:7946" or ":7946".
+ *
+ * snapshot_path, key_file and revocations_path are kept as given, and opened again for each write. So a program that
+ * changes its directory needs absolute paths, and one that calls chroot needs paths that are valid afterwards too.
+ * kv_path is made absolute at the start, so start a member that has one after the chroot. */
 struct selkie_uv_options {
     size_t struct_size;
 
@@ -54,7 +60,7 @@ struct selkie_uv_options {
     /* The address at which other members reach the node. The default port is the bound port. NULL: the bind address. If
      * that is a wildcard, the node chooses: the address in its snapshot, or else the address from which it reaches its
      * seeds, or else the first member that contacts it. It logs its choice, and moves if the machine's networks change.
-     * "interface:wg0", or a range such as "10.0.0.0/8", restricts that choice. docs/configuration.md has the rules. */
+     * "interface:wg0", or a range such as "10.0.0.0/8", restricts that choice. docs/address-rules.md has the rules. */
     const char *advertise;
 
     /* The snapshot file, which speeds up restarts (see struct selkie_node_options). selkie_uv_start reads it if it
@@ -79,7 +85,7 @@ struct selkie_uv_options {
     bool wait_for_address;
 
     /* A file from `selkie keygen`, instead of the keys in `node`. `selkie keys` updates it, unless the host has its own
-     * store_keys. NULL: none. */
+     * store_keys. It may be a named pipe, and the member then refuses such changes. NULL: none. */
     const char *key_file;
 
     /* As for selkie_node_join, which selkie_uv_start then calls. NULL: the program calls it, for example after it has
@@ -147,12 +153,13 @@ SELKIE_API const char *selkie_uv_address_reason(const selkie_uv *handle);
  * between them. Other machines may be unable to reach the node's address then, so do not pass it on. */
 SELKIE_API bool selkie_uv_address_is_guess(const selkie_uv *handle);
 
-/* Returns a warning for people if the machine has lost the chosen address, or if most members use another network than
- * the one on which this node's seeds are named. Otherwise NULL. Valid until the loop runs again. */
+/* Returns a warning for people if the system does not list its interfaces at the start, if the machine has lost the
+ * chosen address, or if the routes to the seeds or most members use another network. Otherwise NULL. Valid until the
+ * loop runs again. */
 SELKIE_API const char *selkie_uv_address_warning(const selkie_uv *handle);
 
 /* Resolves a seed of the form find:NAME, in reply to the call of host.resolve with this `lookup`. `hosts` lists names
- * and addresses, with or without a port, separated by commas or white space. */
+ * and addresses, with or without a port, separated by commas or white space. After selkie_uv_close it does nothing. */
 SELKIE_API void selkie_uv_resolved(selkie_uv *handle, uint32_t lookup, const char *hosts);
 
 /* Returns how often the snapshot could not be written. */

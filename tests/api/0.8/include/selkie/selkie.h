@@ -65,8 +65,12 @@ extern "C" {
  * - Padding bytes make equal identities differ. Use arrays of bytes.
  * - A 16-bit generation from a clock in seconds repeats after 18 hours.
  *
- * Identities passed to your functions are aligned for any type and valid during the call. */
+ * Identities passed to your functions are aligned for any type and valid during the call.
+ *
+ * Firmware that compiles the engine can define a lower SELKIE_IDENTITY_MAX, which saves stack and memory. */
+#ifndef SELKIE_IDENTITY_MAX
 #define SELKIE_IDENTITY_MAX 255u
+#endif
 struct selkie_identity_type {
     size_t struct_size;
     void *ctx;          /* passed to the functions below */
@@ -92,7 +96,7 @@ struct selkie_identity_type {
 
     /* Returns whether a member can have this address. It is called for this member's identity, for the sender and the
      * third party of each packet, and for each new member. An identity with an invalid address never becomes a member,
-     * and is sent nothing. NULL: all addresses are valid. */
+     * and is sent nothing. Its indirect probes are still answered, to the helper. NULL: all addresses are valid. */
     bool (*is_valid_address)(void *ctx, const void *identity);
 
     /* Reserved for future fields. Must be zero. */
@@ -212,8 +216,8 @@ struct selkie_header {
  *                    restart. Comes before MEMBER_UP or MEMBER_DOWN if they follow from it
  *   ACTIVE           this member is connected: it knows another active member
  *   IDLE             this member is disconnected: the last active member left or failed
- *   DEFUNCT          this member is down: it left, or it was declared down and has no new identity. Only
- *                    selkie_change_identity and selkie_reuse_down_identity bring it back
+ *   DEFUNCT          this member is down: it left, or it was declared down and has no new identity.
+ *                    selkie_change_identity and selkie_reuse_down_identity bring it back; see also selkie_leave
  *   REJOIN           this member was wrongly declared down, and continues. old_identity is its previous identity,
  *                    which is also the current one if it refuted (refutable_down). ACTIVE follows as soon as it knows
  *                    an active member
@@ -354,7 +358,7 @@ struct selkie_options {
 
     /* Secret random bytes, usually from selkie_seed. They are the key of the hash tables, so that nobody can cause
      * collisions, and they drive all random choices. The same seed and the same inputs give the same outputs on every
-     * platform. */
+     * platform. A seed of all zeros is refused. */
     uint8_t seed[16];
 
     uint32_t max_members;         /* maximum number of members, including down members; 0: no limit */
@@ -490,8 +494,9 @@ SELKIE_API int selkie_send_broadcasts(selkie *engine);
  * them keep forwarding them. */
 SELKIE_API int selkie_withdraw_broadcast(selkie *engine, const void *key);
 
-/* Replaces the data of this member, such as a name and tags. A size of 0 removes the data. Within about a second, all
- * members can read the new data with selkie_member_data. Errors:
+/* Replaces the data of this member, such as a name and tags. A size of 0 removes the data. All members can then read it
+ * with selkie_member_data: within about a second with the preset `lan`, but only after many probe periods without
+ * periodic_gossip. A member whose max_data_size is too small for it keeps the previous value. Errors:
  * - UNSUPPORTED: member data needs selkie_config.repair, a codec with SELKIE_CAN_SYNC, large enough packets, and
  *   max_data_size in an engine from selkie_new_in
  * - DATA_TOO_BIG: `size` exceeds selkie_data_limit
@@ -501,8 +506,9 @@ SELKIE_API int selkie_set_data(selkie *engine, const void *data, size_t size) SE
 
 /* Leaves the cluster: this member becomes down, and the others see that it left and did not fail. So that enough
  * members receive the update, call selkie_gossip every 50 ms until selkie_leave_pending returns false. Give up after a
- * second, because selkie_leave_pending stays true if there is no member to send to. Errors: ENCODE, or NO_MEMORY, after
- * which nothing has changed. */
+ * second, because selkie_leave_pending stays true if there is no member to send to. Then stop passing in packets:
+ * without refutable_down, an update that says that this member is down makes it renew its identity and rejoin, even
+ * after it has left, as in foca. Errors: ENCODE, or NO_MEMORY, after which nothing has changed. */
 SELKIE_API int selkie_leave(selkie *engine);
 
 /* Switches this member to another identity, and declares the previous identity down. Errors:
@@ -551,7 +557,9 @@ SELKIE_API int selkie_forget(selkie *engine, const void *identity);
  * rises by one for each missed probe period. */
 SELKIE_API int selkie_paused(selkie *engine, uint64_t duration_us);
 
-/* Restarts all periodic tasks after your program has lost timers. Errors: TIMER_LOST if submit_after failed again. */
+/* Replaces lost timers. After SELKIE_E_TIMER_LOST, it expects that you keep the timers that you had accepted. Otherwise
+ * it expects that all are lost, and submits one for each down member too. Errors: TIMER_LOST if submit_after failed
+ * again. */
 SELKIE_API int selkie_restart_timers(selkie *engine);
 
 /* ---- 9 Inspection: also allowed in callbacks --------------------------------------------------------------------- */
@@ -616,7 +624,7 @@ struct selkie_cursor {
 SELKIE_API bool selkie_next_(const selkie *engine, struct selkie_cursor *cursor, struct selkie_member *member,
                              size_t struct_size);
 
-/* Copies the counters: selkie/stats.h. */
+/* Copies the counters: selkie/stats.h. They stay 0 if the engine was compiled with SELKIE_PLAIN. */
 #define selkie_get_stats(engine, stats) selkie_get_stats_((engine), (stats), sizeof *(stats))
 SELKIE_API void selkie_get_stats_(const selkie *engine, struct selkie_stats *stats, size_t struct_size);
 

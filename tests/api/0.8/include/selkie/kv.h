@@ -80,6 +80,10 @@ SELKIE_API int selkie_node_kv_set(struct selkie_node *node, const struct selkie_
  * REVOKED, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_kv_delete(struct selkie_node *node, const char *key, bool is_ephemeral) SELKIE_CHECK;
 
+/* Saves the time for signing on a node that only tries writes out: nobody would accept its records. Rights and quotas
+ * still apply. Only for selkie's own programs. */
+SELKIE_API void selkie_node_kv_skip_signatures(struct selkie_node *node);
+
 /* Like selkie_node_kv_delete, but allows a reserved key. Only for selkie's own programs. */
 SELKIE_API int selkie_node_kv_delete_reserved(struct selkie_node *node, const char *key,
                                               bool is_ephemeral) SELKIE_CHECK;
@@ -213,7 +217,8 @@ SELKIE_API void selkie_node_kv_get_status_(const struct selkie_node *node, struc
 /* The outcome of a wait. `error` is 0, or:
  *   KV_NOT_STORED     writing this node's file has failed, or has not finished in time
  *   KV_UNCONFIRMED    the `missing` members have not confirmed in time. There are none if this node is still joining or
- *                     catching up; or if it has no file, was not synced, and has found neither a seed nor a member
+ *                     catching up, is revoked or lacks `store-read`; or if it has no file, was not synced, and has
+ *                     found neither a seed nor a member
  *   KV_TOO_FEW_DISKS  all members have confirmed, but fewer have a working file than selkie_node_kv_wait_disks asked for
  *   KV_SUPERSEDED     a write from before this node was synced has lost to a value whose time is in this node's future.
  *                     One of the clocks is wrong. Repeat the writes: now they win

@@ -29,7 +29,7 @@ struct selkie_data_hooks {
 };
 
 /* Replaces the hooks with a copy of *hooks; NULL removes them. Data that is already stored is not checked again.
- * Errors: INVALID_CONFIG if struct_size is wrong. */
+ * Errors: INVALID_CONFIG if struct_size is wrong; UNSUPPORTED if the engine was compiled with SELKIE_PLAIN. */
 SELKIE_API int selkie_set_data_hooks(selkie *engine, const struct selkie_data_hooks *hooks) SELKIE_CHECK;
 
 /* Passes the stored data of another member to `check` again, and drops the data if `check` rejects it. MEMBER_DATA is

@@ -244,8 +244,12 @@ SELKIE_API void selkie_sim_heal(selkie_sim *sim);
  * rate of 0 means no limit. Stays through crashes and restarts. */
 SELKIE_API void selkie_sim_bandwidth(selkie_sim *sim, uint32_t member, uint64_t bytes_per_s, uint32_t queue_bytes);
 
-/* Removes all faults of the network and of running members: cuts, partitions, links, bandwidth limits, slowness, clock
- * errors and pauses. Regions stay. */
+/* Blocks or unblocks a member, like a program whose network threads hang while its timers go on. The packets that it
+ * sends, and those that reach it, wait until neither end is blocked. Stays through crashes and restarts. */
+SELKIE_API void selkie_sim_block(selkie_sim *sim, uint32_t member, bool is_blocked);
+
+/* Removes all faults of the network and of running members: cuts, partitions, links, bandwidth limits, blocks,
+ * slowness, clock errors and pauses. Regions stay. */
 SELKIE_API void selkie_sim_calm(selkie_sim *sim);
 
 /* ---- 4 Time ------------------------------------------------------------------------------------------------------ */
@@ -412,9 +416,9 @@ SELKIE_API void selkie_sim_excuse(selkie_sim *sim, uint32_t member);
  * all agree on the members, whatever happened before (convergence).
  *
  * A cluster is calm after the last call that disturbed it, if by then nothing is cut or partitioned, no member is
- * paused, slow or has a wrong clock, no bandwidth is limited, and no link loses packets or takes half a probe_rtt
- * (LOG_NORMAL links always count as too slow). Crashes and leaves do not disturb it. Calls of your program on engines
- * do, as far as the simulator can see them. A crash or leave less than three detection bounds after the last
+ * paused, blocked, slow or has a wrong clock, no bandwidth is limited, and no link loses packets or takes half a
+ * probe_rtt (LOG_NORMAL links always count as too slow). Crashes and leaves do not disturb it. Calls of your program on
+ * engines do, as far as the simulator can see them. A crash or leave less than three detection bounds after the last
  * disturbance may take three bounds to be known. A member that lost all others, or renewed its identity, has three
  * bounds after its ACTIVE.
  *

@@ -1,4 +1,5 @@
-/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8. */
+/* Replaces files safely: for host.write_snapshot and host.store_keys of selkie/node.h. On Windows, paths are UTF-8.
+ * Do not cancel a thread (pthread_cancel) that may be inside one of these calls: it would keep a lock. */
 #ifndef SELKIE_FILE_H
 #define SELKIE_FILE_H
 
@@ -15,10 +16,13 @@ extern "C" {
  * a libuv error: uv_strerror. After an error the file has its old contents, or, if only the fsync of its directory
  * failed, new contents that a power failure may undo. Several threads and processes may replace one file at once.
  *
- * The new contents first go to a temporary file with the suffix ".new", which is then renamed. Some files cannot be
+ * On Linux and Windows, the access rights include the ACL. If Linux refuses it, because the user namespace lacks one of
+ * its users, only the owner, the group and the others keep their rights.
+ *
+ * The new contents first go to the temporary file PATH.selkie.new, which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).
  * Such a file is overwritten in place, so a power failure can damage it. *is_in_place reports whether that happened;
- * `is_in_place` may be NULL. */
+ * `is_in_place` may be NULL. Writers lock such a file, and fail with UV_EAGAIN after waiting 5 s for the lock. */
 SELKIE_API int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
 
 /* Like selkie_file_replace, but a file with hard links is replaced atomically too. Its other names, such as those in a
