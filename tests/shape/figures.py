@@ -10,14 +10,14 @@ FIGURES = [
     (r"(\d,\d+) simulated members\]", "docs/dev/performance.md", r"was tested has (\S+) simulated members"),
     (r"(\d+) real agents", "docs/dev/performance.md", r"cluster of real agents has \[(\d+)"),
     (r"by up to (\d+) percentage points", "docs/comparison.md", r"lost by (\d+) points"),
-    (r"crashed machine in \|[^|]*\|[^|]*\| (\d+) s", "docs/comparison.md", r"left the answers after \|[^|]*\| (\d+)\."),
+    (r"(\d+) of (\d+) faults", "docs/comparison.md", r"under (\d+) of the (\d+) faults"),
+    (r"out of DNS in \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
 ]
 
 # The words in the README, which gives flash in KB, and the row of docs/engine.md that gives it in bytes.
 FLASH = [
     (r"(\d+) KB of flash", "full engine"),
     (r"flash, or (\d+) KB", "plain build"),
-    (r"foca takes (\d+) KB", "foca, in Rust"),
 ]
 
 
