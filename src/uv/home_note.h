@@ -1,4 +1,5 @@
-/* Keeps the home of address_choice.h in the snapshot's note for the host: a kind, an IP address and a port (P33.17).
+/* Keeps the home of address_choice.h in the snapshot's note for the host: a kind, an IP address, a port and a
+ * prefix length (P33.17).
  *
  * A change of the note needs no snapshot of its own. A move stores a snapshot, and until the node moves, its former
  * address serves as the home. */
@@ -7,7 +8,7 @@
 
 #include "uv/address_choice.h"
 
-enum { HOME_NOTE_SIZE = 1 + SELKIE_INET_ADDR_SIZE };
+enum { HOME_NOTE_SIZE = 1 + SELKIE_INET_ADDR_SIZE + 1 };
 
 void home_note_write(uint8_t note[HOME_NOTE_SIZE], const struct address_choice *choice);
 

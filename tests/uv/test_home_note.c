@@ -31,6 +31,15 @@ static void a_home_is_kept_without_its_proof(void **state) {
     check_read(note, &private_address, PROOF_NONE);
 }
 
+/* Rules: P33.17 */
+static void a_home_is_kept_with_its_prefix_length(void **state) {
+    (void)state;
+    static const uint8_t note[HOME_NOTE_SIZE] = {2, IP_OF_HOME, 0, 1, 120};
+    const struct home home = {.address = private_address, .prefix_bits = IPV4_PREFIX_BITS + 24};
+    check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS, .home = home}, note);
+    assert_int_equal(home_note_read(note, &public_address).prefix_bits, home.prefix_bits);
+}
+
 static void the_former_address_replaces_a_home_that_was_not_stored_yet(void **state) {
     (void)state;
     static const uint8_t note[HOME_NOTE_SIZE] = {2};
@@ -66,6 +75,7 @@ static void a_node_that_had_no_members_has_no_home(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_home_is_kept_without_its_proof),
+        cmocka_unit_test(a_home_is_kept_with_its_prefix_length),
         cmocka_unit_test(the_former_address_replaces_a_home_that_was_not_stored_yet),
         cmocka_unit_test(the_address_of_an_older_version_is_inherited_across_restarts),
         cmocka_unit_test(a_given_address_is_no_home),
