@@ -145,6 +145,11 @@ bool facts_does_contact_arrive_on(const struct address_facts *facts, const struc
     return local_address_is_on_network(facts_follow_to_member(facts, &facts->contact_source), network);
 }
 
+/* Members on this machine say nothing about the network, so they must not take all slots. */
+bool facts_has_slot_for_member(const struct address_facts *facts, const struct selkie_inet *member) {
+    return facts->member_count < (is_remote(facts, member) ? ROUTED_MEMBERS_MAX : ROUTED_MEMBERS_MAX / 2);
+}
+
 /* ---- Seeds ---- */
 
 static bool is_seed_remote(const struct address_facts *facts, const struct seed_facts *seed) {

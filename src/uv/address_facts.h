@@ -85,6 +85,9 @@ const struct local_address *facts_follow_to_answering_seeds(const struct address
 const struct local_address *facts_follow_to_contact(const struct address_facts *facts);
 bool facts_does_contact_arrive_on(const struct address_facts *facts, const struct local_address *network);
 
+/* Returns true if the route to this member is to be added to `members`. */
+bool facts_has_slot_for_member(const struct address_facts *facts, const struct selkie_inet *member);
+
 /* ---- Seeds ---- */
 
 struct seed_summary {
