@@ -80,11 +80,12 @@ static void note_contact(struct process *process) {
     const bool was_left_alone = view->is_left_alone;
     view->is_left_alone = is_alone && (was_left_alone || has_peer_just_left(process));
 
-    if (was_left_alone || view->is_left_alone) {
-        view->contact_us += now_us - view->sampled_us;
-    } else if (answer_count != view->answer_count) {
+    /* The last peer may have answered and then left since the previous sample. That answer counts too (P31.63). */
+    if (!was_left_alone && answer_count != view->answer_count) {
         view->contact_us += smaller(now_us - view->answered_us, PROVEN_US);
         view->answered_us = now_us;
+    } else if (was_left_alone || view->is_left_alone) {
+        view->contact_us += now_us - view->sampled_us;
     }
     view->answer_count = answer_count;
     view->sampled_us = now_us;
@@ -139,7 +140,8 @@ static void check_forgotten(struct process *process, const struct subject *subje
         violate(world, ONLY_DISPOSABLE_FORGOTTEN, NO_SUBJECTS, "%s has forgotten %s", process->name, name);
     }
 
-    const uint64_t age_us = view->contact_us - observed->contact_us + SAMPLE_US;
+    const uint64_t contact_us = view->contact_us - observed->contact_us + SAMPLE_US;
+    const uint64_t age_us = smaller(contact_us, world->now_us - process->kv.created_us); /* no contact before that */
     count_check(world, NEVER_FORGOTTEN_EARLY);
     if (age_us + age_us / DRIFT_DIVISOR < time_us) {
         violate(world, NEVER_FORGOTTEN_EARLY, NO_SUBJECTS, "%s has forgotten %s after %.1f s of contact, not %.0f s",
