@@ -381,7 +381,7 @@ static bool buffer_segment(selkie_node *node, struct inbox *inbox, const struct 
     }
     /* The last quarter of `limit` is only for senders in the middle of a message, whose completion lets the host free
      * memory. Otherwise blocked senders could use it all, and each reordered segment would cost a timeout. */
-    size_t limit = node->messages.incoming_max / 4;
+    size_t limit = receive_window_buffer_limit(node, inbox->kind);
     if (intake->buffered_bytes + buffered_cost(size) > (inbox->unfinished != NULL ? limit : limit - limit / 4)) {
         return false;
     }

@@ -12,6 +12,8 @@ enum { CAPACITY_FIRST = 1024 }; /* bytes of a message */
 #define OWN_TIME_PER_CALL_US SELKIE_MS(10)
 enum { OWN_PER_CALL = 1024 };
 
+enum { LINKS_BUFFER_MIN = 512 << 10 };
+
 /* ---- Messages that wait for the host ---- */
 
 static size_t public_struct_offset(const selkie_node *node) {
@@ -292,6 +294,13 @@ uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bo
         return SEGMENTS_TO_FINISH;
     }
     return (uint16_t)min_size(window, SEGMENTS_MAX);
+}
+
+/* P34.22: a link sends up to 256 KiB at once while we catch up. If one of these segments is late, all later ones have
+ * to fit, with their overhead. Otherwise we would drop them, and get much of the store twice. */
+size_t receive_window_buffer_limit(const selkie_node *node, enum channel_kind kind) {
+    const size_t limit = node->messages.incoming_max / 4;
+    return kind == CHANNEL_LINKS && limit < LINKS_BUFFER_MIN ? LINKS_BUFFER_MIN : limit;
 }
 
 uint8_t receive_window_share(const selkie_node *node) {

@@ -91,6 +91,9 @@ void receive_window_count_sender(selkie_node *node, uint64_t *round);
  * must be able to finish it even if the intake is full. */
 uint16_t receive_window_size(const selkie_node *node, enum channel_kind kind, bool is_in_message);
 
+/* Returns how much memory the buffered segments of all channels of this kind may take. */
+size_t receive_window_buffer_limit(const selkie_node *node, enum channel_kind kind);
+
 /* Returns the share of each active sender. */
 uint8_t receive_window_share(const selkie_node *node);
 

@@ -234,6 +234,20 @@ static void links_do_not_wait_for_a_program_that_handles_no_messages(void **stat
     stores_until_equal(SELKIE_S(2));
 }
 
+/* Rules: P34.22. The network loses nothing, but its delay varies, so many segments overtake others. */
+static void a_member_with_a_small_receive_buffer_gets_the_store_only_once(void **state) {
+    (void)state;
+    stores_init(2, LIMIT);
+    stores.network.options.max_incoming_bytes = 128 << 10;
+    stores.network.delay_us = SELKIE_MS(40);
+    stores_start(0, 0);
+    stores_fill(0, 0, 500, 1000); /* about as many segments */
+    stores_until_equal(SELKIE_S(20));
+    stores_start(1, 0);
+    stores_until_equal(SELKIE_S(20));
+    assert_in_range(stores_stats(0).message_parts_repeated, 0, 25);
+}
+
 /* Rules: P39.14 */
 static void a_link_opens_anew_after_a_lost_frame(void **state) {
     (void)state;
@@ -536,6 +550,7 @@ int main(void) {
         STORES_TEST(a_tombstone_that_ends_before_the_next_append_causes_no_rewrite),
         STORES_TEST(a_slow_neighbour_costs_no_memory),
         STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages),
+        STORES_TEST(a_member_with_a_small_receive_buffer_gets_the_store_only_once),
         STORES_TEST(a_link_opens_anew_after_a_lost_frame),
         STORES_TEST(a_link_opens_anew_10_s_after_an_invalid_record),
         STORES_TEST(if_both_ends_open_at_once_the_session_of_the_younger_counts),
