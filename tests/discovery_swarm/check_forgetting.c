@@ -151,6 +151,25 @@ static void check_forgotten(struct process *process, const struct subject *subje
     site_of(process)->has_forgotten[subject->number] = true;
 }
 
+static void check_if_newly_forgotten(struct process *process, const struct subject *subject) {
+    struct observed *observed = &process->guest->forgetting.members[subject->number];
+    if (is_forgotten(subject) && !observed->is_forgotten) {
+        check_forgotten(process, subject, find_shortest_time(process, subject));
+    }
+    observed->is_forgotten = is_forgotten(subject);
+}
+
+void forgetting_check_last_moment(struct process *process) {
+    struct subject subject;
+    if (process->guest->forgetting.sample_count == 0) {
+        return; /* the run is not aged, its past is not over, or the process has only just started */
+    }
+    note_contact(process);
+    for (struct selkie_cursor cursor = {0}; next_subject(process, &cursor, &subject);) {
+        check_if_newly_forgotten(process, &subject);
+    }
+}
+
 bool forgetting_has_forgotten(const struct process *reader, unsigned machine) {
     return site_of(reader)->has_forgotten[reader->world->machines[machine].address];
 }
@@ -230,12 +249,8 @@ void forgetting_check_process(struct process *process) {
     view->sample_count++;
     note_contact(process);
     for (struct selkie_cursor cursor = {0}; next_subject(process, &cursor, &subject);) {
-        struct observed *observed = &view->members[subject.number];
         note_subject(process, &subject);
-        if (is_forgotten(&subject) && !observed->is_forgotten) {
-            check_forgotten(process, &subject, find_shortest_time(process, &subject));
-        }
-        observed->is_forgotten = is_forgotten(&subject);
+        check_if_newly_forgotten(process, &subject);
         check_remembered(process, &subject);
         if (!subject.is_active && subject.number < ADDRESSES_MAX) {
             check_local(process, &subject);

@@ -38,6 +38,9 @@ struct forgetting_view {
 
 void forgetting_check_process(struct process *process);
 
+/* Call it when a process ends. It may have forgotten a member since the last sample, and have stored that. */
+void forgetting_check_last_moment(struct process *process);
+
 /* Returns true if an agent on the reader's machine has forgotten that machine, and has not seen it since. */
 bool forgetting_has_forgotten(const struct process *reader, unsigned machine);
 
