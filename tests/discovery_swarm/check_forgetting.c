@@ -165,6 +165,7 @@ void forgetting_check_last_moment(struct process *process) {
         return; /* the run is not aged, its past is not over, or the process has only just started */
     }
     note_contact(process);
+    process->guest->forgetting.sample_count = SAMPLES_PER_WORKER; /* so that this includes the former workers */
     for (struct selkie_cursor cursor = {0}; next_subject(process, &cursor, &subject);) {
         check_if_newly_forgotten(process, &subject);
     }
