@@ -63,15 +63,18 @@ static void send_without_session(selkie_node *node, const struct selkie_inet *to
 
 /* Sends a payload while we have both a certificate and a shared key (P40.20). A member with unsigned data gets it under
  * the key, and a member with signed data in a pairwise session. If we cannot be sure what the receiver accepts, we send
- * it both ways: if we have no data of the receiver, if its session is unanswered, or if the payload is Me. Me answers a
- * Who, which may be from a new process without a certificate at the address of a member that had one. */
+ * it both ways: if we have no data of the receiver, if its session is unanswered, or if the payload is Me.
+ *
+ * A Who under the key may be from a new process without a certificate, at the address of a member that had one. It may
+ * also be a replay, which two answers would amplify. So its Me goes only under the key. */
 static void send_during_migration(selkie_node *node, const struct selkie_inet *to, const unsigned char *payload,
                                   size_t size) {
     struct signed_data data;
     size_t data_size;
     const bool lacks_member_data = selkie_member_data(node->engine, to, &data_size) == NULL;
     const bool has_signed_data = !lacks_member_data && signed_data_find(node, to, &data);
-    if (payload[0] == PAYLOAD_HANDSHAKE || (!lacks_member_data && !has_signed_data)) {
+    const bool answers_under_key = payload[0] == PAYLOAD_ME && !node->is_handling_session;
+    if (payload[0] == PAYLOAD_HANDSHAKE || answers_under_key || (!lacks_member_data && !has_signed_data)) {
         send_without_session(node, to, payload, size);
         return;
     }

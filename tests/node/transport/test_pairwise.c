@@ -412,6 +412,18 @@ static void only_a_member_with_the_key_accepts_the_key(void **state) {
     assert_int_equal(ping(A, B), 1);
 }
 
+/* Rules: P40.20 */
+static void a_who_under_the_key_is_answered_only_under_the_key(void **state) {
+    (void)state;
+    network.options.keys = key;
+    network.options.key_count = 1;
+    start_as(A, "");
+    start_member(B);
+    assert_int_equal(ping(A, B), 1);
+    assert_true(seen[B][WITH_KEY].count > 0);
+    assert_int_equal(seen[B][GATED_HELLO].count + seen[B][IN_SESSION].count, 0);
+}
+
 /* Returns true if B responds to this payload of A. */
 static bool draws_response(bool is_of_engine) {
     const uint64_t before = network.members[B].sent;
@@ -505,6 +517,7 @@ int main(void) {
         WITH_MEMBERS(a_packet_that_names_another_source_is_dropped),
         WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
         WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),
+        WITH_MEMBERS(a_who_under_the_key_is_answered_only_under_the_key),
         WITH_MEMBERS(probes_in_a_session_still_count_just_after_a_rollback),
         WITH_MEMBERS(a_copy_of_a_reset_draws_no_hello),
         WITH_MEMBERS(the_keys_of_a_session_are_locked_like_the_credential),
