@@ -21,10 +21,24 @@ SECONDS = 60  # far more than anything here takes
 OPTIONS = {"bind": "127.0.0.1:0", "join_timeout": SECONDS}
 
 
-def main():
+def restart_watchdog():
     faulthandler.dump_traceback_later(5 * SECONDS, exit=True)
+
+
+class Result(unittest.TextTestResult):
+    def startTest(self, test):
+        restart_watchdog()  # on a busy machine, all tests together can take longer without a hang
+        super().startTest(test)
+
+
+class Runner(unittest.TextTestRunner):
+    resultclass = Result
+
+
+def main():
+    restart_watchdog()
     logging.getLogger("asyncio").setLevel(logging.ERROR)  # slow callbacks, on a busy machine
-    unittest.main()
+    unittest.main(testRunner=Runner)
 
 
 def without_pauses(log):
