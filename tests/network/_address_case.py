@@ -249,10 +249,19 @@ class Case(unittest.TestCase):
             raise RuntimeError(f"a request has failed: {lines}")
         return sum(int(time_ms) > 1000 for time_ms in times_ms) > 3 and times_ms
 
+    def unexcused_problems(self, agent):
+        """The other agents report an excused problem too, with its kind in parentheses."""
+        texts = []
+        for kind, problem in _status.problems(agent).items():
+            kinds = re.findall(r"\(([a-z-]+)\)", problem["text"]) if kind == "member-problem" else []
+            if not set(kinds or [kind]) <= self.excused:
+                texts.append(problem["text"])
+        return texts
+
     def assert_healthy(self):
         for machine in MEMBERS:
             agent = self.agents[machine]
-            self.until(lambda: [one for kind, one in _status.problems(agent).items() if kind not in self.excused])
+            self.until(lambda: self.unexcused_problems(agent))
 
     def assert_works(self, pattern=None, **addresses):
         addresses = self.until_members(pattern, **addresses)

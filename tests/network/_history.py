@@ -117,8 +117,7 @@ class History(_address_case.Case):
         print(f"joined in {time.monotonic() - start:.1f} s", flush=True)
 
     def find_complaints(self, machine):
-        problems = _status.problems(self.agents[machine])
-        complaints = [problem["text"] for kind, problem in problems.items() if kind not in self.excused]
+        complaints = self.unexcused_problems(self.agents[machine])
         failed = [row["address"] for row in self.rows(machine) if row["status"] == "failed"]
         return complaints + failed + self.notices(machine)
 
