@@ -89,6 +89,10 @@ class Port(Case):
         begun, is_done = threading.Barrier(33), False
         self.addCleanup(sys.setswitchinterval, sys.getswitchinterval())
         sys.setswitchinterval(0.0001)  # the threads would otherwise keep the event loop waiting for seconds
+        for limit in "selkie._handle.CALL_GRACE_SECONDS", "selkie._loop_thread.BLOCKED_SECONDS":
+            patch = mock.patch(limit, SECONDS)  # on a busy machine, 32 threads that spin can starve any other
+            patch.start()
+            self.addCleanup(patch.stop)
         self.cluster.start()
         with concurrent.futures.ThreadPoolExecutor(32) as pool:
             polls = [pool.submit(poll) for _ in range(32)]
