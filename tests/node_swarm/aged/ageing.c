@@ -20,6 +20,7 @@ enum { EDGE_LATENCIES = 2 }; /* one hop */
 enum { MANY_SIGNERS = 200 }; /* their certificates are most of a file */
 enum { LONG_CERTIFICATE_DATAGRAM_SIZE = 1232 };
 enum { SIGNER_BYTES = 2 << 10, FORMER_MEMBER_BYTES = 4 << 10 };
+enum { FILE_BUFFER_BYTES = 256 << 10 }; /* KV_WRITE_MAX of the file's writer */
 
 /* ---- The plan ---- */
 
@@ -120,7 +121,9 @@ uint64_t ageing_memory_limit(const struct process *process) {
     if (!plan->is_on) {
         return 0;
     }
-    return (uint64_t)process->world->visitors.count * FORMER_MEMBER_BYTES +
+    const bool fills_file_buffer = process->machine->plan->has_store_file && plan->past.signers >= MANY_SIGNERS;
+    return (fills_file_buffer ? FILE_BUFFER_BYTES : 0) +
+           (uint64_t)process->world->visitors.count * FORMER_MEMBER_BYTES +
            (uint64_t)plan->past.signers * SIGNER_BYTES + 3 * process->machine->plan->kv_size;
 }
 
