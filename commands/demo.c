@@ -240,6 +240,9 @@ struct demo_screen {
 
 enum { COLUMN = 9 };
 
+#define WRAP_OFF "\033[?7l"
+#define WRAP_ON "\033[?7h"
+
 static void demo_screen_init(struct demo_screen *screen) {
     const char *terminal = getenv("TERM"), *no_colour = getenv("NO_COLOR");
     bool is_live = isatty(STDOUT_FILENO) == 1 && terminal != NULL && strcmp(terminal, "dumb") != 0;
@@ -282,6 +285,7 @@ static void demo_screen_draw(struct demo_screen *screen, const struct demo_agent
         return;
     }
     erase(screen);
+    printf(WRAP_OFF); /* erase counts lines, so a narrow terminal must not break them */
     printf("\n  %-22s", "as seen by");
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         printf("%-*s", COLUMN, can_see(&demo->agents[i]) ? demo->agents[i].name : "");
@@ -296,7 +300,7 @@ static void demo_screen_draw(struct demo_screen *screen, const struct demo_agent
             }
         }
     }
-    printf("\n\n%s\n", step);
+    printf("\n\n%s\n" WRAP_ON, step);
     screen->drawn = DEMO_AGENT_COUNT + 4;
     fflush(stdout);
 }

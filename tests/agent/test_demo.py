@@ -2,7 +2,9 @@
 
 import os
 import pathlib
+import pty
 import re
+import select
 import shutil
 import signal
 import subprocess
@@ -59,6 +61,24 @@ class Demo(unittest.TestCase):
         out, err = self.demo.communicate(timeout=DEADLINE)
         self.assertEqual((self.demo.returncode, err), (1, "selkie demo: interrupted\n"))
         self.nothing_is_left()
+
+
+class DemoInATerminal(unittest.TestCase):
+    def test_the_table_is_erased_whole_at_any_width(self):
+        """Lines that the terminal wraps would take more rows than the demo erases."""
+        terminal, output = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, output)
+        demo = subprocess.Popen([_selkie.SELKIE, "demo"], stdout=output, env={**os.environ, "TERM": "xterm"})
+        self.addCleanup(demo.wait)
+        self.addCleanup(demo.terminate)
+        shown = b""
+        while not (erased := re.search(rb"\033\[(\d+)A", shown)):
+            self.assertTrue(select.select([terminal], [], [], DEADLINE)[0], shown)
+            shown += os.read(terminal, 4096)
+        table = shown[: erased.start()]
+        self.assertEqual(table.count(b"\n"), int(erased[1]))
+        self.assertRegex(table, rb"(?s)^\033\[\?7l.*as seen by.*\033\[\?7h$")
 
 
 class FailedDemo(unittest.TestCase):
