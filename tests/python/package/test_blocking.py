@@ -297,6 +297,8 @@ async def main():
             pass
 asyncio.run(main())
 """
+# An exception from a plain handler can interrupt asyncio's own code, which then never wakes the main task.
+OWN_HANDLER = "asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, sys.exit, 7)"
 ENDS = {  # the program, whether it gets SIGTERM, and its exit status
     "blocking-exit": ("selkie.BlockingCluster(**options).start(); print()", False, 0),
     "blocking-sigterm": ("selkie.BlockingCluster(**options).start(); print(flush=True); block()", True, -15),
@@ -345,7 +347,7 @@ ENDS = {  # the program, whether it gets SIGTERM, and its exit status
         False,
         0,
     ),
-    "own-handler": ("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))\n" + README, True, 7),
+    "own-handler": (README.replace("async with", OWN_HANDLER + "\n    async with"), True, 7),
 }
 
 
