@@ -46,15 +46,15 @@ class Page(unittest.TestCase):
         second = agents.start(join=first)
         agents.start(join=second)
         until(lambda: len(first.members()) == 3, first)
-        until(lambda: len({agent.json("info")["view"] for agent in agents.all}) == 1, *agents.all)  # views are cached
 
-        def views():
-            return {member["address"]: member["view"] for member in json.loads(get(first, "/v1/views")[2])["members"]}
+        def reports_the_current_views():
+            answers = json.loads(get(first, "/v1/views")[2])["members"]
+            reported = {member["address"]: member["view"] for member in answers if member["answered"]}
+            current = {agent.address: agent.json("info")["view"] for agent in agents.all}
+            return reported == current and len(set(current.values())) == 1
 
-        until(lambda: len(views()) == 3 and len(set(views().values()) - {None}) == 1, *agents.all)
-        self.assertEqual(views()[first.address], first.json("info")["view"])
-        answers = json.loads(get(first, "/v1/views")[2])["members"]
-        self.assertEqual([member["answered"] for member in answers], 3 * [True])
+        # The answers are cached, and views that already agree change once more when a store becomes synced.
+        until(reports_the_current_views, *agents.all)
 
     def test_members_report_their_versions(self):
         agents = self.enterContext(_agents.Agents())

@@ -134,7 +134,7 @@ class Settings(unittest.TestCase):
         key.write_text(_selkie.run("keygen")[1])
         good = f"name one\ntag role=web\nkey {key}\njoin {seed.address}\nlog-level warning\n"
         self.config.write_text(good)
-        agent = self.agents.start("--config", self.config)
+        agent = self.agents.start("--config", self.config, "--kv", "off")  # a store's state would change the view
         agent.run("tags", "set", "role=hand", "by=hand")
 
         def in_use():
