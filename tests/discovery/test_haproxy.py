@@ -14,6 +14,7 @@ from _network import _agents
 import _dns  # after _network, which finds it in tests/agent
 
 OUTAGE_S = 120
+ALONE_S = 5  # between the restart of the agent and its first contact, in which haproxy asks several times
 PER_SECOND = 10
 GOSSIP = "meta l4proto udp"  # haproxy and its agent do not talk through the switch
 
@@ -25,7 +26,8 @@ class Site:
         self.case, self.number = case, number
         self.folder = case.network.agents.folder
         self.admin_socket = self.folder / f"haproxy-{number}.sock"
-        self.balancer = self.start_agent(self.add_host(1), "lb", "--dns", "127.0.0.1:8600")
+        self.snapshot = self.folder / f"lb-{number}.snapshot"
+        self.start_balancer(self.add_host(1))
         self.webs = [self.start_web(n) for n in (2, 3, 4)]
         self.instances = {f"{web.host}:8080" for web in self.webs}
         others = self.add_host(5)
@@ -41,6 +43,12 @@ class Site:
     def start_agent(self, namespace, name, *flags):
         flags = *flags, "--join", f"10.0.{self.number}.1:7946"
         return self.case.network.start_member(namespace, *flags, name=f"site{self.number}-{name}")
+
+    def start_balancer(self, namespace):
+        """As in the recipe, this agent is its own only seed."""
+        _, command = _manual.block("docs/discovery.md", "selkie keygen").commands
+        self.case.assertIn(" --snapshot ", command)
+        self.balancer = self.start_agent(namespace, "lb", "--dns", "127.0.0.1:8600", "--snapshot", self.snapshot)
 
     def start_web(self, n):
         namespace, host = self.add_host(n), f"10.0.{self.number}.{n}"
@@ -95,6 +103,7 @@ class Haproxy(unittest.TestCase):
         dead = Site(self, 1)
         balancer_cut, webs_cut = [Site(self, 2), Site(self, 3, 30)], [Site(self, 4), Site(self, 5, 30)]
         sites = [dead, *balancer_cut, *webs_cut]
+        _agents.until(lambda: dead.snapshot.exists() and dead.snapshot.read_bytes().count(b"site1-web-") >= 3)
         with contextlib.ExitStack() as stack:
             loads = [stack.enter_context(site.load()) for site in sites]
             self.network.kill(dead.balancer)
@@ -102,8 +111,11 @@ class Haproxy(unittest.TestCase):
             self.network.filter(*cut_gossip(isolated))
             time.sleep(OUTAGE_S)
             failed = {site.number: site.count_failed_webs() for site in sites[1:]}
+            self.network.filter(*cut_gossip([dead.balancer]))
+            dead.start_balancer(dead.balancer.namespace)
+            time.sleep(ALONE_S)
             self.network.filter()
-            dead.balancer = dead.start_agent(dead.balancer.namespace, "lb", "--dns", "127.0.0.1:8600")
+            _agents.until(lambda: len(dead.balancer.members()) == 4, dead.balancer)
             for site in sites:
                 _agents.until(lambda site=site: site.count_failed_webs() == 0)
                 site.until_haproxy_uses(site.instances)
