@@ -15,6 +15,7 @@ import _dns  # after _network, which finds it in tests/agent
 
 OUTAGE_S = 120
 ALONE_S = 5  # between the restart of the agent and its first contact, in which haproxy asks several times
+SETTLE_S = 3  # longer than `hold nx`, so that haproxy has acted on all answers
 PER_SECOND = 10
 GOSSIP = "meta l4proto udp"  # haproxy and its agent do not talk through the switch
 
@@ -80,6 +81,9 @@ class Site:
     def load(self, per_second=PER_SECOND):
         return _recipes.Load(f"/run/netns/{self.balancer.namespace}", "127.0.0.1", per_second)
 
+    def resolve_web(self):
+        return _namespaces.call(self.balancer.namespace, _dns.ask, "127.0.0.1:8600", "web.service.selkie")
+
     def count_failed_webs(self):
         members = self.balancer.json("members")["members"]
         return sum("-web-" in member["name"] and member["status"] == "failed" for member in members)
@@ -115,7 +119,8 @@ class Haproxy(unittest.TestCase):
             dead.start_balancer(dead.balancer.namespace)
             time.sleep(ALONE_S)
             self.network.filter()
-            _agents.until(lambda: len(dead.balancer.members()) == 4, dead.balancer)
+            _agents.until(lambda: dead.resolve_web() == ("NOERROR", 3), dead.balancer)
+            time.sleep(SETTLE_S)
             for site in sites:
                 _agents.until(lambda site=site: site.count_failed_webs() == 0)
                 site.until_haproxy_uses(site.instances)
@@ -135,8 +140,7 @@ class Haproxy(unittest.TestCase):
             self.network.filter(*(f'oifname "{crashed.namespace}" drop' for crashed in site.webs[:count]))
             self.network.kill(web)
             _agents.until(lambda count=count: site.count_failed_webs() == count)
-            answer = _namespaces.call(site.balancer.namespace, _dns.ask, "127.0.0.1:8600", "web.service.selkie")
-            self.assertEqual(answer, ("NOERROR", 3 - count))
+            self.assertEqual(site.resolve_web(), ("NOERROR", 3 - count))
             print(f"a crashed machine left DNS after {time.monotonic() - start:.1f} s")
         site.until_haproxy_uses({f"{site.webs[2].host}:8080"})
 
