@@ -66,7 +66,7 @@ jobs:
     container:
       image: debian:12
       options: --privileged --init # the tests also boot containers
-    timeout-minutes: 90
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
