@@ -64,7 +64,7 @@ class Demo(unittest.TestCase):
 
 
 class DemoInATerminal(unittest.TestCase):
-    def test_the_table_is_erased_whole_at_any_width(self):
+    def test_the_table_is_drawn_without_line_wrapping(self):
         """Lines that the terminal wraps would take more rows than the demo erases."""
         terminal, output = pty.openpty()
         self.addCleanup(os.close, terminal)

@@ -48,10 +48,12 @@ class Page(unittest.TestCase):
         until(lambda: len(first.members()) == 3, first)
 
         def reports_the_current_views():
+            current = {agent.address: agent.json("info")["view"] for agent in agents.all}
+            if len(set(current.values())) > 1:
+                return False
             answers = json.loads(get(first, "/v1/views")[2])["members"]
             reported = {member["address"]: member["view"] for member in answers if member["answered"]}
-            current = {agent.address: agent.json("info")["view"] for agent in agents.all}
-            return reported == current and len(set(current.values())) == 1
+            return len(answers) == 3 and reported == current
 
         # The answers are cached, and views that already agree change once more when a store becomes synced.
         until(reports_the_current_views, *agents.all)
