@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-PREVIOUS = "2e01496e"  # the last release, version 0.7
+PREVIOUS = "90c16d56"  # the last release, version 0.8
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
 
