@@ -21,6 +21,8 @@ typedef http_parser_settings parser_settings;
 enum {
     TARGET_MAX = 8192,
     HEAD_MAX = 65536,
+    LONG_TARGET_MAX = 60 * 1024,
+    LONG_BODY_MAX = 128 * 1024,
     NAME_SIZE = 24,  /* for the header names that are kept */
     VALUE_SIZE = 512 /* for their values */
 };
@@ -43,7 +45,8 @@ struct http_message {
     unsigned status;
     struct text target, body;
     size_t body_max;
-    size_t head_size; /* bytes received while the headers were incomplete */
+    const char *long_prefix; /* see http_message_allow_long */
+    size_t head_size;        /* bytes received while the headers were incomplete */
     struct field field;
     char values[HTTP_FIELD_COUNT][VALUE_SIZE];
     unsigned hosts;
@@ -81,7 +84,16 @@ static int append(struct http_message *message, struct text *text, size_t max, u
 
 static int on_target(http_library_parser *parser, const char *bytes, size_t size) {
     struct http_message *message = parser->data;
-    return append(message, &message->target, TARGET_MAX, 414, bytes, size);
+    const int failed = append(message, &message->target, LONG_TARGET_MAX, 414, bytes, size);
+    if (failed != 0) {
+        return failed;
+    }
+    const char *prefix = message->long_prefix;
+    if (prefix != NULL && strncmp(http_message_target(message), prefix, strlen(prefix)) == 0) {
+        message->body_max = LONG_BODY_MAX;
+        return 0;
+    }
+    return message->target.size > TARGET_MAX ? refuse(message, 414) : 0;
 }
 
 static int on_body(http_library_parser *parser, const char *bytes, size_t size) {
@@ -221,6 +233,10 @@ struct http_message *http_message_new(enum http_kind kind, size_t body_max) {
         message->settings.on_message_complete = on_complete;
     }
     return message;
+}
+
+void http_message_allow_long(struct http_message *message, const char *prefix) {
+    message->long_prefix = prefix;
 }
 
 void http_message_free(struct http_message *message) {

@@ -33,6 +33,10 @@ struct http_message;
 struct http_message *http_message_new(enum http_kind kind, size_t body_max);
 void http_message_free(struct http_message *message); /* NULL is fine */
 
+/* A request whose target begins with this static text may have a target of 60 KiB instead of 8, and a body of 128 KiB.
+ * NULL allows that for none. */
+void http_message_allow_long(struct http_message *message, const char *prefix);
+
 /* Parses the next bytes. */
 enum http_progress http_message_read(struct http_message *message, const char *bytes, size_t size);
 

@@ -517,6 +517,7 @@ static struct http_connection *new_connection(struct http_server *server) {
     }
     connection->server = server;
     connection->message = message;
+    http_message_allow_long(message, server->long_prefix);
     list_prepend(&server->connections, &connection->link);
     take_slot(connection);
     http_connection_mark_active(connection);

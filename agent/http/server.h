@@ -49,6 +49,7 @@ struct http_server {
     bool is_client_socket;      /* streams and deferred requests count towards its limit too */
     bool has_plain_errors;      /* http_refuse sends plain text instead of JSON */
     bool expects_bursts;        /* it has many more slots, and gives clients longer to send their requests */
+    const char *long_prefix;    /* for http_message_allow_long */
     struct selkie_inet address; /* with is_tcp: the address that it listens on */
     uint64_t evictions;         /* connections that it closed for a late request or an unread response */
     /* The remaining fields are private. */

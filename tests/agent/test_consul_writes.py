@@ -161,6 +161,26 @@ class Registration(Case):
         self.assertRefused(call(one, "PUT", "agent/check/update/service:ttl", {"Output": "x"}), 400)
         self.assertEqual(statuses(one, "ttl"), {"service:ttl": "passing"})
 
+    def test_a_failure_with_a_long_text_counts_up_to_the_limit(self):
+        register(one, Name="trace", Check=TTL)
+        for report, limit, refusal in (
+            (lambda text: call(one, "PUT", f"agent/check/fail/service:trace?note={text}"), 60 * 1024, 414),
+            (
+                lambda text: call(one, "PUT", "agent/check/update/service:trace", dict(Output=text, Status="critical")),
+                128 * 1024,
+                413,
+            ),
+        ):
+            put(one, "agent/check/pass/service:trace")
+            self.assertRefused(report("x" * limit), refusal)
+            self.assertEqual(report("x" * (limit - 100))[0], 200)
+            check = get(one, "agent/checks")["service:trace"]
+            self.assertEqual((check["Status"], check["Output"]), ("critical", "x" * 4096))
+
+    def test_a_null_in_the_metadata_is_an_empty_text(self):
+        register(one, Name="unset", Meta={"a": None, "b": "c"})
+        self.assertEqual(get(one, "agent/services")["unset"]["Meta"], {"a": "", "b": "c"})
+
     def test_a_heartbeat_counts_whatever_bytes_its_output_quotes(self):
         register(one, Name="quoting", Check=TTL)
         for output, shown in (

@@ -7,8 +7,11 @@ TTL = {"TTL": "1h", "Status": "passing"}
 VALUES = {
     "Name": ["my_web", "My.Web", "app#127.0.0.1#3000", "org.Demo:1.0", "a/b", "a b", "-a", "1", "x" * 64, ""],
     "ID": ["host:name:80", "a b", "a/b", "\u00fc", "x" * 200, "x" * 300, "web-[::1]-80", "a,b=c"],
-    "Tags": [[""], ["a", "a"], ["a b"], ["x" * 5000], ["x" * 20000], ["a\nb"], [1], "a"],
-    "Meta": [{"a.b": "c"}, {"a": ""}, {"": "a"}, {"a": 1}, {"a": "x" * 513}, {"consul-a": "b"}, {"gRPC_port": "1"}],
+    "Tags": [[""], ["a", "a"], ["a b"], ["x" * 5000], ["x" * 20000], ["a\nb"], [1], "a", ["a", None]],
+    "Meta": [
+        *({"a": value} for value in ("", 1, "x" * 513, None)),
+        *({"a.b": "c"}, {"": "a"}, {"consul-a": "b"}, {"gRPC_port": "1"}),
+    ],
     "Address": ["0.0.0.0", "::", "::1", "[::1]", "localhost", "my_host", "host.", "127.0.0.1:80", "/run/a.sock"],
     "Port": [0, "80", -1, 65535, 65536, None],
     "Weights": [{"Passing": 0, "Warning": 0}, {"Passing": 10}, {"Passing": 65535, "Warning": 1}],
