@@ -59,8 +59,8 @@ static void log_eviction(const struct registry *registry, const struct definitio
 /* ---- TTLs ---- */
 
 /* Each commit rewrites the file. So TTLs that end one after another share commits, while a great number of them takes
- * several, between which the agent does its other work. */
-enum { EXPIRY_EVERY_MS = 50, EXPIRY_STEP_MS = 1, EXPIRY_STEP_MAX = 512 };
+ * several, between which the agent does its other work. The interval is also the time that waiting renewals get. */
+enum { EXPIRY_EVERY_MS = 1000, EXPIRY_STEP_MS = 1, EXPIRY_STEP_MAX = 512 };
 
 static void on_expiry(uv_timer_t *timer);
 
