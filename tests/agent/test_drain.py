@@ -107,6 +107,19 @@ class Snapshot(Case):
             self.assertEqual(drained, {"kept:1", "moved:2", "late:1"})
             stop(agent)
 
+    def test_a_drain_stays_with_its_port_when_all_ids_change(self):
+        settings = self.agents.folder / "settings"
+        settings.write_text("service web:80\nservice web:81\n")
+        agent = self.start("--config", settings)
+        self.assertEqual(request(agent, "POST", "drain", {"service": "web:80"})[0], 200)
+        stop(agent)
+        settings.write_text("service web:80 id=web-0\nservice web:81 id=web-1\n")
+        agent = self.start("--config", settings)
+        self.assertEqual(instances(agent), {"web-0": "draining", "web-1": "passing"})
+        settings.write_text("service web:80 id=shop-0\nservice web:81 id=shop-1\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertEqual(instances(agent), {"shop-0": "draining", "shop-1": "passing"})
+
     def test_the_registrations_decide_if_the_snapshot_is_older(self):
         flags = (*WEB, "--tag", "service=tagged", "--tag", "port=2")
         agent = self.start(*flags)
