@@ -30,7 +30,8 @@ struct check {
     struct attempt *attempt; /* the current run; NULL: there is none */
     uint64_t began_ms;       /* when the last run, or the TTL, started */
     uint64_t starting_ms;    /* when the grace period started */
-    uint64_t failing_ms;     /* when the check started to fail */
+    uint64_t failing_ms;     /* when remove_after_ms starts: in the future until a first report is due */
+    uint64_t failed_run_ms;  /* when the last run that failed had started */
     bool is_registered;      /* not from the settings */
     bool is_hindered;        /* the agent could not carry out the last run */
     bool has_warned;         /* of a run that passed and proved little */

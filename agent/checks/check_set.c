@@ -13,6 +13,11 @@ static void read_target(struct check *check, const struct check_set *set) {
     (void)(check->text != NULL ? target_read(&check->target, check->text, &ignored)
                                : named_check_read(&check->target, check->object, &ignored));
     check_options_inherit(&check->target.options, &set->defaults);
+    /* The initial status described the server when it registered. A TTL check gets its saved status instead. */
+    const bool has_initial_status = check->target.initial_state != STATUS_STARTING;
+    if (set->is_restored && has_initial_status && !check_kind_is_reported(check->target.kind)) {
+        check->target.initial_state = STATUS_CRITICAL;
+    }
     check->is_registered = set->is_registered;
     check->target.hides_body = set->is_registered || check->target.headers != NULL; /* it may repeat a header */
 }
