@@ -94,4 +94,7 @@ function(selkie_register name)
         SKIP_RETURN_CODE 77
         SKIP_REGULAR_EXPRESSION "PASSED  . 0 test.s.\\.\n[^F]*SKIPPED TEST.S.\n*$" # all of a program of cmocka
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools") # of scripts/unpack
+    if(name MATCHES "^${selkie_serial_tests}$")
+        set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+    endif()
 endfunction()

@@ -5,7 +5,35 @@ SELKIE_STRICT=NAME,NAME withdraws rows, which shows whether they are still neede
 import os
 
 # name: (Consul, selkie)
-TABLE = {}
+TABLE = {
+    "first run": (
+        "at a random time within the first `Interval`",
+        "immediately, so a server that registers before it listens stays critical for a whole `Interval`",
+    ),
+    "interval": ("begins when a run ends", "begins when a run starts"),
+    "initial status": ("the first failure ends it", "it takes `FailuresBeforeCritical` failures"),
+    "registering again": (
+        "resets the counts of successes and failures, and extends a TTL. So does a reload",
+        "does neither. The only TTL check with a default ID keeps its status if that ID changes",
+    ),
+    "another type": ("a check keeps its status if its ID stays", "it starts anew if its type changes"),
+    "default IDs": ("checks with former default IDs stay", "a registration with checks replaces them"),
+    "replaced checks": ("`replace-existing-checks` ends the maintenance of a service", "the maintenance stays"),
+    "end of maintenance": (
+        "checks keep their status",
+        "checks run again, and need `SuccessBeforePassing` new successes. TTL checks keep their status",
+    ),
+    "TTL after a restart": (
+        "the status is lost if the TTL ended while the agent was down",
+        "the status stays for one TTL",
+    ),
+    "removal": (
+        "up to 30 seconds after `DeregisterCriticalServiceAfter`, by the last result",
+        "on time, and [only if the check fails then](registration.md#health-checks)",
+    ),
+    "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
+    "instances of files": ("the API can change them until the next reload", "only their files can"),
+}
 
 
 def tolerated(name):
