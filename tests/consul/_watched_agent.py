@@ -25,7 +25,7 @@ class Agent:
     def __init__(self, machine, number):
         self.machine, self.number = machine, number
         self.ip, self.seed = f"{self.network}.{number}", f"{self.network}.{SERVER}"
-        self.state = machine.test.folder / f"state-{self.ip}"
+        self.state = f"/run/state-{self.ip}"  # the test's own tmpfs: Consul's reads wait while it writes to a disk
         self.directory = machine.test.folder / f"consul.d-{number}"
         self.directory.mkdir(exist_ok=True)
         self.polled = time.monotonic()

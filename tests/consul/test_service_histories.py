@@ -66,8 +66,9 @@ class Services(unittest.TestCase):
     async def compare(self, site, agents, lives):
         while (before := site.now()) < ROUNDS * ROUND:
             await asyncio.sleep(0.5)
-            are_views_old = any(time.monotonic() - agent.polled > SLACK - 1 for agent in agents)
-            if are_views_old or site.now() - before > 1.5:
+            late = [agent.ip for agent in agents if time.monotonic() - agent.polled > SLACK - 1]
+            if late or site.now() - before > 1.5:
+                print(f"stalled at {before:.0f} s:", *late or ["the test"], flush=True)
                 self.stalled += site.now() - before
                 for life in lives:
                     life.excuse(ROUND if life.may_hang else SLACK)  # a short timeout may have expired
