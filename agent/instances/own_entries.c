@@ -32,15 +32,10 @@ static unsigned rank_in_entry(const struct own_instance *instance) {
     return ranks[instance->health] + (instance->drain == NULL ? NOT_DRAINED : 0);
 }
 
-/* Begins the entry for the row's endpoint: sets its service, address, tags and has_record from the instances in the
- * scope. The entry gets the tags of all these instances. They are collected in `tag_buffer`, which is an instance_spec
- * only because that type can merge tags, and the entry points into it. Returns false if the scope has no instance. */
-static bool begin_entry(const struct own_instance *row, enum entry_scope scope, struct instance_spec *tag_buffer,
-                        struct selkie_node_instance *entry) {
-    /* Tags that do not fit can be ignored: instances that share an entry have records, which list all their tags. */
-    struct error ignored;
-    *entry = (struct selkie_node_instance){
-        .struct_size = sizeof *entry, .address = own_id(row)->address, .tags = tag_buffer->tags};
+/* Begins the entry for the row's endpoint: sets its service, address and has_record from the instances in the scope.
+ * Returns false if the scope has no instance. */
+static bool begin_entry(const struct own_instance *row, enum entry_scope scope, struct selkie_node_instance *entry) {
+    *entry = (struct selkie_node_instance){.struct_size = sizeof *entry, .address = own_id(row)->address};
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
         if (!own_entries_include(scope, each)) {
@@ -52,11 +47,7 @@ static bool begin_entry(const struct own_instance *row, enum entry_scope scope, 
         if (each->has_record) {
             entry->has_record = true;
         }
-        if (spec->tags[0] != '\0') {
-            (void)instance_spec_add_tags(tag_buffer, spec->tags, &ignored);
-        }
     }
-    instance_spec_free(tag_buffer); /* frees only the tags that did not fit, so entry->tags stays valid */
     return entry->service != NULL;
 }
 
@@ -84,6 +75,24 @@ static void set_entry_health(const struct own_instance *row, enum entry_scope sc
             entry->is_draining = each->drain != NULL;
         }
     }
+}
+
+/* Gives the entry the tags of the instances whose state it has. Otherwise a reader without the records would find a
+ * passing replica by the tag of a failing primary. The tags are collected in `tag_buffer`, which is an instance_spec
+ * only because that type can merge tags, and the entry points into it. */
+static void set_entry_tags(const struct own_instance *row, enum entry_scope scope, struct instance_spec *tag_buffer,
+                           struct selkie_node_instance *entry) {
+    /* Tags that do not fit can be ignored: instances that share an entry have records, which list all their tags. */
+    struct error ignored;
+    OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
+        const char *tags = each->definition.spec.tags;
+        const bool has_same_state = each->health == entry->health && (each->drain != NULL) == entry->is_draining;
+        if (own_entries_include(scope, each) && has_same_state && tags[0] != '\0') {
+            (void)instance_spec_add_tags(tag_buffer, tags, &ignored);
+        }
+    }
+    instance_spec_free(tag_buffer); /* frees only the tags that did not fit, so entry->tags stays valid */
+    entry->tags = tag_buffer->tags;
 }
 
 /* ---- The difference. These functions return an error of the node ---- */
@@ -223,10 +232,11 @@ static int remove_entry(const struct own_table *table, const struct own_instance
 static int apply_difference(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
     struct instance_spec tag_buffer = {.details = NULL};
     struct selkie_node_instance wanted, actual;
-    if (!begin_entry(row, scope, &tag_buffer, &wanted)) {
+    if (!begin_entry(row, scope, &wanted)) {
         return remove_entry(table, row);
     }
     set_entry_health(row, scope, &wanted);
+    set_entry_tags(row, scope, &tag_buffer, &wanted);
     if (has_published_entry(row) && own_table_find_entry(table, own_id(row), &actual)) {
         return change_entry(table, row, &actual, &wanted);
     }

@@ -219,6 +219,48 @@ static void an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit(void **s
     assert_string_equal(entry_state(), "draining");
 }
 
+static const char *entry_tags(void) {
+    struct selkie_node_instance entry;
+    commit();
+    assert_true(own_table_find_entry(&table, own_id(own_table_look_up(&table, "a")), &entry));
+    return entry.tags;
+}
+
+static void put_replica(void) {
+    put("db:5432 id=a tag=primary,master,read-write");
+    put("db:5432 id=b tag=replica");
+    set_status("a", STATUS_CRITICAL);
+    set_status("b", STATUS_PASSING);
+    assert_string_equal(entry_tags(), "replica");
+}
+
+static void an_entry_has_only_the_tags_of_the_instances_whose_state_it_has(void **state) {
+    (void)state;
+    put_replica();
+    set_status("a", STATUS_WARNING);
+    assert_string_equal(entry_tags(), "primary,master,read-write,replica");
+    own_table_drain(&table, own_table_look_up(&table, "a"), "");
+    assert_string_equal(entry_tags(), "replica");
+}
+
+static void an_entry_follows_its_roles_in_full_member_data(void **state) {
+    (void)state;
+    char words[20];
+    unsigned port = 0;
+    put_replica();
+    do {
+        snprintf(words, sizeof words, "filler:%u", ++port);
+        put(words);
+        commit();
+    } while (own_table_look_up(&table, words)->is_in_member_data);
+    set_status("b", STATUS_CRITICAL);
+    assert_string_equal(entry_tags(), "primary,master,read-write,replica");
+    set_status("b", STATUS_PASSING);
+    assert_string_equal(entry_tags(), "replica");
+    own_table_remove(&table, own_table_look_up(&table, "b"));
+    assert_string_equal(entry_tags(), "primary,master,read-write");
+}
+
 static void a_refusal_names_the_row_among_many(void **state) {
     (void)state;
     fill_reserved_space();
@@ -386,6 +428,8 @@ int main(void) {
         TABLE_TEST(only_an_inactive_registration_keeps_its_drain_for_over_an_hour),
         TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
         TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
+        TABLE_TEST(an_entry_has_only_the_tags_of_the_instances_whose_state_it_has),
+        TABLE_TEST(an_entry_follows_its_roles_in_full_member_data),
         TABLE_TEST(a_refusal_names_the_row_among_many),
         TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint),
         TABLE_TEST(the_digest_of_a_registration_may_use_the_room_for_maintenance),
