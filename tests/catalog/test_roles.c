@@ -1,0 +1,171 @@
+/* The tag of a primary selects neither a replica, nor a primary that has been replaced. */
+#include "reader.h"
+
+enum { STANDBY = 2, OTHER_STANDBY = 3, BYSTANDER = 6, PRIMARY = 7 };
+
+/* Publishes an instance of `db` in Consul's format. `tags` ends with NULL. */
+static void set_role(unsigned member, enum check_status status, const char *const *tags) {
+    const struct record_check check = {.id = "c", .name = "c", .type = "", .status = status};
+    uint16_t count = 0;
+    while (tags[count] != NULL) {
+        count++;
+    }
+    PUBLISH(member, "db", .id = "a", .is_strict = true, .is_strict_implied = true, .tags = tags, .tag_count = count,
+            .checks = &check, .check_count = 1);
+}
+
+#define PASS(member, ...) set_role(member, STATUS_PASSING, (const char *const[]){__VA_ARGS__, NULL})
+#define FAIL(member, ...) set_role(member, STATUS_CRITICAL, (const char *const[]){__VA_ARGS__, NULL})
+
+static const struct catalog_instance *instance_at(unsigned member) {
+    assert_int_equal(member_at(member)->instances.count, 1);
+    return member_at(member)->instances.items[0];
+}
+
+/* ---- Entries and records ---- */
+
+/* The entry stands for a second ID too, whose record has not arrived. */
+static void an_entry_improves_a_record_only_if_it_has_its_dns_tags(void **state) {
+    (void)state;
+    FAIL(STANDBY, "Primary", "v=15");
+    OFFER(STANDBY, "db", .tags = "prim,primary-2,replica", .has_record = true);
+    assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
+    OFFER(STANDBY, "db", .tags = "eu,primary", .has_record = true);
+    assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
+}
+
+static void a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails(void **state) {
+    (void)state;
+    PASS(STANDBY, "late");
+    OFFER(STANDBY, "db", .tags = "first", .has_record = true);
+    assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
+    OFFER(STANDBY, "db", .tags = "first", .has_record = true, .health = SELKIE_HEALTH_FAILING);
+    assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
+}
+
+/* ---- Successors ---- */
+
+static bool is_primary_kept(void) {
+    assert_true(member_at(PRIMARY)->may_be_partitioned);
+    return catalog_is_kept(catalog, instance_at(PRIMARY));
+}
+
+static void cut_off_primary(void) {
+    network.partition = BYSTANDER;
+    RUN_UNTIL(member_at(PRIMARY)->is_failed && member_at(BYSTANDER)->is_failed, 30)
+}
+
+static void a_replaced_primary_is_not_kept_until_it_has_been_back(void **state) {
+    (void)state;
+    PASS(PRIMARY, "primary");
+    cut_off_primary();
+    assert_true(is_primary_kept());
+    PASS(STANDBY, "eu", "PRIMARY");
+    FAIL(STANDBY, "eu", "PRIMARY");
+    assert_false(is_primary_kept());
+    crash(STANDBY);
+    assert_false(is_primary_kept());
+
+    network.partition = 0;
+    RUN_UNTIL(!member_at(PRIMARY)->is_failed && !member_at(BYSTANDER)->is_failed, 60)
+    run_ms(20000);
+    cut_off_primary();
+    assert_true(is_primary_kept());
+}
+
+static void a_primary_without_tags_is_replaced_while_it_is_only_suspect(void **state) {
+    (void)state;
+    PASS(PRIMARY, NULL);
+    network.partition = BYSTANDER;
+    RUN_UNTIL(member_at(PRIMARY)->is_suspect, 10)
+    PASS(STANDBY, NULL);
+    assert_true(member_at(PRIMARY)->is_suspect);
+    FAIL(STANDBY, NULL);
+    cut_off_primary();
+    assert_false(is_primary_kept());
+}
+
+static void a_passing_replica_replaces_the_primary_by_taking_its_tag(void **state) {
+    (void)state;
+    PASS(PRIMARY, "primary");
+    PASS(STANDBY, "replica");
+    cut_off_primary();
+    PASS(STANDBY, "primary");
+    FAIL(STANDBY, "primary");
+    assert_false(is_primary_kept());
+}
+
+static void instances_with_other_tags_or_of_other_services_replace_nothing(void **state) {
+    (void)state;
+    PASS(PRIMARY, "primary", "orders");
+    cut_off_primary();
+    PASS(STANDBY, "replica", "orders");
+    FAIL(STANDBY, "replica", "orders");
+    PASS(OTHER_STANDBY, "primary", "users");
+    FAIL(OTHER_STANDBY, "primary", "users");
+    OFFER(STANDBY, "cache", .tags = "primary,orders");
+    assert_true(is_primary_kept());
+}
+
+static void an_equal_instance_that_passed_before_the_cut_replaces_nothing(void **state) {
+    (void)state;
+    PASS(PRIMARY, "shard");
+    PASS(STANDBY, "shard");
+    cut_off_primary();
+    PASS(STANDBY, "shard", "v2");
+    FAIL(STANDBY, "shard", "v2");
+    assert_true(is_primary_kept());
+}
+
+static void an_instance_that_could_have_said_strict_is_never_replaced(void **state) {
+    (void)state;
+    PUBLISH(PRIMARY, "db", .id = "a");
+    cut_off_primary();
+    PASS(STANDBY, NULL);
+    FAIL(STANDBY, NULL);
+    assert_true(is_primary_kept());
+}
+
+/* The reader is off when the cut begins. The standby passes and fails before the reader lists the primary. */
+static void restart_reader_beside(const char *role_of_standby) {
+    PASS(PRIMARY, "primary");
+    run_ms(15000); /* until the snapshot has it */
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    network.partition = BYSTANDER;
+    network_run(&network, SELKIE_S(20));
+    start_reader(saved);
+    free(saved);
+    PASS(STANDBY, role_of_standby);
+    FAIL(STANDBY, role_of_standby);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+}
+
+static void a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen(void **state) {
+    (void)state;
+    restart_reader_beside("primary");
+    assert_false(is_primary_kept());
+}
+
+static void a_restarted_reader_keeps_a_primary_beside_a_flapping_replica(void **state) {
+    (void)state;
+    restart_reader_beside("replica");
+    assert_true(is_primary_kept());
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(an_entry_improves_a_record_only_if_it_has_its_dns_tags),
+        CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails),
+        CLUSTER_TEST(a_replaced_primary_is_not_kept_until_it_has_been_back),
+        CLUSTER_TEST(a_primary_without_tags_is_replaced_while_it_is_only_suspect),
+        CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag),
+        CLUSTER_TEST(instances_with_other_tags_or_of_other_services_replace_nothing),
+        CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing),
+        CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced),
+        CLUSTER_TEST(a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen),
+        CLUSTER_TEST(a_restarted_reader_keeps_a_primary_beside_a_flapping_replica),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
