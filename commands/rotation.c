@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 enum { POLL_MS = 100 };
 
@@ -123,11 +124,30 @@ static json_t *select_own(const json_t *list, const char *instances) {
     return selected;
 }
 
-static bool are_healthy(const json_t *instances, struct error *error) {
+/* A server can have an ID and a tag for each of its roles, such as primary and replica. Only one of them passes. */
+static bool is_in_other_role(const json_t *service, const json_t *all) {
+    const bool is_failing = strcmp(json_text_of(service, "health"), "failing") == 0;
+    const bool has_tags = json_array_size(json_object_get(service, "tags")) > 0;
+    const char *endpoint = json_text_of(service, "endpoint");
+    if (!is_failing || !has_tags || endpoint[0] == '\0' || json_count_of(service, "port") == 0) {
+        return false;
+    }
+    const json_t *other;
+    size_t i;
+    json_array_foreach(all, i, other) {
+        const bool is_own_passing = json_flag_of(other, "self") && json_flag_of(other, "passing");
+        if (is_own_passing && strcasecmp(json_text_of(other, "endpoint"), endpoint) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool are_healthy(const json_t *instances, const json_t *all, struct error *error) {
     const json_t *service;
     size_t i;
     json_array_foreach(instances, i, service) {
-        if (!json_flag_of(service, "passing")) {
+        if (!json_flag_of(service, "passing") && !is_in_other_role(service, all)) {
             return error_set(error, "done, but %s does not pass its health checks yet: %s", json_text_of(service, "id"),
                              json_text_of(service, "reason"));
         }
@@ -144,7 +164,7 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
             return code;
         }
         json_t *selected = select_own(list, instances);
-        bool is_done = are_healthy(selected, error);
+        bool is_done = are_healthy(selected, list, error);
         json_decref(selected);
         json_decref(list);
         if (is_done) {

@@ -1,6 +1,7 @@
 #include "agent/status/services.h"
 
 #include "agent/events/instance_views.h"
+#include "agent/status/roles.h"
 
 #include <stdio.h>
 
@@ -67,12 +68,16 @@ static void add_down_service(struct service_tally *tally, const char *name, cons
 }
 
 /* A member in maintenance has a finding of its own. */
-static void add_affected(struct affected_services *affected, const struct catalog_service *service,
-                         enum instance_health health) {
+static void add_affected(struct affected_services *affected, const struct catalog *catalog,
+                         const struct catalog_service *service, enum instance_health health) {
+    struct roles roles = {.catalog = catalog};
     bool is_affected = false;
     for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_member *member = service->instances.items[i]->member;
         if (service->instances.items[i]->health != health || member->is_failed || member->maintenance != NULL) {
+            continue;
+        }
+        if (roles_is_in_other_role(&roles, service->instances.items[i])) {
             continue;
         }
         if (affected->members == NULL) {
@@ -83,6 +88,7 @@ static void add_affected(struct affected_services *affected, const struct catalo
         }
         is_affected = true;
     }
+    roles_free(&roles);
     if (is_affected) {
         names_add(&affected->services, service->name);
     }
@@ -100,8 +106,8 @@ static void add_service(struct service_tally *tally, const struct catalog_servic
         names_add_ranked(&tally->with_losses, service->name, rank_of(tally, service->name, &counts));
         tally->lost_count += counts.lost;
     }
-    add_affected(&tally->failing, service, INSTANCE_FAILING);
-    add_affected(&tally->draining, service, INSTANCE_DRAINING);
+    add_affected(&tally->failing, tally->catalog, service, INSTANCE_FAILING);
+    add_affected(&tally->draining, tally->catalog, service, INSTANCE_DRAINING);
 }
 
 bool service_tally_continue(struct service_tally *tally) {

@@ -34,8 +34,9 @@ groups:
             see why, and `selkie undrain` where an instance was left draining. If the service is gone for good, remove
             its `service` lines and reload, or run `selkie deregister {{ $labels.service }}`.
 
+      # A replica always fails the check of the primary's role, which matters only while there is no primary.
       - alert: SelkieServiceFails
-        expr: selkie_instance_state{state="failing"} == 1
+        expr: selkie_instance_state{state="failing"} == 1 unless ignoring (state) selkie_instance_in_other_role
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -288,6 +288,18 @@ tests:
           - {labels: '{alertname="SelkieServiceFails", service="api", id="api:2"}', value: 1}
           - {labels: '{alertname="SelkieServiceFails", service="api", id="api:3"}', value: 1}
 
+  - name: a replica fails the check of the primary's role, and another server is dead
+    interval: 1m
+    input_series:
+      - {series: 'selkie_instance_state{service="db", id="db-primary", state="failing", instance="a"}', values: 1x9}
+      - {series: 'selkie_instance_in_other_role{service="db", id="db-primary", instance="a"}', values: 1x9}
+      - {series: 'selkie_instance_state{service="db", id="db-primary", state="failing", instance="b"}', values: 1x9}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="SelkieServiceFails", instance="b"}', value: 1}
+
   - name: three voters with a quorum of 2 are four for a moment, then for good, and then the quorum is raised
     interval: 1m
     input_series:

@@ -1,0 +1,74 @@
+"""A server with an ID for each of its roles always fails a check. That is a problem only if a role is missing."""
+
+import contextlib
+import re
+import unittest
+
+import _consul_api
+from _agents import Connection, until
+from _status import until_finding, until_healthy
+
+ROLES = "primary", "replica"
+
+
+def ids_in_other_role(agent):
+    with contextlib.closing(Connection(agent)) as connection:
+        connection.request("GET", "/v1/metrics")
+        metrics = connection.getresponse().read().decode()
+    return re.findall(r'^selkie_instance_in_other_role{service="\w+",id="(.*)"} 1$', metrics, re.M)
+
+
+class Roles(_consul_api.Case):
+    def register(self, agent, name, status, **fields):
+        check = {"TTL": "1h", "Status": status}
+        self.put(agent, "agent/service/register", {"Name": "db", "ID": name, "Port": 5432, "Check": check, **fields})
+
+    def become(self, agent, actual):
+        for role in ROLES:
+            self.put(agent, f"agent/check/{'pass' if role == actual else 'fail'}/service:{role}")
+
+    def assert_undrain_fails(self, agent, instances):
+        code, _, error = agent.run("undrain", instances, "--timeout", "1s")
+        self.assertEqual(code, 1)
+        self.assertIn("does not pass its health checks", error)
+
+    def test_only_a_dead_server_or_a_missing_role_is_a_problem(self):
+        first, second, third = agents = self.cluster((), (), ())
+        for agent in agents:
+            for role in ROLES:
+                self.register(agent, role, "critical", Tags=[role])
+            self.become(agent, "primary" if agent is first else "replica")
+        for agent, other_role in (first, "replica"), (second, "primary"), (third, "primary"):
+            until(lambda: ids_in_other_role(agent) == [other_role], agent)
+        until_healthy(*agents)
+
+        self.become(third, None)
+        until_finding(first, "SelkieServiceFails", "db is failing its health checks on m2.")
+        self.assertEqual(ids_in_other_role(third), [])
+        self.assert_undrain_fails(third, "--all")
+
+        for agent in first, third:
+            self.become(agent, "replica")
+        until_finding(second, "SelkieServiceFails", "db is failing", "m0", "m1", "m2")
+        self.assertEqual(ids_in_other_role(second), [])
+        for instances in "--all", "db", "primary":  # the maintenance of a replica needs no primary
+            self.assertEqual(third.run("drain", instances)[0], 0)
+            self.assertEqual(third.run("undrain", instances)[0], 0)
+
+    def test_a_failing_instance_that_is_no_role_is_a_problem(self):
+        (agent,) = self.cluster(())
+        self.register(agent, "server", "passing", Tags=["eu"])
+        self.register(agent, "worker", "passing", Tags=["eu"], Port=0)
+        self.register(agent, "shop", "passing", Tags=["eu"], Name="shop", Port=80)
+        for difference in {"Name": "shop"}, {"Port": 5433}, {"Port": 0}, {"Address": "127.0.0.99"}, {"Tags": []}:
+            with self.subTest(difference):
+                self.register(agent, "broken", "critical", **{"Tags": ["eu"], **difference})
+                until_finding(agent, "SelkieServiceFails", "on m0")
+                self.assertEqual(ids_in_other_role(agent), [])
+                self.assert_undrain_fails(agent, "broken")
+        self.register(agent, "broken", "critical", Tags=["EU"])
+        until_healthy(agent)
+
+
+if __name__ == "__main__":
+    unittest.main()
