@@ -3,6 +3,7 @@
 
 #include "check_readers.h"
 #include "check_truth.h"
+#include "takeovers.h"
 
 #define FAILED_AFTER_US SELKIE_S(5) /* the default */
 #define OUT_US SELKIE_MS(3500)
@@ -262,6 +263,20 @@ static void check_strict_service(struct process *reader) {
     }
 }
 
+static void check_replaced_instances(struct process *reader) {
+    const struct catalog_instances list = instances_of(reader, API);
+    for (size_t i = 0; i < list.count; i++) {
+        if (!list.items[i]->member->may_be_partitioned || !takeovers_was_seen_replaced(reader, list.items[i])) {
+            continue;
+        }
+        count_check(reader->world, STRICT_IS_NEVER_KEPT);
+        if (catalog_is_kept(reader->guest->catalog, list.items[i])) {
+            violate(reader->world, STRICT_IS_NEVER_KEPT, NO_SUBJECTS, "%s keeps api of %s, which was replaced",
+                    reader->name, list.items[i]->member->name);
+        }
+    }
+}
+
 /* ---- The dead leave ---- */
 
 /* Then most probes of each agent get no answer, as if it were cut off itself. */
@@ -429,6 +444,8 @@ static void check_cut_member(struct process *reader, const struct machine *owner
         const char *denied_by = readers_answer(reader, service)->denied_by;
         if (denied_by != NULL && has_missed(reader, history->changed_before_cut_us)) {
             count(world, EXCUSE_CHANGED);
+        } else if (denied_by != NULL && takeovers_may_have_replaced(reader, owner->index, service)) {
+            count(world, EXCUSE_REPLACED);
         } else if (denied_by != NULL && claim_failed_first(reader, owner->index)) {
             count(world, EXCUSE_FAILED_FIRST);
         } else if (denied_by != NULL) {
@@ -566,6 +583,10 @@ static bool check_same_answer(struct process *reader, struct process *neighbour,
         if (ours->endpoints[i] == theirs->endpoints[i] || follows_forgetting) {
             continue;
         }
+        if (takeovers_may_have_replaced(offers_more ? neighbour : reader, i, service)) {
+            count(world, EXCUSE_REPLACED);
+            continue;
+        }
         const enum counter excuse = is_fallback ? find_fallback_excuse(reader, neighbour, ours, theirs)
                                                 : find_excuse(reader, neighbour, i, offers_more);
         if (excuse != COUNTER_COUNT) {
@@ -608,6 +629,7 @@ void absence_check_process(struct process *process) {
     check_crashed_are_out(process);
     note_answered_probes(process); /* only now, because the catalog may not have seen the latest answer yet */
     check_strict_service(process);
+    check_replaced_instances(process);
     check_dead_leave(process);
     check_workers_are_gone(process);
     if (world->phase != PHASE_GUEST || process->is_leaving) {

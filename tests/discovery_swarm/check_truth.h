@@ -9,8 +9,10 @@
  *                       impairments.
  *   catalog-converges   After the faults, the same holds for all agents, and they list no other member as live.
  *                       This also holds 30 s after instances have ended in a transition. A revoked agent then refuses
- *                       reads, and no other agent lists it as live.
+ *                       reads, and no other agent lists it as live. Without a store, the tag of a twin passes
+ *                       exactly if that twin does.
  *   twins-have-records  If two instances of a healthy member share an endpoint, it has published a record for each.
+ *                       If their entry passes, it lacks the tag of a twin that does not.
  *   instance-rights     An agent lists no instance that its member's credential does not allow, once the agent has
  *                       data that the member has signed with that credential. */
 #ifndef DISCOVERY_SWARM_CHECK_TRUTH_H

@@ -91,6 +91,17 @@ static void register_slot(struct process *process, unsigned slot) {
     }
 }
 
+void operator_offer(struct process *process, enum service service, enum check_status server) {
+    for (unsigned slot = 0; slot < SLOT_COUNT; slot++) {
+        if (slots[slot].service == service) {
+            site_of(process)->slots |= bit(slot);
+            site_of(process)->intents[slot].server = server;
+            register_slot(process, slot);
+        }
+    }
+    agent_store_changes(process);
+}
+
 static void end_slot(struct process *process, unsigned slot) {
     struct intent *intent = &site_of(process)->intents[slot];
     if (check_accepted(process, slot, "is deregistered", agent_deregister(process, slot))) {

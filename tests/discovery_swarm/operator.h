@@ -29,4 +29,7 @@ void operator_switch_store(struct world *world, struct site *site, bool is_on);
 bool operator_may_offer(const struct site *site, unsigned slot);
 enum instance_health operator_expected_health(const struct site *site, unsigned slot);
 
+/* Registers the instances of a service, whose checks will find this status. */
+void operator_offer(struct process *process, enum service service, enum check_status server);
+
 #endif

@@ -13,8 +13,8 @@ const struct slot slots[SLOT_COUNT] = {
     {.service = WEB, .has_check = true, .is_setting = true},
     {.service = WEB},
     {.service = WEB, .id = "web-1"},
-    {.service = DB, .has_check = true}, /* strict */
-    {.service = API, .id = "api-1", .has_check = true},
+    {.service = DB, .has_check = true},                    /* strict */
+    {.service = API, .id = "api-1", .has_check = true},    /* in Consul's format */
     {.service = TWINS, .id = "twin-1", .has_check = true}, /* these two often share a port */
     {.service = TWINS},                                    /* only that gives this one a record */
     {.service = EXPORTER, .id = "exporter", .has_check = true},
@@ -42,6 +42,10 @@ unsigned slot_endpoint(uint16_t port) {
     return port != 0 ? port % PORTS_PER_MACHINE : ENDPOINT_COUNT - 1;
 }
 
+const char *slot_role(unsigned slot) {
+    return slots[slot].id != NULL ? "primary" : "replica";
+}
+
 static struct instance_spec read_spec(const char *words) {
     struct instance_spec spec;
     struct error error;
@@ -66,10 +70,17 @@ struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned var
     if (variant > 0 && (kind->service == WEB || kind->service == API)) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=v%u", variant);
     }
+    if (kind->service == TWINS) {
+        length += snprintf(words + length, sizeof words - (size_t)length, " tag=%s", slot_role(slot));
+    }
     for (unsigned i = 0; kind->service == BULK && i < BULK_TAGS; i++) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=t%059u", slot * BULK_TAGS + i);
     }
-    return read_spec(words);
+    struct instance_spec spec = read_spec(words);
+    if (kind->service == API) {
+        spec.is_strict = spec.is_strict_implied = true;
+    }
+    return spec;
 }
 
 struct instance_spec slot_describe_job(const char *worker, unsigned owner, bool has_record) {

@@ -28,6 +28,9 @@ uint16_t slot_port(unsigned slot, unsigned machine, unsigned variant);
 unsigned slot_machine(uint16_t port);
 unsigned slot_endpoint(uint16_t port);
 
+/* Returns the tag of a twin. */
+const char *slot_role(unsigned slot);
+
 /* The caller frees the description. */
 struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned variant);
 
