@@ -7,10 +7,13 @@
 #ifndef SELKIE_NODE_JOIN_SEED_PACING_H
 #define SELKIE_NODE_JOIN_SEED_PACING_H
 
-#include "selkie/node.h"
+#include "node/join/seed_targets.h"
 
 /* Returns the time between two requests to a target, if so many targets of its seed are silent. */
 uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent);
+
+/* Returns the time between two lookups of the name of a seed that has these targets. */
+uint64_t seed_pacing_lookup_pause(const selkie_node *node, const struct target_summary *targets);
 
 /* Returns how many targets of the seed with this index may be asked now. */
 uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed);

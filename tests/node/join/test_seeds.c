@@ -394,6 +394,81 @@ static void a_seed_that_left_causes_no_warning(void **state) {
     assert_int_equal(network_logged(&network, 1, "no answer from the seed"), 1);
 }
 
+static void retire(unsigned member) {
+    assert_int_equal(selkie_node_leave(node_of(member), SELKIE_S(1)), 0);
+    network_run(&network, SELKIE_S(5));
+    network_crash(&network, member);
+    network.members[member].snapshot_size = 0;
+}
+
+/* Rules: P31.67 */
+static void a_reinstalled_seed_is_found_although_it_has_never_answered(void **state) {
+    enum { SEED, FIRST, SECOND, NEW_ADDRESS };
+    static const unsigned successors[] = {SEED, NEW_ADDRESS};
+    for (size_t i = 0; i < sizeof successors / sizeof *successors; i++) {
+        network_init(&network, 4, 17);
+        network.names[0] = (struct name){.name = "seed.example", .count = 1};
+        network.names[0].addresses[0] = network.members[SEED].address;
+        network_start(&network, FIRST, "seed.example");
+        network_start(&network, SECOND, "10.0.0.2");
+        network_run(&network, SELKIE_S(60));
+
+        /* The seed joins between two requests to it, as it does with a snapshot after a power cut. */
+        network_start(&network, SEED, "10.0.0.2");
+        network_run(&network, SELKIE_S(20));
+        retire(SEED);
+        network_run(&network, SELKIE_S(600));
+
+        network.names[0].addresses[0] = network.members[successors[i]].address;
+        network_start(&network, successors[i], "seed.example");
+        assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+        fixture_free(state);
+    }
+}
+
+enum { LISTED = 40, RETIRED = 10 };
+
+/* The name lists all members, which start in their order. Then ten leave, from the newest on, so many apart. */
+static void retire_listed_members(unsigned distance) {
+    network_init(&network, LISTED, 18);
+    network.names[0] = (struct name){.name = "all.example", .count = LISTED};
+    for (unsigned i = 0; i < LISTED; i++) {
+        network.names[0].addresses[i] = network.members[i].address;
+    }
+    for (unsigned i = 0; i < LISTED; i++) {
+        network_start(&network, i, "all.example");
+        network_run(&network, SELKIE_S(1));
+    }
+    network_run(&network, SELKIE_S(30));
+    network.lookups = 0;
+    for (unsigned i = 0; i < RETIRED; i++) {
+        retire(LISTED - 1 - i * distance);
+    }
+    network_run(&network, SELKIE_S(600));
+    print_message("%u lookups\n", network.lookups);
+}
+
+/* Rules: P31.67 */
+static void members_that_left_are_asked_without_a_lookup_each_time(void **state) {
+    (void)state;
+    retire_listed_members(1);
+    assert_in_range(network.lookups, 0, 100);
+    network_start(&network, LISTED - 1, "");
+    assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
+}
+
+/* Rules: P31.67 */
+static void a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left(void **state) {
+    (void)state;
+    const unsigned newest = LISTED - 2; /* all older members have answered it */
+    retire_listed_members(LISTED / RETIRED);
+    assert_in_range(network.lookups, 0, 1000);
+    assert_false(first_seed(newest).is_member);
+    network.names[0].count = 1;
+    network_run(&network, SELKIE_S(30 + 9)); /* the pause, and the next retry */
+    assert_true(first_seed(newest).is_member);
+}
+
 /* ---- Formats ---- */
 
 static struct datagram answer;
@@ -475,6 +550,9 @@ int main(void) {
         NETWORK_TEST(a_seed_that_left_causes_no_warning),
         NETWORK_TEST(the_format_of_who_and_me_is_stable),
         NETWORK_TEST(invalid_seeds_are_refused),
+        NETWORK_TEST(a_reinstalled_seed_is_found_although_it_has_never_answered),
+        NETWORK_TEST(members_that_left_are_asked_without_a_lookup_each_time),
+        NETWORK_TEST(a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
