@@ -44,7 +44,7 @@ struct machine {
     struct selkie_inet only_seed; /* port 0: all machines are its seeds */
     bool refuses_datagrams;       /* while no process runs: the machine is up and answers with ICMP errors */
     bool is_lost;                 /* it never starts again */
-    bool stays_off;               /* after a leave, until the guest starts it */
+    bool stays_off;               /* after a leave, until the guest or a story starts it */
     uint64_t declared_left_us;    /* when an operator last did that; 0: never */
 
     struct clock clock;
