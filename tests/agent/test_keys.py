@@ -95,6 +95,29 @@ class Keys(unittest.TestCase):
         self.assertEqual(self.keys("remove", old)[0], 0)
         until(self.agree, *self.all)
 
+    def test_a_machine_that_joined_after_a_failure_does_not_lock_that_member_out(self):
+        self.all.pop().signal(signal.SIGKILL)
+        until(lambda: "failed" in self.all[0].members().values() and self.agree(), *self.all)
+        oldest = self.all[0]
+        _, new = self.change()
+
+        def newcomer_names_a_witness():
+            """As long as the failure is gossiped, a newcomer hears of it, and refuses for that reason."""
+            time.sleep(1)
+            name = f"new{len(self.all)}"
+            shutil.copy(oldest.file, self.agents.folder / f"{name}.key")
+            newcomer = self.start(name)
+            until(self.agree, *self.all)
+            results = [newcomer.run("keys", *words) for words in (["list"], ["use", new], ["remove", new])]
+            self.assertEqual([code for code, _, _ in results], [0, 1, 1])
+            return all("lists failed members that this agent does not know" in out + err for _, out, err in results)
+
+        until(newcomer_names_a_witness, oldest)
+        self.all.reverse()
+        self.assertEqual(self.keys("use", "--ignore-failed", new)[0], 0)
+        self.assertEqual(oldest.run("force-leave", "c")[0], 0)
+        until(lambda: self.keys("use", new)[0] == 0, *self.all)
+
     def test_a_member_that_is_still_down_after_a_restart_of_all_is_not_locked_out(self):
         snapshot = ("--snapshot", self.agents.folder / "d.snapshot")
         restarted = self.start("d", more_flags=snapshot)

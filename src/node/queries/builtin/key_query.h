@@ -7,7 +7,8 @@
  * The answer also lists as many absentees as fit, earliest departure first: "away": [{"name": ...,
  * "address": ..., "for_s": SECONDS, "keys": [INDEXES]}], and their total in "away_count". The indexes refer to "keys",
  * from 0, and the absentee would encrypt with the first. "forgotten_count" is the number of forgotten members
- * (members/forgetting.h), which are no absentees. It is left out if there are none.
+ * (members/forgetting.h), which are no absentees. "failed_count" is the number of failed members whose data we have:
+ * an asker that has joined later does not know them. Both are left out if they are 0.
  *
  * An *absentee* is a member that has left recently, and may return with the keys that it had then. A change is first
  * worked out on a copy of the keys, the *plan*. The `prepare_` functions do that: they return an error message or NULL,
