@@ -114,12 +114,6 @@ static bool add_former(selkie_node *node, struct tenure *tenure, const struct ca
 
 /* ---- Breaks ---- */
 
-static void renew_all_tenures(selkie_node *node, struct tenure *tenure) {
-    remove_all_formers(node, tenure);
-    tenure->base = new_tenure(node);
-    owner_changes_force(node);
-}
-
 /* Requests that have waited in the socket may have been answered by the next owner, and overtaken by later ones. So all
  * requests are sent back for a moment, and only those that are still open come again. */
 void tenure_break(selkie_node *node) {
@@ -127,8 +121,10 @@ void tenure_break(selkie_node *node) {
     if (tenure == NULL) {
         return;
     }
-    renew_all_tenures(node, tenure);
+    remove_all_formers(node, tenure);
+    tenure->base = new_tenure(node);
     tenure->admits_from = node->now + REFUSE_AFTER_BREAK_US;
+    owner_changes_force(node);
 }
 
 static bool is_long_enough_to_fail(const selkie_node *node, uint64_t duration_us) {
@@ -146,14 +142,11 @@ static uint64_t time_since_join_us(const selkie_node *node) {
     return node->leader.joined_at != NEVER ? node->now - node->leader.joined_at : 0;
 }
 
-/* P38.16: after a restart, each member sends a notice. Refusing requests after each of them would miss short deadlines.
- * It is also needless, because no request has failed over from a process that has joined too recently to have failed. */
+/* P38.16: after a restart, each member sends a notice when it hears of us, and would discard what faster members have
+ * handed over. So a process that has joined too recently to have failed counts as a new member, which gets none. */
 void tenure_receive_notice(selkie_node *node) {
-    struct tenure *tenure = node->requests.tenure;
     if (is_long_enough_to_fail(node, time_since_join_us(node))) {
         tenure_break(node);
-    } else if (tenure != NULL) {
-        renew_all_tenures(node, tenure);
     }
 }
 

@@ -175,25 +175,25 @@ static void send_cancellation(uint32_t number, uint64_t id) {
     assert_int_equal(call_end(node, error), 0);
 }
 
-/* Sends the returner a notice, and returns how long a request for its key then takes. */
-static uint64_t time_request_after_notice(void) {
+/* Sends the returner a notice, and returns true if that causes a break. */
+static bool heeds_notice(void) {
     const uint64_t tenure = keeper_tenure(RETURNER, key);
     send_cancellation(CONTROL_NOTICE, 0);
-    const uint64_t duration_us = keeper_time_request(key);
-    assert_int_not_equal(keeper_tenure(RETURNER, key), tenure);
-    return duration_us;
+    const bool has_refused = keeper_time_request(key) >= SELKIE_MS(500);
+    assert_int_equal(keeper_tenure(RETURNER, key) != tenure, has_refused);
+    return has_refused;
 }
 
 /* Rules: P38.16 */
-static void a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice(void **state) {
+static void a_process_that_is_too_young_to_have_failed_ignores_a_notice(void **state) {
     (void)state;
     keeper_init(3, NULL);
     form("");
     exchange_restart(RETURNER);
     ledger_run(SELKIE_S(2)); /* the limit is 2.5 s */
-    assert_true(time_request_after_notice() < SELKIE_MS(100));
+    assert_false(heeds_notice());
     ledger_run(SELKIE_S(1));
-    assert_true(time_request_after_notice() >= SELKIE_MS(500));
+    assert_true(heeds_notice());
 }
 
 /* Rules: P38.16 */
@@ -207,7 +207,22 @@ static void the_time_before_a_process_meets_a_member_does_not_make_it_old_enough
     ledger.network.partition = 0;
     assert_int_equal(selkie_node_join(ledger_node(RETURNER), "10.0.0.1"), 0);
     ledger_run(SELKIE_S(2));
-    assert_true(time_request_after_notice() < SELKIE_MS(100));
+    assert_false(heeds_notice());
+}
+
+/* Members hand their entries over as soon as they hear of the returner, which has to keep them. */
+/* Rules: P38.16 */
+static void the_late_notices_of_a_graceful_restart_keep_the_first_tenure(void **state) {
+    (void)state;
+    keeper_init(3, NULL);
+    form("");
+    assert_int_equal(selkie_node_leave(ledger_node(RETURNER), SELKIE_S(1)), 0);
+    ledger_run(SELKIE_S(5));
+    ledger.network.on_datagram = drop_segments;
+    exchange_restart(RETURNER);
+    ledger_run(SELKIE_MS(500));
+    assert_int_equal(selkie_node_get_state(ledger_node(RETURNER)), SELKIE_NODE_STATE_JOINED);
+    assert_false(gets_notice());
 }
 
 /* Rules: P37.4 */
@@ -271,11 +286,12 @@ int main(void) {
         LEDGER_TEST(a_new_identity_that_is_down_like_the_former_gets_a_notice),
         LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice),
         LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process),
-        LEDGER_TEST(a_process_that_is_too_young_to_have_failed_refuses_nothing_after_a_notice),
+        LEDGER_TEST(a_process_that_is_too_young_to_have_failed_ignores_a_notice),
         LEDGER_TEST(the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed),
         LEDGER_TEST(a_notice_releases_no_message_that_waits_for_the_join),
         LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
         LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
+        LEDGER_TEST(the_late_notices_of_a_graceful_restart_keep_the_first_tenure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
