@@ -53,6 +53,9 @@ static inline int file_make_private(int file);
 
 /* ---- Paths ---- */
 
+/* Returns true if a file has an ACL in addition to its mode. That is only known on Linux. */
+static inline bool path_has_acl(const char *path);
+
 static inline int path_describe(const char *path, struct file_info *info);
 static inline int path_describe_link(const char *path, struct file_info *info); /* does not follow a symbolic link */
 

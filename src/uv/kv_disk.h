@@ -24,7 +24,7 @@ void kv_disk_close(struct kv_disk *disk);
 /* For a file that turns out not to be ours: leaves no lock file next to it. */
 void kv_disk_remove_lock(const struct kv_disk *disk);
 
-/* Makes the file private. */
+/* Makes the file private, unless only an ACL shares it. */
 int kv_disk_restrict(const struct kv_disk *disk);
 
 /* Writes the path of a copy of the file. Copies with the same suffix count from 1 to KV_COPIES_MAX. */

@@ -6,7 +6,6 @@
 #include "selkie/file.h"
 
 #include <dirent.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -21,6 +20,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "acl.h"
 #include "common/skip.h"
 
 enum { INODES = 8 };
@@ -459,38 +459,6 @@ static void a_fork_during_a_write_in_place_does_not_hold_up_later_writers(void *
 }
 
 /* ---- ACLs ---- */
-
-#define ACCESS_ACL "system.posix_acl_access"
-
-enum { READ = 4, WRITE = 2 };
-
-/* As Linux stores it. */
-struct acl {
-    uint32_t version;
-    struct acl_entry {
-        uint16_t tag, rights;
-        uint32_t id;
-    } owner, user, group, mask, others;
-};
-
-static struct acl_entry acl_entry(uint16_t tag, uint16_t rights, uint32_t id) {
-    return (struct acl_entry){htole16(tag), htole16(rights), htole32(id)};
-}
-
-/* One user may read and write, so the group bits of the mode are 6. It is our user, whom each user namespace has. */
-static struct acl set_acl(const char *name, const char *attribute, uint16_t group_rights) {
-    const struct acl acl = {.version = htole32(2),
-                            .owner = acl_entry(0x01, READ | WRITE, UINT32_MAX),
-                            .user = acl_entry(0x02, READ | WRITE, getuid()),
-                            .group = acl_entry(0x04, group_rights, UINT32_MAX),
-                            .mask = acl_entry(0x10, READ | WRITE, UINT32_MAX),
-                            .others = acl_entry(0x20, 0, UINT32_MAX)};
-    if (setxattr(name, attribute, &acl, sizeof acl, 0) != 0) {
-        assert_int_equal(errno, ENOTSUP);
-        skip_because("/tmp has no ACLs");
-    }
-    return acl;
-}
 
 static void must_have_mode_without_acl(unsigned mode) {
     struct stat about;

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <utime.h>
 
+#include "acl.h"
 #include "common/authority.h"
 #include "common/test.h"
 
@@ -582,6 +583,35 @@ static void a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right(void *
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+/* ---- Access ---- */
+
+/* Returns the mode of the new file. */
+static unsigned start_and_rewrite(const char *name) {
+    struct stat before, after;
+    assert_int_equal(stat(name, &before), 0);
+    START(first, .file = name, .keys = "o");
+    set(first, "flag", "new");
+    stop(first);
+    assert_int_equal(stat(name, &after), 0);
+    assert_int_not_equal(after.st_ino, before.st_ino);
+    return after.st_mode & 0777;
+}
+
+static void the_file_keeps_its_acl_unless_everybody_can_read_it(void **state) {
+    struct acl found;
+    (void)state;
+    write_file("kv", file_of_version_0_3()); /* which the first write replaces */
+    const struct acl acl = set_acl("kv", ACCESS_ACL, 0);
+    assert_int_equal(start_and_rewrite("kv"), 0660);
+    assert_int_equal(getxattr("kv", ACCESS_ACL, &found, sizeof found), sizeof found);
+    assert_memory_equal(&found, &acl, sizeof acl);
+
+    write_file("kv", file_of_version_0_3());
+    (void)set_acl("kv", ACCESS_ACL, 0);
+    assert_int_equal(chmod("kv", 0664), 0);
+    assert_int_equal(start_and_rewrite("kv"), 0600);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(each_file_of_version_0_3_is_kept_once),
@@ -601,6 +631,7 @@ int main(void) {
         TEST(a_merge_needs_a_running_store),
         TEST(a_merge_says_when_it_has_taken_only_a_part),
         TEST(a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right),
+        TEST(the_file_keeps_its_acl_unless_everybody_can_read_it),
     };
     return cmocka_run_group_tests(tests, make_old_file, NULL);
 }

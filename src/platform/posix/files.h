@@ -164,7 +164,16 @@ static inline int posix_copy_acl(int file, const char *other_path, mode_t *mode)
     return -errno;
 }
 
+static inline bool path_has_acl(const char *path) {
+    return getxattr(path, POSIX_ACL_ATTRIBUTE, NULL, 0) > 0;
+}
+
 #else
+
+static inline bool path_has_acl(const char *path) {
+    (void)path;
+    return false;
+}
 
 static inline int posix_copy_acl(int file, const char *other_path, const mode_t *mode) {
     (void)file, (void)other_path, (void)mode;
