@@ -24,6 +24,7 @@ enum {
 struct absent_seeds {
     struct names unresolved, silent;
     uint64_t longest_silence_us;
+    bool has_lan;
 };
 
 static struct absent_seeds find_absent_seeds(const struct agent *agent, uint64_t silent_for_us) {
@@ -36,6 +37,9 @@ static struct absent_seeds find_absent_seeds(const struct agent *agent, uint64_t
         char *text = seed_commands_explain(&agent->options.seed_commands, seed.text);
         names_add(seed.error != NULL ? &seeds.unresolved : &seeds.silent, text);
         free(text);
+        if (strcmp(seed.text, "lan") == 0) {
+            seeds.has_lan = true;
+        }
         seeds.longest_silence_us = max_u64(seeds.longest_silence_us, seed.silent_for_us);
     }
     return seeds;
@@ -62,7 +66,7 @@ static void report_search(const struct agent *agent, struct findings *findings) 
     findings_add(findings, FINDING_NOT_JOINED, severity,
                  "This agent has not found another member in the %s since its start: %s.%s",
                  phrase_duration(uv_now(&agent->loop) - agent->context.start_ms).text, describe_seeds(&seeds).text,
-                 may_be_alone ? " If it is meant to be alone, remove `join lan`." : "");
+                 may_be_alone && seeds.has_lan ? " If it is meant to be alone, remove `join lan`." : "");
     findings_set_brief(findings, FINDING_NOT_JOINED, "not joined");
 }
 

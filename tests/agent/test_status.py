@@ -225,6 +225,16 @@ class Status(unittest.TestCase):
         seed.signal(signal.SIGCONT)
         until_healthy(agent)
 
+    def test_an_agent_without_lan_is_not_told_to_remove_it(self):
+        snapshot = ("--snapshot", self.agents.folder / "snapshot")
+        agent = self.start("lone", *snapshot)
+        other = self.start("other", join=agent)
+        until(lambda: len(agent.members()) == 2, agent)
+        self.stop(agent)
+        self.stop(other)
+        agent = self.start("lone", *snapshot, "--cluster", "renamed")  # so it asks its former member, but expects none
+        self.assertNotIn("join lan", until_finding(agent, "not-joined", "members of its snapshot"))
+
     def test_a_seed_names_an_agent_with_another_key_or_none(self):
         keys = [write_secret(self.agents.folder / name, _selkie.run("keygen")[1]) for name in "ab"]
         seed = self.start("seed", "--key", keys[0])
