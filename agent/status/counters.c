@@ -284,7 +284,7 @@ static struct phrase quote_log(const struct history *history, const struct rule 
     struct history_position position = history_end(history);
     for (const struct past *past; (past = history_previous(history, &position)) != NULL;) {
         if (past->is_line && is_line_of(rule, past->message)) {
-            return phrase_format(" Its log says: %.300s.", past->message);
+            return phrase_format(" Its log says: %s.", phrase_truncate(past->message, 300).text);
         }
     }
     return (struct phrase){""};

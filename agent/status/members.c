@@ -60,8 +60,9 @@ static void count_live_member(struct member_tally *tally, const struct selkie_no
     }
     const uint8_t code = member->is_self ? 0 : selkie_node_problem(tally->node, &member->address);
     if (code != 0) {
-        names_add(&tally->with_problem,
-                  phrase_format("%.54s (%s)", name_of(member).text, findings_name_of_code(code)).text);
+        names_add(
+            &tally->with_problem,
+            phrase_format("%s (%s)", phrase_truncate(name_of(member).text, 54).text, findings_name_of_code(code)).text);
     }
     if (known != NULL && known->maintenance != NULL) {
         group_add(&tally->in_maintenance, member);

@@ -1,19 +1,26 @@
 #include "agent/status/phrases.h"
 
 #include "base/minmax.h"
+#include "cli/utf8.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-struct phrase phrase_format(const char *format, ...) {
+struct phrase phrase_truncate(const char *text, int max_length) {
     struct phrase phrase;
+    snprintf(phrase.text, sizeof phrase.text, "%.*s", utf8_prefix_length(text, max_length), text);
+    return phrase;
+}
+
+struct phrase phrase_format(const char *format, ...) {
+    char text[sizeof(struct phrase) + UTF8_MOST]; /* with all of the character at the limit */
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(phrase.text, sizeof phrase.text, format, arguments);
+    vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    return phrase;
+    return phrase_truncate(text, sizeof(struct phrase) - 1);
 }
 
 struct phrase phrase_count(uint64_t count, const char *noun) {
@@ -47,7 +54,7 @@ void names_add_ranked(struct names *names, const char *name, uint64_t rank) {
         }
     }
     if (index < NAMES_SHOWN) {
-        snprintf(names->first[index], SHOWN_NAME_SIZE, "%.*s", SHOWN_NAME_SIZE - 1, name);
+        snprintf(names->first[index], SHOWN_NAME_SIZE, "%.*s", utf8_prefix_length(name, SHOWN_NAME_SIZE - 1), name);
         names->ranks[index] = rank;
     }
     names->count++;

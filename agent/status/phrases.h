@@ -15,6 +15,9 @@ struct phrase {
 
 struct phrase phrase_format(const char *format, ...) LOG_PRINTF(1);
 
+/* Truncates a text to at most this many bytes, between two characters. */
+struct phrase phrase_truncate(const char *text, int max_length);
+
 /* "1 job", "2 jobs" */
 struct phrase phrase_count(uint64_t count, const char *noun);
 

@@ -9,6 +9,19 @@ uint32_t utf8_decode(const char *text, size_t *length) {
     return size > 0 ? character : UTF8_INVALID;
 }
 
+int utf8_prefix_length(const char *text, int max_length) {
+    int length = 0;
+    while (text[length] != '\0') {
+        size_t size;
+        (void)utf8_decode(text + length, &size);
+        if (length + (int)size > max_length) {
+            break;
+        }
+        length += (int)size;
+    }
+    return length;
+}
+
 size_t utf8_write(char bytes[UTF8_MOST], uint32_t character) {
     if (character < 0x80) {
         bytes[0] = (char)character;

@@ -12,6 +12,9 @@
  * byte, returns UTF8_INVALID with a length of 1. */
 uint32_t utf8_decode(const char *text, size_t *length);
 
+/* Returns the length of the longest prefix of at most `max_length` bytes that splits no character, as for "%.*s". */
+int utf8_prefix_length(const char *text, int max_length);
+
 /* Encodes a character, and returns its length in bytes. */
 size_t utf8_write(char bytes[UTF8_MOST], uint32_t character);
 
