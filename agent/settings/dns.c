@@ -32,7 +32,8 @@ bool dns_settings_read_domain(void *values, const struct setting *setting, const
 
 bool dns_settings_read_ttl(void *values, const struct setting *setting, const char *text, struct error *error) {
     uint64_t us;
-    if (!parse_duration(text, &us, error)) {
+    if (!parse_duration_up_to(text, DURATION_MAX_US, "not a duration: write a number with a unit, as in 5s, up to 24h",
+                              &us, error)) {
         return false;
     }
     if (us % SELKIE_S(1) != 0 || us > SELKIE_S(DNS_TTL_MAX_S)) {

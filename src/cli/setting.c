@@ -51,12 +51,15 @@ void setting_put(const struct setting *setting, void *values, uint64_t number) {
 
 static bool parse_duration_within(const struct setting *setting, const char *text, uint64_t *us, struct error *error) {
     char min[VALUE_TEXT_SIZE], max[VALUE_TEXT_SIZE];
-    if (!parse_duration(text, us, error)) {
+    struct error expected;
+    error_set(&expected, "not a duration: write a number with a unit, as in 500ms, 20s, 1.5m or 2h, up to %s",
+              format_duration(max, setting->most));
+    if (!parse_duration_up_to(text, DURATION_MAX_US, expected.text, us, error)) {
         return false;
     }
     return (*us >= setting->least && *us <= setting->most) ||
            error_set(error, "%s is out of range: %s to %s is expected", text, format_duration(min, setting->least),
-                     format_duration(max, setting->most));
+                     max);
 }
 
 /* "25" or "25%" */

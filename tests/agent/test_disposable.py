@@ -151,6 +151,11 @@ class Disposable(unittest.TestCase):
         until(lambda: status_of(server, "worker") == "left", server)
         self.assertEqual(status_of(server, "voter"), "failed")
 
+    def test_an_invalid_time_names_the_limit_of_its_own_setting(self):
+        for flag in ("--forget-after", "--dns-ttl"):
+            for text in ("soon", "2d", "400d"):
+                self.assertRegex(_selkie.run("validate", flag, text)[2], r"to (86400s|24h)\b")
+
     def test_validate_checks_the_time_and_its_space_in_member_data(self):
         def is_valid(*flags):
             return _selkie.run("validate", "--name", "a", "--bind", "127.0.0.1:0", "--kv", "off", *flags)[0] == 0
