@@ -1,5 +1,6 @@
 /* `selkie kv import`, also with --replace. */
 #include "agent/base/kv_entry.h"
+#include "base/minmax.h"
 #include "cli/human.h"
 #include "cli/printable.h"
 #include "cli/text_file.h"
@@ -12,6 +13,8 @@
 
 enum {
     EXPORT_MAX_MIB = 2000, /* jansson counts positions in an int */
+    EXPORT_GROWTH = 8,     /* the escapes of JSON can make a value six times as long */
+    EXPORT_SLACK_MIB = 64, /* for reserved and skipped entries, which do not count against the store's limit */
     ENTRY_SYNTAX_SIZE = 80 /* the names of an entry's fields, and its TTL */
 };
 
@@ -23,10 +26,25 @@ static const char *name_of_file(const char *path) {
     return strcmp(path, "-") == 0 ? "standard input" : path;
 }
 
+/* Stops reading at a size whose entries cannot fit into the store, so that endless input does not use up the memory. */
+static char *read_export_text(const struct kv_options *options, const char *path, struct error *error) {
+    json_t *agent = client_try_agent_info(&options->common); /* if this fails, the first request says why */
+    const uint64_t known_limit = json_count_of(json_object_get(agent, "kv"), "limit");
+    json_decref(agent);
+    const uint64_t store_mib = (known_limit != 0 ? known_limit : SELKIE_KV_SIZE_DEFAULT) >> 20;
+    const size_t max_mib = (size_t)min_u64(EXPORT_GROWTH * store_mib + EXPORT_SLACK_MIB, EXPORT_MAX_MIB);
+    char *text = text_file_read_large(path, max_mib, error);
+    if (text == NULL && max_mib < EXPORT_MAX_MIB && strstr(error->text, TEXT_FILE_LIMIT_TEXT) != NULL) {
+        error_set(error, "%s: a file of over %zu MiB does not fit into the store (--kv-size)", name_of_file(path),
+                  max_mib);
+    }
+    return text;
+}
+
 /* Returns the entries, or NULL. With --replace, a blank file is one without entries. */
 static json_t *read_file(const struct kv_options *options, const char *path, struct error *error) {
     bool may_be_base64;
-    char *text = text_file_read_large(path, EXPORT_MAX_MIB, error);
+    char *text = read_export_text(options, path, error);
     if (text == NULL) {
         return NULL;
     }

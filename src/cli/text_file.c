@@ -1,6 +1,7 @@
 /* Decodes text files. Without a byte-order mark, UTF-16 is recognised by a zero in its first two bytes. */
 #include "cli/text_file.h"
 
+#include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/utf8.h"
 
@@ -81,13 +82,13 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
     while ((got = read_some(in, bytes->at + bytes->count, capacity - bytes->count - 1, deadline_ms)) > 0) {
         bytes->count += got;
         if (bytes->count > max_mib << 20) {
-            return error_set(error, "%s: a text file has at most %zu MiB", path, max_mib);
+            return error_set(error, "%s: " TEXT_FILE_LIMIT_TEXT " %zu MiB", path, max_mib);
         }
         if (has_three_zeros(bytes->at + bytes->count - got, got)) {
             break;
         }
         if (capacity - bytes->count < capacity / 2) {
-            capacity *= 2;
+            capacity = min_size(2 * capacity, (max_mib << 20) + 2); /* for one byte too many, and the NUL */
             bytes->at = memory_resize(bytes->at, capacity, 1);
         }
     }

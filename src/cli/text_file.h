@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+#define TEXT_FILE_LIMIT_TEXT "a text file has at most" /* in the error for a larger file */
+
 /* Reads a whole file as UTF-8, with "\n" line endings and no byte-order mark. The path "-" means standard input.
  * Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller frees the
  * result. */

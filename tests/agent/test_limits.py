@@ -180,5 +180,26 @@ class Stored(Case):
         self.stop(agent)
 
 
+@unittest.skipIf("san" in _selkie.BUILD.name, "sanitizers need unlimited address space")
+class Memory(Case):
+    LIMIT = f"--as={1 << 30}"
+
+    def test_a_reload_with_far_too_many_services_is_refused(self):
+        (config := self.folder / "agent.conf").touch(mode=0o600)
+        config.write_text("service web:80\n")
+        agent = self.start_limited(self.LIMIT, "--config", config)
+        config.write_text("".join(f"service s{number}:80\n" for number in range(200_000)))
+        self.assertRegex(agent.run("reload")[2], r"agent.conf:\d+: .*too many instances: at most 4096")
+        self.assertEqual([service["name"] for service in agent.json("services")["services"]], ["web"])
+
+    def test_an_endless_import_ends_at_a_size_that_cannot_fit_into_the_store(self):
+        agent = self.agents.start("--kv-size", str(1 << 20))
+        command = ["prlimit", self.LIMIT, _selkie.SELKIE, "kv", "import", "-", "--socket", agent.socket]
+        with subprocess.Popen(["yes", '{"key": "a", "value": "1"}'], stdout=subprocess.PIPE) as lines:
+            done = subprocess.run(command, stdin=lines.stdout, capture_output=True, text=True, check=False)
+        self.assertIn("standard input: a file of over 72 MiB does not fit into the store (--kv-size)", done.stderr)
+        self.assertEqual(done.returncode, 2)
+
+
 if __name__ == "__main__":
     unittest.main()
