@@ -64,11 +64,12 @@ static const struct setting kv_flags[] = {
      offsetof(struct kv_options, ttl_us), sizeof(uint64_t), NULL, read_ttl_flag, FLAG_TTL},
     {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
-    {"wait", NULL,
-     "set, delete, import, endorse: wait up to 5 s until the write is on all live members, and in the files of two",
+    {"wait", NULL, "set, delete, import, endorse: wait until the write is on all live members, and in the files of two",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
     {"disks", "N", "with --wait: fail unless the write is in the files of this many members",
      KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
+    {"timeout", "TIME", "with --wait: fail after this time instead of 5 s",
+     KV_FLAG(timeout_us, SETTING_DURATION, SELKIE_MS(1), SELKIE_S(KV_CONFIRM_TIMEOUT_MAX_S), FLAG_WAIT)},
     {"stale", NULL, "get, list, watch, export, import, delete --prefix: do not wait until the agent is synced",
      KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
     {"prefix", NULL, "delete: delete all shared entries whose keys begin with the argument",
@@ -124,7 +125,10 @@ static bool check_usage(const struct kv_action_row *action, const struct argumen
     return true;
 }
 
-static bool check_disks(const struct kv_options *options, struct error *error) {
+static bool check_wait_flags(const struct kv_options *options, struct error *error) {
+    if (options->timeout_us != 0 && !options->wait) {
+        return error_set(error, "--timeout needs --wait");
+    }
     if (options->disks == 0) {
         return true;
     }
@@ -142,15 +146,17 @@ static void explain_unknown_flag(const struct arguments *arguments, struct error
     }
 }
 
-static int run_action(void *options, const struct arguments *arguments, struct error *error) {
+static int run_action(void *values, const struct arguments *arguments, struct error *error) {
+    struct kv_options *options = values;
     const char *words[WORDS_MAX + 1] = {NULL};
     const struct kv_action_row *action = find_action(arguments, error);
-    if (action == NULL || !check_usage(action, arguments, error) || !check_disks(options, error)) {
+    if (action == NULL || !check_usage(action, arguments, error) || !check_wait_flags(options, error)) {
         return EXIT_USAGE;
     }
     for (size_t i = 1; i < arguments->word_count; i++) {
         words[i - 1] = arguments->words[i].text;
     }
+    options->common.wait_s += (unsigned)(options->timeout_us / SELKIE_S(1));
     const int code = action->run(options, words, error);
     if (code == EXIT_SUCCESS) { /* afterwards, since a seed may answer while the action waits */
         kv_warn_if_alone(options);

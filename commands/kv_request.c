@@ -49,6 +49,9 @@ void kv_put_wait(json_t *body, const struct kv_options *options) {
     if (options->disks > 0) {
         json_put(body, "disks", json_count(options->disks));
     }
+    if (options->timeout_us > 0) {
+        json_put(body, "timeout_s", json_seconds(options->timeout_us));
+    }
 }
 
 json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error) {

@@ -13,7 +13,7 @@ void kv_explain_unsynced(const struct kv_store *store, struct error *reason);
 
 /* Says why a wait has failed. `missing` has the names of result->missing. */
 void kv_explain_failed_wait(const struct kv_store *store, const struct selkie_kv_wait_result *result,
-                            const json_t *missing, struct error *reason);
+                            const json_t *missing, uint64_t timeout_us, struct error *reason);
 
 /* Returns true, and says why, if a delete finds no entry while the store has entries that the user may have meant. */
 bool kv_explain_missed_delete(const selkie_node *node, const char *key, bool is_ephemeral, struct error *warning);

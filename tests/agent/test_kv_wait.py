@@ -1,6 +1,9 @@
 """`--wait` of `selkie kv`: the number of disks, and what it says when it fails."""
 
+import signal
 import sys
+import threading
+import time
 import unittest
 
 import _agents
@@ -35,7 +38,8 @@ class Disks(unittest.TestCase):
 
     def test_each_write_succeeds_with_enough_disks(self):
         for arguments in WRITES:
-            self.assertEqual(run(self.writer, *arguments, "--wait", "--disks", "2", data=FILE)[::2], (0, ""))
+            result = run(self.writer, *arguments, "--wait", "--disks", "2", "--timeout", "1m", data=FILE)
+            self.assertEqual(result[::2], (0, ""))
         put(self.writer, "key", "on both disks", wait=True, disks=2)
         self.assertEqual([b"on both disks" in file.read_bytes() for file in self.files], [True, True])
 
@@ -62,6 +66,15 @@ class Disks(unittest.TestCase):
             self.assertEqual(request(self.writer, "/v1/kv/set", **body)[0], 400, fields)
         self.assertEqual(values(self.writer, "refused"), {})
 
+    def test_a_timeout_without_a_wait_or_out_of_range_is_refused(self):
+        for flags, message in ((("--timeout", "9s"), "needs --wait"), (("--wait", "--timeout", "11m"), "to 600s")):
+            code, _, err = run(self.writer, "set", "refused", "1", *flags)
+            self.assertEqual((code, message in err), (2, True), err)
+        for fields in ({"wait": False}, *({"timeout_s": seconds} for seconds in (0, -1, 601, 1e300, "1"))):
+            body = {"key": "refused", "value": "", "wait": True, "timeout_s": 1, **fields}
+            self.assertEqual(request(self.writer, "/v1/kv/set", **body)[0], 400, fields)
+        self.assertEqual(values(self.writer, "refused"), {})
+
 
 class Unsynced(unittest.TestCase):
     def setUp(self):
@@ -72,6 +85,39 @@ class Unsynced(unittest.TestCase):
         code, _, err = run(agent, "set", "--wait", "a", "1")
         self.assertEqual(code, 1)
         self.assertRegex(err, "is not confirmed: (the agent has not joined|none of the agent's seeds has answered)")
+
+    def test_a_member_that_is_catching_up_is_named_and_a_longer_timeout_waits_for_it(self):
+        writer = self.agents.start("--failed-after", "5m", "--name", "writer")
+        relay = self.agents.start("--failed-after", "5m", "--kv", "off", join=writer)
+        _kv.until_synced(writer)
+
+        def lists(agent, name):
+            return name in [member["name"] for member in agent.json("members")["members"]]
+
+        # The new member never runs at the same time as its only source, so it cannot catch up.
+        _agents.until(lambda: lists(relay, "writer"), relay)
+        writer.signal(signal.SIGSTOP)
+        new = self.agents.start("--failed-after", "5m", "--name", "new", join=relay)
+        _agents.until(lambda: lists(relay, "new"), relay)
+        new.signal(signal.SIGSTOP)
+        writer.signal(signal.SIGCONT)
+        _agents.until(lambda: lists(writer, "new"), writer)
+        code, _, err = run(writer, "set", "--wait", "--timeout", "200ms", "a", "1")
+        self.assertEqual(code, 1)
+        self.assertRegex(err, "within 0.2 s from new: new is still catching up, .* --timeout")
+
+        threading.Timer(6, new.signal, [signal.SIGCONT]).start()  # after the default timeout
+        self.assertEqual(run(writer, "set", "--wait", "--timeout", "1m", "a", "2")[::2], (0, ""))
+        self.assertEqual(values(new), {"a": "2"})
+
+        def blames_catching_up():
+            new.signal(signal.SIGSTOP)
+            err = run(writer, "set", "--wait", "--timeout", "100ms", "a", "3")[2]
+            new.signal(signal.SIGCONT)
+            time.sleep(0.2)  # for its gossip
+            return not err.endswith("from new\n")
+
+        _agents.until(lambda: not blames_catching_up(), writer)
 
     def test_an_agent_that_cannot_catch_up_says_so(self):
         source = self.agents.start("--failed-after", "1m")
