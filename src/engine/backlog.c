@@ -6,13 +6,13 @@
  * circular doubly linked list. A *link* in that list is the number of an entry, or that of the bucket with the bit
  * BACKLOG_BUCKET.
  *
- * The buckets form a treap (Seidel, Aragon 1996): a search tree by rank, which stays balanced because it is also a heap
- * by random weight. Each node also stores the smallest size in its subtree, so a search for the first entry that fits
- * skips whole subtrees.
+ * The buckets form a list in the order of their ranks. Updates have only a few sizes, so their list is short.
+ * Broadcasts can need thousands of buckets. A search therefore starts at the *finger*, where the previous search ended:
+ * the entries of one packet have similar ranks, so the long way is walked once per packet, and not once per entry.
  *
  * A *fill* is an iterator that chooses the entries for one packet. An entry that is written to the packet is *taken*,
- * and waits in a separate list of its bucket. Consecutive taken entries, a *run*, move there together. At the end, the
- * fill *commits*: each taken entry loses one transmission. */
+ * and waits in a list of the fill. Consecutive taken entries, a *run*, move there together. At the end, the fill
+ * *commits*: each taken entry loses one transmission. */
 #include "engine/backlog.h"
 
 #include "base/inline.h"
@@ -20,13 +20,10 @@
 #include "base/prefetch.h"
 
 struct bucket {
-    uint32_t rank;                    /* lower ranks are sent first: see rank_of */
-    uint32_t left, right;             /* its children in the treap; `left` also links the free list */
-    uint16_t weight;                  /* the random heap priority of the treap; no child has a larger one */
-    uint16_t smallest_size;           /* the smallest entry size in this subtree */
-    uint32_t first, last;             /* its entries; in an empty bucket, both link to the bucket itself */
-    uint32_t taken_first, taken_last; /* entries that a fill has taken but not yet committed, or BACKLOG_NONE */
-    uint32_t next_to_commit;          /* the next bucket from which the same fill took entries */
+    struct list_link by_rank; /* its `next` also links the free buckets */
+    uint32_t rank;            /* lower ranks are sent first: see rank_of */
+    uint32_t first, last;     /* its entries; in an empty bucket, both link to the bucket itself */
+    uint32_t taken_last;      /* the last of its entries that a fill has taken but not yet committed, or BACKLOG_NONE */
 };
 
 enum { TRANSMISSIONS_MAX = 255, PRIORITY_MAX = BACKLOG_PRIORITIES - 1, SIZE_MAX_16 = 65535, ENTRIES_MAX = INT32_MAX };
@@ -56,8 +53,12 @@ static bool rank_is_last_transmission(uint32_t rank) {
     return rank_transmissions(rank) == 1;
 }
 
-static struct bucket *bucket_at(const struct backlog *backlog, uint32_t number) {
-    return (struct bucket *)pages_at_sized(&backlog->buckets, number, sizeof(struct bucket));
+static struct bucket *bucket_at(const struct backlog *backlog, uint32_t link) {
+    return (struct bucket *)pages_at_sized(&backlog->buckets, link & ~BACKLOG_BUCKET, sizeof(struct bucket));
+}
+
+static struct bucket *as_bucket(const struct list_link *by_rank) {
+    return CONTAINER_OF(by_rank, struct bucket, by_rank);
 }
 
 static uint32_t smaller(uint32_t a, uint32_t b) {
@@ -82,9 +83,10 @@ OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator
     backlog->count = 0;
     backlog->free_entry = BACKLOG_NONE;
     backlog->used_entries = 0;
-    backlog->free_bucket = BACKLOG_NONE;
+    backlog->free_bucket = NULL;
     backlog->used_buckets = 0;
-    backlog->root = BACKLOG_NONE;
+    backlog->by_rank.first = backlog->by_rank.last = NULL;
+    backlog->finger = NULL;
     backlog->size_count = size_count;
     backlog->reserved_levels = LEVELS_MIN;
 }
@@ -126,85 +128,6 @@ bool backlog_reserve_all(struct backlog *backlog) {
            pages_reserve(&backlog->buckets, backlog->buckets.limit);
 }
 
-/* ---- the treap of buckets ---- */
-
-static uint32_t smallest_of(const struct backlog *backlog, uint32_t node) {
-    return node == BACKLOG_NONE ? UINT32_MAX : bucket_at(backlog, node)->smallest_size;
-}
-
-static void update_smallest(struct backlog *backlog, struct bucket *bucket) {
-    uint32_t below = smaller(smallest_of(backlog, bucket->left), smallest_of(backlog, bucket->right));
-    bucket->smallest_size = (uint16_t)smaller(rank_size(bucket->rank), below);
-}
-
-/* Splits the treap with the root `node` into two, and stores their roots: *before has the ranks below `rank`, and
- * *after has the rest. */
-static void treap_split(struct backlog *backlog, uint32_t node, uint32_t rank, uint32_t *before, uint32_t *after) {
-    if (node == BACKLOG_NONE) {
-        *before = *after = BACKLOG_NONE;
-        return;
-    }
-    struct bucket *bucket = bucket_at(backlog, node);
-    if (bucket->rank < rank) {
-        treap_split(backlog, bucket->right, rank, &bucket->right, after);
-        *before = node;
-    } else {
-        treap_split(backlog, bucket->left, rank, before, &bucket->left);
-        *after = node;
-    }
-    update_smallest(backlog, bucket);
-}
-
-/* Joins two treaps, and returns the new root: of the two roots, the one with the larger weight. Every rank in `before`
- * must be lower than every rank in `after`. */
-static uint32_t treap_join(struct backlog *backlog, uint32_t before, uint32_t after) {
-    if (before == BACKLOG_NONE || after == BACKLOG_NONE) {
-        return before == BACKLOG_NONE ? after : before;
-    }
-    struct bucket *first = bucket_at(backlog, before), *second = bucket_at(backlog, after);
-    if (first->weight >= second->weight) {
-        first->right = treap_join(backlog, first->right, after);
-        update_smallest(backlog, first);
-        return before;
-    }
-    second->left = treap_join(backlog, before, second->left);
-    update_smallest(backlog, second);
-    return after;
-}
-
-static uint32_t treap_find(const struct backlog *backlog, uint32_t rank) {
-    uint32_t node = backlog->root;
-    while (node != BACKLOG_NONE && bucket_at(backlog, node)->rank != rank) {
-        const struct bucket *bucket = bucket_at(backlog, node);
-        node = rank < bucket->rank ? bucket->left : bucket->right;
-    }
-    return node;
-}
-
-static void treap_remove(struct backlog *backlog, uint32_t rank) {
-    uint32_t before, rest, found, after;
-    treap_split(backlog, backlog->root, rank, &before, &rest);
-    treap_split(backlog, rest, rank + 1, &found, &after);
-    backlog->root = treap_join(backlog, before, after);
-}
-
-/* Returns the lowest-ranked bucket in the subtree `node` whose rank is at least `min_rank` and whose entries fit into
- * `space` bytes, or BACKLOG_NONE. */
-static uint32_t treap_first_fitting(const struct backlog *backlog, uint32_t node, uint32_t min_rank, size_t space) {
-    if (node == BACKLOG_NONE || bucket_at(backlog, node)->smallest_size > space) {
-        return BACKLOG_NONE;
-    }
-    const struct bucket *bucket = bucket_at(backlog, node);
-    if (bucket->rank < min_rank) {
-        return treap_first_fitting(backlog, bucket->right, min_rank, space);
-    }
-    uint32_t found = treap_first_fitting(backlog, bucket->left, min_rank, space);
-    if (found != BACKLOG_NONE) {
-        return found;
-    }
-    return rank_size(bucket->rank) <= space ? node : treap_first_fitting(backlog, bucket->right, min_rank, space);
-}
-
 /* ---- buckets ---- */
 
 static bool is_entry(uint32_t link) {
@@ -214,68 +137,80 @@ static bool is_entry(uint32_t link) {
 /* next_of and previous_of return the address of a link field in the circular list. `link` may refer to an entry or to
  * the bucket, whose `first` and `last` play the roles of `next` and `previous`. */
 static uint32_t *next_of(const struct backlog *backlog, uint32_t link) {
-    return is_entry(link) ? &backlog_entry_at(backlog, link)->next : &bucket_at(backlog, link & ~BACKLOG_BUCKET)->first;
+    return is_entry(link) ? &backlog_entry_at(backlog, link)->next : &bucket_at(backlog, link)->first;
 }
 
 static uint32_t *previous_of(const struct backlog *backlog, uint32_t link) {
-    return is_entry(link) ? &backlog_entry_at(backlog, link)->previous
-                          : &bucket_at(backlog, link & ~BACKLOG_BUCKET)->last;
+    return is_entry(link) ? &backlog_entry_at(backlog, link)->previous : &bucket_at(backlog, link)->last;
 }
 
 static bool bucket_has_entries(const struct bucket *bucket) {
     return is_entry(bucket->first);
 }
 
-/* Returns an empty bucket of this rank, which is not yet in the treap. Reuses a free bucket if there is one. Memory
- * must have been reserved. */
-static uint32_t bucket_new(struct backlog *backlog, uint32_t rank) {
-    uint32_t number = backlog->free_bucket;
-    if (number != BACKLOG_NONE) {
-        backlog->free_bucket = bucket_at(backlog, number)->left; /* `left` links the free buckets */
-    } else {
-        SELKIE_ASSERT(backlog->used_buckets < backlog->buckets.capacity);
-        number = backlog->used_buckets++;
+/* Returns an empty bucket, which is not yet in the list. Memory must have been reserved. */
+static struct bucket *bucket_new(struct backlog *backlog) {
+    /* The number is not needed. Without this draw, every seed would give another run than in earlier versions, and the
+     * seeds that reproduce rare faults in simulations would be lost. */
+    (void)random_next(backlog->random);
+    struct bucket *bucket = as_bucket(backlog->free_bucket);
+    if (bucket) {
+        backlog->free_bucket = bucket->by_rank.next;
+        return bucket;
     }
-    struct bucket *bucket = bucket_at(backlog, number);
-    bucket->rank = rank;
-    bucket->left = bucket->right = BACKLOG_NONE;
-    bucket->weight = (uint16_t)(random_next(backlog->random) >> 16); /* the upper 16 of 32 random bits */
-    bucket->smallest_size = (uint16_t)rank_size(rank);
-    bucket->first = bucket->last = number | BACKLOG_BUCKET; /* an empty circular list links to itself */
-    bucket->taken_first = bucket->taken_last = bucket->next_to_commit = BACKLOG_NONE;
-    return number;
+    SELKIE_ASSERT(backlog->used_buckets < backlog->buckets.capacity);
+    uint32_t link = backlog->used_buckets++ | BACKLOG_BUCKET;
+    bucket = bucket_at(backlog, link);
+    bucket->first = bucket->last = link;
+    bucket->taken_last = BACKLOG_NONE;
+    return bucket;
 }
 
-/* Returns the bucket with this rank. Creates it and inserts it into the treap if it does not exist. */
-static uint32_t bucket_for(struct backlog *backlog, uint32_t rank) {
-    uint32_t number = treap_find(backlog, rank);
-    if (number != BACKLOG_NONE) {
-        return number;
+/* Returns the last bucket whose rank is at most `rank`, or NULL. */
+static struct list_link *search_from_finger(const struct backlog *backlog, uint32_t rank) {
+    struct list_link *at = backlog->finger;
+    while (at && at->next && as_bucket(at)->rank < rank) {
+        at = at->next;
     }
-    number = bucket_new(backlog, rank);
-    uint32_t before, after;
-    treap_split(backlog, backlog->root, rank, &before, &after);
-    backlog->root = treap_join(backlog, treap_join(backlog, before, number), after);
-    return number;
+    while (at && as_bucket(at)->rank > rank) {
+        at = at->previous;
+    }
+    return at;
 }
 
-/* Frees a bucket unless it has entries, including entries that a fill has taken but not yet committed. */
-static void bucket_release_if_empty(struct backlog *backlog, uint32_t number) {
-    struct bucket *bucket = bucket_at(backlog, number);
-    if (bucket_has_entries(bucket) || bucket->taken_first != BACKLOG_NONE) {
+/* Returns the bucket with this rank, and creates it if it does not exist. */
+static struct bucket *bucket_for(struct backlog *backlog, uint32_t rank) {
+    struct list_link *found = search_from_finger(backlog, rank);
+    struct bucket *bucket = as_bucket(found);
+    if (!bucket || bucket->rank != rank) {
+        bucket = bucket_new(backlog);
+        bucket->rank = rank;
+        list_insert_after(&backlog->by_rank, found, &bucket->by_rank);
+    }
+    backlog->finger = &bucket->by_rank;
+    return bucket;
+}
+
+static void bucket_release_if_empty(struct backlog *backlog, struct bucket *bucket) {
+    struct list_link *at = &bucket->by_rank;
+    if (bucket_has_entries(bucket)) {
         return;
     }
-    treap_remove(backlog, bucket->rank);
-    bucket->left = backlog->free_bucket; /* `left` links the free buckets */
-    backlog->free_bucket = number;
+    if (backlog->finger == at) {
+        backlog->finger = at->previous ? at->previous : at->next;
+    }
+    list_connect(&backlog->by_rank, at->previous, at->next);
+    at->next = backlog->free_bucket;
+    backlog->free_bucket = at;
 }
 
-/* Appends the linked entries from `first` to `last` to a bucket. */
-static void bucket_append(struct backlog *backlog, uint32_t number, uint32_t first, uint32_t last) {
-    struct bucket *bucket = bucket_at(backlog, number);
+/* Appends the linked entries from `first` to `last` to the bucket with this rank. */
+static void bucket_append(struct backlog *backlog, uint32_t rank, uint32_t first, uint32_t last) {
+    struct bucket *bucket = bucket_for(backlog, rank);
+    uint32_t *end = next_of(backlog, bucket->last); /* it links to the bucket */
     backlog_entry_at(backlog, first)->previous = bucket->last;
-    backlog_entry_at(backlog, last)->next = number | BACKLOG_BUCKET;
-    *next_of(backlog, bucket->last) = first;
+    backlog_entry_at(backlog, last)->next = *end;
+    *end = first;
     bucket->last = last;
 }
 
@@ -306,8 +241,7 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
         number = backlog->used_entries++;
     }
     backlog_entry_at(backlog, number)->item = item;
-    uint32_t bucket = bucket_for(backlog, rank_of(priority, transmissions, size));
-    bucket_append(backlog, bucket, number, number); /* the new entry is both the first and the last to append */
+    bucket_append(backlog, rank_of(priority, transmissions, size), number, number);
     backlog->count++;
     return number;
 }
@@ -315,13 +249,14 @@ uint32_t backlog_push(struct backlog *backlog, uint32_t item, unsigned priority,
 static void unlink_entry(struct backlog *backlog, uint32_t entry) {
     uint32_t after = bucket_unlink(backlog, entry, entry);
     if (!is_entry(after)) { /* the entry was the last in its bucket, which may now be empty */
-        bucket_release_if_empty(backlog, after & ~BACKLOG_BUCKET);
+        bucket_release_if_empty(backlog, bucket_at(backlog, after));
     }
 }
 
-void backlog_renew(struct backlog *backlog, uint32_t entry, unsigned priority, unsigned transmissions, size_t size) {
+FLATTEN void backlog_renew(struct backlog *backlog, uint32_t entry, unsigned priority, unsigned transmissions,
+                           size_t size) {
     unlink_entry(backlog, entry);
-    bucket_append(backlog, bucket_for(backlog, rank_of(priority, transmissions, size)), entry, entry);
+    bucket_append(backlog, rank_of(priority, transmissions, size), entry, entry);
 }
 
 void backlog_remove(struct backlog *backlog, uint32_t entry) {
@@ -335,29 +270,22 @@ void backlog_prefetch_neighbours(const struct backlog *backlog, uint32_t entry) 
 }
 
 size_t backlog_first_size(const struct backlog *backlog) {
-    uint32_t node = backlog->root;
-    while (node != BACKLOG_NONE && bucket_at(backlog, node)->left != BACKLOG_NONE) {
-        node = bucket_at(backlog, node)->left;
-    }
-    return node == BACKLOG_NONE ? 0 : rank_size(bucket_at(backlog, node)->rank);
+    return backlog->count == 0 ? 0 : rank_size(as_bucket(backlog->by_rank.first)->rank);
 }
 
-/* Returns the highest number of transmissions that any entry has left. The loop also visits free buckets, which have no
- * entries. */
+/* Returns the highest number of transmissions that any entry has left. */
 static unsigned highest_transmissions(const struct backlog *backlog) {
     unsigned maximum = 0;
-    for (uint32_t number = 0; number < backlog->used_buckets; number++) {
-        const struct bucket *bucket = bucket_at(backlog, number);
-        unsigned transmissions = rank_transmissions(bucket->rank);
-        if (bucket_has_entries(bucket) && transmissions > maximum) {
-            maximum = transmissions;
+    LIST_EACH (bucket, &backlog->by_rank, struct bucket, by_rank) {
+        if (rank_transmissions(bucket->rank) > maximum) {
+            maximum = rank_transmissions(bucket->rank);
         }
     }
     return maximum;
 }
 
 /* Gives every entry `by` more transmissions, or fewer if an entry would exceed TRANSMISSIONS_MAX. Returns false, and
- * changes nothing, if there is no memory. All ranks change by the same amount, so the treap stays ordered. */
+ * changes nothing, if there is no memory. All ranks change by the same amount, so the list stays ordered. */
 bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned priorities) {
     unsigned highest = highest_transmissions(backlog);
     by = by < TRANSMISSIONS_MAX - highest ? by : TRANSMISSIONS_MAX - highest;
@@ -370,11 +298,8 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned pr
         return false;
     }
     backlog->reserved_levels = levels;
-    for (uint32_t number = 0; number < backlog->used_buckets; number++) {
-        struct bucket *bucket = bucket_at(backlog, number);
-        if (bucket_has_entries(bucket)) {
-            bucket->rank -= by * RANK_PER_TRANSMISSION;
-        }
+    LIST_EACH (bucket, &backlog->by_rank, struct bucket, by_rank) {
+        bucket->rank -= by * RANK_PER_TRANSMISSION;
     }
     return true;
 }
@@ -383,7 +308,14 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned pr
  *
  * Taken entries leave their bucket in runs, because moving a run costs no more than moving one entry. For example, if
  * the first two entries are taken and the third is skipped, the first two form a run. When the run ends, both move to
- * the bucket's list of taken entries.
+ * the fill's list of taken entries.
+ *
+ * In that list, the entries from one bucket form a *group*. The first entry of a group links back to the bucket, and
+ * the bucket knows the last:
+ *
+ *     fill.taken_first --> entry <-> entry --> entry <-> entry <-> entry --> BACKLOG_NONE
+ *                   previous |         ^         |                   ^
+ *                            +- bucket +         +----- bucket ------+ taken_last
  *
  * The two OUTLINE functions run only once for many entries. Keeping them out of the loop over the entries saves a
  * quarter of the time that a full packet takes. */
@@ -392,38 +324,32 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned pr
 struct backlog_fill backlog_fill_begin(struct backlog *backlog) {
     struct backlog_fill fill;
     fill.backlog = backlog;
-    fill.bucket = BACKLOG_NONE;
+    fill.bucket = NULL;
     fill.entry_size = 0;
     fill.entry = BACKLOG_NONE;
     fill.run_first = fill.run_last = BACKLOG_NONE;
-    fill.commit_first = fill.commit_last = BACKLOG_NONE;
+    fill.taken_first = fill.taken_last = BACKLOG_NONE;
     return fill;
 }
 
-/* Appends a bucket to the fill's list of buckets to commit. Called when the first run is taken from that bucket. */
-static void add_to_commit_list(struct backlog_fill *fill, uint32_t number) {
-    if (fill->commit_first == BACKLOG_NONE) {
-        fill->commit_first = number;
-    } else {
-        bucket_at(fill->backlog, fill->commit_last)->next_to_commit = number;
-    }
-    fill->commit_last = number;
-}
-
-/* Ends the current run: moves its entries from the bucket's circular list to the end of its list of taken entries. The
- * first run of a bucket also puts the bucket on the fill's list of buckets to commit. */
-static OUTLINE void end_run(struct backlog_fill *fill) {
+/* Ends the current run: moves its entries from their bucket to the end of that bucket's group. The first run of a
+ * bucket begins a new group, behind all others. */
+static void end_run(struct backlog_fill *fill) {
     struct backlog *backlog = fill->backlog;
-    struct bucket *bucket = bucket_at(backlog, fill->bucket);
-    bucket_unlink(backlog, fill->run_first, fill->run_last);
-    if (bucket->taken_first == BACKLOG_NONE) {
-        bucket->taken_first = fill->run_first;
-        add_to_commit_list(fill, fill->bucket);
-    } else {
-        backlog_entry_at(backlog, bucket->taken_last)->next = fill->run_first;
-        backlog_entry_at(backlog, fill->run_first)->previous = bucket->taken_last;
+    struct bucket *bucket = as_bucket(fill->bucket);
+    uint32_t first = fill->run_first, last = fill->run_last;
+    bool begins_group = bucket->taken_last == BACKLOG_NONE;
+    uint32_t before = begins_group ? fill->taken_last : bucket->taken_last;
+    uint32_t *place = before == BACKLOG_NONE ? &fill->taken_first : &backlog_entry_at(backlog, before)->next;
+    uint32_t bucket_link = backlog_entry_at(backlog, bucket->last)->next;
+    bucket_unlink(backlog, first, last);
+    backlog_entry_at(backlog, first)->previous = begins_group ? bucket_link : before;
+    backlog_entry_at(backlog, last)->next = *place;
+    *place = first;
+    if (before == fill->taken_last) {
+        fill->taken_last = last;
     }
-    bucket->taken_last = fill->run_last;
+    bucket->taken_last = last;
     fill->run_first = BACKLOG_NONE;
 }
 
@@ -435,26 +361,24 @@ static void end_run_if_any(struct backlog_fill *fill) {
 
 void backlog_fill_rewind(struct backlog_fill *fill) {
     end_run_if_any(fill);
-    fill->bucket = BACKLOG_NONE;
+    fill->bucket = NULL;
     fill->entry = BACKLOG_NONE;
 }
 
 /* Advances to the next bucket whose entries fit into `space` bytes. Returns false if there is none. A bucket whose
- * entries were all taken is still in the treap, and is skipped. */
-static OUTLINE bool fill_next_bucket(struct backlog_fill *fill, size_t space) {
-    struct backlog *backlog = fill->backlog;
+ * entries were all taken is still in the list, and is skipped. */
+static OUTLINE FLATTEN bool fill_next_bucket(struct backlog_fill *fill, size_t space) {
     end_run_if_any(fill);
-    do {
-        uint32_t min_rank = fill->bucket == BACKLOG_NONE ? 0 : bucket_at(backlog, fill->bucket)->rank + 1;
-        uint32_t number = treap_first_fitting(backlog, backlog->root, min_rank, space);
-        if (number == BACKLOG_NONE) {
-            return false;
+    for (struct list_link *at = fill->bucket ? fill->bucket->next : fill->backlog->by_rank.first; at; at = at->next) {
+        const struct bucket *bucket = as_bucket(at);
+        if (rank_size(bucket->rank) <= space && bucket_has_entries(bucket)) {
+            fill->bucket = at;
+            fill->entry_size = rank_size(bucket->rank);
+            fill->entry = bucket->first;
+            return true;
         }
-        fill->bucket = number;
-        fill->entry_size = rank_size(bucket_at(backlog, number)->rank);
-        fill->entry = bucket_at(backlog, number)->first;
-    } while (!is_entry(fill->entry)); /* `first` of an empty bucket links to the bucket itself */
-    return true;
+    }
+    return false;
 }
 
 uint32_t backlog_fill_next(struct backlog_fill *fill, size_t space) {
@@ -473,54 +397,54 @@ void backlog_fill_take(struct backlog_fill *fill) {
     fill->entry = backlog_entry_at(fill->backlog, fill->entry)->next;
 }
 
-void backlog_fill_skip(struct backlog_fill *fill) {
+OUTLINE void backlog_fill_skip(struct backlog_fill *fill) {
     uint32_t next = backlog_entry_at(fill->backlog, fill->entry)->next;
     end_run_if_any(fill);
     fill->entry = next;
 }
 
-/* Removes the first bucket from the fill's list of buckets to commit, after all its taken entries were handled. */
-static void pop_commit_list(struct backlog_fill *fill) {
-    struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
-    uint32_t number = fill->commit_first;
-    fill->commit_first = bucket->next_to_commit;
-    bucket->taken_first = bucket->taken_last = bucket->next_to_commit = BACKLOG_NONE;
-    bucket_release_if_empty(fill->backlog, number);
-}
-
-/* Commits the taken entries of the first bucket in the list. They all have one transmission fewer now, so they move to
+/* Commits the first group, which is from this bucket. Its entries all have one transmission fewer now, so they move to
  * the bucket of that rank together. */
-static void commit_bucket(struct backlog_fill *fill) {
-    const struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
-    uint32_t first = bucket->taken_first, last = bucket->taken_last, rank = bucket->rank;
-    pop_commit_list(fill);
-    bucket_append(fill->backlog, bucket_for(fill->backlog, rank + RANK_PER_TRANSMISSION), first, last);
+static void commit_group(struct backlog_fill *fill, struct bucket *bucket) {
+    struct backlog *backlog = fill->backlog;
+    uint32_t first = fill->taken_first, last = bucket->taken_last;
+    uint32_t new_rank = bucket->rank + RANK_PER_TRANSMISSION, finger_rank = as_bucket(backlog->finger)->rank;
+    if (finger_rank < bucket->rank || finger_rank > new_rank) {
+        backlog->finger = &bucket->by_rank; /* the new rank is at most one level away from here */
+    }
+    fill->taken_first = backlog_entry_at(backlog, last)->next;
+    bucket->taken_last = BACKLOG_NONE;
+    bucket_release_if_empty(backlog, bucket);
+    bucket_append(backlog, new_rank, first, last);
 }
 
-/* Drops the first taken entry of the first bucket to commit, because that was its last transmission. Returns its item,
+/* Drops the first taken entry, which is from this bucket, because that was its last transmission. Returns its item,
  * which the owner has to free. */
-static uint32_t commit_last_transmission(struct backlog_fill *fill) {
-    struct bucket *bucket = bucket_at(fill->backlog, fill->commit_first);
-    uint32_t number = bucket->taken_first;
-    const struct backlog_entry *entry = backlog_entry_at(fill->backlog, number);
+static uint32_t commit_last_transmission(struct backlog_fill *fill, struct bucket *bucket) {
+    struct backlog *backlog = fill->backlog;
+    uint32_t number = fill->taken_first;
+    const struct backlog_entry *entry = backlog_entry_at(backlog, number);
+    fill->taken_first = entry->next;
     if (number == bucket->taken_last) {
-        pop_commit_list(fill);
+        bucket->taken_last = BACKLOG_NONE;
+        bucket_release_if_empty(backlog, bucket);
     } else {
-        bucket->taken_first = entry->next;
+        backlog_entry_at(backlog, entry->next)->previous = entry->previous; /* that entry now begins the group */
     }
-    entry_release(fill->backlog, number);
+    entry_release(backlog, number);
     return entry->item; /* releasing an entry overwrites only its `next` */
 }
 
-/* Counts one transmission for the taken entries, bucket by bucket. Stops at an entry that has none left, drops it, and
+/* Counts one transmission for the taken entries, group by group. Stops at an entry that has none left, drops it, and
  * returns its item for the owner to free. The owner calls this until it returns BACKLOG_NONE. */
-uint32_t backlog_fill_commit(struct backlog_fill *fill) {
+FLATTEN uint32_t backlog_fill_commit(struct backlog_fill *fill) {
     end_run_if_any(fill);
-    while (fill->commit_first != BACKLOG_NONE) {
-        if (rank_is_last_transmission(bucket_at(fill->backlog, fill->commit_first)->rank)) {
-            return commit_last_transmission(fill);
+    while (fill->taken_first != BACKLOG_NONE) {
+        struct bucket *bucket = bucket_at(fill->backlog, backlog_entry_at(fill->backlog, fill->taken_first)->previous);
+        if (rank_is_last_transmission(bucket->rank)) {
+            return commit_last_transmission(fill, bucket);
         }
-        commit_bucket(fill);
+        commit_group(fill, bucket);
     }
     return BACKLOG_NONE;
 }

@@ -2,10 +2,11 @@
  * backlog for updates and one for broadcasts.
  *
  * Entries are sent in order of priority, then of most transmissions left, then of largest size. Entries that do not fit
- * into the packet are skipped (P13.4, P13.5, P14.9). Each operation takes O(1) or O(log n), even if nothing fits. */
+ * into the packet are skipped (P13.4, P13.5, P14.9). Costs grow with the number of buckets, not of entries. */
 #ifndef SELKIE_ENGINE_BACKLOG_H
 #define SELKIE_ENGINE_BACKLOG_H
 
+#include "base/list.h"
 #include "base/pages.h"
 #include "base/random.h"
 
@@ -27,13 +28,14 @@ struct backlog_entry {
 struct backlog {
     struct random *random;
     struct pages entries;
-    struct pages buckets;  /* struct bucket; the nodes of a treap */
+    struct pages buckets;     /* struct bucket */
+    struct list by_rank;      /* the buckets that are in use */
+    struct list_link *finger; /* the bucket at which the next search starts; NULL only if none is in use */
+    struct list_link *free_bucket;
     uint32_t count;        /* the number of entries */
     uint32_t free_entry;   /* the head of the list of free entries */
     uint32_t used_entries; /* the number of entries that were ever used */
-    uint32_t free_bucket;
     uint32_t used_buckets;
-    uint32_t root;            /* root of the treap */
     uint32_t size_count;      /* the number of different sizes that entries can have */
     uint32_t reserved_levels; /* the number of (priority, transmissions) pairs that memory is reserved for */
 };
@@ -89,11 +91,11 @@ bool backlog_add_transmissions(struct backlog *backlog, unsigned by, unsigned pr
  * backlog must not be changed in any other way meanwhile. */
 struct backlog_fill {
     struct backlog *backlog;
-    uint32_t bucket;              /* the bucket of the next candidate */
+    struct list_link *bucket;     /* the bucket of the next candidate */
     uint32_t entry_size;          /* the size of its entries */
     uint32_t entry;               /* the next candidate */
     uint32_t run_first, run_last; /* the current run: consecutive taken entries that are still linked in the bucket */
-    uint32_t commit_first, commit_last; /* the list of buckets from which entries were taken */
+    uint32_t taken_first, taken_last; /* the entries of earlier runs */
 };
 
 struct backlog_fill backlog_fill_begin(struct backlog *backlog);

@@ -104,23 +104,30 @@ static void settle(struct world *world, struct backlog_fill *fill) {
     assert_int_equal(world->backlog.count, world->count);
 }
 
-/* Fill one packet of `left` bytes; now and then a candidate that fits is left lying. */
-static void fill_packet(struct world *world, size_t left, bool refuse_some) {
-    bool seen[ITEMS] = {false};
-    struct backlog_fill fill = backlog_fill_begin(&world->backlog);
+/* Takes entries of up to `left` bytes in all; now and then a candidate that fits is left lying. */
+static void take_entries(struct world *world, struct backlog_fill *fill, size_t left, bool refuse_some) {
+    bool seen[ITEMS];
+    for (uint32_t i = 0; i < ITEMS; i++) {
+        seen[i] = world->items[i].taken;
+    }
     uint32_t item;
-    while ((item = backlog_fill_next(&fill, left)) != BACKLOG_NONE) {
+    while ((item = backlog_fill_next(fill, left)) != BACKLOG_NONE) {
         expect_first(world, seen, item, left);
         seen[item] = true;
         if (refuse_some && seed_below(&seed, 4) == 0) {
-            backlog_fill_skip(&fill);
+            backlog_fill_skip(fill);
         } else {
-            backlog_fill_take(&fill);
+            backlog_fill_take(fill);
             world->items[item].taken = true;
             left -= world->items[item].size;
         }
     }
     expect_none(world, seen, left);
+}
+
+static void fill_packet(struct world *world, size_t left, bool refuse_some) {
+    struct backlog_fill fill = backlog_fill_begin(&world->backlog);
+    take_entries(world, &fill, left, refuse_some);
     settle(world, &fill);
 }
 
@@ -164,6 +171,29 @@ static void a_candidate_that_is_left_lying_is_neither_dropped_nor_counted(void *
     backlog_free(&world.backlog);
 }
 
+/* With few sizes, the second pass takes more entries from the buckets of the first. */
+/* Rules: P14.13 */
+static void a_rewound_fill_offers_the_rest_and_counts_each_entry_once(void **state) {
+    (void)state;
+    struct world world;
+    begin(&world, UINT32_MAX);
+    for (int step = 0; step < 2000; step++) {
+        uint32_t item = seed_below(&seed, ITEMS);
+        if (world.items[item].in) {
+            take_out(&world, item);
+        }
+        push(&world, item, seed_below(&seed, 2), 3, 1 + seed_below(&seed, 4));
+        if (step % 10 == 0) {
+            struct backlog_fill fill = backlog_fill_begin(&world.backlog);
+            take_entries(&world, &fill, seed_below(&seed, 60), true);
+            backlog_fill_rewind(&fill);
+            take_entries(&world, &fill, seed_below(&seed, 60), true);
+            settle(&world, &fill);
+        }
+    }
+    backlog_free(&world.backlog);
+}
+
 /* Rules: P13.3, P14.8 */
 static void each_entry_is_sent_as_often_as_it_may_and_then_dropped(void **state) {
     (void)state;
@@ -192,8 +222,6 @@ static void entries_of_no_bytes_fit_into_nothing(void **state) {
     backlog_free(&world.backlog);
 }
 
-/* What fits nothing is looked at in the time that a few comparisons take, however much is queued: the candidates that
- * are returned are all there is to count from outside. */
 static void a_fill_returns_no_entry_if_none_fits(void **state) {
     (void)state;
     struct world world;
@@ -235,6 +263,7 @@ int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_backlog_has_the_order_of_a_sorted_list),
         cmocka_unit_test(a_candidate_that_is_left_lying_is_neither_dropped_nor_counted),
+        cmocka_unit_test(a_rewound_fill_offers_the_rest_and_counts_each_entry_once),
         cmocka_unit_test(each_entry_is_sent_as_often_as_it_may_and_then_dropped),
         cmocka_unit_test(entries_of_no_bytes_fit_into_nothing),
         cmocka_unit_test(a_fill_returns_no_entry_if_none_fits),
