@@ -53,11 +53,11 @@ static bool replaces_equal_keys(const struct selkie_broadcasts *handler) {
 }
 
 static struct broadcast *broadcast_at(const struct broadcasts *broadcasts, uint32_t item) {
-    return (struct broadcast *)pages_at(&broadcasts->items, item);
+    return (struct broadcast *)pages_at_sized(&broadcasts->items, item, sizeof(struct broadcast));
 }
 
 static struct chunk *chunk_at(const struct broadcasts *broadcasts, uint32_t number) {
-    return (struct chunk *)pages_at(&broadcasts->chunks, number);
+    return (struct chunk *)pages_at_sized(&broadcasts->chunks, number, sizeof(struct chunk));
 }
 
 /* Initialises an empty queue without allocating. `handler` is NULL if the application uses no broadcasts. UINT32_MAX as
@@ -167,16 +167,16 @@ static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char 
     return next_link - 1;
 }
 
-/* Writes a payload of `size` bytes to the packet, by following the links from its first chunk, `number`. */
-static void chunks_write(const struct broadcasts *broadcasts, uint32_t number, uint32_t size,
-                         struct selkie_writer *writer) {
-    while (size > 0) {
-        const struct chunk *chunk = chunk_at(broadcasts, number);
-        uint32_t length = size < CHUNK_BYTES ? size : (uint32_t)CHUNK_BYTES;
-        selkie_put(writer, chunk->bytes, length);
-        number = chunk->next - 1;
-        size -= length;
+/* Copies a payload of `size` bytes, by following the links from its first chunk, `number`. Full chunks are copied with
+ * a constant size, which takes only a few instructions. */
+static void chunks_load(const struct broadcasts *broadcasts, uint32_t number, uint32_t size, unsigned char *to) {
+    const struct chunk *chunk = chunk_at(broadcasts, number);
+    for (; size > CHUNK_BYTES; size -= CHUNK_BYTES) {
+        memcpy(to, chunk->bytes, CHUNK_BYTES);
+        to += CHUNK_BYTES;
+        chunk = chunk_at(broadcasts, chunk->next - 1);
     }
+    memcpy(to, chunk->bytes, size);
 }
 
 static uint32_t allocate_item(struct broadcasts *broadcasts) {
@@ -332,7 +332,9 @@ void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *
            (item = backlog_fill_next(fill, writer->left - LENGTH_BYTES)) != BACKLOG_NONE) {
         const struct broadcast *broadcast = broadcast_at(broadcasts, item);
         writer_put_big16(writer, broadcast->size);
-        chunks_write(broadcasts, broadcast->first_chunk, broadcast->size, writer);
+        chunks_load(broadcasts, broadcast->first_chunk, broadcast->size, writer->next); /* the fill offers what fits */
+        writer->next += broadcast->size;
+        writer->left -= broadcast->size;
         backlog_fill_take(fill);
     }
 }
