@@ -79,7 +79,14 @@ static bool start(struct identity identity) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, sizeof identity);
     struct selkie_config config;
+#ifdef SELKIE_PLAIN /* the smallest build has no `lan`, and needs three settings to recover from outages */
+    selkie_config_simple(&config);
+    config.notify_down_members = true;
+    config.periodic_announce = (struct selkie_periodic){SELKIE_S(30), 1};
+    config.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(65), 2};
+#else
     selkie_config_lan(&config, MEMBERS);
+#endif
     config.max_packet_size = PACKET_SIZE;
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &identity,
@@ -89,6 +96,11 @@ static bool start(struct identity identity) {
                                      .config = &config,
                                      .seed = {1, identity.address}, /* in your program 16 random bytes */
                                      .max_members = 8};
+    const char *error = selkie_options_validate(&options);
+    if (error != NULL) {
+        printf("invalid options: %s\n", error);
+        return false;
+    }
     const struct identity seed = {.address = 0}; /* the member through which the others join */
     uint32_t timers = selkie_timers_max(&options);
     return selkie_schedule_new_in(&self->timers, self->timer_memory, sizeof self->timer_memory, timers) == 0 &&

@@ -31,6 +31,8 @@ function(selkie_plain_test name)
 endfunction()
 
 selkie_plain_test(test_settings test_settings.c)
+selkie_plain_test(test_first_program test_first_program.c)
+target_include_directories(plain_test_first_program PRIVATE ${PROJECT_SOURCE_DIR}) # for the example
 selkie_plain_test(test_foca_engine ../codec/test_foca_engine.c ../codec/formats.c)
 
 file(GLOB model_sources CONFIGURE_DEPENDS ../model/*.c)

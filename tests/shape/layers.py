@@ -63,6 +63,7 @@ MAY = {
     "tests/model": ({"model"} | PUBLIC, None),
     "bench/firmware": (PUBLIC | {"bench"}, FREESTANDING | {"stdio.h", "string.h"}),  # of tests/firmware/libc
     "tests/cluster/test_foca_bump.c": ({"common", "examples"} | PUBLIC, None),
+    "tests/plain/test_first_program.c": ({"common", "examples"} | PUBLIC, None),
     "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
 }
