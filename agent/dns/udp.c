@@ -13,6 +13,10 @@
 /* A query that has no answer yet is held, and asked again at intervals. Clients retry after a second or more. */
 enum { HELD_MAX = 256, HELD_MS = 500, RETRY_MS = 20 };
 
+/* Answering several queries in one turn of the loop saves a poll for each. The limits keep a flood from delaying
+ * gossip, also if the answers are expensive. */
+enum { TURN_QUERIES = 16, TURN_NS = 500 * 1000 };
+
 /* A datagram with its addresses. The response must come from the address that the query was sent to, which the system
  * does not know if the socket is bound to the wildcard address. */
 struct datagram {
@@ -115,22 +119,31 @@ static void hold_query(struct dns_udp *udp, const struct datagram *datagram) {
     }
 }
 
-/* One datagram at a time, so that the loop is never blocked for long. */
-static void on_readable(uv_poll_t *poll, int status, int events) {
-    struct dns_udp *udp = poll->data;
+/* Returns false if no query was waiting. */
+static bool serve_next_query(struct dns_udp *udp) {
     struct datagram datagram;
     struct dns_client *client = &datagram.client;
-    (void)status, (void)events;
     *client = (struct dns_client){.at = udp->at, .can_wait = udp->held_count < HELD_MAX};
     if (!receive(udp->socket, &datagram) ||
         !selkie_inet_from_sockaddr(&client->from, (const struct sockaddr *)&datagram.from,
                                    datagram.message.msg_namelen)) {
-        return;
+        return false;
     }
     read_asked(&datagram.message, &client->at);
     client->is_local = dns_is_local(&client->from, &client->at);
     if (!respond(udp, &datagram)) {
         hold_query(udp, &datagram);
+    }
+    return true;
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events) {
+    const uint64_t end_ns = uv_hrtime() + TURN_NS;
+    (void)status, (void)events;
+    for (unsigned i = 0; i < TURN_QUERIES; i++) {
+        if (!serve_next_query(poll->data) || uv_hrtime() >= end_ns) {
+            return;
+        }
     }
 }
 
