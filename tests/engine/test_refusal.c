@@ -48,13 +48,13 @@ static bool is_down(const struct fixture *f, const char *identity) {
     return member.state == SELKIE_DOWN;
 }
 
-/* Returns how many packets go to B while so many periodic gossips are due. */
+/* Returns how many checks go to B while so many periodic gossips are due. A Sync can go there by chance. */
 static unsigned checks_during(struct fixture *f, unsigned gossips) {
     forget(f);
     while (gossips-- > 0) {
         fire(f, TIMER_PERIODIC_GOSSIP);
     }
-    return count_lines_with(f, "to B1");
+    return count_lines(f, "> gossip from A1@0 to B1");
 }
 
 static void refuse(struct fixture *f, const char *identity) {

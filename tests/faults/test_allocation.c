@@ -285,7 +285,7 @@ static void known_updates_are_accepted_without_memory(void **state) {
 
 /* The same peers, the same subjects, over and over: pings, suspicions and refutations, renewals, broadcasts, Down and
  * back. */
-static void one_round(struct world *world, uint16_t round) {
+static void one_round(struct world *world, uint16_t round, uint64_t pause_us) {
     for (uint32_t peer = 1; peer <= 300; peer += 20) {
         struct built_packet packet = packet_begin(selkie_identity(world->engine), 1, SELKIE_GOSSIP, 0, NULL);
         for (uint32_t i = 0; i < 20; i++) {
@@ -295,7 +295,7 @@ static void one_round(struct world *world, uint16_t round) {
         packet_add_member(&packet, selkie_identity(world->engine), 0, round % 4 == 0 ? SELKIE_DOWN : SELKIE_SUSPECT);
         packet_add_statement(&packet, (uint8_t)(peer / 20), (uint8_t)round, 30);
         assert_int_equal(world_deliver(world, &packet), 0);
-        world_run(world, SELKIE_MS(500), SELKIE_E_NOT_CONNECTED);
+        world_run(world, pause_us, SELKIE_E_NOT_CONNECTED);
     }
     unsigned char said[30] = {200, (unsigned char)round};
     assert_int_equal(selkie_add_broadcast(world->engine, said, sizeof said, 0), 1);
@@ -311,13 +311,17 @@ static void an_engine_that_does_not_grow_asks_for_nothing(void **state) {
         unsigned char said[30] = {subject, 1};
         assert_int_equal(selkie_add_broadcast(world.engine, said, sizeof said, 0), 1);
     }
-    for (uint16_t round = 1; round <= 90; round++) { /* until as many suspicions have run at once as ever will */
-        one_round(&world, round);
+    /* How many suspicions overlap is a matter of chance. Without pauses, it is more than it can ever be with them. */
+    for (uint16_t round = 1; round <= 15; round++) {
+        one_round(&world, round, 0);
+    }
+    for (uint16_t round = 16; round <= 30; round++) { /* until each kind of timer has fired */
+        one_round(&world, round, SELKIE_MS(500));
     }
     uint32_t asked = world.memory.asked;
     size_t blocks = world.memory.blocks, bytes = world.memory.bytes;
-    for (uint16_t round = 91; round <= 180; round++) {
-        one_round(&world, round);
+    for (uint16_t round = 31; round <= 120; round++) {
+        one_round(&world, round, SELKIE_MS(500));
     }
     assert_int_equal(world.memory.asked, asked);
     assert_int_equal(world.memory.blocks, blocks);
