@@ -125,6 +125,30 @@ static void repair_does_not_back_off_while_verifications_succeed(void **state) {
     verify_many(*state, "forwarded-ack 128 for ", " from B1@0");
 }
 
+/* B1 accuses C1 itself, and D1 has no accuser, as in small packets. Both may be long dead, and match our filter by
+ * chance. The Share may be late or a duplicate, so our own count of requests does not rule that out. */
+/* Rules: P17.12, P17.16 */
+static void a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspect(void **state) {
+    struct fixture *f = *state;
+    f->config.repair = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    hear_digest(f, "share from B1@0 (C1@0 suspect by B1, D1@0 suspect, E1@0 alive)", 1);
+    expect_members(f, "B1@0 alive, E1@0 alive");
+}
+
+/* Without the real suspects, our digest would differ until their suspicions end. */
+/* Rules: P17.16 */
+static void a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties(void **state) {
+    struct fixture *f = *state;
+    f->config.repair = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    hear(f, "feed from B1@0 (C1@0 suspect by B1)");
+    hear_digest(f, "share from B1@0 (D1@0 suspect by E1)", 1);
+    assert_int_equal(selkie_active_count(f->engine), 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         test_of_one(an_invalid_address_is_not_verified),
@@ -132,6 +156,8 @@ int main(void) {
         test_of_one(a_member_that_never_replies_does_not_prevent_the_backoff),
         test_of_one(a_failing_repair_with_an_equal_slice_draws_no_request),
         test_of_one(repair_does_not_back_off_while_verifications_succeed),
+        test_of_one(a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspect),
+        test_of_one(a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -570,8 +570,12 @@ bool is_doubtful(struct model *model, const struct update *update) {
         return model->source && repairs(model) && model->connection == SELKIE_CONNECTED &&
                update->state == SELKIE_SUSPECT;
     }
-    if (!doubts_unknown_members(model) || !unknown) {
+    if (!unknown) {
         return false;
+    }
+    if (!doubts_unknown_members(model)) {
+        bool by_third_party = update->accused && !same_id(model, &update->accuser, model->source);
+        return repairs(model) && model->from_share && update->state == SELKIE_SUSPECT && !by_third_party;
     }
     if (is_active(update) && (has_room(model) || model_active_count(model) < model->member_count)) {
         expect_introduction(model, &update->id);

@@ -63,9 +63,6 @@ static uint64_t hash_view(const struct process *process) {
 /* ---- Impaired members ---- */
 
 static bool is_available_receiver(const struct world *world, const struct selkie_node_member *member) {
-    if (is_visitor(&member->address)) {
-        return false; /* it has no machine. A repair can make it a suspect again (P17.12) */
-    }
     return world->network.machine_at[network_address(&member->address)]->plan->role == ROLE_RECEIVER &&
            !was_ever_unavailable(world, &member->address);
 }
