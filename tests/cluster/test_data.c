@@ -60,8 +60,8 @@ static void lose(struct cluster *cluster, uint32_t percent) {
 }
 
 /* `prepare`: see selkie_sim_options. */
-static void form(struct cluster *cluster, size_t size,
-                 void (*prepare)(void *ctx, uint32_t member, struct selkie_options *options)) {
+static void form_without_data(struct cluster *cluster, size_t size,
+                              void (*prepare)(void *ctx, uint32_t member, struct selkie_options *options)) {
     struct selkie_config config = lan(MEMBERS);
     config.refutable_down = config.repair = true;
     *cluster = (struct cluster){.size = size};
@@ -69,6 +69,11 @@ static void form(struct cluster *cluster, size_t size,
         watch_cluster(&cluster->watch, SELKIE_SIM_OPTIONS(.members = MEMBERS, .config = &config, .prepare = prepare));
     lose(cluster, 0);
     check(cluster->sim, selkie_sim_form(cluster->sim) != SELKIE_SIM_NEVER);
+}
+
+static void form(struct cluster *cluster, size_t size,
+                 void (*prepare)(void *ctx, uint32_t member, struct selkie_options *options)) {
+    form_without_data(cluster, size, prepare);
     change_all(cluster);
     expect_all(cluster, 1, SELKIE_S(10));
     selkie_sim_run(cluster->sim, SELKIE_S(30));
@@ -83,6 +88,22 @@ static void expect_rest(struct cluster *cluster) {
     check_between(cluster->sim, counters_of(cluster->sim).sent[SELKIE_MEMBER_DATA] - before, 2 * MEMBERS - 2,
                   2 * MEMBERS + 2);
     finish(cluster->sim);
+}
+
+/* A cluster without data sends no data digests, so no digest has ever told its members that they miss nothing. */
+/* Rules: P18.13 */
+static void the_first_data_of_a_cluster_reaches_all_within_a_second(void **state) {
+    (void)state;
+    for (uint32_t setters = 1; setters <= MEMBERS; setters *= 3) {
+        struct cluster cluster;
+        form_without_data(&cluster, 10, NULL);
+        selkie_sim_run(cluster.sim, SELKIE_S(20));
+        for (uint32_t member = 0; member < setters; member++) {
+            change(&cluster, member);
+        }
+        expect_all(&cluster, 1, SELKIE_S(1));
+        finish(cluster.sim);
+    }
 }
 
 /* Rules: P18.13 */
@@ -224,7 +245,8 @@ static void bounded_members_have_all_data_too(void **state) {
     finish(cluster.sim);
 }
 
-SCENARIOS(cmocka_unit_test(a_change_reaches_all_within_a_second), cmocka_unit_test(a_newcomer_soon_has_all_data),
+SCENARIOS(cmocka_unit_test(the_first_data_of_a_cluster_reaches_all_within_a_second),
+          cmocka_unit_test(a_change_reaches_all_within_a_second), cmocka_unit_test(a_newcomer_soon_has_all_data),
           cmocka_unit_test(repair_brings_the_data_that_gossip_missed),
           cmocka_unit_test(both_sides_of_a_partition_change_and_agree_once_it_heals),
           cmocka_unit_test(a_restarted_process_exceeds_the_version_of_its_former_data),
