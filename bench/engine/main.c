@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { REPETITIONS = 7, MEMBERS_MIN = 100, MEMBERS_MAX = 1000000 };
+enum { REPETITIONS = 7, MEMBERS_MIN = 10, MEMBERS_MAX = 1000000 };
 
 static const char usage[] =
     "usage: bench_engine [--codec NAME,..] [--n MEMBERS,..] [--op NAME,..] [--once] [--built-by]";
@@ -113,6 +113,9 @@ static void measure_all(const char *codec_name, uint32_t n) {
     if (begin_row("worst_call", codec_name, n)) {
         printf("%12.1f ns\n", bench_worst_call_ns(&codec, n));
     }
+    if (begin_row("worst_broadcast_call", codec_name, n)) {
+        printf("%12.1f ns\n", bench_worst_broadcast_call_ns(&codec, n));
+    }
 }
 
 static void measure_sizes(const char *codec, const char *sizes) {
@@ -120,7 +123,7 @@ static void measure_sizes(const char *codec, const char *sizes) {
     do {
         unsigned long members = strtoul(sizes, &end, 10);
         require(members >= MEMBERS_MIN && members <= MEMBERS_MAX && (*end == ',' || *end == '\0'),
-                "--n takes numbers from 100 to 1000000");
+                "--n takes numbers from 10 to 1000000");
         measure_all(codec, (uint32_t)members);
         sizes = end + 1;
     } while (*end == ',');
@@ -132,7 +135,7 @@ int main(int argc, char **argv) {
         {"op", required_argument, NULL, 'o'},    {"once", no_argument, NULL, '1'},
         {"built-by", no_argument, NULL, 'b'},    {NULL, 0, NULL, 0}};
     char all_codecs[] = "packed,bincode1", *codecs = all_codecs;
-    const char *sizes = "100,1000,10000,100000,1000000";
+    const char *sizes = "10,100,1000,10000,100000,1000000";
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
         case 'c':

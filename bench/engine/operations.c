@@ -8,6 +8,7 @@ uint32_t bench_divisor = 1;
 static struct bench_world world;
 static struct bench_packet packets[PACKETS];
 static uint32_t updates; /* in each packet */
+static uint32_t items;   /* updates or broadcasts that were queued so far */
 static uint16_t incarnation;
 static uint64_t random_state;
 static uint32_t size; /* of the cluster */
@@ -28,6 +29,7 @@ static void init(const struct selkie_codec *codec, uint32_t members, const struc
     bench_init(&world, codec, config);
     size = members;
     incarnation = 0;
+    items = 0;
     random_state = 7;
 }
 
@@ -91,6 +93,53 @@ static void prepare_news(void) {
         }
         bench_write(&world, &packets[i], SELKIE_GOSSIP, bench_random(&random_state, size), 0);
         bench_write_updates(&world, &packets[i], members, updates, ++incarnation);
+    }
+}
+
+/* ---- Everyday packets ---- */
+
+/* Each item is sent ten times, so with a new one before every third Ping, an Ack carries about three. */
+enum { PINGS_PER_ITEM = 3, BROADCAST_BYTES = 100, KNOWN_BROADCASTS = 4 };
+
+static uint64_t run_pings_with(void (*queue_item)(void)) {
+    uint32_t count = PACKETS / bench_divisor;
+    for (uint32_t i = 0; i < count; i++) {
+        if (i % PINGS_PER_ITEM == 0) {
+            queue_item();
+            items++;
+        }
+        bench_receive(&world, &packets[i]);
+    }
+    return count;
+}
+
+static void queue_update(void) {
+    struct bench_identity identity = bench_identity(items % size);
+    struct selkie_member member = {
+        .struct_size = sizeof member, .identity = &identity, .incarnation = (uint16_t)(items / size + 1)};
+    bench_apply(&world, &member, 1, true);
+}
+
+static void queue_broadcast(void) {
+    bench_broadcast(&world, (uint16_t)items, BROADCAST_BYTES, 0);
+}
+
+static uint64_t run_ack_updates(void) {
+    return run_pings_with(queue_update);
+}
+
+static uint64_t run_ack_broadcasts(void) {
+    return run_pings_with(queue_broadcast);
+}
+
+static void prepare_known_broadcasts(void) {
+    world.knows_broadcasts = true;
+    write_messages(SELKIE_GOSSIP);
+    for (uint32_t i = 0; i < PACKETS / bench_divisor; i++) {
+        bench_write_updates(&world, &packets[i], NULL, 0, 0);
+        for (unsigned key = 0; key < KNOWN_BROADCASTS; key++) {
+            bench_write_broadcast(&packets[i], (uint16_t)key, BROADCAST_BYTES);
+        }
     }
 }
 
@@ -178,13 +227,17 @@ static uint64_t run_populate(void) {
     return size;
 }
 
-const struct bench_operation bench_operations[] = {{"ping_ack", init_populated, prepare_pings, run_packets},
-                                                   {"gossip_known", init_known, prepare_known, run_updates},
-                                                   {"gossip_news", init_news, prepare_news, run_updates},
-                                                   {"probe_cycle", init_populated, NULL, run_cycles},
-                                                   {"gossip_idle", init_populated, NULL, run_gossips},
-                                                   {"gossip_full", init_full_even, prepare_full, run_full},
-                                                   {"gossip_full_uneven", init_full_uneven, prepare_full, run_full},
-                                                   {"announce_feed", init_populated, prepare_announces, run_packets},
-                                                   {"populate", init_populate, prepare_populate, run_populate},
-                                                   {NULL, NULL, NULL, NULL}};
+const struct bench_operation bench_operations[] = {
+    {"ping_ack", init_populated, prepare_pings, run_packets},
+    {"ack_updates", init_populated, prepare_pings, run_ack_updates},
+    {"ack_broadcasts", init_populated, prepare_pings, run_ack_broadcasts},
+    {"broadcasts_known", init_populated, prepare_known_broadcasts, run_packets},
+    {"gossip_known", init_known, prepare_known, run_updates},
+    {"gossip_news", init_news, prepare_news, run_updates},
+    {"probe_cycle", init_populated, NULL, run_cycles},
+    {"gossip_idle", init_populated, NULL, run_gossips},
+    {"gossip_full", init_full_even, prepare_full, run_full},
+    {"gossip_full_uneven", init_full_uneven, prepare_full, run_full},
+    {"announce_feed", init_populated, prepare_announces, run_packets},
+    {"populate", init_populate, prepare_populate, run_populate},
+    {NULL, NULL, NULL, NULL}};

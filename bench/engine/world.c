@@ -52,6 +52,14 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
     return true;
 }
 
+static enum selkie_verdict receive_broadcast(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
+    const struct bench_world *world = ctx;
+    (void)size;
+    (void)sender;
+    memcpy(key, bytes, sizeof(uint16_t));
+    return world->knows_broadcasts ? SELKIE_KNOWN : SELKIE_NEW;
+}
+
 static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     struct bench_world *world = ctx;
     world->allocated += new_size - old_size;
@@ -88,12 +96,17 @@ void bench_init(struct bench_world *world, const struct selkie_codec *codec, con
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = world, .send_to = send_to, .submit_after = submit_after};
     struct selkie_allocator allocator = {.struct_size = sizeof allocator, .ctx = world, .resize = resize};
+    struct selkie_broadcasts handler = {
+        .struct_size = sizeof handler, .ctx = world, .key_size = sizeof(uint16_t), .receive = receive_broadcast};
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &self,
                                      .type = &type,
                                      .runtime = &runtime,
                                      .codec = &world->codec,
                                      .config = config,
+                                     .broadcasts = &handler,
+                                     .max_broadcasts = QUEUED_MAX,
+                                     .max_broadcast_bytes = QUEUED_BYTES_MAX,
                                      .seed = {1, 2, 3, 4, 5, 6, 7, 8}};
     require(selkie_new_with(&world->engine, &allocator, &options) == SELKIE_OK, "cannot create an engine");
     write_ack(world);
@@ -138,6 +151,14 @@ void bench_gossip(struct bench_world *world) {
 void bench_apply(struct bench_world *world, const struct selkie_member *members, size_t count, bool disseminate) {
     before_call(world);
     after_call(world, selkie_apply_many(world->engine, members, count, disseminate));
+}
+
+void bench_broadcast(struct bench_world *world, uint16_t key, size_t size, unsigned priority) {
+    static unsigned char bytes[PACKET_BYTES];
+    memcpy(bytes, &key, sizeof key);
+    before_call(world);
+    int result = selkie_add_broadcast(world->engine, bytes, size, priority);
+    after_call(world, result == 1 || result == SELKIE_E_FULL ? SELKIE_OK : result);
 }
 
 /* The probe's timer, then the answer, then the timer of the indirect probe, which finds it answered. */
@@ -197,6 +218,14 @@ void bench_write_updates(const struct bench_world *world, struct bench_packet *p
         struct selkie_member member = {.struct_size = sizeof member, .identity = &identity, .incarnation = incarnation};
         require(world->codec.encode_member(&world->codec, &writer, &member), "an update does not fit");
     }
+    packet->size = PACKET_BYTES - writer.left;
+}
+
+void bench_write_broadcast(struct bench_packet *packet, uint16_t key, size_t size) {
+    unsigned char bytes[PACKET_BYTES] = {(unsigned char)(size >> 8), (unsigned char)size};
+    memcpy(bytes + 2, &key, sizeof key);
+    struct selkie_writer writer = writer_of(packet);
+    require(selkie_put(&writer, bytes, 2 + size), "a broadcast does not fit");
     packet->size = PACKET_BYTES - writer.left;
 }
 

@@ -11,7 +11,9 @@ enum {
     PACKET_BYTES = 1400,
     PACKET_CAPACITY = 1536,
     UPDATES_MAX = 160,
-    BATCH = 125
+    BATCH = 125,
+    QUEUED_MAX = 4096, /* broadcasts, and their bytes: the limits that a node sets */
+    QUEUED_BYTES_MAX = 1 << 20
 };
 
 /* {IPv4 address, port, generation}, each big-endian. */
@@ -29,6 +31,7 @@ struct bench_world {
     selkie *engine;
     uint32_t members; /* that the engine knows */
     size_t allocated;
+    bool knows_broadcasts;                          /* the handler finds no broadcast new */
     void (*before_call)(void), (*after_call)(void); /* around each call of the engine; may be NULL */
 
     struct bench_identity last_to;
@@ -57,14 +60,18 @@ void bench_receive(struct bench_world *world, const struct bench_packet *packet)
 void bench_gossip(struct bench_world *world);
 void bench_apply(struct bench_world *world, const struct selkie_member *members, size_t count, bool disseminate);
 
+/* A broadcast begins with its key, so it has at least two bytes. It is dropped if the queue is full. */
+void bench_broadcast(struct bench_world *world, uint16_t key, size_t size, unsigned priority);
+
 /* Runs a probe cycle. No other timer may have been submitted since the last cycle. */
 void bench_probe(struct bench_world *world);
 
-/* Write the header of a packet from a member to the engine, and append updates. */
+/* Write the header of a packet from a member to the engine, and append updates, and then broadcasts. */
 void bench_write(const struct bench_world *world, struct bench_packet *packet, uint8_t message, uint32_t from,
                  uint8_t number);
 void bench_write_updates(const struct bench_world *world, struct bench_packet *packet, const uint32_t *members,
                          uint32_t count, uint16_t incarnation);
+void bench_write_broadcast(struct bench_packet *packet, uint16_t key, size_t size);
 uint32_t bench_updates_per_packet(const struct selkie_codec *codec, uint16_t incarnation);
 
 /* ---- operations.c ---- */
@@ -84,5 +91,6 @@ void bench_operation_free(void);
 /* ---- worst.c ---- */
 
 double bench_worst_call_ns(const struct selkie_codec *codec, uint32_t members);
+double bench_worst_broadcast_call_ns(const struct selkie_codec *codec, uint32_t members);
 
 #endif

@@ -67,11 +67,14 @@ static void make_random_call(void) {
     }
 }
 
-static void run(const struct selkie_codec *codec, uint32_t members) {
+static void run_updates(const struct selkie_codec *codec, uint32_t members) {
     /* Enough calls to involve each member. */
     uint32_t call_count = 20 * members + 20000;
-    random_state = 11;
-    new_packets = calls = 0;
+    new_packets = 0;
+    updates_per_packet = bench_updates_per_packet(codec, UINT16_MAX);
+    if (updates_per_packet > members) {
+        updates_per_packet = members;
+    }
     bench_init(&world, codec, NULL);
     world.before_call = start_timer;
     world.after_call = record_call;
@@ -84,18 +87,73 @@ static void run(const struct selkie_codec *codec, uint32_t members) {
     bench_free(&world);
 }
 
-double bench_worst_call_ns(const struct selkie_codec *codec, uint32_t members) {
-    float worst = 0;
-    updates_per_packet = bench_updates_per_packet(codec, UINT16_MAX);
-    if (updates_per_packet > members) {
-        updates_per_packet = members;
+/* ---- A full queue of broadcasts ---- */
+
+/* Sizes of up to twice the mean fill the queue to both of its limits. */
+enum { SMALLEST = 20, LARGEST = 2 * QUEUED_BYTES_MAX / QUEUED_MAX - SMALLEST, PRIORITIES = 4, ROUNDS = 1500 };
+
+static uint16_t random_key(void) {
+    return (uint16_t)bench_random(&random_state, QUEUED_MAX);
+}
+
+static void add_broadcast(uint16_t key) {
+    size_t size = SMALLEST + bench_random(&random_state, LARGEST - SMALLEST);
+    bench_broadcast(&world, key, size, bench_random(&random_state, PRIORITIES));
+}
+
+/* Small broadcasts are the most work: a packet has many, and their place in the queue is behind all larger ones. */
+static void receive_small_broadcasts(void) {
+    struct bench_packet packet;
+    bench_write(&world, &packet, SELKIE_BROADCAST, 0, 0);
+    while (PACKET_BYTES - packet.size > 2 * SMALLEST) {
+        size_t size = SMALLEST + bench_random(&random_state, SMALLEST);
+        bench_write_broadcast(&packet, random_key(), size);
     }
+    bench_receive(&world, &packet);
+}
+
+static void run_broadcasts(const struct selkie_codec *codec, uint32_t members) {
+    struct selkie_config config;
+    selkie_config_simple(&config);
+    config.broadcast_share_percent = 25; /* with a share, each packet searches the queue twice */
+    bench_init(&world, codec, &config);
+    bench_populate(&world, members, false);
+    world.before_call = start_timer;
+    world.after_call = record_call;
+    for (unsigned key = 0; key < QUEUED_MAX; key++) {
+        add_broadcast((uint16_t)key);
+    }
+    for (unsigned round = 1; round <= ROUNDS; round++) {
+        add_broadcast(random_key());
+        bench_gossip(&world);
+        if (round % 100 == 0) {
+            receive_small_broadcasts();
+        }
+    }
+    bench_free(&world);
+}
+
+/* ---- The longest call ---- */
+
+static double worst_ns(void (*run)(const struct selkie_codec *, uint32_t), const struct selkie_codec *codec,
+                       uint32_t members) {
+    float worst = 0;
     for (int i = 0; i < RUNS; i++) {
         is_first_run = i == 0;
+        random_state = 11;
+        calls = 0;
         run(codec, members);
     }
     for (uint32_t i = 0; i < calls; i++) {
         worst = shortest_ns[i] > worst ? shortest_ns[i] : worst;
     }
     return worst;
+}
+
+double bench_worst_call_ns(const struct selkie_codec *codec, uint32_t members) {
+    return worst_ns(run_updates, codec, members);
+}
+
+double bench_worst_broadcast_call_ns(const struct selkie_codec *codec, uint32_t members) {
+    return worst_ns(run_broadcasts, codec, members);
 }

@@ -28,7 +28,7 @@ class Tables(unittest.TestCase):
 
     def test_every_operation_is_measured_with_both_codecs_and_documented(self):
         rows = self.rows(ENGINE, "--n", "1000")
-        self.assertEqual([row[1] for row in rows], 12 * ["packed"] + 12 * ["bincode1"])
+        self.assertEqual([row[1] for row in rows], 16 * ["packed"] + 16 * ["bincode1"])
         page = (SOURCE / "docs/dev/performance.md").read_text()
         for name, _, _, figure, *_ in rows:
             self.assertIn(f"`{name}`", page)
@@ -117,7 +117,7 @@ class Tables(unittest.TestCase):
 @unittest.skipUnless(shutil.which("valgrind"), "no valgrind here")
 class Instructions(unittest.TestCase):
     def check(self, instructions, op="ping_ack", built_by=None):
-        result = {"op": op, "codec": "packed", "instructions": instructions}
+        result = {"op": op, "codec": "packed", "n": 1000, "instructions": instructions}
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"built_by": built_by or run(ENGINE, "--built-by").stdout.strip(), "results": [result]}, file)
             file.flush()
