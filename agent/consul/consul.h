@@ -31,6 +31,7 @@ struct consul {
     bool is_on;
     unsigned waiting_max;
     struct list queries;
+    struct list held_reads; /* pending requests that wait for their data while the agent starts */
     struct catalog_observer observer;
     uv_timer_t store_check;           /* runs while the store has readers */
     struct list due;                  /* the queries that are being evaluated, in turns */

@@ -52,11 +52,11 @@ bool pending_require_slot(struct list *list, size_t capacity, struct http_reques
     }
     LIST_EACH (pending, list, struct pending_request, link) {
         if (!pending->kind->outlives_client && http_client_may_be_gone(pending->request)) {
-            respond_error(pending_remove(pending), 503, refusal);
+            http_refuse(pending_remove(pending), 503, refusal);
             return true;
         }
     }
-    respond_error(request, 503, refusal);
+    http_refuse(request, 503, refusal);
     return false;
 }
 

@@ -30,7 +30,7 @@ struct pending_request {
 };
 
 /* Returns true if the list has a slot for the request. In a full list, the oldest request whose client may have gone
- * gives way. Whichever request has no slot gets status 503 with `refusal`. */
+ * gives way. Whichever request has no slot gets status 503 with `refusal`, a short text without quotes. */
 bool pending_require_slot(struct list *list, size_t capacity, struct http_request *request, const char *refusal);
 
 void pending_add(struct list *list, struct http_request *request);

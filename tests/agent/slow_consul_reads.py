@@ -78,7 +78,7 @@ class Completeness(_consul_api.Case):
 
     def services(self, agent):
         """The instances of web as (node, ID), or None for status 503."""
-        answer = ask(agent, "catalog/service/web")
+        answer = ask(agent, "catalog/service/web?wait=1ms")
         return None if answer.status == 503 else [(one["Node"], one["ServiceID"]) for one in answer.json]
 
     def test_an_agent_that_restarts_without_half_of_its_members_waits_for_them(self):
@@ -92,9 +92,9 @@ class Completeness(_consul_api.Case):
         until(lambda: list(near.members().values()).count("failed") == 2, near)
         agent = self.start("m1", *_consul_api.EVERYTHING, *snapshot, join=near, bind=bind)
         until(lambda: ask(agent, "kv/a").status == 404, agent)
-        until(lambda: "half or more" in ask(agent, "catalog/service/web").text, agent)
+        until(lambda: "half or more" in ask(agent, "catalog/service/web?wait=1ms").text, agent)
         far[0].signal(signal.SIGCONT)
-        until(lambda: "half or more" not in ask(agent, "catalog/service/web").text, agent)
+        until(lambda: "half or more" not in ask(agent, "catalog/service/web?wait=1ms").text, agent)
         self.assertIsNone(self.services(agent))
         far[1].signal(signal.SIGCONT)
         self.assertEqual(until(lambda: self.services(agent), agent), [("m2", "w"), ("m3", "w")])

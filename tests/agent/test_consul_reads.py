@@ -319,8 +319,8 @@ class Unavailable(_consul_api.Case):
         silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
         silent.bind(("127.0.0.1", 0))
         agent = self.start("m0", *_consul_api.EVERYTHING, "--join", f"127.0.0.1:{silent.getsockname()[1]}")
-        for path in ("catalog/services?stale", "health/service/web?index=5", "kv/a", "kv/?keys"):
-            self.assertEqual(ask(agent, path).status, 503, path)
+        for path in ("catalog/services?stale", "health/service/web?index=5", "kv/a?raw", "kv/?keys"):
+            self.assertEqual(ask(agent, f"{path}&wait=1ms").status, 503, path)
         for path in ("agent/self", "agent/services", "agent/checks", "agent/members", "status/leader"):
             self.assertEqual(ask(agent, path).status, 200, path)
         self.assertEqual(metric(agent, "unavailable_total"), 4)

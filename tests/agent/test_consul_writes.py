@@ -516,7 +516,7 @@ class Store(Case):
         agent = with_listener(agents.start, "--kv-size", "1MiB", "--join", _loopback.free_address())
         results = [call(agent, "PUT", f"kv/{number}", "x" * 16384) for number in range(65)]
         self.assertRefused(results[-1], 507, "kv-size")
-        self.assertRefused(call(agent, "GET", "kv/none"), 503)
+        self.assertRefused(call(agent, "GET", "kv/none?wait=1ms"), 503)
         self.assertRefused(call(agent, "DELETE", "kv/?recurse"), 503, "synced")
 
 

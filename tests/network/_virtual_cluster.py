@@ -141,7 +141,8 @@ class Cluster:
             clients = [_dns.udp(f"{machine.ip}:8600") for machine in machines]
             for client in clients:
                 client.send(_dns.question(f"{service}.service.selkie"))
-            connections = [_consul_api.send(machine.agent, f"health/service/{service}?passing") for machine in machines]
+            path = f"health/service/{service}?passing&wait=1ms"  # a starting agent must not hold the read
+            connections = [_consul_api.send(machine.agent, path) for machine in machines]
         self.clock.run(0)
         return list(map(Answers, map(receive_dns, clients), map(receive_consul, connections)))
 

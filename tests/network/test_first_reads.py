@@ -1,0 +1,131 @@
+"""Reads of the Consul-compatible API in an agent's first 20 seconds, in virtual time."""
+
+import select
+import signal
+import socket
+import unittest
+
+import _network
+from _virtual_cluster import Cluster
+
+from _consul_api import EVERYTHING, ask, metric, receive, send  # isort: skip (_network extends the path)
+
+PATHS = "health/service/web", "kv/settings"
+HELD_MAX = 256
+
+
+class FirstReads(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(self)
+        (self.reader,) = self.cluster.add(1)
+        self.others = self.cluster.add(3, "--service", "web:80")
+
+    def send(self, agent, *paths):
+        connections = [send(agent, path) for path in paths]
+        for connection in connections:
+            self.addCleanup(connection.close)
+        self.assertEqual(ask(agent, "status/leader").status, 200)  # a listener serves in order
+        return connections
+
+    def statuses_after(self, seconds, connections):
+        """None stands for a read that is still waiting."""
+        self.cluster.clock.run(seconds)
+        answered = select.select([connection.sock for connection in connections], [], [], 0)[0]
+        return [int(each.sock.recv(12, socket.MSG_PEEK)[9:]) if each.sock in answered else None for each in connections]
+
+    def start_without_files(self, number, *flags):
+        """It has no seeds. Its address is not on loopback, so it cannot tell that it is alone."""
+        ip = f"10.9.0.{number}"
+        _network.run("ip", "address", "replace", f"{ip}/32", "dev", "lo")
+        flags += "--name", f"m{number}", "--trusted-network", "--consul-api", "127.0.0.1:0", *EVERYTHING
+        return self.cluster.agents.start(*flags, bind=ip, environment=self.cluster.clock.environment(ip))
+
+    def test_reads_wait_for_a_late_seed_also_if_the_client_half_closes(self):
+        self.reader.start()
+        reads = self.send(self.reader.agent, *PATHS, "health/service/web?index=0&tag=other")
+        reads[0].sock.shutdown(socket.SHUT_WR)
+        self.assertEqual(self.statuses_after(3, reads), [None] * 3)
+        self.others[0].start()
+        self.assertEqual(self.statuses_after(10, reads), [200, 404, 200])
+        self.assertEqual([len(receive(read).json) for read in (reads[0], reads[2])], [1, 0])
+        self.assertEqual(metric(self.reader.agent, "unavailable_total"), 0)
+
+    def test_reads_fail_after_their_wait_or_20_seconds_after_the_start(self):
+        self.reader.start()
+        self.cluster.run(5)
+        reads = self.send(self.reader.agent, "kv/settings?index=7", "kv/settings?wait=2s", *PATHS)
+        self.assertEqual(self.statuses_after(0, reads), [503, None, None, None])
+        self.assertEqual(self.statuses_after(1.8, reads), [503, None, None, None])
+        self.assertEqual(self.statuses_after(0.2, reads), [503, 503, None, None])
+        self.assertEqual(self.statuses_after(12.8, reads), [503, 503, None, None])
+        self.assertEqual(self.statuses_after(0.2, reads), [503] * 4)
+        self.assertEqual(self.statuses_after(0, self.send(self.reader.agent, *PATHS)), [503] * 2)
+        self.assertEqual(metric(self.reader.agent, "unavailable_total"), 6)
+
+    def test_after_a_power_cut_the_first_agent_names_a_leader_and_its_read_waits_for_all(self):
+        self.cluster.start(*self.cluster.machines)
+        self.cluster.run(15)
+        self.cluster.crash(*self.cluster.machines)
+        self.reader.start()
+        self.assertEqual(ask(self.reader.agent, "status/leader").json, self.reader.agent.address)
+        reads = self.send(self.reader.agent, "health/service/web")
+        for other in self.others:  # the agent is first joining, then cut off, and then waits for the last member
+            self.assertEqual(self.statuses_after(3, reads), [None])
+            other.start()
+        self.assertEqual(self.statuses_after(10, reads), [200])
+        self.assertEqual(len(receive(reads[0]).json), 3)
+
+    def test_a_lone_seed_answers_after_15_seconds_and_its_replacement_denies_no_key(self):
+        seed = self.start_without_files(1)
+        reads = self.send(seed, "kv/settings")
+        self.assertEqual(self.statuses_after(14, reads), [None])
+        self.assertEqual(self.statuses_after(2, reads), [404])
+
+        ask(seed, "kv/settings", "PUT", "on")
+        other = self.start_without_files(2, "--join", "10.9.0.1")
+        self.assertEqual(self.statuses_after(5, self.send(other, "kv/settings")), [200])
+        _network.drop("udp dport 7946")
+        self.cluster.end_agents([seed], signal.SIGKILL)
+        reads = self.send(self.start_without_files(1), "kv/settings")
+        self.assertEqual(self.statuses_after(4, reads), [None])
+        _network.drop()
+        self.assertEqual(self.statuses_after(15, reads), [200])
+
+    def test_a_leaving_agent_holds_no_read(self):
+        self.reader.start()
+        reads = self.send(self.reader.agent, *PATHS)
+        self.reader.request("event", name="unsent")  # which delays the leave by 5 s
+        self.reader.agent.signal(signal.SIGTERM)
+        _network._agents.until(lambda: "leaving" in ask(self.reader.agent, "catalog/nodes?index=7").text)
+        self.assertEqual(self.statuses_after(0.2, reads), [503] * 2)
+        self.assertEqual(self.statuses_after(0, self.send(self.reader.agent, *PATHS)), [503] * 2)
+
+    def test_a_stalled_store_and_a_cut_are_reported_immediately(self):
+        began = self.cluster.clock.uptime
+        agent = self.start_without_files(1, "--profile", "local", "--kv-size", "2048")
+        writer, _ = (self.start_without_files(number, "--profile", "local", "--join", "10.9.0.1") for number in (2, 3))
+        self.assertEqual(self.statuses_after(4, self.send(agent, *PATHS)), [200, 404])
+        for number in range(10):
+            ask(writer, f"kv/large/{number}", "PUT", "v" * 1000)
+        self.cluster.run(1)
+        self.assertEqual(self.statuses_after(0, self.send(agent, *PATHS)), [200, 503])
+        _network.drop("udp dport 7946")
+        self.cluster.run(14)
+        self.assertLess(self.cluster.clock.uptime - began, 20)
+        self.assertEqual(self.statuses_after(0, self.send(agent, "health/service/web")), [503])
+
+    def test_waiting_reads_are_limited_and_abandoned_reads_give_way(self):
+        self.reader.start()
+        reads = self.send(self.reader.agent, *["kv/settings"] * HELD_MAX)
+        refused = ask(self.reader.agent, "kv/settings")
+        self.assertEqual(refused.status, 503)
+        self.assertRegex(refused.text, "^too many reads")
+        reads.pop().close()
+        self.cluster.run(1)
+        reads += self.send(self.reader.agent, "kv/settings")
+        self.others[0].start()
+        self.assertEqual(self.statuses_after(10, reads), [404] * HELD_MAX)
+
+
+if __name__ == "__main__":
+    _network.main()
