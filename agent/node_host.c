@@ -95,6 +95,7 @@ static void on_kv_synced(void *ctx) {
 
 static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) {
     kv_waits_notify_confirmed(&agent_of(ctx)->kv, result);
+    consul_notify_confirmed(&agent_of(ctx)->consul, result);
     job_runs_waited(&agent_of(ctx)->jobs, result);
 }
 

@@ -30,6 +30,7 @@ struct consul {
     json_t *logged_refusals; /* an object with their kinds as keys */
     bool is_on;
     unsigned waiting_max;
+    struct list unconfirmed_writes;
     struct list queries;
     struct list held_reads; /* pending requests that wait for their data while the agent starts */
     struct catalog_observer observer;
@@ -51,5 +52,8 @@ void consul_handle(struct consul *consul, struct http_request *request);
 /* These wake blocking reads: after a change of the settings, and after a change of the store. */
 void consul_notify_settings(struct consul *consul);
 void consul_notify_entry(struct consul *consul, const struct selkie_kv_entry *entry);
+
+/* For the node's callback kv_waited. */
+void consul_notify_confirmed(struct consul *consul, const struct selkie_kv_wait_result *result);
 
 #endif

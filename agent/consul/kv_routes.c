@@ -2,6 +2,7 @@
 
 #include "agent/base/base64.h"
 #include "agent/base/rights.h"
+#include "agent/consul/confirmations.h"
 #include "agent/consul/reads.h"
 #include "agent/http/respond.h"
 #include "agent/http/slices.h"
@@ -141,9 +142,9 @@ static int delete_entry(const struct consul *consul, const char *key) {
 }
 
 /* `failed` is the node's result. */
-static void respond_to_write(const struct consul *consul, struct http_request *request, int failed) {
+static void respond_to_write(struct consul *consul, struct http_request *request, int failed) {
     if (failed == 0) {
-        consul_respond(request, "true");
+        consul_respond_when_confirmed(consul, request);
     } else if (failed == SELKIE_NODE_E_KV_FULL) {
         consul_fail(request, 507,
                     "the store is full, or this member's part of it: delete entries, or raise --kv-size on all agents");

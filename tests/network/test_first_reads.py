@@ -8,7 +8,8 @@ import unittest
 import _network
 from _virtual_cluster import Cluster
 
-from _consul_api import EVERYTHING, ask, metric, receive, send  # isort: skip (_network extends the path)
+import _kv  # isort: skip (_network extends the path)
+from _consul_api import EVERYTHING, ask, metric, receive, send  # isort: skip
 
 PATHS = "health/service/web", "kv/settings"
 HELD_MAX = 256
@@ -81,7 +82,7 @@ class FirstReads(unittest.TestCase):
         self.assertEqual(self.statuses_after(14, reads), [None])
         self.assertEqual(self.statuses_after(2, reads), [404])
 
-        ask(seed, "kv/settings", "PUT", "on")
+        _kv.put(seed, "settings")
         other = self.start_without_files(2, "--join", "10.9.0.1")
         self.assertEqual(self.statuses_after(5, self.send(other, "kv/settings")), [200])
         _network.drop("udp dport 7946")
@@ -106,7 +107,7 @@ class FirstReads(unittest.TestCase):
         writer, _ = (self.start_without_files(number, "--profile", "local", "--join", "10.9.0.1") for number in (2, 3))
         self.assertEqual(self.statuses_after(4, self.send(agent, *PATHS)), [200, 404])
         for number in range(10):
-            ask(writer, f"kv/large/{number}", "PUT", "v" * 1000)
+            _kv.put(writer, f"large/{number}", "v" * 1000)
         self.cluster.run(1)
         self.assertEqual(self.statuses_after(0, self.send(agent, *PATHS)), [200, 503])
         _network.drop("udp dport 7946")

@@ -1,0 +1,47 @@
+#include "agent/consul/confirmations.h"
+
+#include "agent/consul/call.h"
+#include "cli/memory.h"
+
+#include <stdlib.h>
+
+enum { CONFIRMATION_MS = 250 };
+
+struct unconfirmed_write {
+    struct list_link link;
+    struct http_request *request;
+    uint64_t wait; /* the node's ID */
+};
+
+void consul_respond_when_confirmed(struct consul *consul, struct http_request *request) {
+    uint64_t wait;
+    if (selkie_node_kv_wait(consul->context->member->node, SELKIE_MS(CONFIRMATION_MS), &wait) != 0) {
+        consul_respond(request, "true"); /* as after a timeout */
+        return;
+    }
+    struct unconfirmed_write *write = memory_zeroed(1, sizeof *write);
+    *write = (struct unconfirmed_write){.request = request, .wait = wait};
+    list_append(&consul->unconfirmed_writes, &write->link);
+}
+
+/* An error of the wait does not undo the write, and may concern an earlier write of another client. */
+static void finish_write(struct consul *consul, struct unconfirmed_write *write) {
+    list_remove(&consul->unconfirmed_writes, &write->link);
+    consul_respond(write->request, "true");
+    free(write);
+}
+
+void consul_notify_confirmed(struct consul *consul, const struct selkie_kv_wait_result *result) {
+    LIST_EACH (write, &consul->unconfirmed_writes, struct unconfirmed_write, link) {
+        if (write->wait == result->wait) {
+            finish_write(consul, write);
+            return;
+        }
+    }
+}
+
+void consul_stop_confirmations(struct consul *consul) {
+    LIST_EACH_SAFE (write, &consul->unconfirmed_writes, struct unconfirmed_write, link) {
+        finish_write(consul, write);
+    }
+}
