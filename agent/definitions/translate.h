@@ -25,9 +25,9 @@ json_t *consul_translate_update(json_t *update, struct error *error);
  * from text_file_read. */
 json_t *consul_translate_file(const char *text, struct error *error);
 
-/* The same for one of several files. Returns an object with three lists: "services"; "checks", for those outside a
- * service, as from consul_translate_check; and "skipped", the names of Consul's other settings. With the trust of the
- * settings, a check of the whole machine is no error, and is null in "checks". */
+/* The same for one of several files. Returns an object with the list "services"; the list "checks", for those outside
+ * a service, as from consul_translate_check; and the object "skipped", with Consul's other settings. With the trust of
+ * the settings, a check of the whole machine is no error, and is null in "checks". */
 json_t *consul_translate_sections(const char *text, enum check_trust trust, struct error *error);
 
 /* Adds a result of consul_translate_check to the checks of its service. */

@@ -61,15 +61,47 @@ static void report_machine_checks(const struct reading *reading, const char *pat
     }
 }
 
-static void report_skipped_settings(struct origins *origins, const char *path, const json_t *names) {
+static bool has_only_passing(json_t *dns_config) {
+    const char *name;
+    const json_t *value;
+    json_object_foreach(consul_unwrap_block(dns_config), name, value) {
+        if (consul_field_name_is(name, "only_passing")) {
+            return json_is_true(value);
+        }
+    }
+    return false;
+}
+
+/* Most settings only concern Consul itself, and get NULL. Without these two, clients can reach the wrong servers. */
+static const char *warning_for_setting(const char *name, json_t *value) {
+    if (consul_field_name_is(name, "watches") && (json_array_size(value) > 0 || json_object_size(value) > 0)) {
+        return "the watches are skipped: run each with `consul watch`, or write a handler with `on`";
+    }
+    if (consul_field_name_is(name, "dns_config") && has_only_passing(value)) {
+        return "only_passing is skipped, so instances with a warning stay in DNS: make their checks critical instead, "
+               "as with exit status 2 of a script";
+    }
+    return NULL;
+}
+
+static void report_skipped_settings(const struct reading *reading, const char *path, json_t *settings) {
     char *list = memory_copy("");
     struct error message;
-    for (size_t i = 0; i < json_array_size(names) && strlen(list) < sizeof message.text; i++) {
-        memory_append(&list, ", ", json_string_value(json_array_get(names, i)));
+    const char *name;
+    json_t *value;
+    json_object_foreach(settings, name, value) {
+        const char *warning = warning_for_setting(name, value);
+        if (warning != NULL) {
+            error_set(&message, "%s: %s", path, warning);
+            warn_of_skipped(reading, path, &message);
+        }
+        if (strlen(list) < sizeof message.text) {
+            memory_append(&list, ", ", name);
+        }
     }
-    if (json_array_size(names) > 0) {
+    if (json_object_size(settings) > 0) {
         error_set(&message, "%s: skipping the settings that are no services or checks: %s", path, list);
-        origins_add_notice(origins, SELKIE_LOG_INFO, &message);
+        origins_add_notice(reading->origins, SELKIE_LOG_INFO, &message);
     }
     free(list);
 }
@@ -89,7 +121,7 @@ static bool read_file(struct reading *reading, const char *path, struct error *e
     append_items(reading->services, json_object_get(sections, "services"), path, "service");
     append_items(reading->checks, json_object_get(sections, "checks"), path, "check");
     report_machine_checks(reading, path, json_object_get(sections, "checks"));
-    report_skipped_settings(reading->origins, path, json_object_get(sections, "skipped"));
+    report_skipped_settings(reading, path, json_object_get(sections, "skipped"));
     json_decref(sections);
     return true;
 }

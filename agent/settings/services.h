@@ -15,7 +15,7 @@ struct service_settings {
     size_t count, capacity;
     struct hash_table by_id, by_service;
     char repeated[INSTANCE_ID_SIZE]; /* the instance that was refused because it is given twice, or "" */
-    size_t skipped_count;            /* the HCL files and the checks of the whole machine in --consul-config-dir */
+    size_t skipped_count;            /* the definitions in --consul-config-dir that are skipped with a warning */
     char first_skipped[256];         /* the file of the first of them */
 };
 

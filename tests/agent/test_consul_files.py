@@ -363,6 +363,22 @@ class Files(_consul_api.Case):
         self.write("db.json", {**service("other"), "check": {"name": "memory", **TTL}})
         self.assertIn("no checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
 
+    def test_skipped_settings_get_a_warning_only_if_they_steer_clients(self):
+        watch = {"type": "service", "service": "db", "args": ["repoint", SECRET]}
+        self.write("harmless.json", {"data_dir": "/data", "watches": [], "dns_config": {"only_passing": False}})
+        self.write("pool.json", {"watches": [watch]})
+        self.write("dns.json", {"dns_config": {"allow_stale": True, "only_passing": True}})
+        self.write("from-hcl.json", {"dns_config": [{"only_passing": True}]})
+        code, _, validation = _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)
+        self.assertEqual(code, 0)
+        self.start_with_files()
+        for text in validation, self.agent.text():
+            self.assertRegex(text, r"warning.*/pool\.json: the watches are skipped.*`consul watch`")
+            self.assertRegex(text, r"warning.*/dns\.json: only_passing is skipped.*exit status 2")
+            self.assertRegex(text, r"warning.*/from-hcl\.json: only_passing is skipped")
+            self.assertNotRegex(text, f"warning.*harmless|{SECRET}")
+        self.agent.until_prints("skips 3 definitions", "status")
+
     def test_a_credential_limits_the_services_of_the_files(self):
         authority, credential = self.agents.folder / "authority", self.agents.folder / "credential"
         self.assertEqual(_selkie.run("authority", "new", authority)[0], 0)
