@@ -23,6 +23,10 @@ bool handler_check(const char *text, struct error *error);
 /* Validates what depends on other settings: a shell takes any number of arguments. */
 bool handler_list_check(const struct text_list *handlers, bool for_serf, struct error *error);
 
+/* Adds a warning for each filter that cannot select what it seems to. Earlier versions accepted such handlers. */
+struct origins;
+void handler_warn_of_filters(const char *text, struct origins *origins);
+
 /* Finds the first election that the handler names and that is not in `known`. Returns false if there is none. */
 struct election_settings;
 bool handler_find_other_election(const char *text, const struct election_settings *known,

@@ -43,6 +43,27 @@ def read(path):
 
 
 class Handlers(Case):
+    def test_a_filter_that_cannot_match_gets_a_warning(self):
+        mistakes = {
+            "service-failing:web*": "not a pattern",
+            "member-join,event:deploy*": "event:deploy\\*: .*not a pattern",
+            "query:*": "not a pattern",
+            "member-failed:role=db*": "not a pattern",
+            "user:": "leave out the colon",
+            "service:web:http": "matches no instance",
+            "member-join:role=db,member-left": "after the last event",
+        }
+        good = ["*", "leader:*", "kv:", "event:deploy-web,event:deploy-db", "service:web:80", "member-join:zones=a,b"]
+        config = self.agents.folder / "agent.conf"
+        config.write_text("".join(f"on {events}=/bin/true secret\n" for events in [*mistakes, *good]))
+        code, _, validation = _selkie.run("validate", "--socket", self.agents.folder / "socket", config)
+        self.assertEqual(code, 0, validation)
+        for text in validation, self.agents.start("--config", config).text():
+            for line, advice in enumerate(mistakes.values(), 1):
+                self.assertRegex(text, f"warning.*agent.conf:{line}: .*{advice}")
+            self.assertEqual(text.count("agent.conf:"), len(mistakes), text)
+            self.assertNotIn("secret", text)
+
     def test_a_handler_gets_what_happened_as_text(self):
         keep = self.program("keep")
         agent = self.agents.start("--name", "one", "--tag", "my-role=web", "--on", f"event:deploy={keep} a b")
