@@ -112,6 +112,21 @@ class Files(_consul_api.Case):
         stop(self.agent)
         self.assertEqual(set(instances(self.start("m0", *snapshot))), {"registered"})
 
+    def test_a_ttl_check_keeps_its_status_when_its_service_gets_another_id(self):
+        snapshot = "--snapshot", self.agents.folder / "snapshot"
+        checks = [{"id": "up", **TTL}, {"id": "down", "status": "passing", **TTL}]
+        self.write("web.json", service("web", id="first", checks=checks))
+        self.start_with_files(*snapshot)
+        self.put(self.agent, "agent/check/pass/up")
+        self.put(self.agent, "agent/check/fail/down")
+        self.write("web.json", service("web", id="reloaded", checks=checks))
+        self.put(self.agent, "agent/reload")
+        self.assertEqual(self.statuses(), {"up": "passing", "down": "critical"})
+        stop(self.agent)
+        self.write("web.json", service("web", id="restarted", checks=[*checks, {"id": "new", **TTL}]))
+        self.start_with_files(*snapshot)
+        self.assertEqual(self.statuses(), {"up": "passing", "down": "critical", "new": "critical"})
+
     def test_consul_reload_reads_no_other_setting_and_needs_the_access_register(self):
         config = self.agents.folder / "agent.conf"
         config.write_text("consul-anonymous catalog\nservice old:1\n")
