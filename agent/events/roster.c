@@ -293,8 +293,28 @@ static void deliver_gone(const struct roster *roster, enum selkie_node_change ki
     deliver_end(roster, kind, &member, gone);
 }
 
+static bool contains_tags(const char *tags, const char *wanted) {
+    for (; *wanted != '\0'; wanted += strlen(wanted) + 1) {
+        const char *tag = tags;
+        while (*tag != '\0' && strcmp(tag, wanted) != 0) {
+            tag += strlen(tag) + 1;
+        }
+        if (*tag == '\0') {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool roster_has_same_tags(const struct catalog_member *before, const struct catalog_member *after) {
+    if (tag_text_equal(before->tags, after->tags)) {
+        return true; /* the usual case needs no search */
+    }
+    return contains_tags(before->tags, after->tags) && contains_tags(after->tags, before->tags);
+}
+
 static bool has_same_labels(const struct catalog_member *before, const struct catalog_member *after) {
-    return tag_text_equal(before->tags, after->tags) && catalog_has_same_maintenance(before, after);
+    return roster_has_same_tags(before, after) && catalog_has_same_maintenance(before, after);
 }
 
 static void deliver_live(const struct roster *roster, enum selkie_node_change kind,

@@ -25,6 +25,9 @@ struct roster {
 /* Delivers the events of a change: none, one or several. */
 void roster_follow(const struct roster *roster, const struct catalog_change *change);
 
+/* Ignores the order of the tags, which a restart can change. */
+bool roster_has_same_tags(const struct catalog_member *before, const struct catalog_member *after);
+
 /* For a new consumer: delivers the live members and their instances, starting with this member. */
 void roster_replay(const struct roster *roster);
 

@@ -1,5 +1,6 @@
 #include "agent/runtime/notify.h"
 
+#include "agent/base/own_member.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "agent/runtime/agent_state.h"
@@ -59,10 +60,64 @@ static struct roster make_roster(const struct agent *agent, agent_event_cb *deli
     return (struct roster){agent->member.node, agent->catalog, agent->options.serf_handlers, deliver, context};
 }
 
+/* For the events that only Serf has. Monitors and the log do not get them. Returns false if no handler matches. */
+static bool run_serf_handlers(struct agent *agent, enum selkie_node_change kind, struct selkie_node_member member) {
+    struct agent_event event;
+    if (!agent->options.serf_handlers || !agent_event_from_change(&event, kind, &member)) {
+        return false;
+    }
+    return handlers_run(&agent->handlers, &event) > 0;
+}
+
+static bool is_name_in_use(const struct catalog *catalog, const char *name) {
+    const struct catalog_members members = catalog_find_name(catalog, name);
+    for (size_t i = 0; i < members.count; i++) {
+        if (!members.items[i]->is_failed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node does not report that a failed member is marked as left, but the catalog notices it. */
+static bool is_leave_after_failure(const selkie_node *node, const struct catalog_change *change) {
+    struct selkie_node_member found;
+    if (change->reported != NULL || change->after != NULL || !change->before->is_failed) {
+        return false;
+    }
+    return selkie_node_find(node, &change->before->address, &found) && found.status == SELKIE_MEMBER_LEFT;
+}
+
+static bool is_restart_with_other_tags(const struct catalog_change *change) {
+    if (change->kind != SELKIE_NODE_RESTARTED || change->after == NULL || change->before->is_failed) {
+        return false;
+    }
+    return strcmp(change->before->name, change->after->name) == 0 &&
+           !roster_has_same_tags(change->before, change->after);
+}
+
+/* Serf's handlers know members by name, so the leave of a member that was replaced would remove its successor. */
+static void follow_change_for_serf(struct agent *agent, const struct catalog_change *change) {
+    if (change->before == NULL || !change->before->has_name) {
+        return;
+    }
+    if (is_restart_with_other_tags(change)) {
+        (void)run_serf_handlers(agent, SELKIE_NODE_UPDATED, catalog_describe_member(change->after));
+    }
+    if (is_leave_after_failure(agent->member.node, change) && !is_name_in_use(agent->catalog, change->before->name)) {
+        (void)run_serf_handlers(agent, SELKIE_NODE_LEFT, catalog_describe_member(change->before));
+    }
+}
+
+bool notify_own_leave(struct agent *agent) {
+    return run_serf_handlers(agent, SELKIE_NODE_LEFT, own_member(agent->member.node));
+}
+
 static void on_catalog_changed(void *agent, const struct catalog_change *change) {
     const struct roster roster = make_roster(agent, log_and_deliver, agent);
     lost_follow_change(&((struct agent *)agent)->lost, change);
     roster_follow(&roster, change);
+    follow_change_for_serf(agent, change);
 }
 
 static void on_catalog_batch_ended(void *agent) {

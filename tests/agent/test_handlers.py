@@ -9,6 +9,7 @@ import unittest
 
 import _agents
 from _agents import _selkie, until
+from _loopback import member_address
 from _status import until_finding
 
 STRANGE = "a \"b\" 'c' $(touch x) `d` \\ \x1b[31m %s\n\u202e"
@@ -334,6 +335,47 @@ class HandlersOfSerf(Case):
         until(lambda: "member-leave" in read(log), agent)
         runs = ["member-join own", "member-join web-0 web-1 web-2 web-3", "member-leave web-3"]
         self.assertEqual(read(log).splitlines(), runs)
+
+    def start_observer(self, *flags, then=":"):
+        """Its handler logs a line for each member."""
+        self.log = self.agents.folder / "log"
+        note = self.program("note", f'#!/bin/sh\ncut -f 1,4 | sed "s/^/$SERF_EVENT /" >>{self.log}\n{then}\n')
+        return self.agents.start("--name", "own", "--serf-handlers", "--on", f"*={note}", *flags)
+
+    def until_logged(self, text, count=1):
+        until(lambda: read(self.log).count(text) >= count)
+
+    def test_a_forced_leave_follows_the_failure_unless_the_name_has_a_successor(self):
+        agent = self.start_observer("--profile", "local")
+        others = [self.agents.start("--name", name, "--profile", "local", join=agent) for name in ("replaced", "gone")]
+        self.form(agent, *others)
+        addresses = [other.address for other in others]
+        for other in others:
+            other.signal(signal.SIGKILL)
+        self.until_logged("member-failed", 2)
+        self.agents.start("--name", "replaced", "--profile", "local", join=agent)
+        self.until_logged("member-join replaced", 2)
+        for address in addresses:
+            agent.run("force-leave", address)
+        self.until_logged("member-leave gone")
+        self.assertNotIn("member-leave replaced", read(self.log))
+
+    def test_a_restart_with_other_tags_is_also_an_update(self):
+        agent, address = self.start_observer("--failed-after", "1m"), member_address()
+        for first, second in ("a=1", "b=1"), ("b=1", "a=1"), ("a=2", "b=1"):
+            other = self.agents.start("--name", "other", "--tag", first, "--tag", second, join=agent, bind=address)
+            self.until_logged("member-join other", len(self.agents.all) - 1)
+            agent.until_prints(first, "members")
+            other.signal(signal.SIGKILL)
+            other.exit_code()
+        self.until_logged("member-update other\ta=2")
+        self.assertEqual(read(self.log).count("member-update"), 1, "another order is no update")
+
+    def test_an_agent_reports_its_own_leave_and_stops_although_the_handler_hangs(self):
+        agent = self.start_observer(then='[ "$SERF_EVENT" = member-join ] || exec sleep 600')
+        self.until_logged("member-join own")
+        self.assertEqual((agent.run("leave")[0], agent.exit_code()), (0, 0))
+        self.assertEqual(read(self.log), "member-join own\t\nmember-leave own\t\n")
 
     def test_both_outputs_are_the_answer_and_none_is_none(self):
         both = self.program("both", "#!/bin/sh\necho one\necho two >&2\necho three\n")
