@@ -127,6 +127,16 @@ class Files(_consul_api.Case):
         self.start_with_files(*snapshot)
         self.assertEqual(self.statuses(), {"up": "passing", "down": "critical", "new": "critical"})
 
+    def test_a_new_port_with_a_new_check_does_not_pass_for_a_moment(self):
+        self.write("web.json", service("web"))
+        self.start_with_files()
+        reader = self.agents.start(join=self.agent)
+        until(lambda: "web:80 passing" in reader.text(), reader)
+        self.write("web.json", service("web", port=81, check=TTL))
+        self.put(self.agent, "agent/reload")
+        until(lambda: "web:81 failing" in reader.text(), reader)
+        self.assertNotIn("web:81 passing", reader.text())
+
     def test_consul_reload_reads_no_other_setting_and_needs_the_access_register(self):
         config = self.agents.folder / "agent.conf"
         config.write_text("consul-anonymous catalog\nservice old:1\n")
