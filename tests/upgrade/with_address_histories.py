@@ -11,7 +11,6 @@ import _topologies as build  # noqa: E402
 from _history import SEEDS, History  # noqa: E402
 from _topologies import PRIVATE, PUBLIC, UNIQUE_LOCAL  # noqa: E402
 
-VERSION_0_7 = "2e01496e"
 PUBLIC_SEEDS = "198.51.100.1,198.51.100.2"
 
 
@@ -22,7 +21,7 @@ class Upgrades(History):
         self.is_upgraded = False
 
     def selkie(self, machine):
-        return super().selkie(machine) if self.is_upgraded else _earlier.release(VERSION_0_7) / "bin/selkie"
+        return super().selkie(machine) if self.is_upgraded else _earlier.release(_earlier.VERSION_0_7) / "bin/selkie"
 
     def upgrade(self):
         self.is_upgraded = True
@@ -90,5 +89,5 @@ class Upgrades(History):
 
 
 if __name__ == "__main__":
-    _earlier.release(VERSION_0_7)  # may have to be built
+    _earlier.release(_earlier.VERSION_0_7)  # may have to be built
     _address_case.main()

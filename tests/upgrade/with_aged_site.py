@@ -1,8 +1,6 @@
 """A site with two networks has aged with the previous release: hundreds of workers have left or crashed, and deletes
 have filled their space in the store. Its three voters are upgraded and rolled back as upgrading.md says, while clients
-write with confirmation. No member changes its address, no confirmed write is lost, and no two leaders overlap.
-
-The site has a shared key: with credentials, version 0.7 can undo confirmed deletes once their space is full."""
+write with confirmation. No member changes its address, no confirmed write is lost, and no two leaders overlap."""
 
 import json
 import pathlib
@@ -151,8 +149,8 @@ class AgedSite(Site):
         _agents.until(lambda: leaders() in [{machine} for machine in MEMBERS])
 
     def assert_site_works(self, step):
-        """Without DNS: after several crashes, a restarted agent of version 0.7 can refuse queries for minutes."""
         self.assert_unchanged(step)
+        self.assert_services_reachable(self.addresses)
         self.until_one_leader()
         self.assert_no_leaders_overlap()
 

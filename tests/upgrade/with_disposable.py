@@ -1,23 +1,24 @@
-"""An agent of the previous release ignores forget-after, and reads what disposable members leave in the store."""
+"""Earlier releases read what disposable members leave in the store. Version 0.7 ignores forget-after."""
 
 import signal
 import unittest
 
 import _earlier
-from _machines import _agents, _network
+from _machines import _agents, _network, _selkie
 
 from _status import until_finding, until_healthy  # isort: skip (_machines extends the path)
 
 
 class Disposable(unittest.TestCase):
-    def test_an_old_agent_reports_the_worker_until_a_force_leave_through_a_new_one(self):
+    def crash_worker(self, program, worker_program=_selkie.SELKIE):
+        """Returns an agent of this program, and one of this version that has forgotten the worker."""
         _network.run("ip", "link", "set", "lo", "up")
         agents = self.enterContext(_agents.Agents())
-        fast, program = ("--profile", "local"), _earlier.previous() / "bin/selkie"
+        fast = "--profile", "local"
         old = agents.start("--name", "old", *fast, program=program)
         new = agents.start("--name", "new", *fast, join=old)
         flags = "--forget-after", "1s", "--service", "web:80", "--tag", "role=worker"
-        worker = agents.start("--name", "worker", *fast, *flags, join=old)
+        worker = agents.start("--name", "worker", *fast, *flags, join=old, program=worker_program)
         for agent in agents.all:
             self.assertEqual(agent.run("wait", "--synced", "--members", "3")[0], 0)
             agent.until_prints("web.*passing", "services")
@@ -27,6 +28,18 @@ class Disposable(unittest.TestCase):
         worker.signal(signal.SIGKILL)
         new.until_prints("worker.*left", "members")
         until_healthy(new)
+        return old, new
+
+    def test_both_versions_forget_a_worker_of_either_version(self):
+        previous = _earlier.previous() / "bin/selkie"
+        for worker_program in _selkie.SELKIE, previous:
+            old, _ = self.crash_worker(previous, worker_program)
+            old.until_prints("worker.*left", "members")
+            until_healthy(old)
+            self.doCleanups()
+
+    def test_version_0_7_reports_the_worker_until_a_force_leave_through_a_new_agent(self):
+        old, new = self.crash_worker(_earlier.release(_earlier.VERSION_0_7) / "bin/selkie")
         until_finding(old, "member-failed", "worker")
         self.assertEqual(new.run("force-leave", "worker")[0], 0)
         until_healthy(old)

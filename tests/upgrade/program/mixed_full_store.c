@@ -18,10 +18,6 @@ enum { STABLE_VALUE = 8000, STABLE_KEYS = 100 };
 
 #define NOISE 1.02 /* the versions draw other random numbers for their timers */
 
-/* A member of version 0.7 evicts the tombstone of an ephemeral entry before it has forwarded it. The members behind it
- * get that delete when they compare digests with a random member. */
-#define REPAIR_US SELKIE_S(120)
-
 enum kind { SHARED, EPHEMERAL, EXPIRING };
 
 static selkie_node *node_of(unsigned member) {
@@ -170,7 +166,7 @@ int main(int argc, char **argv) {
     const bool has_credentials = seed >= MIXTURES;
     must(mixture != 0, "this seed has no member of the current version");
 
-    /* The twin gets no rounds: version 0.7 can lose their deletes, and its repairs would hide a rise. */
+    /* The twin gets no rounds: any repairs after them would hide a rise. */
     form(0, has_credentials);
     fill();
     const double previous = measure_rest();
@@ -184,8 +180,6 @@ int main(int argc, char **argv) {
         write_round(round, writer, last_writer);
         last_writer = writer;
         network_run(&network, SELKIE_S(1));
-        must_have_shared_entries(round);
-        network_run(&network, mixture == MIXTURES - 1 ? 0 : REPAIR_US);
         must_have_only(round);
     }
     const double mixed = measure_rest();
