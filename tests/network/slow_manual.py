@@ -204,8 +204,8 @@ class Manual(unittest.TestCase):
         host.configure(block("docs/health-checks.md", "service cache:6379"))
         host.configure(block("docs/health-checks.md", "service web:8081"))
         host.configure(block("docs/health-checks.md", "check db=timeout"))
-        host.configure(block("docs/health-checks.md", "check db=sh"))
-        host.until("selkie services", lambda output: output.count(" passing") == 5)
+        host.configure(block("docs/health-checks.md", "service db:6379"))
+        host.until("selkie services", lambda output: output.count(" passing") == 6)
         host.until("sort calls", "check-replication --max-lag 10s.*redis-cli -h 172.17.0.2 -p 5432 role")
         host.run("dig @127.0.0.1 -p 8600 +short canary.web.service.selkie SRV", r"\A1 5 8081 \S+\n\Z")
         host.run("rm ready")
@@ -215,6 +215,14 @@ class Manual(unittest.TestCase):
         host.configure(block("docs/dns.md", "service db:5432 strict") + block("docs/discovery.md", "service web:8081"))
         host.until("selkie services --name web", "passing .*:8081.*passing .*:8082")
         host.until("dig @127.0.0.1 -p 8600 db.service.selkie", "NXDOMAIN")
+
+    def test_the_check_of_a_role_hands_out_no_replica(self):
+        (host,) = self.hosts("db-1")
+        install(host.home / "redis-cli", f"{LOGGER}echo slave\n")
+        host.start_agent("check-every 1s")
+        host.configure(block("docs/health-checks.md", "service db:6379"))
+        host.until("selkie services --state failing", "6379")
+        host.run("dig @127.0.0.1 -p 8600 db.service.selkie", "ANSWER: 0")
 
     def test_registration(self):
         (host,) = self.hosts("web-1")
