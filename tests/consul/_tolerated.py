@@ -31,6 +31,14 @@ TABLE = {
         "up to 30 seconds after `DeregisterCriticalServiceAfter`, by the last result",
         "on time, and [only if the check fails then](registration.md#health-checks)",
     ),
+    "moved check": (
+        "a check keeps its status if a reload gives it to another service ID",
+        "it starts anew. A TTL check keeps its status if its service only gets a new ID",
+    ),
+    "maintenance of a new ID": (
+        "ends with the former ID",
+        "[passes to the instance](service-rules.md#drains) that replaces it in the files",
+    ),
     "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
     "instances of files": ("the API can change them until the next reload", "only their files can"),
 }
