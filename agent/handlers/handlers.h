@@ -51,11 +51,6 @@ uint64_t handlers_timeout_ms(const struct handlers *handlers, bool for_serf);
 /* Queues the event for the matching handlers. Returns their number. */
 unsigned handlers_run(struct handlers *handlers, const struct agent_event *event);
 
-/* Returns true while a Serf handler runs, or may be about to start. */
-static inline bool handlers_are_busy_for_serf(const struct handlers *handlers) {
-    return handlers->running_for_serf > 0 || uv_is_active((const uv_handle_t *)&handlers->starter);
-}
-
 /* Returns true while the leader's work of this election may be running: a handler has started it, and has not finished
  * stopping it. */
 bool handlers_have_duty(const struct handlers *handlers, const char *election);

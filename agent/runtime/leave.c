@@ -7,7 +7,7 @@
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
-enum { TOGETHER_MS = 250, SERF_HANDLERS_MS = 3000 };
+enum { TOGETHER_MS = 250 };
 
 static void leave_now(struct agent *agent) {
     if (selkie_node_leave(agent->member.node, LEAVE_TIMEOUT) != 0) { /* out of memory for the leave message */
@@ -15,17 +15,9 @@ static void leave_now(struct agent *agent) {
     }
 }
 
-static void end_delay(uv_timer_t *timer) {
+static void on_delay_over(uv_timer_t *timer) {
     uv_close((uv_handle_t *)timer, NULL);
     leave_now(timer->data);
-}
-
-/* Once the agent has left, it stops its handlers. */
-static void on_tick(uv_timer_t *timer) {
-    const struct agent *agent = timer->data;
-    if (uv_now(timer->loop) >= agent->leave_by_ms || !handlers_are_busy_for_serf(&agent->handlers)) {
-        end_delay(timer);
-    }
 }
 
 /* Agents that are stopped together get their signals some milliseconds apart. Without the delay, the last would answer
@@ -33,21 +25,19 @@ static void on_tick(uv_timer_t *timer) {
 static void leave(void *host) {
     struct agent *agent = host;
     const bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
-    if (notify_own_leave(agent)) {
-        agent->leave_by_ms = uv_now(&agent->loop) + SERF_HANDLERS_MS;
-    } else if (is_alone || catalog_update(agent->catalog)->self->instances.count == 0) {
+    if (is_alone || catalog_update(agent->catalog)->self->instances.count == 0) {
         leave_now(agent);
         return;
     }
     (void)uv_timer_init(&agent->loop, &agent->leave_timer);
     agent->leave_timer.data = agent;
-    (void)uv_timer_start(&agent->leave_timer, on_tick, TOGETHER_MS, TOGETHER_MS);
+    (void)uv_timer_start(&agent->leave_timer, on_delay_over, TOGETHER_MS, 0);
 }
 
 bool agent_skip_leave_delay(struct agent *agent) {
     const bool is_delayed = agent->leave_timer.data != NULL && uv_is_active((uv_handle_t *)&agent->leave_timer);
     if (is_delayed) {
-        end_delay(&agent->leave_timer);
+        on_delay_over(&agent->leave_timer);
     }
     return is_delayed;
 }

@@ -1,6 +1,5 @@
 #include "agent/runtime/notify.h"
 
-#include "agent/base/own_member.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "agent/runtime/agent_state.h"
@@ -60,13 +59,12 @@ static struct roster make_roster(const struct agent *agent, agent_event_cb *deli
     return (struct roster){agent->member.node, agent->catalog, agent->options.serf_handlers, deliver, context};
 }
 
-/* For the events that only Serf has. Monitors and the log do not get them. Returns false if no handler matches. */
-static bool run_serf_handlers(struct agent *agent, enum selkie_node_change kind, struct selkie_node_member member) {
+/* For the events that only Serf has. Monitors and the log do not get them. */
+static void run_serf_handlers(struct agent *agent, enum selkie_node_change kind, struct selkie_node_member member) {
     struct agent_event event;
-    if (!agent->options.serf_handlers || !agent_event_from_change(&event, kind, &member)) {
-        return false;
+    if (agent->options.serf_handlers && agent_event_from_change(&event, kind, &member)) {
+        (void)handlers_run(&agent->handlers, &event);
     }
-    return handlers_run(&agent->handlers, &event) > 0;
 }
 
 static bool is_name_in_use(const struct catalog *catalog, const char *name) {
@@ -102,15 +100,11 @@ static void follow_change_for_serf(struct agent *agent, const struct catalog_cha
         return;
     }
     if (is_restart_with_other_tags(change)) {
-        (void)run_serf_handlers(agent, SELKIE_NODE_UPDATED, catalog_describe_member(change->after));
+        run_serf_handlers(agent, SELKIE_NODE_UPDATED, catalog_describe_member(change->after));
     }
     if (is_leave_after_failure(agent->member.node, change) && !is_name_in_use(agent->catalog, change->before->name)) {
-        (void)run_serf_handlers(agent, SELKIE_NODE_LEFT, catalog_describe_member(change->before));
+        run_serf_handlers(agent, SELKIE_NODE_LEFT, catalog_describe_member(change->before));
     }
-}
-
-bool notify_own_leave(struct agent *agent) {
-    return run_serf_handlers(agent, SELKIE_NODE_LEFT, own_member(agent->member.node));
 }
 
 static void on_catalog_changed(void *agent, const struct catalog_change *change) {

@@ -26,9 +26,6 @@ void notify_replay(void *host, agent_event_cb *deliver, void *context);
 /* The tags or services of this member may have changed. */
 void notify_own_data(struct agent *agent);
 
-/* Only Serf handlers receive the leave of their own member. Returns false if there is no such handler. */
-bool notify_own_leave(struct agent *agent);
-
 /* ---- Custom events ----
  *
  * With --replay, old events arrive right after the join, often before the names and tags of their senders. Such an event

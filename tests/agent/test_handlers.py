@@ -336,10 +336,10 @@ class HandlersOfSerf(Case):
         runs = ["member-join own", "member-join web-0 web-1 web-2 web-3", "member-leave web-3"]
         self.assertEqual(read(log).splitlines(), runs)
 
-    def start_observer(self, *flags, then=":"):
+    def start_observer(self, *flags):
         """Its handler logs a line for each member."""
         self.log = self.agents.folder / "log"
-        note = self.program("note", f'#!/bin/sh\ncut -f 1,4 | sed "s/^/$SERF_EVENT /" >>{self.log}\n{then}\n')
+        note = self.program("note", f'#!/bin/sh\ncut -f 1,4 | sed "s/^/$SERF_EVENT /" >>{self.log}\n')
         return self.agents.start("--name", "own", "--serf-handlers", "--on", f"*={note}", *flags)
 
     def until_logged(self, text, count=1):
@@ -370,12 +370,6 @@ class HandlersOfSerf(Case):
             other.exit_code()
         self.until_logged("member-update other\ta=2")
         self.assertEqual(read(self.log).count("member-update"), 1, "another order is no update")
-
-    def test_an_agent_reports_its_own_leave_and_stops_although_the_handler_hangs(self):
-        agent = self.start_observer(then='[ "$SERF_EVENT" = member-join ] || exec sleep 600')
-        self.until_logged("member-join own")
-        self.assertEqual((agent.run("leave")[0], agent.exit_code()), (0, 0))
-        self.assertEqual(read(self.log), "member-join own\t\nmember-leave own\t\n")
 
     def test_both_outputs_are_the_answer_and_none_is_none(self):
         both = self.program("both", "#!/bin/sh\necho one\necho two >&2\necho three\n")

@@ -33,6 +33,7 @@ TOLERATED = {
         "after several seconds, and much later on an agent that is cut off",
         "[sooner](failure-detection.md), so a short outage can be a failure and a join in only one of the two",
     ),
+    "own leave": ("an agent that leaves can run its own `member-leave` handlers", "only the other agents run theirs"),
     "lost leave": ("an agent that misses the gossip of a leave reports a failure first", "reports only the leave"),
     "members that are gone at a start": ("no events", "those of the snapshot can get their failure and their leave"),
     "events before a start": (
@@ -327,8 +328,8 @@ class Histories(unittest.TestCase):
         machine.run("serf leave & selkie leave; wait")
         machine.until_agents_end()
         self.running.remove(machine)
-        # Serf has this call too, unless a busy machine lets the agent end first.
-        self.assertIn(Call("all", machine.name, LEAVE, machine.details), machine.new_calls("selkie"))
+        if not tolerated("own leave"):
+            self.assertEqual(*map(machine.new_calls, BOTH))
         self.send_event(self.choose())
         self.until_none(self.missing_calls)
         for other in self.running:
