@@ -2,6 +2,7 @@
 
 #include "agent/instances/own_rules.h"
 #include "agent/instances/own_states.h"
+#include "agent/services/own_checks.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -273,6 +274,10 @@ enum service_result registry_add(struct registry *registry, const struct definit
         return result;
     }
     struct own_instance *instance = start_ttl(registry, &definition->spec.id);
+    /* A server that has restarted registers only once. But the renewals of a TTL would postpone the removal for ever. */
+    if (!*is_renewal || definition->ttl_us == 0) {
+        checks_postpone_removal(own_checks_of(instance));
+    }
     if (!*is_renewal) {
         log_write(registry->context->log, SELKIE_LOG_INFO, "registered %s", instance_id_format(own_id(instance), id));
     }

@@ -54,6 +54,12 @@ class Removal(Case):
         self.expect_after(59, same="failing", edited="failing")
         self.expect_after(2)
 
+    def test_renewals_of_a_ttl_do_not_start_the_time_anew(self):
+        for _ in range(3):
+            self.machine.request("register", service="dead:81", ttl_s=30, checks=[{"tcp": ":81", "remove_after_s": 15}])
+            self.wait(10)
+        self.expect_after(0)
+
     def test_only_a_failure_at_the_deadline_removes_an_instance(self):
         self.listen(83)
         self.register("recovers", tcp(81, "1h", **REMOVAL))
