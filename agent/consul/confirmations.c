@@ -5,22 +5,27 @@
 
 #include <stdlib.h>
 
-enum { CONFIRMATION_MS = 250 };
+/* One silent member must not limit every client to four writes per second. So for a while after a slow wait, a write
+ * waits only for about as long as healthy members and disks need. */
+enum { CONFIRMATION_MS = 250, SLOW_MS = 200, SHORT_CONFIRMATION_MS = 20, SHORT_PERIOD_MS = 5000 };
 
 struct unconfirmed_write {
     struct list_link link;
     struct http_request *request;
     uint64_t wait; /* the node's ID */
+    uint64_t began_ms;
 };
 
 void consul_respond_when_confirmed(struct consul *consul, struct http_request *request) {
+    const bool is_short = uv_now(consul->context->loop) < consul->short_confirmations_end_ms;
+    const uint64_t timeout_ms = is_short ? SHORT_CONFIRMATION_MS : CONFIRMATION_MS;
     uint64_t wait;
-    if (selkie_node_kv_wait(consul->context->member->node, SELKIE_MS(CONFIRMATION_MS), &wait) != 0) {
+    if (selkie_node_kv_wait(consul->context->member->node, SELKIE_MS(timeout_ms), &wait) != 0) {
         consul_respond(request, "true"); /* as after a timeout */
         return;
     }
     struct unconfirmed_write *write = memory_zeroed(1, sizeof *write);
-    *write = (struct unconfirmed_write){.request = request, .wait = wait};
+    *write = (struct unconfirmed_write){.request = request, .wait = wait, .began_ms = uv_now(consul->context->loop)};
     list_append(&consul->unconfirmed_writes, &write->link);
 }
 
@@ -33,10 +38,14 @@ static void finish_write(struct consul *consul, struct unconfirmed_write *write)
 
 void consul_notify_confirmed(struct consul *consul, const struct selkie_kv_wait_result *result) {
     LIST_EACH (write, &consul->unconfirmed_writes, struct unconfirmed_write, link) {
-        if (write->wait == result->wait) {
-            finish_write(consul, write);
-            return;
+        if (write->wait != result->wait) {
+            continue;
         }
+        if (uv_now(consul->context->loop) - write->began_ms >= SLOW_MS) {
+            consul->short_confirmations_end_ms = uv_now(consul->context->loop) + SHORT_PERIOD_MS;
+        }
+        finish_write(consul, write);
+        return;
     }
 }
 

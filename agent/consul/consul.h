@@ -31,6 +31,7 @@ struct consul {
     bool is_on;
     unsigned waiting_max;
     struct list unconfirmed_writes;
+    uint64_t short_confirmations_end_ms;
     struct list queries;
     struct list held_reads; /* pending requests that wait for their data while the agent starts */
     struct catalog_observer observer;

@@ -41,9 +41,28 @@ TABLE = {
     ),
     "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
     "instances of files": ("the API can change them until the next reload", "only their files can"),
+    "unconfirmed write": (
+        "fails without a quorum",
+        "[succeeds after a short wait](#key-value-store). Until it has spread, a crash can lose it, and a recursive "
+        "delete can miss it",
+    ),
+    "recursive delete after a start": ("works once a leader is known", "gets status 503 until the store is synced"),
+    "restart beside failed machines": (
+        "the catalog answers",
+        "status 503 while the agent [waits for them](catalog.md#when-the-catalog-is-unavailable)",
+    ),
+    "machines that failed before a start": (
+        "are listed as critical, with their instances",
+        "the agent may lack them or their instances, or list them by their address",
+    ),
+    "last instances on failed machines": (
+        "are critical",
+        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together",
+    ),
 }
 
 
 def tolerated(name):
     """Guards each excuse of a comparison. Pass a literal: tests/shape/tolerated.py matches the calls with the table."""
+    assert name in TABLE, name
     return name not in os.environ.get("SELKIE_STRICT", "").split(",")

@@ -147,7 +147,7 @@ class MachineHistories(TwinClusters):
         if theirs.latest == ours.latest != NO_ANSWER:
             return None
         missed = self.missed[ours.machine]
-        if missed and ours.read_once() == UNAVAILABLE and tolerated("restart beside failed machines"):
+        if len(missed) > 1 and ours.read_once() == UNAVAILABLE and tolerated("restart beside failed machines"):
             return None
         wanted, got = theirs.latest, ours.latest
         if NO_ANSWER in (wanted, got):
@@ -169,7 +169,7 @@ class MachineHistories(TwinClusters):
         """A reader keeps its last answer while it gets errors, so one per agent is compared with a new client."""
         running = (pair for pair in self.pairs if self.states[pair.selkie.machine] == RUNNING)
         readers = [reader for pair in running for reader in pair if reader.path == "health/state/any"]
-        readers = [reader for reader in readers if reader.api == CONSUL or not self.missed[reader.machine]]
+        readers = [reader for reader in readers if reader.api == CONSUL or len(self.missed[reader.machine]) < 2]
         return [f"{reader}, {reader.api}" for reader in readers if reader.read_once() != reader.latest]
 
     def compare(self):

@@ -18,7 +18,7 @@ PREFIXES = "app", "app/", "app/a", "app/db/", "flags/", "none/", ""
 WATCHED_KEYS = "app", "app/a", "app/db/host"
 WATCHED_PREFIXES = "", "app/", "app/db/", "flags"
 LISTS = "kv/?keys", "kv/app/?keys&separator=/"
-CONFIRMATION_S = 0.25  # after this time, selkie acknowledges a write without a confirmation
+SLOW_S, SHORT_PERIOD_S = 0.2, 5  # a write that takes so long may be unconfirmed, like those in the period after it
 
 Put = collections.namedtuple("Put", "machine key value")
 Delete = collections.namedtuple("Delete", "machine key")
@@ -99,8 +99,14 @@ class StoreHistories(TwinClusters):
     def send_write(self, api, machine, method, path, value=""):
         began = time.monotonic()
         machine.change(api, f"kv/{path}", value, method)
-        if api == SELKIE and time.monotonic() - began >= CONFIRMATION_S and tolerated("unconfirmed write"):
+        if api != SELKIE:
+            return
+        if time.monotonic() - began >= SLOW_S:
+            self.excused_until[machine] = time.monotonic() + SHORT_PERIOD_S
+        if began < self.excused_until.get(machine, 0) and tolerated("unconfirmed write"):
             self.unconfirmed.add(machine)
+        else:
+            self.confirmed_count += 1
 
     def perform(self, api, step, values):
         """`values` are those that all earlier steps have left."""
@@ -160,9 +166,12 @@ class StoreHistories(TwinClusters):
         for path in LISTS:
             self.add_readers(path, lambda keys: keys)
         self.unconfirmed, values = set(), {}
+        self.excused_until, self.confirmed_count = {}, 0
         for steps in self.draw_rounds():
             values = self.run_round(steps, values)
         self.check_that_no_reader_spins()
+        self.log(f"{self.confirmed_count} writes needed no excuse")
+        self.assertGreater(self.confirmed_count, 20)
 
 
 if __name__ == "__main__":

@@ -46,6 +46,10 @@ class AcknowledgedWrites(unittest.TestCase):
         self.cluster.run(4)
         self.assertEqual(ask(self.first.agent, "kv/?keys").json, ["b"])
 
+    def test_a_silent_member_delays_only_a_few_of_them(self):
+        self.cluster.cut(self.second)
+        self.assertLess(sum(self.write(self.first, "PUT", "a") for _ in range(20)), 4 * TIMEOUT_S)
+
     def test_an_agent_that_is_cut_off_accepts_them_also_while_it_stops(self):
         self.cluster.cut(self.first)
         self.send(self.first, "PUT", "abandoned").close()
