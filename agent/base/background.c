@@ -1,5 +1,6 @@
 #include "agent/base/background.h"
 
+#include "base/list.h"
 #include "cli/memory.h"
 
 #include <pthread.h>
@@ -9,7 +10,11 @@
 struct background {
     struct background_job job;
     uv_async_t finished;
+    struct list_link link; /* in the queue */
 };
+
+/* Unlocking this publishes what a job has written. libuv does not promise that of uv_async_send. */
+static pthread_mutex_t results_lock = PTHREAD_MUTEX_INITIALIZER;
 
 int background_run_detached(void *(*function)(void *argument), void *argument) {
     sigset_t all, before;
@@ -28,11 +33,12 @@ int background_run_detached(void *(*function)(void *argument), void *argument) {
     return failed;
 }
 
-/* uv_close waits until uv_async_send has returned, so the loop cannot free the handle too early. */
 static void *run_job(void *argument) {
     struct background *background = argument;
     background->job.work(background->job.context);
+    pthread_mutex_lock(&results_lock);
     (void)uv_async_send(&background->finished);
+    pthread_mutex_unlock(&results_lock);
     return NULL;
 }
 
@@ -42,6 +48,8 @@ static void on_closed(uv_handle_t *handle) {
 
 static void on_finished(uv_async_t *finished) {
     const struct background *background = finished->data;
+    pthread_mutex_lock(&results_lock);
+    pthread_mutex_unlock(&results_lock);
     uv_close((uv_handle_t *)finished, on_closed);
     background->job.done(background->job.context);
 }
@@ -70,4 +78,45 @@ int background_try(uv_loop_t *loop, struct background_job job) {
         uv_close((uv_handle_t *)&background->finished, on_closed);
     }
     return uv_translate_sys_error(why);
+}
+
+/* ---- The queue ---- */
+
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t has_jobs;
+    struct list jobs;
+    bool has_thread; /* only the loop uses it */
+} queue = {.lock = PTHREAD_MUTEX_INITIALIZER, .has_jobs = PTHREAD_COND_INITIALIZER};
+
+static struct background *wait_for_job(void) {
+    pthread_mutex_lock(&queue.lock);
+    while (list_is_empty(&queue.jobs)) {
+        pthread_cond_wait(&queue.has_jobs, &queue.lock);
+    }
+    struct background *background = LIST_POP(&queue.jobs, struct background, link);
+    pthread_mutex_unlock(&queue.lock);
+    return background;
+}
+
+static void *run_queue(void *unused) {
+    for (struct background *background; (background = wait_for_job()) != NULL;) {
+        (void)run_job(background);
+    }
+    return unused;
+}
+
+int background_queue(uv_loop_t *loop, struct background_job job) {
+    const int why = queue.has_thread ? 0 : background_run_detached(run_queue, NULL);
+    if (why != 0) {
+        return uv_translate_sys_error(why);
+    }
+    queue.has_thread = true;
+    struct background *background = new_background(loop, job);
+    uv_unref((uv_handle_t *)&background->finished);
+    pthread_mutex_lock(&queue.lock);
+    list_append(&queue.jobs, &background->link);
+    pthread_mutex_unlock(&queue.lock);
+    pthread_cond_signal(&queue.has_jobs);
+    return 0;
 }
