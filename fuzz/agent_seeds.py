@@ -397,6 +397,34 @@ def http_check() -> Seeds:
     yield "grpc-compressed", head + b"\1\0\0\0\0"
 
 
+# ---- http2: a byte of options, and the frames of a service ----
+
+
+def http2() -> Seeds:
+    def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
+        return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+    data, headers, reset, settings, push, ping, goaway, continuation = 0, 1, 3, 4, 5, 6, 7, 9
+    end_stream, end_headers, status_200 = 1, 4, b"\x88"
+    head = frame(headers, end_headers, 1, status_200 + b"\0\14content-type\20application/grpc")
+    trailers = frame(headers, end_headers | end_stream, 1, b"\0\13grpc-status\0010")
+    responses = {
+        "serving": head + frame(data, 0, 1, b"\0\0\0\0\2\x08\1") + trailers,
+        "continued": frame(headers, end_stream, 1, status_200) + frame(continuation, end_headers, 1, b"\0\1a\3b\nc"),
+        "repeated-header": frame(headers, end_headers, 1, status_200 + b"\x40\1a\x7e" + 126 * b"b" + 600 * b"\xbe"),
+        "pings": 1001 * frame(ping, 0, 0, bytes(8)),
+        "unknown-frames": 9 * frame(99, 0, 0, bytes(16000)),
+        "push": frame(push, end_headers, 1, b"\0\0\0\2\x82"),
+        "goaway": frame(goaway, 0, 0, bytes(8)),
+        "cancelled": frame(reset, 0, 1, b"\0\0\0\x08"),
+        "needs-http1": frame(reset, 0, 1, b"\0\0\0\x0d"),
+        "not-http2": b"HTTP/1.1 400 Bad Request\r\n\r\n",
+    }
+    for name, frames in responses.items():
+        yield f"grpc-{name}", b"\xff" + frame(settings, 0, 0) + frames
+        yield f"https-{name}", b"\x02" + frame(settings, 0, 0) + frames
+
+
 # ---- program_output: what a check or handler prints ----
 
 
@@ -440,5 +468,5 @@ def authority() -> Seeds:
 
 CORPORA = [
     (seeds.__name__, seeds)
-    for seeds in (settings, requests, dns, dns_tcp, http_check, program_output, answers, kv_export, authority)
+    for seeds in (settings, requests, dns, dns_tcp, http_check, http2, program_output, answers, kv_export, authority)
 ]

@@ -62,7 +62,7 @@ static void use_target(const char *text, const struct instance_spec *spec) {
     free(name);
 }
 
-static void put_header(char **lines, const char *name, const char *value) {
+static void put_header(void *lines, const char *name, const char *value) {
     (void)lines;
     FUZZ_MUST(strpbrk(name, ": \r\n") == NULL && strpbrk(value, "\r\n") == NULL);
 }
@@ -83,7 +83,7 @@ static void try_named_checks(const char *line) {
     for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
         FUZZ_MUST(named_check_read(&target, json_array_get(list, i), &error) && target.kind != CHECK_PROGRAM);
         FUZZ_MUST(target.host[0] == '\0' || named_checks_name_host(list));
-        FUZZ_MUST(!target.uses_tls || named_checks_count_curl(list) > 0);
+        FUZZ_MUST(!target.uses_tls || named_checks_count_tls(list) > 0);
         FUZZ_MUST(strcspn(target.path, " \r\n") >= target.path_length && check_status_name(target.initial_state));
         target_put_headers(&target, NULL, put_header);
     }

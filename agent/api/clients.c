@@ -14,7 +14,7 @@ enum {
     INSTANCE_BYTES = 10,         /* more than an instance takes in the member data besides its name and tags */
     SHARED_RECORD_BYTES = 65536, /* of definitions that need a record, in JSON, for all client sockets together */
     CHECKS_PER_INSTANCE = 4,
-    CURL_EVERY_MIN_MS = 1000, /* each run starts curl */
+    TLS_EVERY_MIN_MS = 1000, /* a handshake takes milliseconds */
 
     /* Each change is gossiped to all members, runs their handlers, and adds a line to the log. */
     CHANGE_INTERVAL_MS = 100,
@@ -89,13 +89,12 @@ static bool check_details(const struct instance_spec *spec, struct error *error)
         return error_set(error, "an instance of a client socket has at most %d named checks", CHECKS_PER_INSTANCE);
     }
     const uint64_t every_ms = spec->check_options.every_ms;
-    const bool uses_curl = instance_spec_uses_curl(spec);
-    const size_t curl_count = named_checks_count_curl(checks) + (uses_curl ? 1 : 0);
-    const bool is_too_frequent = uses_curl && every_ms != 0 && every_ms < CURL_EVERY_MIN_MS;
-    if (curl_count > 1 || is_too_frequent) {
-        return error_set(
-            error,
-            "an instance of a client socket has at most one HTTPS check or gRPC check, with an interval of 1s or more");
+    const bool uses_tls = instance_spec_uses_tls(spec);
+    const size_t tls_count = named_checks_count_tls(checks) + (uses_tls ? 1 : 0);
+    const bool is_too_frequent = uses_tls && every_ms != 0 && every_ms < TLS_EVERY_MIN_MS;
+    if (tls_count > 1 || is_too_frequent) {
+        return error_set(error, "an instance of a client socket has at most one HTTPS check or gRPC check over TLS, "
+                                "with an interval of 1s or more");
     }
     if (named_checks_name_host(checks) || json_object_get(spec->details, "tagged_addresses") != NULL) {
         return error_set(error,

@@ -7,8 +7,7 @@
 
 struct attempt;
 
-/* Returns false if the checks that are running have used up their budget of descriptors. In a partition, all checks hang
- * at once, and the agent still has to serve commands, run handlers and write its files. */
+/* Returns false if the checks that are running have used up their budget of descriptors. */
 bool attempt_fits_budget(const struct target *target);
 
 /* A check that could not run shifts its schedule by this much. After a pause of the agent, all checks are due at once,

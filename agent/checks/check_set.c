@@ -1,7 +1,6 @@
 /* The set of an instance's checks: which of them a new definition keeps, their IDs, and their limits. */
 #include "agent/checks/check.h"
 #include "agent/checks/check_id.h"
-#include "agent/checks/curl.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
@@ -56,13 +55,13 @@ static char *make_id(struct replacement *replacement, const char *given) {
     return check_id_make(replacement->set->instance_id, replacement->set->named, &replacement->number);
 }
 
-static bool is_named_curl(const struct check *check) {
-    return check->is_counted && target_uses_curl(&check->target);
+static bool is_named_tls(const struct check *check) {
+    return check->is_counted && check->target.uses_tls;
 }
 
 static void uncount_check(const struct check *check) {
     check->checks->host->named_count -= check->is_counted;
-    check->checks->host->named_curl_count -= is_named_curl(check);
+    check->checks->host->named_tls_count -= is_named_tls(check);
 }
 
 /* Adds the check with this target, or else with this object. */
@@ -87,7 +86,7 @@ static void add_check(struct replacement *replacement, const char *text, json_t 
     read_target(check, replacement->set);
     check->is_counted = text == NULL && !replacement->set->is_of_client;
     checks->host->named_count += check->is_counted;
-    checks->host->named_curl_count += is_named_curl(check);
+    checks->host->named_tls_count += is_named_tls(check);
     if (is_kept) {
         check_reschedule(check);
     } else {
@@ -148,17 +147,13 @@ void checks_preview(const struct check_set *set, void (*visit)(void *context, st
 
 bool checks_admit(const struct check_host *host, const struct checks *checks, const json_t *named, bool is_of_client,
                   struct error *error) {
-    const size_t new_curl_count = named_checks_count_curl(named);
-    size_t count = host->named_count + json_array_size(named), curl_count = host->named_curl_count + new_curl_count;
+    const size_t new_tls_count = named_checks_count_tls(named);
+    size_t count = host->named_count + json_array_size(named), tls_count = host->named_tls_count + new_tls_count;
     for (const struct check *check = NULL; checks != NULL && (check = checks_next(checks, check)) != NULL;) {
         count -= check->is_counted;
-        curl_count -= is_named_curl(check);
+        tls_count -= is_named_tls(check);
     }
-    if (!is_of_client && !named_checks_are_within_limits(count, curl_count, error)) {
-        return false;
-    }
-    const char *problem = new_curl_count > 0 ? curl_check() : NULL;
-    return problem == NULL || error_set(error, "%s", problem);
+    return is_of_client || named_checks_are_within_limits(count, tls_count, error);
 }
 
 void checks_stop(struct checks *checks) {

@@ -19,10 +19,10 @@ struct connection;
 /* Starts a check. The target must be resolved, and stay valid until `ended` is called. */
 struct connection *connection_start(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
-/* Stops waiting for the body of a response. Returns false if there is no result yet. */
+/* At the timeout: stops waiting for the body of a response, or for a handshake. Returns false if there is no result yet. */
 bool connection_conclude(struct connection *connection);
 
-/* Aborts the check. Only a name resolution in progress, or curl, delays `ended`. */
+/* Aborts the check. Only a name resolution in progress delays `ended`. */
 void connection_stop(struct connection *connection);
 
 #endif

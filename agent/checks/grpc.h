@@ -6,15 +6,15 @@
 
 #define GRPC_METHOD_PATH "/grpc.health.v1.Health/Check"
 
-enum { GRPC_REQUEST_MAX = 7 + GRPC_SERVICE_MAX, GRPC_RESPONSE_MAX = 32768, GRPC_FAILURE_SIZE = 100 };
+enum { GRPC_REQUEST_MAX = 7 + GRPC_SERVICE_MAX, GRPC_FAILURE_SIZE = 100 };
 
 /* Writes the body of the request, and returns its size. */
 size_t grpc_write_request(const struct target *target, char body[GRPC_REQUEST_MAX]);
 
 enum grpc_verdict { GRPC_SERVING, GRPC_FAILING, GRPC_INCOMPLETE /* the call has not ended */ };
 
-/* Judges a response as curl prints it: the head, the body and the trailers. With GRPC_FAILING, `failure` is the reason,
- * which quotes no text of the server. */
+/* Judges a response in the form of http2.h. With GRPC_FAILING, `failure` is the reason, which quotes no text of
+ * the server. */
 enum grpc_verdict grpc_judge_response(const char *bytes, size_t size, char failure[GRPC_FAILURE_SIZE]);
 
 #endif

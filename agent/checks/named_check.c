@@ -336,12 +336,10 @@ bool named_checks_validate(json_t *list, enum check_trust trust, struct error *e
     return true;
 }
 
-bool named_checks_are_within_limits(size_t count, size_t curl_count, struct error *error) {
-    return (count <= NAMED_CHECKS_MAX && curl_count <= NAMED_CURL_MAX) ||
-           error_set(
-               error,
-               "an agent runs at most %d named checks, %d of them over HTTPS or gRPC: this would make %zu and %zu",
-               NAMED_CHECKS_MAX, NAMED_CURL_MAX, count, curl_count);
+bool named_checks_are_within_limits(size_t count, size_t tls_count, struct error *error) {
+    return (count <= NAMED_CHECKS_MAX && tls_count <= NAMED_TLS_MAX) ||
+           error_set(error, "an agent runs at most %d named checks, %d of them over TLS: this would make %zu and %zu",
+                     NAMED_CHECKS_MAX, NAMED_TLS_MAX, count, tls_count);
 }
 
 static size_t count_targets(const json_t *list, bool (*matches)(const struct target *target)) {
@@ -362,6 +360,10 @@ bool named_checks_name_host(const json_t *list) {
     return count_targets(list, has_host) > 0;
 }
 
-size_t named_checks_count_curl(const json_t *list) {
-    return count_targets(list, target_uses_curl);
+static bool uses_tls(const struct target *target) {
+    return target->uses_tls;
+}
+
+size_t named_checks_count_tls(const json_t *list) {
+    return count_targets(list, uses_tls);
 }

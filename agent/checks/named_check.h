@@ -7,7 +7,7 @@
 #include "agent/checks/target.h"
 #include "cli/json.h"
 
-enum { NAMED_CHECKS_MAX = 1024, NAMED_CURL_MAX = 128 /* if their servers hang, each keeps a curl running */ };
+enum { NAMED_CHECKS_MAX = 1024, NAMED_TLS_MAX = 128 /* a handshake takes milliseconds */ };
 enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 
 /* A check with exactly these statuses follows redirects, as in Consul. A field of its own would make version 0.4 refuse
@@ -22,14 +22,14 @@ enum check_trust { TRUST_OF_CLIENTS, TRUST_OF_SETTINGS };
 bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error);
 
 /* For all named checks of an agent. */
-bool named_checks_are_within_limits(size_t count, size_t curl_count, struct error *error);
+bool named_checks_are_within_limits(size_t count, size_t tls_count, struct error *error);
 
 /* Returns true if a check of a valid list names a host. Other checks, such as ":8080" and "http://:8080/health",
  * connect to the instance. */
 bool named_checks_name_host(const json_t *list);
 
-/* Counts the HTTPS and gRPC checks. */
-size_t named_checks_count_curl(const json_t *list);
+/* Counts the HTTPS checks, and the gRPC checks over TLS. */
+size_t named_checks_count_tls(const json_t *list);
 
 /* Reads one object, with the trust of the settings. The target points into it. */
 bool named_check_read(struct target *target, json_t *object, struct error *error);

@@ -13,6 +13,10 @@ bool check_response_has_status(const struct check_response *response) {
     return response->message != NULL && http_message_status(response->message) >= 200;
 }
 
+const char *check_response_explain_refusal(const struct check_response *response) {
+    return response->head_size > HEAD_SIZE_MAX ? "the response has over 64 KiB of headers" : "the response is not HTTP";
+}
+
 /* Returns NULL for another header. `name` includes the colon. */
 static const char *header_value(const char *line, const char *name) {
     const size_t length = strlen(name);
@@ -43,7 +47,7 @@ static enum http_progress end_head(struct check_response *response) {
 }
 
 /* The parsers differ in the versions, line ends and reason phrases that they accept, and neither knows the "HTTP/2"
- * that curl prints. So the parser gets a status line of ours. */
+ * of http2.c. So the parser gets a status line of ours. */
 static enum http_progress read_status_line(struct check_response *response, const char *line) {
     char plain[sizeof "HTTP/1.1 200 X\r\n"];
     if (strncmp(line, PROTOCOL, strlen(PROTOCOL)) != 0) {

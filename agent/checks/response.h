@@ -20,6 +20,9 @@ struct check_response {
 
 enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size);
 
+/* Returns the reason for HTTP_REFUSED, as a static string. */
+const char *check_response_explain_refusal(const struct check_response *response);
+
 /* Returns true once the head is complete. An interim response, such as 103, does not count. */
 bool check_response_has_status(const struct check_response *response);
 

@@ -2,7 +2,6 @@
 
 #include "agent/base/address_text.h"
 #include "agent/base/redact.h"
-#include "agent/checks/curl.h"
 #include "agent/supervisor/executable.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
@@ -13,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <uv.h>
 
 #define BLANKS " \t"
 #define DIGITS "0123456789"
@@ -322,6 +322,17 @@ bool target_has_refused_host(const struct target *target) {
            target_refuses_address(&address);
 }
 
+const char *target_method(const struct target *target) {
+    return target->options.method[0] != '\0' ? target->options.method : "GET";
+}
+
+char *target_request_path(const struct target *target) {
+    const size_t size = sizeof "/" + target->path_length;
+    char *path = memory_resize(NULL, size, 1);
+    snprintf(path, size, "%s%.*s", target->path[0] == '/' ? "" : "/", (int)target->path_length, target->path);
+    return path;
+}
+
 /* Like browsers and curl, this omits the default port of the scheme: proxies select a site by the exact header. */
 static const char *host_header(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
     if (target->options.host[0] != '\0') {
@@ -334,8 +345,8 @@ static const char *host_header(const struct target *target, char text[TARGET_AUT
     return text;
 }
 
-void target_put_headers(const struct target *target, char **out,
-                        void (*put)(char **out, const char *name, const char *value)) {
+void target_put_headers(const struct target *target, void *out,
+                        void (*put)(void *out, const char *name, const char *value)) {
     char text[TARGET_AUTHORITY_SIZE];
     bool has_agent = false, has_accept = false;
     const char *name;
@@ -419,15 +430,8 @@ static const char *find_program_mistake(const struct target *target) {
     return mistake;
 }
 
-bool target_uses_curl(const struct target *target) {
-    return check_kind_uses_curl(target->kind, target->uses_tls);
-}
-
 const char *target_mistake(const struct target *target) {
-    if (target->program != NULL) {
-        return find_program_mistake(target);
-    }
-    return target_uses_curl(target) ? curl_check() : NULL;
+    return target->program != NULL ? find_program_mistake(target) : NULL;
 }
 
 const char *target_problem(const struct target *target) {

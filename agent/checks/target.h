@@ -62,9 +62,13 @@ bool target_refuses_address(const struct sockaddr_storage *address);
 /* Returns true if the host is such an address. A name can only be judged once it is resolved. */
 bool target_has_refused_host(const struct target *target);
 
-/* Calls `put`, which appends to an allocated text, for each header of the request of a resolved target. */
-void target_put_headers(const struct target *target, char **out,
-                        void (*put)(char **out, const char *name, const char *value));
+/* For an HTTP check. The caller frees the path, which includes the query. */
+const char *target_method(const struct target *target);
+char *target_request_path(const struct target *target);
+
+/* Calls `put` for each header of the request of a resolved target. Host comes first. */
+void target_put_headers(const struct target *target, void *out,
+                        void (*put)(void *out, const char *name, const char *value));
 
 /* Returns where the query begins in the path, or the length of the path. */
 size_t target_query_offset(const struct target *target);
@@ -76,13 +80,10 @@ char *target_public_name(const struct target *target);
 /* For a program. The caller frees the result. */
 struct invocation target_invocation(const struct target *target);
 
-bool target_uses_curl(const struct target *target);
-
 /* Like target_mistake, but also looks whether a program can be started now. */
 const char *target_problem(const struct target *target);
 
-/* Returns why a program, or a check that uses curl, cannot pass, as a static string, or NULL. Such a check must not
- * run. */
+/* Returns why a program cannot pass, as a static string, or NULL. Such a check must not run. */
 const char *target_mistake(const struct target *target);
 
 #endif

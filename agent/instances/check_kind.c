@@ -56,18 +56,3 @@ bool check_kind_judges_status(enum check_kind kind) {
     }
     return false;
 }
-
-/* Returns true if such a check needs libcurl. The agent makes plain HTTP requests itself. */
-bool check_kind_uses_curl(enum check_kind kind, bool uses_tls) {
-    switch (kind) {
-    case CHECK_HTTP:
-        return uses_tls;
-    case CHECK_GRPC:
-        return true;
-    case CHECK_PROGRAM:
-    case CHECK_TCP:
-    case CHECK_TTL:
-        break;
-    }
-    return false;
-}

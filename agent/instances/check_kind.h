@@ -19,7 +19,4 @@ bool check_kind_sends_request(enum check_kind kind);
 /* Returns true if the HTTP status of the response decides. */
 bool check_kind_judges_status(enum check_kind kind);
 
-/* The agent has neither TLS nor HTTP/2. */
-bool check_kind_uses_curl(enum check_kind kind, bool uses_tls);
-
 #endif

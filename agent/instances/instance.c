@@ -160,8 +160,8 @@ void instance_spec_free(struct instance_spec *spec) {
     spec->details = NULL;
 }
 
-bool instance_spec_uses_curl(const struct instance_spec *spec) {
-    return spec->has_own_check && check_kind_uses_curl(spec->own_check, spec->uses_https);
+bool instance_spec_uses_tls(const struct instance_spec *spec) {
+    return spec->has_own_check && spec->uses_https;
 }
 
 bool instance_spec_has_check(const struct instance_spec *spec) {

@@ -131,8 +131,8 @@ json_t *instance_spec_tags(const struct instance_spec *spec);
 
 bool instance_spec_has_check(const struct instance_spec *spec);
 
-/* Returns true if its own check is an HTTPS or a gRPC check. */
-bool instance_spec_uses_curl(const struct instance_spec *spec);
+/* Returns true if its own check uses TLS. */
+bool instance_spec_uses_tls(const struct instance_spec *spec);
 
 /* Returns true if member data cannot describe the instance alone. */
 bool instance_spec_needs_record(const struct instance_spec *spec);

@@ -49,20 +49,6 @@ void environment_put(struct environment *environment, const char *name, const ch
     add(environment, variable);
 }
 
-void environment_replace(struct environment *environment, const char *name, const char *value) {
-    const size_t length = strlen(name), count = environment->count;
-    environment->count = 0;
-    for (size_t i = 0; i < count; i++) {
-        char *variable = environment->variables[i];
-        if (strncmp(variable, name, length) == 0 && variable[length] == '=') {
-            free(variable);
-        } else {
-            environment->variables[environment->count++] = variable;
-        }
-    }
-    environment_put(environment, name, value);
-}
-
 void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
                                  const struct instance_id *identity) {
     const struct instance_id id = identity != NULL ? *identity : instance_id_of(instance);

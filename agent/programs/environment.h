@@ -18,9 +18,6 @@ struct environment environment_make(const char *socket);
 /* The value is passed verbatim. */
 void environment_put(struct environment *environment, const char *name, const char *value);
 
-/* The same for a variable that the environment may already have. */
-void environment_replace(struct environment *environment, const char *name, const char *value);
-
 /* Adds the variables SELKIE_SERVICE_*, which health checks and service handlers get. `identity` has the ID or the host
  * name, which member data lacks, or is NULL. */
 struct instance_id;

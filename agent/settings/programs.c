@@ -1,6 +1,5 @@
 #include "agent/settings/programs.h"
 
-#include "agent/checks/curl.h"
 #include "agent/checks/named_check.h"
 #include "agent/programs/invocation.h"
 
@@ -15,14 +14,13 @@ struct program_list {
     bool uses_shell;
 };
 
-/* HTTPS and gRPC checks run curl. */
 static const char *program_of_check(const char *text) {
     struct target target;
     struct error ignored;
     if (!target_read(&target, check_target(text), &ignored)) {
         return NULL;
     }
-    return target_uses_curl(&target) ? check_target(text) : target.program;
+    return target.program;
 }
 
 static const char *program_of_seed(const char *text) {
@@ -43,10 +41,9 @@ static bool can_run(const struct program_list *list, const char *program, const 
     struct error ignored;
     bool is_check = list->program_of == program_of_check && target_read(&target, program, &ignored);
     const char *mistake = is_check ? target_mistake(&target) : NULL;
-    const bool uses_curl = target_uses_curl(&target);
-    const char *problem = mistake != NULL || uses_curl ? mistake : invocation_check(&invocation);
+    const char *problem = mistake != NULL ? mistake : invocation_check(&invocation);
     if (problem != NULL) {
-        error_set(error, "the %s %s cannot run: %s", list->noun, uses_curl ? "with curl" : invocation.name, problem);
+        error_set(error, "the %s %s cannot run: %s", list->noun, invocation.name, problem);
         origins_locate_value(origins, list->setting, program, error);
     }
     invocation_free(&invocation);
@@ -66,35 +63,6 @@ static bool check_list(const struct program_list *list, struct origins *origins,
         }
         origins_add_notice(origins, SELKIE_LOG_WARNING, &problem);
     }
-    return true;
-}
-
-static bool has_curl_service(const struct agent_options *options) {
-    const struct instance_spec *spec;
-    bool has_one = false;
-    for (struct service_cursor cursor = {0}; !has_one && (spec = service_settings_next(options, &cursor)) != NULL;) {
-        has_one = instance_spec_uses_curl(spec);
-    }
-    return has_one;
-}
-
-static bool check_curl(const struct agent_options *options, const struct agent_options *running,
-                       struct origins *origins, struct error *error) {
-    const char *mistake = has_curl_service(options) ? curl_check() : NULL;
-    struct error problem;
-    if (mistake == NULL) {
-        return true;
-    }
-    error_set(&problem, "%s", mistake);
-    origins_locate_value(origins, "service", "check-https", &problem);
-    if (strcmp(problem.text, mistake) == 0) {
-        origins_locate_value(origins, "service", "grpc", &problem);
-    }
-    if (running == NULL || !has_curl_service(running)) {
-        *error = problem;
-        return false;
-    }
-    origins_add_notice(origins, SELKIE_LOG_WARNING, &problem);
     return true;
 }
 
@@ -146,7 +114,7 @@ bool programs_check(const struct agent_options *options, const struct agent_opti
          is_running ? text_list_first(&running->checks.lines) : "", program_of_check, false},
         {"join", "seed program", options->seed_commands.texts, is_running ? running->seed_commands.texts : "",
          program_of_seed, false}};
-    bool good = check_curl(options, running, origins, error);
+    bool good = true;
     for (size_t i = 0; good && i < sizeof lists / sizeof *lists; i++) {
         good = check_list(&lists[i], origins, error);
     }

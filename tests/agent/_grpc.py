@@ -1,7 +1,6 @@
 """A server of the real gRPC library. The name of a service says how its health check ends."""
 
 import concurrent.futures
-import shutil
 import socketserver
 import threading
 import time
@@ -14,7 +13,7 @@ except ImportError:
 
 SECRET = "hunter2"
 SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"
-needed = unittest.skipUnless(grpc and shutil.which("curl"), "needs python3-grpcio and curl")
+needed = unittest.skipUnless(grpc, "needs python3-grpcio")
 
 
 def frame(kind, flags, stream, payload=b""):

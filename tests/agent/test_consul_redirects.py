@@ -2,7 +2,6 @@
 
 import contextlib
 import http.server
-import os
 import shutil
 import ssl
 import subprocess
@@ -84,24 +83,13 @@ class Redirects(_consul_api.Case):
     def test_the_page_behind_a_redirect_decides_unless_another_server_has_it(self):
         self.check_redirects(None)
 
-    @unittest.skipUnless(shutil.which("openssl") and shutil.which("curl"), "needs openssl and curl")
+    @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
     def test_the_same_holds_for_https(self):
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout k -out c"
         subprocess.run(command.split(), cwd=self.agents.folder, check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.agents.folder / "c", self.agents.folder / "k")
         self.check_redirects(context)
-
-    def test_curl_runs_in_a_locale_that_reads_its_timeout(self):
-        curl = self.agents.folder / "curl"
-        curl.write_text('#!/bin/sh\ngrep -z ^LC_ALL= /proc/$$/environ >"$0.new" && mv "$0.new" "$0.locale"\n')
-        curl.chmod(0o755)
-        environment = {"PATH": f"{curl.parent}:{os.environ['PATH']}", "LC_ALL": "de_DE.UTF-8"}
-        agent = self.agents.start(environment=environment)
-        check = {"http": self.serve().url.replace("http:", "https:")}
-        self.assertEqual(_agents.request(agent, "POST", "register", {"service": "a:80", "checks": [check]})[0], 200)
-        until(curl.with_suffix(".locale").exists, agent)
-        self.assertEqual(curl.with_suffix(".locale").read_text(), "LC_ALL=C\0")
 
     def test_ten_redirects_are_the_limit(self):
         agent = self.start("m0", *_consul_api.EVERYTHING)

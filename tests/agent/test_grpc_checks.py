@@ -1,7 +1,6 @@
 """gRPC checks, against a real gRPC library and against servers that speak something else."""
 
 import http.server
-import os
 import shutil
 import socket
 import socketserver
@@ -74,7 +73,7 @@ class Grpc(_consul_api.Case):
             ({"GRPC": f"{server.address}/hung", "Timeout": "2s", "Interval": "1s"}, "timed out"),
             ({"GRPC": f"127.0.0.1:{silent.getsockname()[1]}", "Timeout": "2s", "Interval": "1s"}, "timed out"),
             ({"GRPC": bare.address}, "has no health service"),
-            ({"GRPC": f"127.0.0.1:{closed.getsockname()[1]}"}, "cannot connect"),
+            ({"GRPC": f"127.0.0.1:{closed.getsockname()[1]}"}, "connection refused"),
             ({"GRPC": self.serve_http()}, "speaks another protocol"),
             ({"GRPC": server.address, "GRPCUseTLS": True}, "TLS handshake failed"),
         ]
@@ -96,7 +95,7 @@ class Grpc(_consul_api.Case):
         count, every_s, arrivals = 12, 8, []
         address = self.serve_tcp(lambda *_: arrivals.append(time.monotonic()))
         agent = self.start("m0", *_consul_api.EVERYTHING)
-        checks = count * [{"GRPC": address, "Interval": f"{every_s}s"}]
+        checks = count * [{"GRPC": address, "GRPCUseTLS": True, "Interval": f"{every_s}s"}]
         self.put(agent, "agent/service/register", {"Name": "web", "Checks": checks})
         until(lambda: len(arrivals) >= 2 * count, agent)
         gaps = [later - earlier for earlier, later in zip(arrivals, arrivals[1:])]
@@ -167,16 +166,9 @@ class Grpc(_consul_api.Case):
             self.assertIn(reason, _selkie.run("validate", flag)[2], flag)
 
     def test_the_limits_of_https_checks_apply(self):
-        agent = self.agents.start(environment={"PATH": "/none"})
-        for fields, reason in (
-            ({"checks": 129 * [{"grpc": "grpc://:1"}]}, "128 of them"),
-            ({"checks": [{"grpc": "grpc://:1"}]}, "need the program curl"),
-            ({"check": "grpc"}, "need the program curl"),
-        ):
-            self.assertIn(reason, request(agent, "POST", "register", {"service": "a:1", **fields})[1]["error"])
-        for flags in ["--service=a:1 check=grpc"], ["--service=a:1", "--check=a=grpc://"]:
-            errors = _selkie.run("validate", *flags, env={**os.environ, "PATH": "/none"})[2]
-            self.assertIn("need the program curl", errors)
+        agent = self.agents.start()
+        definition = {"service": "a:1", "checks": 129 * [{"grpc": "grpcs://:1"}]}
+        self.assertIn("128 of them", request(agent, "POST", "register", definition)[1]["error"])
 
 
 if __name__ == "__main__":

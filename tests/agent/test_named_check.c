@@ -113,13 +113,13 @@ static void checks_without_a_host_stay_at_the_instance(void **state) {
     json_t *local = parse("[{'tcp': ':1'}, {'http': 'https://:1/a'}, {'http': 'http:///a'}, {'ttl_s': 1}]");
     json_t *remote = parse("[{'ttl_s': 1}, {'http': 'http://localhost/'}]");
     (void)state;
-    assert_true(!named_checks_name_host(local) && named_checks_count_curl(local) == 1);
-    assert_true(named_checks_name_host(remote) && named_checks_count_curl(remote) == 0);
+    assert_true(!named_checks_name_host(local) && named_checks_count_tls(local) == 1);
+    assert_true(named_checks_name_host(remote) && named_checks_count_tls(remote) == 0);
     json_decref(local);
     json_decref(remote);
 }
 
-static void put_host(char **out, const char *name, const char *value) {
+static void put_host(void *out, const char *name, const char *value) {
     if (strcmp(name, "Host") == 0) {
         memory_append(out, ", ", value);
     }

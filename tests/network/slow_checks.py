@@ -1,8 +1,6 @@
 """Named checks, TTL checks and HTTPS checks. All servers are mocks on a host that has no route to anywhere."""
 
 import http.server
-import os
-import pathlib
 import shlex
 import shutil
 import signal
@@ -14,7 +12,7 @@ import unittest
 import _manual
 import _network
 from _namespaces import call as at
-from _network import _agents, _selkie
+from _network import _agents
 
 LINK_LOCAL = "169.254.7.7"  # an address of the host's own loopback interface
 SECRET = "hunter2"
@@ -167,7 +165,7 @@ class Named(Case):
         server = self.serve(80)
         self.start()
         checks = [{"tcp": "near.test:80"}, {"http": "http://near.test/"}, {"http": "http://0xa9fe0707/"}]
-        checks += [{"http": "https://near.test:80/"}] if shutil.which("curl") else []
+        checks += [{"http": "https://near.test:80/"}]
         for number, check in enumerate(checks):
             self.register(f"s{number}", check)
             self.until_fails(f"s{number}", "link-local")
@@ -178,7 +176,7 @@ class Named(Case):
         self.until_passes("own")  # as in version 0.3
 
 
-@unittest.skipUnless(shutil.which("curl") and shutil.which("openssl"), "no curl or no openssl here")
+@unittest.skipUnless(shutil.which("openssl"), "no openssl here")
 class Https(Case):
     def setUp(self):
         super().setUp()
@@ -192,7 +190,6 @@ class Https(Case):
         self.serve(8443, context)
 
     def test_certificates_are_verified_unless_that_is_turned_off(self):
-        (self.folder / ".curlrc").write_text("insecure\n")
         checks = {
             "name": "https://shop.test/",
             "off": "https://other.test/ verify-tls=no",
@@ -201,12 +198,12 @@ class Https(Case):
         flags = [flag for name in checks for flag in (f"--service={name}:1", f"--check={name}={checks[name]}")]
         flags += ["--" + _manual.block("docs/health-checks.md", "service pay:").strip().replace(" ", "=", 1)]
         proxy = "http://127.0.0.1:1"
-        self.start(*flags, CURL_CA_BUNDLE=str(self.certificate), CURL_HOME=str(self.folder), https_proxy=proxy)
+        self.start(*flags, CURL_CA_BUNDLE=str(self.certificate), https_proxy=proxy)
         for name in "name", "pay", "off":
             self.until_passes(name)
-        self.until_fails("other", "https://other.test:443/: curl: (60)")
+        self.until_fails("other", "https://other.test:443/: the certificate is not valid for this name")
 
-    def test_curl_gets_the_request_verbatim_and_not_on_its_command_line(self):
+    def test_the_server_gets_the_request_verbatim(self):
         self.server.may_answer.clear()
         self.server.status = 302
         self.start()
@@ -214,8 +211,6 @@ class Https(Case):
         check = {"http": f"https://shop.test{path}", "headers": headers, "verify_tls": False, "timeout_s": 60}
         self.register("a", {**check, "method": "HEAD", "status": "302", "every_s": 600})
         until(lambda: self.server.requests)
-        commands = [path.read_text() for path in pathlib.Path("/proc").glob("[0-9]*/cmdline")]
-        self.assertIn("curl\0-q\0--config\0-\0", commands)
         self.server.may_answer.set()
         self.until_passes("a")
         (seen,) = self.server.requests  # the redirect is not followed
@@ -229,29 +224,17 @@ class Https(Case):
         self.server.status = 503
         self.until_fails("endless", "HTTP 503")
         self.assertNotIn(SECRET, str(self.instances()))
-        self.agent.signal(signal.SIGTERM)  # while curl runs
+        self.agent.signal(signal.SIGTERM)  # during a check
         self.assertEqual(self.agent.exit_code(), 0)
 
-    def test_the_number_of_curl_processes_is_bounded(self):
+    def test_the_number_of_tls_checks_is_bounded(self):
         check = {"http": "https://:1/", "every_s": 600}
         self.start()
         for _ in range(2):
             self.register("a", *[check] * 100)
-        self.assertIn("128 of them over HTTPS", self.register("b", *[check] * 29, status=400))
+        self.assertIn("128 of them over TLS", self.register("b", *[check] * 29, status=400))
         self.register("a", check)
         self.register("b", *[check] * 29)
-
-    def test_without_curl_an_https_check_is_refused(self):
-        (self.folder / "nsenter").symlink_to(shutil.which("nsenter"))
-        self.start(PATH=str(self.folder))
-        self.assertIn("TCP or TTL", self.register("a", {"http": "https://shop.test/"}, status=400))
-        definition = {"service": "a:1", "check_path": "/", "check_https": True}
-        self.assertEqual(request(self.agent, "POST", "register", definition)[0], 400)
-        for flags in ["--service=a:1", "--check=a=https://shop.test/"], ["--service=a:1 check-path=/ check-https"]:
-            words = "validate", "--trusted-network", "--bind=127.0.0.1", *flags
-            code, _, errors = at(self.host, lambda: _selkie.run(*words, env={**os.environ, "PATH": "/none"}))
-            self.assertEqual(code, 1)
-            self.assertIn("need the program curl", errors)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,251 @@
+/* With TLS, a stream goes round this circle, so it never holds more than one read:
+ *
+ *     waits for its turn -> the thread runs a step -> callbacks -> sends, and reads once -> waits for its turn */
+#include "agent/tls/stream.h"
+
+#include "agent/base/background.h"
+#include "base/list.h"
+#include "cli/memory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TLS_RECEIVED_MAX = 256 << 10 /* OpenSSL accepts 100 KiB of certificates, and a check 64 KiB of headers */ };
+
+struct stream {
+    uv_tcp_t *tcp;               /* NULL: the stream is closed */
+    struct tls_session *session; /* NULL: plaintext */
+    struct stream_observer observer;
+    unsigned references; /* of the socket, and of a step */
+    struct list *queue;  /* in which it waits for its turn, or NULL */
+    struct list_link link;
+    bool is_ready;
+    char *unsent; /* plaintext */
+    size_t unsent_size, received_size, input_size;
+    char input[TLS_INPUT_MAX];
+};
+
+/* Handshakes that have begun go first. Otherwise, without enough CPU time for all, none would end in time. */
+static struct {
+    struct list begun, fresh;
+    struct stream *running; /* its session and input belong to the thread, like `step` */
+    struct tls_step step;
+} turns;
+
+static bool is_open(const struct stream *stream) {
+    return stream->tcp != NULL;
+}
+
+static void release_stream(struct stream *stream) {
+    if (--stream->references == 0) {
+        tls_session_free(stream->session);
+        free(stream->unsent);
+        free(stream);
+    }
+}
+
+static void end_stream(const struct stream *stream, int error) {
+    struct tls_failure failure = {.error = error};
+    if (stream->is_ready) {
+        snprintf(failure.text, sizeof failure.text, "%s", uv_strerror(error));
+    } else {
+        const char *reason = error == UV_EOF ? "the server has closed the connection" : uv_strerror(error);
+        tls_failure_set(&failure, error, "the TLS handshake failed", reason);
+    }
+    stream->observer.ended(stream->observer.context, &failure);
+}
+
+/* ---- Writing ---- */
+
+/* A write error shows up when the response is read. */
+static void on_written(uv_write_t *write, int status) {
+    (void)status;
+    free(write->data);
+    free(write);
+}
+
+/* Takes ownership of the bytes, which may be NULL. */
+static void send_bytes(const struct stream *stream, char *bytes, size_t size) {
+    if (bytes == NULL) {
+        return;
+    }
+    const uv_buf_t buffer = uv_buf_init(bytes, (unsigned)size);
+    uv_write_t *write = memory_zeroed(1, sizeof *write);
+    write->data = bytes;
+    const int failed = uv_write(write, (uv_stream_t *)stream->tcp, &buffer, 1, on_written);
+    if (failed != 0) {
+        on_written(write, failed);
+    }
+}
+
+static void send_records(const struct stream *stream) {
+    size_t size;
+    char *bytes = tls_session_take_output(stream->session, &size);
+    send_bytes(stream, bytes, size);
+}
+
+static void send_unsent(struct stream *stream) {
+    if (stream->session == NULL) {
+        send_bytes(stream, stream->unsent, stream->unsent_size);
+        stream->unsent = NULL;
+        stream->unsent_size = 0;
+        return;
+    }
+    if (stream->unsent_size > 0 && tls_session_write(stream->session, stream->unsent, stream->unsent_size)) {
+        stream->unsent_size = 0;
+    }
+    send_records(stream);
+}
+
+void stream_write(struct stream *stream, const void *bytes, size_t size) {
+    stream->unsent = memory_resize(stream->unsent, stream->unsent_size + size, 1);
+    memcpy(stream->unsent + stream->unsent_size, bytes, size);
+    stream->unsent_size += size;
+}
+
+/* ---- Reading ---- */
+
+static void wait_for_turn(struct stream *stream, struct list *queue);
+
+static void provide_buffer(uv_handle_t *tcp, size_t size, uv_buf_t *buffer) {
+    struct stream *stream = tcp->data;
+    (void)size;
+    *buffer = uv_buf_init(stream->input, sizeof stream->input);
+}
+
+/* The limit ends what the observer never sees, such as endless session tickets or renegotiations. */
+static void receive_records(struct stream *stream, size_t size) {
+    static const struct tls_failure too_much = {UV_EPROTO, "the server has sent over 256 KiB without a response"};
+    stream->input_size = size;
+    stream->received_size += size;
+    if (stream->received_size > TLS_RECEIVED_MAX) {
+        stream->observer.ended(stream->observer.context, &too_much);
+        return;
+    }
+    (void)uv_read_stop((uv_stream_t *)stream->tcp);
+    wait_for_turn(stream, &turns.begun);
+}
+
+static void on_read(uv_stream_t *tcp, ssize_t size, const uv_buf_t *buffer) {
+    struct stream *stream = tcp->data;
+    if (size < 0) {
+        end_stream(stream, (int)size);
+    } else if (size > 0 && stream->session != NULL) {
+        receive_records(stream, (size_t)size);
+    } else if (size > 0) {
+        stream->observer.received(stream->observer.context, buffer->base, (size_t)size);
+        if (is_open(stream)) {
+            send_unsent(stream);
+        }
+    }
+}
+
+static void send_and_read(struct stream *stream) {
+    if (!is_open(stream)) {
+        return;
+    }
+    send_unsent(stream);
+    const int failed = uv_read_start((uv_stream_t *)stream->tcp, provide_buffer, on_read);
+    if (failed != 0) {
+        end_stream(stream, failed);
+    }
+}
+
+static void become_ready(struct stream *stream) {
+    stream->is_ready = true;
+    stream->observer.ready(stream->observer.context);
+}
+
+/* ---- Steps ---- */
+
+static void start_next_step(void);
+
+static void run_step(void *context) {
+    const struct stream *stream = context;
+    tls_session_step(stream->session, stream->input, stream->input_size, &turns.step);
+}
+
+static void on_step_done(void *context) {
+    struct stream *stream = context;
+    const struct tls_step *step = &turns.step;
+    turns.running = NULL;
+    if (is_open(stream) && step->has_ended_handshake) {
+        become_ready(stream);
+    }
+    if (is_open(stream) && step->size > 0) {
+        stream->observer.received(stream->observer.context, step->plaintext, step->size);
+    }
+    if (is_open(stream) && step->failure.error != 0) {
+        stream->observer.ended(stream->observer.context, &step->failure);
+    }
+    send_and_read(stream);
+    release_stream(stream);
+    start_next_step();
+}
+
+static void start_next_step(void) {
+    while (turns.running == NULL) {
+        struct list *queue = list_is_empty(&turns.begun) ? &turns.fresh : &turns.begun;
+        struct stream *stream = LIST_POP(queue, struct stream, link);
+        if (stream == NULL) {
+            return;
+        }
+        stream->queue = NULL;
+        const int failed = background_queue(stream->tcp->loop, (struct background_job){run_step, on_step_done, stream});
+        if (failed != 0) {
+            end_stream(stream, failed);
+        } else {
+            turns.running = stream;
+            stream->references++;
+        }
+    }
+}
+
+static void wait_for_turn(struct stream *stream, struct list *queue) {
+    stream->queue = queue;
+    list_append(queue, &stream->link);
+    start_next_step();
+}
+
+/* ---- Opening and closing ---- */
+
+struct stream *stream_new(uv_tcp_t *tcp, const struct tls_options *tls, struct stream_observer observer) {
+    struct stream *stream = memory_zeroed(1, sizeof *stream);
+    stream->tcp = tcp;
+    stream->session = tls != NULL ? tls_session_new(tls) : NULL;
+    stream->observer = observer;
+    stream->references = 1;
+    tcp->data = stream;
+    return stream;
+}
+
+void stream_start(struct stream *stream) {
+    if (stream->session != NULL) {
+        wait_for_turn(stream, &turns.fresh);
+    } else {
+        become_ready(stream);
+        send_and_read(stream);
+    }
+}
+
+bool stream_uses_http2(const struct stream *stream) {
+    return stream->session != NULL && tls_session_uses_http2(stream->session);
+}
+
+static void on_closed(uv_handle_t *tcp) {
+    release_stream(tcp->data);
+    free(tcp);
+}
+
+void stream_close(struct stream *stream) {
+    if (stream->queue != NULL) {
+        list_remove(stream->queue, &stream->link);
+    }
+    if (stream->session != NULL && turns.running != stream) {
+        tls_session_shut_down(stream->session);
+        send_records(stream);
+    }
+    uv_close((uv_handle_t *)stream->tcp, on_closed);
+    stream->tcp = NULL;
+}
