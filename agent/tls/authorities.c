@@ -17,11 +17,16 @@
 #define UNREADABLE "cannot read the certificate authorities"
 #define UNTRUSTED "the certificate is not trusted"
 
-static struct {
+struct paths {
+    const char *file, *further_file; /* or NULL */
+    const char *directories;         /* with colons between them */
+};
+
+struct kept_file {
     X509_STORE *store; /* NULL before the first handshake */
     uv_stat_t file;
     struct tls_failure failure; /* UV_EPROTO is about the contents, and lasts until they change */
-} kept;
+};
 
 /* ---- Paths ---- */
 
@@ -46,21 +51,21 @@ static const char *find_system_file(void) {
     return NULL;
 }
 
-/* Returns NULL if there is none. */
-static const char *find_file(void) {
-    const char *path = read_variable("CURL_CA_BUNDLE");
-    if (path == NULL) {
-        path = read_variable("SSL_CERT_FILE");
+/* Beside SSL_CERT_DIR, Debian 12's curl reads the system's file and ignores SSL_CERT_FILE, which other clients read. A
+ * check may rely on either file. */
+static struct paths find_paths(void) {
+    const char *bundle = read_variable("CURL_CA_BUNDLE"), *file = read_variable("SSL_CERT_FILE");
+    const char *directories = read_variable("SSL_CERT_DIR");
+    if (bundle != NULL) {
+        return (struct paths){.file = bundle, .directories = SYSTEM_DIRECTORY};
     }
-    return path != NULL ? path : find_system_file();
+    if (directories != NULL) {
+        return (struct paths){.file = find_system_file(), .directories = directories, .further_file = file};
+    }
+    return (struct paths){.file = file != NULL ? file : find_system_file(), .directories = SYSTEM_DIRECTORY};
 }
 
-static const char *find_directories(void) {
-    const char *list = read_variable("SSL_CERT_DIR");
-    return list != NULL && read_variable("CURL_CA_BUNDLE") == NULL ? list : SYSTEM_DIRECTORY;
-}
-
-/* ---- The file ---- */
+/* ---- Files ---- */
 
 /* Returns zeros if there is no such file. */
 static uv_stat_t examine_file(const char *path) {
@@ -81,28 +86,27 @@ static bool is_unchanged(const uv_stat_t *now, const uv_stat_t *before) {
            now->st_ctim.tv_sec == before->st_ctim.tv_sec && now->st_ctim.tv_nsec == before->st_ctim.tv_nsec;
 }
 
-static void load_file(const char *path) {
+static void load_file(struct kept_file *kept, const char *path) {
     char what[TLS_FAILURE_SIZE];
-    X509_STORE_free(kept.store);
-    kept.store = X509_STORE_new();
-    kept.failure.error = 0;
-    if (kept.store == NULL) {
-        tls_failure_from_openssl(&kept.failure, UNREADABLE);
-    } else if (path != NULL && X509_STORE_load_file(kept.store, path) != 1) {
+    X509_STORE_free(kept->store);
+    kept->store = X509_STORE_new();
+    kept->failure.error = 0;
+    if (kept->store == NULL) {
+        tls_failure_from_openssl(&kept->failure, UNREADABLE);
+    } else if (path != NULL && X509_STORE_load_file(kept->store, path) != 1) {
         snprintf(what, sizeof what, UNREADABLE " in %.100s", path);
-        tls_failure_from_openssl(&kept.failure, what);
+        tls_failure_from_openssl(&kept->failure, what);
     }
 }
 
-static bool refresh_file(struct tls_failure *failure) {
-    const char *path = find_file();
+static bool refresh_file(struct kept_file *kept, const char *path, struct tls_failure *failure) {
     const uv_stat_t file = examine_file(path);
-    const bool was_read = kept.store != NULL && (kept.failure.error == 0 || kept.failure.error == UV_EPROTO);
-    if (!was_read || !is_unchanged(&file, &kept.file)) {
-        kept.file = file;
-        load_file(path);
+    const bool was_read = kept->store != NULL && (kept->failure.error == 0 || kept->failure.error == UV_EPROTO);
+    if (!was_read || !is_unchanged(&file, &kept->file)) {
+        kept->file = file;
+        load_file(kept, path);
     }
-    *failure = kept.failure;
+    *failure = kept->failure;
     return failure->error == 0;
 }
 
@@ -126,10 +130,10 @@ static int verify_with(X509_STORE *store, const X509_STORE_CTX *chain) {
     return result;
 }
 
-static int verify_with_directories(const X509_STORE_CTX *chain) {
+static int verify_with_directories(const char *directories, const X509_STORE_CTX *chain) {
     X509_STORE *store = X509_STORE_new();
     int result = X509_V_ERR_OUT_OF_MEM;
-    if (store != NULL && X509_STORE_load_path(store, find_directories()) == 1) {
+    if (store != NULL && X509_STORE_load_path(store, directories) == 1) {
         result = verify_with(store, chain);
     }
     X509_STORE_free(store);
@@ -151,33 +155,44 @@ static bool lacks_descriptors(void) {
     return false;
 }
 
-static void explain_result(int result, struct tls_failure *failure) {
+static void explain_result(int result, const struct paths *paths, struct tls_failure *failure) {
     if (result == X509_V_ERR_OUT_OF_MEM) {
         tls_failure_set(failure, UV_ENOMEM, UNREADABLE, uv_strerror(UV_ENOMEM));
     } else if (is_unknown_issuer(result) && lacks_descriptors()) {
         tls_failure_set(failure, UV_EMFILE, UNREADABLE, uv_strerror(UV_EMFILE));
-    } else if (is_unknown_issuer(result) && find_file() == NULL) {
+    } else if (is_unknown_issuer(result) && paths->file == NULL && paths->further_file == NULL) {
         tls_failure_set(failure, UV_EPROTO, UNTRUSTED, "install ca-certificates, or set SSL_CERT_FILE");
     } else {
         tls_failure_set(failure, UV_EPROTO, UNTRUSTED, X509_verify_cert_error_string(result));
     }
 }
 
+/* Returns the result that says more. */
+static int combine_results(int earlier, int later) {
+    return later == X509_V_OK || is_unknown_issuer(earlier) ? later : earlier;
+}
+
 bool tls_authorities_verify(X509_STORE_CTX *chain, struct tls_failure *failure) {
-    if (!refresh_file(failure)) {
+    static struct kept_file file, further_file;
+    const struct paths paths = find_paths();
+    if (!refresh_file(&file, paths.file, failure)) {
         return false;
     }
-    const int with_file = verify_with(kept.store, chain);
-    if (with_file == X509_V_OK) {
-        return true;
+    int result = verify_with(file.store, chain);
+    if (result != X509_V_OK) {
+        result = combine_results(result, verify_with_directories(paths.directories, chain));
     }
-    const int with_directories = verify_with_directories(chain);
-    if (with_directories == X509_V_OK) {
-        ERR_clear_error(); /* or the first attempt fails the handshake */
-        return true;
+    if (result != X509_V_OK && paths.further_file != NULL) {
+        if (!refresh_file(&further_file, paths.further_file, failure)) {
+            return false;
+        }
+        result = combine_results(result, verify_with(further_file.store, chain));
     }
-    const int result = is_unknown_issuer(with_file) ? with_directories : with_file;
-    X509_STORE_CTX_set_error(chain, result); /* for the alert */
-    explain_result(result, failure);
-    return false;
+    if (result != X509_V_OK) {
+        X509_STORE_CTX_set_error(chain, result); /* for the alert */
+        explain_result(result, &paths, failure);
+        return false;
+    }
+    ERR_clear_error(); /* or an earlier attempt fails the handshake */
+    return true;
 }

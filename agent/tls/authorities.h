@@ -1,5 +1,5 @@
-/* The certificate authorities that health checks trust: those of one file and of a list of directories, which are chosen
- * as curl chooses them. Only for the thread that runs the steps of sessions. */
+/* The certificate authorities that health checks trust: those of the system, or those that the variables of curl
+ * and OpenSSL name. Only for the thread that runs the steps of sessions. */
 #ifndef SELKIE_AGENT_TLS_AUTHORITIES_H
 #define SELKIE_AGENT_TLS_AUTHORITIES_H
 
