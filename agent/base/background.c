@@ -5,16 +5,15 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 struct background {
     struct background_job job;
     uv_async_t finished;
-    struct list_link link; /* in the queue */
+    atomic_bool has_worked; /* publishes what the job has written. libuv does not promise that of uv_async_send */
+    struct list_link link;  /* in the queue */
 };
-
-/* Unlocking this publishes what a job has written. libuv does not promise that of uv_async_send. */
-static pthread_mutex_t results_lock = PTHREAD_MUTEX_INITIALIZER;
 
 int background_run_detached(void *(*function)(void *argument), void *argument) {
     sigset_t all, before;
@@ -33,12 +32,12 @@ int background_run_detached(void *(*function)(void *argument), void *argument) {
     return failed;
 }
 
+/* uv_close waits until uv_async_send has returned, so the loop cannot free the handle too early. */
 static void *run_job(void *argument) {
     struct background *background = argument;
     background->job.work(background->job.context);
-    pthread_mutex_lock(&results_lock);
+    atomic_store_explicit(&background->has_worked, true, memory_order_release);
     (void)uv_async_send(&background->finished);
-    pthread_mutex_unlock(&results_lock);
     return NULL;
 }
 
@@ -47,9 +46,10 @@ static void on_closed(uv_handle_t *handle) {
 }
 
 static void on_finished(uv_async_t *finished) {
-    const struct background *background = finished->data;
-    pthread_mutex_lock(&results_lock);
-    pthread_mutex_unlock(&results_lock);
+    struct background *background = finished->data;
+    while (!atomic_load_explicit(&background->has_worked, memory_order_acquire)) {
+        /* The thread has set the flag, and this processor is about to see it. */
+    }
     uv_close((uv_handle_t *)finished, on_closed);
     background->job.done(background->job.context);
 }

@@ -3,6 +3,8 @@
 #include "agent/base/background.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <unistd.h>
 
 #include "common/test.h"
@@ -76,10 +78,51 @@ static void a_loop_ends_without_work_that_hangs(void **state) {
     assert_int_equal(outcome.count, 0);
 }
 
+struct pair {
+    atomic_bool may_write; /* only used as relaxed, which publishes nothing */
+    bool is_written;
+};
+
+static void skip_work(void *context) {
+    (void)context;
+}
+
+static void let_other_job_finish(void *context) {
+    struct pair *pair = context;
+    atomic_store_explicit(&pair->may_write, true, memory_order_relaxed);
+    uv_sleep(100);
+}
+
+static void write_result(void *context) {
+    struct pair *pair = context;
+    while (!atomic_load_explicit(&pair->may_write, memory_order_relaxed)) {
+        uv_sleep(1);
+    }
+    pair->is_written = true;
+}
+
+static void read_result(void *context) {
+    const struct pair *pair = context;
+    assert_true(pair->is_written);
+}
+
+/* For ThreadSanitizer. The second job finishes while the loop is awake, so no system call publishes its result. */
+static void a_result_is_published_to_a_loop_that_is_awake(void **state) {
+    struct pair pair = {.is_written = false};
+    uv_loop_t loop;
+    (void)state;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    background_run(&loop, (struct background_job){skip_work, let_other_job_finish, &pair});
+    background_run(&loop, (struct background_job){write_result, read_result, &pair});
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_loop_waits_for_work_that_must_be_done),
         cmocka_unit_test(a_loop_with_other_work_gets_the_result_once),
+        cmocka_unit_test(a_result_is_published_to_a_loop_that_is_awake),
         cmocka_unit_test(a_loop_ends_without_work_that_hangs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
