@@ -53,13 +53,14 @@ uint64_t health_pause_ms(const struct health *health, uint64_t every_ms) {
     return health->is_urgent ? soon_ms : every_ms;
 }
 
-uint64_t health_spread_ms(const struct health *health, const char *id, uint64_t began_ms, uint64_t pause_ms) {
+uint64_t health_spread_ms(const struct health *health, const char *id, uint64_t began_ms, uint64_t pause_ms,
+                          uint64_t places) {
     /* Consecutive runs that decide a change of the state must not be closer together than the operator has set. */
     const bool is_failing_soon = health->state != STATUS_CRITICAL && health->failures > 0;
     if (is_failing_soon || health->successes > 0 || health->state == STATUS_STARTING || pause_ms == 0) {
         return began_ms + pause_ms;
     }
-    const uint64_t offset_ms = fnv64_add(FNV64_INIT, id, strlen(id)) % pause_ms;
+    const uint64_t offset_ms = fnv64_add(FNV64_INIT, id, strlen(id)) % places * (pause_ms / places);
     return began_ms + pause_ms - (began_ms + offset_ms) % pause_ms;
 }
 

@@ -32,9 +32,10 @@ bool health_add(struct health *health, enum health_result result, unsigned failu
  * both the failure and the recovery of a service are detected quickly. */
 uint64_t health_pause_ms(const struct health *health, uint64_t every_ms);
 
-/* Returns when the run after one at `began_ms` is due, at most `pause_ms` later. Checks with different IDs get
- * different places in their interval, so that their runs are spread out. */
-uint64_t health_spread_ms(const struct health *health, const char *id, uint64_t began_ms, uint64_t pause_ms);
+/* Returns when the run after one at `began_ms` is due, at most `pause_ms` later. The ID chooses among so many
+ * places in the interval, which are at least a millisecond apart, so that the runs of checks are spread out. */
+uint64_t health_spread_ms(const struct health *health, const char *id, uint64_t began_ms, uint64_t pause_ms,
+                          uint64_t places);
 
 /* How often a check has begun to fail, each time within 2 minutes of the last. Start with all fields zero. */
 struct health_falls {

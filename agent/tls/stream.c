@@ -13,6 +13,9 @@
 
 enum { TLS_RECEIVED_MAX = 256 << 10 /* OpenSSL accepts 100 KiB of certificates, and a check 64 KiB of headers */ };
 
+/* With a few steps in hand, the thread need not wait for the loop. But a step cannot be taken back, or overtaken. */
+enum { STEPS_MAX = 16 };
+
 struct stream {
     uv_tcp_t *tcp;               /* NULL: the stream is closed */
     struct tls_session *session; /* NULL: plaintext */
@@ -20,6 +23,7 @@ struct stream {
     unsigned references; /* of the socket, and of a step */
     struct list *queue;  /* in which it waits for its turn, or NULL */
     struct list_link link;
+    struct tls_step *step; /* or NULL. During a step, the session and the input belong to the thread too */
     bool is_ready;
     char *unsent; /* plaintext */
     size_t unsent_size, received_size, input_size;
@@ -29,8 +33,7 @@ struct stream {
 /* Handshakes that have begun go first. Otherwise, without enough CPU time for all, none would end in time. */
 static struct {
     struct list begun, fresh;
-    struct stream *running; /* its session and input belong to the thread, like `step` */
-    struct tls_step step;
+    unsigned step_count; /* that the thread has been given */
 } turns;
 
 static bool is_open(const struct stream *stream) {
@@ -159,17 +162,18 @@ static void become_ready(struct stream *stream) {
 
 /* ---- Steps ---- */
 
-static void start_next_step(void);
+static void start_waiting_steps(void);
 
 static void run_step(void *context) {
     const struct stream *stream = context;
-    tls_session_step(stream->session, stream->input, stream->input_size, &turns.step);
+    tls_session_step(stream->session, stream->input, stream->input_size, stream->step);
 }
 
 static void on_step_done(void *context) {
     struct stream *stream = context;
-    const struct tls_step *step = &turns.step;
-    turns.running = NULL;
+    struct tls_step *step = stream->step;
+    stream->step = NULL;
+    turns.step_count--;
     if (is_open(stream) && step->has_ended_handshake) {
         become_ready(stream);
     }
@@ -181,31 +185,39 @@ static void on_step_done(void *context) {
     }
     send_and_read(stream);
     release_stream(stream);
-    start_next_step();
+    free(step);
+    start_waiting_steps();
 }
 
-static void start_next_step(void) {
-    while (turns.running == NULL) {
+static void start_step(struct stream *stream) {
+    stream->queue = NULL;
+    stream->step = memory_resize(NULL, 1, sizeof *stream->step);
+    const int failed = background_queue(stream->tcp->loop, (struct background_job){run_step, on_step_done, stream});
+    if (failed != 0) {
+        free(stream->step);
+        stream->step = NULL;
+        end_stream(stream, failed);
+        return;
+    }
+    stream->references++;
+    turns.step_count++;
+}
+
+static void start_waiting_steps(void) {
+    while (turns.step_count < STEPS_MAX) {
         struct list *queue = list_is_empty(&turns.begun) ? &turns.fresh : &turns.begun;
         struct stream *stream = LIST_POP(queue, struct stream, link);
         if (stream == NULL) {
             return;
         }
-        stream->queue = NULL;
-        const int failed = background_queue(stream->tcp->loop, (struct background_job){run_step, on_step_done, stream});
-        if (failed != 0) {
-            end_stream(stream, failed);
-        } else {
-            turns.running = stream;
-            stream->references++;
-        }
+        start_step(stream);
     }
 }
 
 static void wait_for_turn(struct stream *stream, struct list *queue) {
     stream->queue = queue;
     list_append(queue, &stream->link);
-    start_next_step();
+    start_waiting_steps();
 }
 
 /* ---- Opening and closing ---- */
@@ -242,7 +254,7 @@ void stream_close(struct stream *stream) {
     if (stream->queue != NULL) {
         list_remove(stream->queue, &stream->link);
     }
-    if (stream->session != NULL && turns.running != stream) {
+    if (stream->session != NULL && stream->step == NULL) {
         tls_session_shut_down(stream->session);
         send_records(stream);
     }

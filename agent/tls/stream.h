@@ -6,7 +6,7 @@
 
 #include <uv.h>
 
-/* Each callback may close the stream, and `ended` must. None may start a stream. */
+/* Each callback may close the stream, and `ended` must. */
 struct stream_observer {
     void (*ready)(void *context); /* for writing */
     void (*received)(void *context, const char *bytes, size_t size);

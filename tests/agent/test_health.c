@@ -88,12 +88,14 @@ static void checks_with_different_ids_are_spread_over_their_interval(void **stat
     for (unsigned i = 0; i < CHECKS; i++) {
         char id[30];
         snprintf(id, sizeof id, "service:web:%u", 8000 + i);
-        const uint64_t due_ms = health_spread_ms(&passing, id, BEGAN_MS, EVERY_MS);
+        const uint64_t due_ms = health_spread_ms(&passing, id, BEGAN_MS, EVERY_MS, EVERY_MS);
         assert_in_range(due_ms, BEGAN_MS + 1, BEGAN_MS + EVERY_MS);
         assert_in_range(++per_second[(due_ms - BEGAN_MS - 1) / 1000], 1, CHECKS / 4);
+        const unsigned one_place_per_second = EVERY_MS / 1000;
+        assert_int_equal(health_spread_ms(&passing, id, BEGAN_MS, EVERY_MS, one_place_per_second) % 1000, 0);
         /* From then on a check keeps its place, also if a run begins late. */
-        assert_int_equal(health_spread_ms(&passing, id, due_ms, EVERY_MS), due_ms + EVERY_MS);
-        assert_int_equal(health_spread_ms(&passing, id, due_ms + LATE_MS, EVERY_MS), due_ms + EVERY_MS);
+        assert_int_equal(health_spread_ms(&passing, id, due_ms, EVERY_MS, EVERY_MS), due_ms + EVERY_MS);
+        assert_int_equal(health_spread_ms(&passing, id, due_ms + LATE_MS, EVERY_MS, EVERY_MS), due_ms + EVERY_MS);
     }
 }
 
@@ -103,7 +105,7 @@ static void runs_that_decide_a_change_of_the_state_keep_their_distance(void **st
                                              {.state = STATUS_PASSING, .failures = 1},
                                              {.state = STATUS_CRITICAL, .successes = 1}};
     for (size_t i = 0; i < sizeof changing / sizeof *changing; i++) {
-        assert_int_equal(health_spread_ms(&changing[i], "service:web", 123456, 10000), 133456);
+        assert_int_equal(health_spread_ms(&changing[i], "service:web", 123456, 10000, 10000), 133456);
     }
 }
 
