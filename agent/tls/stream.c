@@ -14,7 +14,7 @@
 enum { TLS_RECEIVED_MAX = 256 << 10 /* OpenSSL accepts 100 KiB of certificates, and a check 64 KiB of headers */ };
 
 /* With a few steps in hand, the thread need not wait for the loop. But a step cannot be taken back, or overtaken. */
-enum { STEPS_MAX = 16 };
+enum { STEPS_MAX = 4 };
 
 struct stream {
     uv_tcp_t *tcp;               /* NULL: the stream is closed */
