@@ -43,7 +43,7 @@ jobs:
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
-      - run: brew install libuv libsodium jansson llhttp
+      - run: brew install libuv libsodium jansson llhttp openssl@3 libnghttp2
       - run: CMAKE_PREFIX_PATH="$(brew --prefix)" scripts/selftest
 
   windows:
