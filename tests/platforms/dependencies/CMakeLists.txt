@@ -51,6 +51,23 @@ install(FILES ${jansson}/src/jansson.h ${jansson}/android/jansson_config.h TYPE 
 library(http_parser ${http-parser}/http_parser.c)
 install(FILES ${http-parser}/http_parser.h TYPE INCLUDE)
 
+# stub(<name> <directory of headers>): this machine's headers, and an empty function for each function of its library.
+# Only the agent needs these libraries, and it is linked but does not run.
+function(stub name headers)
+    execute_process(COMMAND cc -print-multiarch OUTPUT_VARIABLE host OUTPUT_STRIP_TRAILING_WHITESPACE)
+    execute_process(COMMAND nm --dynamic --defined-only /usr/lib/${host}/lib${name}.so
+        OUTPUT_VARIABLE symbols COMMAND_ERROR_IS_FATAL ANY)
+    string(REGEX MATCHALL " T [A-Za-z0-9_]+" functions "${symbols}")
+    string(REGEX REPLACE " T ([^;]+);?" "void \\1(void) {}\n" source "${functions}")
+    file(CONFIGURE OUTPUT ${name}.c CONTENT "${source}")
+    library(${name} ${PROJECT_BINARY_DIR}/${name}.c)
+    install(DIRECTORY /usr/include/${headers} /usr/include/${host}/${headers} TYPE INCLUDE OPTIONAL)
+endfunction()
+
+stub(crypto openssl)
+stub(ssl openssl)
+stub(nghttp2 nghttp2)
+
 if(APPLE)
     library(resolv macos/resolv.c)
     install(FILES macos/resolv.h TYPE INCLUDE)
