@@ -19,6 +19,9 @@ HEADERS = {
     "uv": ["uv.h", "uv"],
     "http_parser": ["http_parser.h"],
     "llhttp": ["llhttp.h"],
+    "nghttp2": ["nghttp2/nghttp2.h", "nghttp2/nghttp2ver.h"],
+    "crypto": ["openssl/crypto.h"],
+    "ssl": ["openssl/ssl.h"],
 }
 CONSUMER = """
 cmake_minimum_required(VERSION 3.20)
@@ -54,6 +57,7 @@ def copy_libraries(prefix):
         (prefix / "lib" / f"lib{name}.so").symlink_to(soname)
         for header in headers:
             found = next(path for path in folder.glob(f"include/**/{header}"))
+            (prefix / "include" / header).parent.mkdir(exist_ok=True)
             (shutil.copytree if found.is_dir() else shutil.copy)(found, prefix / "include" / header)
         copied.append(name)
     return copied
@@ -99,7 +103,7 @@ with tempfile.TemporaryDirectory() as name:
     the_headers_are_those_of_the_prefix(build, prefix, libraries)
     code, text = _tree.run("cmake", "--build", build, "-j2", "--target", "install")
     expect(code == 0, "the build fails", text)
-    for library in ("jansson", "sodium", "uv"):
+    for library in ("jansson", "sodium", "uv", "nghttp2", "crypto", "ssl"):
         links(installed / "bin/selkie", prefix, library)
     (work / "uv.c").write_text(_consumer.UV)
     (work / "CMakeLists.txt").write_text(CONSUMER)
