@@ -4,8 +4,9 @@ Name: selkie
 Version: %{version}
 Release: 1
 Summary: Gossip-based cluster membership and service discovery
-License: MIT AND ISC AND BSD-2-Clause
+License: MIT AND ISC AND BSD-2-Clause AND Apache-2.0
 AutoReqProv: no
+Recommends: ca-certificates
 Requires(post): systemd
 Requires(preun): systemd
 Requires(postun): systemd

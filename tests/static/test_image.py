@@ -4,6 +4,7 @@ import json
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 import tempfile
 import unittest
@@ -13,9 +14,12 @@ import _static
 from _command import call
 from _credentials import Authority
 
+import _grpc
 import _network
+import _tls_checks
 
 KEY = "var/lib/selkie/cluster.key"
+CA_BUNDLE = "etc/ssl/certs/ca-certificates.crt"
 POD_NETWORK = """ip link add eth0 type veth peer name eth1; ip address add 10.0.0.1/24 dev eth0
 for device in lo eth0 eth1; do ip link set $device up; done"""
 
@@ -78,10 +82,29 @@ class Image(unittest.TestCase):
         self.assertEqual(container.start("selkie", "revoke", "--import", "/line").wait(), 0)
         self.assertIn("db-1", (container.root / "var/lib/selkie/snapshot.revocations").read_text())
 
+    @_grpc.needed
+    def test_https_and_grpc_checks_verify_certificates_with_its_bundle(self):
+        container, servers = Container(self.folder / "1", "amd64"), _tls_checks.Servers(self, self.folder)
+        bundle = container.root / CA_BUNDLE
+        self.assertGreater(len(ssl.create_default_context(cafile=bundle).get_ca_certs()), 100)
+        checks = [servers.https(), servers.grpc()]
+        agent = container.start(*container.process["args"], "--bind", "127.0.0.1", *_tls_checks.FLAGS)
+        self.addCleanup(agent.wait)
+        self.addCleanup(agent.terminate)
+        self.assertEqual(container.start("selkie", "wait", "--members", "1", "--timeout", "120s").wait(), 0)
+        for check in checks:  # no public authority has signed their certificates
+            self.assertRegex(_tls_checks.result(check), "^critical: .*issuer")
+        bundle.write_text(bundle.read_text() + servers.authority.read_text())
+        for check in checks:
+            self.assertRegex(_tls_checks.result(check), "^passing")
+
     def test_it_has_the_notices_of_its_libraries(self):
-        notices = (Container(self.folder / "amd64", "amd64").root / "usr/share/doc/selkie/NOTICES.txt").read_text()
+        docs = Container(self.folder / "amd64", "amd64").root / "usr/share/doc"
+        notices = (docs / "selkie/NOTICES.txt").read_text()
         for holder in ("Rich Felker", "libuv project contributors", "Frank Denis", "Petri Lehtinen", "Joyent"):
             self.assertIn(holder, notices)
+        self.assertRegex(notices, r"(?s)= nghttp2 \d.*Tatsuhiro Tsujikawa.*= OpenSSL \d.*END OF TERMS AND CONDITIONS")
+        self.assertIn("Mozilla Public License", (docs / "ca-certificates/copyright").read_text())
 
     def test_the_only_pod_of_the_stateful_set_starts_and_shares_its_socket(self):
         manifest = (_selkie.SOURCE / "packaging/kubernetes/statefulset.yaml").read_text()

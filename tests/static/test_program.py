@@ -55,6 +55,9 @@ class Program(unittest.TestCase):
         self.network.agree("joined by broadcast")
         _agents.until(lambda: "web" in fourth.run("services")[1], first, fourth)
 
+    def test_it_stays_small(self):
+        self.assertLessEqual(AMD64.stat().st_size, 7_200_000)
+
     def test_it_needs_no_other_files(self):
         self.check(self.in_empty_root())
 
