@@ -15,6 +15,9 @@ foreach(target product selkie_sim_program manual_pages)
         add_dependencies(set_sanitizers ${target})
     endif()
 endforeach()
+if(TARGET selkie_program)
+    add_dependencies(set_sanitizers selkie_program)
+endif()
 add_dependencies(set_test set_check)
 foreach(target selkie_program keyed_node member)
     if(TARGET ${target})
@@ -83,6 +86,7 @@ function(selkie_register name)
     set(environment
         "ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=${fake_stacks}:strict_string_checks=1"
         "UBSAN_OPTIONS=print_stacktrace=1"
+        "TSAN_OPTIONS=halt_on_error=1" # a killed agent would report no race in its exit status
         "SELKIE_SOURCE_DIR=${PROJECT_SOURCE_DIR}"
         "SELKIE_BUILD_DIR=${PROJECT_BINARY_DIR}"
         "SELKIE_CC=${CMAKE_C_COMPILER}"
