@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define STATUS_PREFIX "HTTP/2 "
+
 /* Frames such as PING add nothing to the response, so they have limits of their own. */
 enum { FRAMES_MAX = 1000, RECEIVED_MAX = 2 * HTTP2_RESPONSE_MAX };
 
@@ -63,7 +65,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
                      const uint8_t *value, size_t value_size, uint8_t flags, void *http2) {
     (void)session, (void)frame, (void)name_size, (void)value_size, (void)flags;
     if (strcmp((const char *)name, ":status") == 0) {
-        append_to_line(http2, "HTTP/2 ");
+        append_to_line(http2, STATUS_PREFIX);
     } else {
         append_to_line(http2, (const char *)name);
         append_to_line(http2, ": ");
@@ -73,9 +75,17 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     return callback_result(http2);
 }
 
+static bool begins_with_status(const struct http2 *http2) {
+    const size_t length = strlen(STATUS_PREFIX);
+    return http2->response_size > length && memcmp(http2->response, STATUS_PREFIX, length) == 0;
+}
+
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *bytes, size_t size,
                    void *http2) {
     (void)session, (void)flags, (void)stream;
+    if (!begins_with_status(http2)) { /* the body must not be read as a head */
+        end_exchange(http2, HTTP2_MALFORMED);
+    }
     append_bytes(http2, bytes, size);
     return callback_result(http2);
 }

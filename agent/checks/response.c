@@ -27,7 +27,9 @@ static const char *header_value(const char *line, const char *name) {
 static void note_header(struct check_response *response, const char *line) {
     const char *location = header_value(line, "Location:"), *length = header_value(line, "Content-Length:");
     const char *encoding = header_value(line, "Transfer-Encoding:");
-    if (location != NULL) {
+    if (strchr(line, ':') == NULL) {
+        response->has_stray_line = true;
+    } else if (location != NULL) {
         memcpy(response->location, location, strlen(location) + 1);
     } else if (encoding != NULL && strcasecmp(encoding, "chunked") == 0) {
         snprintf(response->framing, sizeof response->framing, "Transfer-Encoding: chunked\r\n");
@@ -106,6 +108,13 @@ static enum http_progress read_head_byte(struct check_response *response, char b
     }
     response->line[response->line_length++] = byte;
     return HTTP_INCOMPLETE;
+}
+
+void check_response_conclude(struct check_response *response) {
+    const bool is_in_head = response->message != NULL && response->has_status_line;
+    if (is_in_head && response->has_stray_line && response->head_size <= HEAD_SIZE_MAX) {
+        (void)end_head(response);
+    }
 }
 
 enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size) {

@@ -16,9 +16,13 @@ struct check_response {
     char line[RESPONSE_LINE_SIZE], framing[64];
     size_t line_length, head_size;
     bool has_status_line;
+    bool has_stray_line; /* a line of the head is no header */
 };
 
 enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size);
+
+/* No more will come. A hand-written server may omit the empty line, so a line that is no header then ends the head. */
+void check_response_conclude(struct check_response *response);
 
 /* Returns the reason for HTTP_REFUSED, as a static string. */
 const char *check_response_explain_refusal(const struct check_response *response);

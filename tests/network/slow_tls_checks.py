@@ -220,6 +220,7 @@ class Servers(CaseWithAgent):
         self.expect(PASSES, self.serve(STATUS_200 + b"A: " + 60000 * b"x" + b"\r\n\r\n"))
         self.expect(PASSES, self.serve(b"HTTP/1.1 103 Early Hints\r\n\r\n" + OK))
         self.expect(PASSES, self.serve(endless(STATUS_200 + b"\r\n", b"x")))
+        self.expect(PASSES, self.serve(closing(STATUS_200 + b"healthy\n")))
         self.expect("HTTP 302", self.serve(moved, OK))
         self.expect("closed the connection without a response", self.serve(closing(STATUS_200)))
         self.expect("the response is not HTTP", self.serve(closing(b"hello\n")))
@@ -233,6 +234,8 @@ class Servers(CaseWithAgent):
         self.expect(PASSES, self.serve_http2(large + frame(_tls.CONTINUATION, END_HEADERS, 1)))
         self.expect(PASSES, self.serve_http2(endless(head(200, END_HEADERS), frame(DATA, 0, 1, bytes(1000)))))
         self.expect("HTTP 503", self.serve_http2(head(503)))
+        no_status = frame(HEADERS, END_HEADERS, 1) + frame(DATA, END_STREAM, 1, OK)
+        self.expect("not valid HTTP/2", self.serve_http2(no_status))
         as_in_consul = {"status": "200-399", "warning_status": "429"}  # such a check follows redirects
         self.expect("HTTP 503", self.serve_http2(head(302, location="/a"), head(503)), **as_in_consul)
         self.expect("closed the HTTP/2 stream", self.serve_http2(_tls.reset(2)))
