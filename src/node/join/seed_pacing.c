@@ -6,7 +6,7 @@
 #define PAUSE_MAX_US SELKIE_S(4) /* ARP has given up by then */
 
 #define LOOKUP_PAUSE_MAX_US SELKIE_S(15 * 60)
-#define LOST_LOOKUP_PAUSE_MAX_US SELKIE_S(30) /* a seed counts as no member until a lookup drops its lost targets */
+#define URGENT_LOOKUP_PAUSE_MAX_US SELKIE_S(30) /* a seed counts as no member until a lookup drops its lost targets */
 
 /* The default send buffer of Linux holds 160 Hellos, but only 90 if the certificate is large. */
 enum { UNPACED_MAX = 6, SMALL_CERTIFICATE_MAX = 350, LARGE_HELLOS_MAX = 64 };
@@ -18,17 +18,15 @@ uint64_t seed_pacing_pause(const selkie_node *node, uint32_t silent) {
     return load > UNPACED_MAX ? min_u64(load * PAUSE_PER_TARGET_US, PAUSE_MAX_US) : 0;
 }
 
-/* P31.67. A lookup can be costly, as when it asks a cloud provider. After a leave, it only serves to find a successor
+/* P31.67. A lookup can be costly, as when it asks a cloud provider. After the join, it serves to find a successor
  * at a new address. The more members the name still leads to, the more of them repeat the same lookup, and the more
  * likely the successor finds one of them first. */
 uint64_t seed_pacing_lookup_pause(const selkie_node *node, const struct target_summary *targets) {
     const uint64_t pause_us = seed_pacing_pause(node, targets->silent);
-    if (targets->expected > 0) {
-        return pause_us;
-    }
-    const uint64_t after_leave_us = SELKIE_S((uint64_t)targets->others * targets->others);
-    const uint64_t maximum_us = targets->lost > 0 ? LOST_LOOKUP_PAUSE_MAX_US : LOOKUP_PAUSE_MAX_US;
-    return max_u64(pause_us, min_u64(after_leave_us, maximum_us));
+    const bool is_urgent = targets->expected > 0 || targets->lost > 0;
+    const uint64_t shared_us = SELKIE_S((uint64_t)targets->others * targets->others);
+    const uint64_t maximum_us = is_urgent ? URGENT_LOOKUP_PAUSE_MAX_US : LOOKUP_PAUSE_MAX_US;
+    return max_u64(pause_us, min_u64(shared_us, maximum_us));
 }
 
 /* There is a limit only if our certificate is large, because a request then starts with a large handshake packet

@@ -428,8 +428,8 @@ static void a_reinstalled_seed_is_found_although_it_has_never_answered(void **st
 
 enum { LISTED = 40, RETIRED = 10 };
 
-/* The name lists all members, which start in their order. Then ten leave, from the newest on, so many apart. */
-static void retire_listed_members(unsigned distance) {
+/* The name lists all members, which start in their order. */
+static void start_listed_members(void) {
     network_init(&network, LISTED, 18);
     network.names[0] = (struct name){.name = "all.example", .count = LISTED};
     for (unsigned i = 0; i < LISTED; i++) {
@@ -441,6 +441,20 @@ static void retire_listed_members(unsigned distance) {
     }
     network_run(&network, SELKIE_S(30));
     network.lookups = 0;
+}
+
+/* Rules: P31.67 */
+static void a_crashed_member_is_asked_without_a_lookup_each_time(void **state) {
+    (void)state;
+    start_listed_members();
+    network_crash(&network, LISTED - 1);
+    network_run(&network, SELKIE_S(90));
+    assert_in_range(network.lookups, 1, 3 * LISTED); /* one for each member in 30 s */
+}
+
+/* Ten members leave, from the newest on, so many apart. */
+static void retire_listed_members(unsigned distance) {
+    start_listed_members();
     for (unsigned i = 0; i < RETIRED; i++) {
         retire(LISTED - 1 - i * distance);
     }
@@ -551,6 +565,7 @@ int main(void) {
         NETWORK_TEST(the_format_of_who_and_me_is_stable),
         NETWORK_TEST(invalid_seeds_are_refused),
         NETWORK_TEST(a_reinstalled_seed_is_found_although_it_has_never_answered),
+        NETWORK_TEST(a_crashed_member_is_asked_without_a_lookup_each_time),
         NETWORK_TEST(members_that_left_are_asked_without_a_lookup_each_time),
         NETWORK_TEST(a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left),
     };
