@@ -1,5 +1,6 @@
 /* `selkie services`: the services of all members. */
 #include "agent/catalog/catalog.h"
+#include "agent/http/target.h"
 #include "agent/instances/filter.h"
 #include "cli/memory.h"
 #include "cli/table.h"
@@ -130,7 +131,13 @@ static json_t *request_services(const struct services_options *options, int *cod
     }
     struct client_options patient = options->common;
     patient.takes_long = true;
-    json_t *answer = client_request(&patient, "GET", "/v1/services", NULL, code, error);
+    char *target = memory_copy("/v1/services");
+    const struct service_filter *filter = &options->filter;
+    if (filter->name != NULL && filter->member == NULL && !filter->filters_by_state) {
+        target = http_target_add(target, "name", filter->name); /* the only seed need not wait for its own service */
+    }
+    json_t *answer = client_request(&patient, "GET", target, NULL, code, error);
+    free(target);
     if (answer == NULL && *code == EXIT_FAILURE) { /* the agent has not joined */
         const struct error refusal = *error;
         answer = client_request(&options->common, "GET", "/v1/services?stale=true", NULL, code, error);

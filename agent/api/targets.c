@@ -72,6 +72,21 @@ static const char *single_service(const struct target_listing *listing) {
     return listing->name != NULL && strpbrk(listing->name, "*?[\\") == NULL ? listing->name : NULL;
 }
 
+/* The only seed serves its own services before it is ready. But tags can turn that answer into a denial. */
+static const char *find_obstacle(const struct catalog *catalog, const struct target_listing *listing) {
+    const char *name = single_service(listing), *obstacle = catalog_unavailable(catalog, name);
+    if (obstacle != NULL || name == NULL) {
+        return obstacle;
+    }
+    const struct catalog_service *service = catalog_find_service(catalog, name);
+    for (size_t i = 0; service != NULL && i < service->instances.count; i++) {
+        if (has_wanted_tags(listing, &service->instances.items[i]->record)) {
+            return NULL;
+        }
+    }
+    return catalog_view(catalog)->obstacle;
+}
+
 /* Prometheus keeps its targets after an error, and drops those that a successful response lacks. */
 void get_targets(struct agent *agent, struct http_request *request) {
     struct error error;
@@ -80,7 +95,7 @@ void get_targets(struct agent *agent, struct http_request *request) {
     memcpy(listing->query, request->query, query_size);
     const bool is_valid = read_target_filter(listing, &error);
     (void)catalog_update(agent->catalog);
-    const char *refusal = is_valid ? catalog_unavailable(agent->catalog, single_service(listing)) : error.text;
+    const char *refusal = is_valid ? find_obstacle(agent->catalog, listing) : error.text;
     if (refusal != NULL) {
         respond_error(request, is_valid ? 503 : 400, refusal);
         free(listing);

@@ -41,6 +41,20 @@ class FirstReads(unittest.TestCase):
         flags += "--name", f"m{number}", "--trusted-network", "--consul-api", "127.0.0.1:0", *EVERYTHING
         return self.cluster.agents.start(*flags, bind=ip, environment=self.cluster.clock.environment(ip))
 
+    def test_the_only_seed_serves_its_own_service_and_denies_no_role(self):
+        agent = self.start_without_files(1, "--join", "10.9.0.1", "--service", "db:5432 tag=replica")
+
+        def statuses():
+            paths = "services?name=db", "targets?name=db&tag=replica", "targets?name=db&tag=primary", "targets"
+            return [_network._agents.request(agent, "GET", path)[0] for path in paths]
+
+        reads = self.send(agent, "health/service/db", "health/service/db?tag=primary")
+        self.assertEqual(self.statuses_after(1, reads), [200, None])
+        self.assertEqual(statuses(), [200, 200, 503, 503])
+        self.assertEqual(agent.run("services", "--name", "db")[0], 0)
+        self.assertEqual(self.statuses_after(10, reads), [200, 200])
+        self.assertEqual(statuses(), [200] * 4)
+
     def test_reads_wait_for_a_late_seed_also_if_the_client_half_closes(self):
         self.reader.start()
         reads = self.send(self.reader.agent, *PATHS, "health/service/web?index=0&tag=other")
