@@ -33,7 +33,7 @@ TABLE = {
     ),
     "moved check": (
         "a check keeps its status if a reload gives it to another service ID",
-        "it starts anew. A TTL check keeps its status if its service only gets a new ID",
+        "it starts anew. A TTL check with its own ID keeps its status if its service only gets a new ID",
     ),
     "maintenance of a new ID": (
         "ends with the former ID",
