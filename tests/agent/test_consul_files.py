@@ -191,7 +191,7 @@ class Files(_consul_api.Case):
         (self.directory / "b.json").unlink()
         self.write("c.json", service("new"))
         orphan = {"name": "c", "service_id": "nobody", **TTL}
-        grpc_checks = 129 * [{"grpc": "127.0.0.1:1"}]
+        grpc_checks = 129 * [{"grpc": "127.0.0.1:1", "grpc_use_tls": True}]
         for contents, position, reason in (
             ("", "", "the file is empty"),
             (f'{{\n"encrypt": "{SECRET}', ": line 2, column 19", "not valid JSON"),
