@@ -1,5 +1,6 @@
 """The static program has a reduced OpenSSL, which must still reach the servers that the system's OpenSSL reaches."""
 
+import os
 import shutil
 import unittest
 
@@ -7,8 +8,10 @@ import _static
 
 import _agents
 import _grpc
+import _network
 import _tls_checks
-from _tls_checks import P256, result
+from _tls import P256
+from _tls_checks import result
 
 RSA = "rsa:2048"
 SHORT_KEY = ("rsa:1024", "-cipher DEFAULT@SECLEVEL=1")
@@ -52,10 +55,10 @@ class Tls(unittest.TestCase):
         environment["CURL_CA_BUNDLE"] = str(self.servers.authority)
         self.agents.start(*_tls_checks.FLAGS, program=program, environment=environment)
 
-    def start_with_security_level(self, level):
+    def write_policy(self, level):
         policy = self.agents.folder / "openssl.cnf"
         policy.write_text(POLICY.format(level=level))
-        self.start(AMD64, OPENSSL_CONF=str(policy))
+        return str(policy)
 
     def check_algorithms(self, program):
         self.start(program)
@@ -75,13 +78,21 @@ class Tls(unittest.TestCase):
         script.chmod(0o755)
         self.check_algorithms(script)
 
+    def test_it_ignores_the_policy_of_the_system(self):
+        assert "SELKIE_TEST_NETWORK" in os.environ, "the mount needs the namespaces of _static.main"
+        check = self.servers.https(*SHORT_KEY)
+        _network.run("mount", "--bind", self.write_policy(level=2), "/etc/ssl/openssl.cnf")
+        self.addCleanup(_network.run, "umount", "/etc/ssl/openssl.cnf")
+        self.start(AMD64)
+        self.assertRegex(result(check), "^passing")
+
     def test_a_policy_can_refuse_short_keys(self):
-        self.start_with_security_level(2)
+        self.start(AMD64, OPENSSL_CONF=self.write_policy(level=2))
         self.assertRegex(result(self.servers.https(RSA)), "^passing")
         self.assertRegex(result(self.servers.https(*SHORT_KEY)), "^critical")
 
     def test_a_policy_can_allow_old_protocols(self):
-        self.start_with_security_level(0)
+        self.start(AMD64, OPENSSL_CONF=self.write_policy(level=0))
         self.assertRegex(result(self.servers.https(*OLD_PROTOCOL)), "^passing")
 
 
