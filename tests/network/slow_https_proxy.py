@@ -117,6 +117,12 @@ class Proxy(unittest.TestCase):
         self.put("a//b%3Fc", "value")
         self.assertEqual(self.agent.run("kv", "get", "a//b?c")[1].strip(), "value")
 
+    def test_a_report_can_have_a_long_note(self):
+        self.start()
+        service = '{"Name": "web", "Check": {"TTL": "1h"}}'
+        for path, body in ("service/register", service), ("check/fail/service:web?note=" + 60000 * "x", None):
+            self.assertEqual(self.ask(CONSUL, f"/v1/agent/{path}", CONSUL_TOKEN, "PUT", body).status, 200)
+
     def test_streams_deliver_a_change_after_a_day_of_silence(self):
         self.start()
         self.put("flag", "old")
