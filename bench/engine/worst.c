@@ -105,7 +105,7 @@ static void add_broadcast(uint16_t key) {
 static void receive_small_broadcasts(void) {
     struct bench_packet packet;
     bench_write(&world, &packet, SELKIE_BROADCAST, 0, 0);
-    while (PACKET_BYTES - packet.size > 2 * SMALLEST) {
+    while (PACKET_BYTES - packet.size > (size_t)2 * SMALLEST) {
         size_t size = SMALLEST + bench_random(&random_state, SMALLEST);
         bench_write_broadcast(&packet, random_key(), size);
     }
