@@ -117,6 +117,18 @@ static void an_equal_instance_that_passed_before_the_cut_replaces_nothing(void *
     assert_true(is_primary_kept());
 }
 
+/* Member data does not say whether `strict` is implied. */
+static void an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes(void **state) {
+    (void)state;
+    PASS(PRIMARY, "primary");
+    cut_off_primary();
+    OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_FAILING);
+    assert_true(instance_at(STANDBY)->is_incomplete);
+    assert_true(is_primary_kept());
+    OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_PASSING);
+    assert_false(is_primary_kept());
+}
+
 static void an_instance_that_could_have_said_strict_is_never_replaced(void **state) {
     (void)state;
     PUBLISH(PRIMARY, "db", .id = "a");
@@ -163,6 +175,7 @@ int main(void) {
         CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag),
         CLUSTER_TEST(instances_with_other_tags_or_of_other_services_replace_nothing),
         CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing),
+        CLUSTER_TEST(an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes),
         CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced),
         CLUSTER_TEST(a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen),
         CLUSTER_TEST(a_restarted_reader_keeps_a_primary_beside_a_flapping_replica),
