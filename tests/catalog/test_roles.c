@@ -127,6 +127,9 @@ static void an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_pa
     assert_true(is_primary_kept());
     OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_PASSING);
     assert_false(is_primary_kept());
+    assert_non_null(catalog_unavailable(catalog, "db"));
+    PASS(STANDBY, "primary");
+    assert_null(catalog_unavailable(catalog, "db"));
 }
 
 static void an_instance_that_could_have_said_strict_is_never_replaced(void **state) {
