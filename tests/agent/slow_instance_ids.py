@@ -126,7 +126,7 @@ class Sharing(Case):
         self.register(agent, "web:80", id="web", tags=["y"], check_ttl_s=600)
         self.succeed(agent, "report", "id=web", "failing")
         self.expect(peer, {"web:80": "passing", "web": "failing"})
-        until(lambda: described(plain, "tags") == {"web:80": ["x", "y"]}, plain)
+        until(lambda: described(plain, "tags") == {"web:80": ["x"]}, plain)  # the failing ID lends no tag
         self.assertEqual(instances(plain), {"web:80": "passing"})
         self.succeed(agent, "drain", "web:80")
         self.assertEqual(instances(peer), {"web:80": "draining", "web": "failing"})
@@ -334,7 +334,7 @@ class Clients(Case):
             ({"checks": [{"ttl_s": 5}] * 5}, "at most 4"),
             ({"checks": [{"http": "https://:1/"}] * 2}, "one HTTPS check"),
             ({"check_https": True, "check_path": "/", "check_every_s": 0.5}, "one HTTPS check"),
-            ({"check": "grpc", "checks": [{"grpc": "grpc://"}]}, "or gRPC check"),
+            ({"checks": [{"grpc": "grpcs://"}] * 2}, "or gRPC check"),
             ({"id": "db:5432"}, "colon"),
             ({"id": "theirs"}, "another owner"),
         ):
@@ -354,7 +354,7 @@ class Clients(Case):
         for port in 1, 2:
             self.register(self.agent, f"pay:{port}", checks=[check] * 64)
         self.register(self.client, "web:2", checks=[check])
-        self.refuse(self.agent, "register", 400, "HTTPS", service="pay:3", checks=[check])
+        self.refuse(self.agent, "register", 400, "over TLS", service="pay:3", checks=[check])
 
     def test_an_id_moves_to_another_port(self):
         for port in 1, 2:
