@@ -48,8 +48,7 @@ static int tear_down(void **state) {
     return uv_loop_close(&loop);
 }
 
-static void waiting_input_is_served_before_the_call(void **state) {
-    (void)state;
+TEST_WITH(waiting_input_is_served_before_the_call, set_up, tear_down) {
     assert_int_equal(uv_async_send(&input), 0);
     after_poll_start(&deferred);
     run_turns(5);
@@ -58,8 +57,7 @@ static void waiting_input_is_served_before_the_call(void **state) {
     assert_false(after_poll_is_pending(&deferred));
 }
 
-static void a_request_in_every_turn_does_not_prevent_the_calls(void **state) {
-    (void)state;
+TEST_WITH(a_request_in_every_turn_does_not_prevent_the_calls, set_up, tear_down) {
     for (unsigned turn = 0; turn < 10; turn++) {
         after_poll_start(&deferred);
         run_turns(1);
@@ -67,21 +65,11 @@ static void a_request_in_every_turn_does_not_prevent_the_calls(void **state) {
     assert_int_equal(call_count, 5);
 }
 
-static void a_stopped_call_does_not_come(void **state) {
-    (void)state;
+TEST_WITH(a_stopped_call_does_not_come, set_up, tear_down) {
     after_poll_start(&deferred);
     run_turns(1);
     assert_true(after_poll_is_pending(&deferred));
     after_poll_stop(&deferred);
     run_turns(5);
     assert_int_equal(call_count, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(waiting_input_is_served_before_the_call, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_request_in_every_turn_does_not_prevent_the_calls, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_stopped_call_does_not_come, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,19 +48,17 @@ static void run_until_done(uv_loop_t *loop, const struct outcome *outcome) {
     assert_int_equal(uv_loop_close(loop), 0);
 }
 
-static void a_loop_waits_for_work_that_must_be_done(void **state) {
+TEST(a_loop_waits_for_work_that_must_be_done) {
     struct outcome outcome = {.thread = pthread_self()};
     uv_loop_t loop;
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     background_run(&loop, (struct background_job){note_thread, count_result, &outcome});
     run_until_done(&loop, &outcome);
 }
 
-static void a_loop_with_other_work_gets_the_result_once(void **state) {
+TEST(a_loop_with_other_work_gets_the_result_once) {
     struct outcome outcome = {.thread = pthread_self()};
     uv_loop_t loop;
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     (void)uv_timer_init(&loop, &outcome.other_work);
     (void)uv_timer_start(&outcome.other_work, do_nothing, 1000, 1000);
@@ -68,10 +66,9 @@ static void a_loop_with_other_work_gets_the_result_once(void **state) {
     run_until_done(&loop, &outcome);
 }
 
-static void a_loop_ends_without_work_that_hangs(void **state) {
+TEST(a_loop_ends_without_work_that_hangs) {
     static struct outcome outcome; /* static, like what the thread keeps, which the leak checker sees */
     static uv_loop_t loop;
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(background_try(&loop, (struct background_job){block, count_result, &outcome}), 0);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
@@ -107,23 +104,12 @@ static void read_result(void *context) {
 }
 
 /* For ThreadSanitizer. The second job finishes while the loop is awake, so no system call publishes its result. */
-static void a_result_is_published_to_a_loop_that_is_awake(void **state) {
+TEST(a_result_is_published_to_a_loop_that_is_awake) {
     struct pair pair = {.is_written = false};
     uv_loop_t loop;
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     background_run(&loop, (struct background_job){skip_work, let_other_job_finish, &pair});
     background_run(&loop, (struct background_job){write_result, read_result, &pair});
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_loop_waits_for_work_that_must_be_done),
-        cmocka_unit_test(a_loop_with_other_work_gets_the_result_once),
-        cmocka_unit_test(a_result_is_published_to_a_loop_that_is_awake),
-        cmocka_unit_test(a_loop_ends_without_work_that_hangs),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

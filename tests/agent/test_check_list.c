@@ -8,7 +8,7 @@
 
 #include "common/test.h"
 
-static void hosts_and_ports_are_parsed(void **state) {
+TEST(hosts_and_ports_are_parsed) {
     static const struct {
         const char *text;
         enum check_kind kind;
@@ -33,7 +33,6 @@ static void hosts_and_ports_are_parsed(void **state) {
     };
     struct target target;
     struct error error;
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(target_read(&target, cases[i].text, &error));
         assert_int_equal(target.kind, cases[i].kind);
@@ -44,12 +43,11 @@ static void hosts_and_ports_are_parsed(void **state) {
     }
 }
 
-static void all_else_is_a_program(void **state) {
+TEST(all_else_is_a_program) {
     static const char *const cases[] = {"curl -fsS localhost:8080/health", "./check", "tcpdump",
                                         "sh -c 'a=1; exit $a'"};
     struct target target;
     struct error error;
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(target_read(&target, cases[i], &error));
         assert_int_equal(target.kind, CHECK_PROGRAM);
@@ -57,7 +55,7 @@ static void all_else_is_a_program(void **state) {
     }
 }
 
-static void mistakes_are_explained(void **state) {
+TEST(mistakes_are_explained) {
     static char long_host[400] = "web=tcp:";
     const char *const cases[][2] = {
         {"web", "SERVICE=CHECK is expected"},
@@ -91,7 +89,6 @@ static void mistakes_are_explained(void **state) {
         {"web=http://me:secret@a/", "credentials in the URL are not supported"},
     };
     static struct check_list list;
-    (void)state;
     memset(long_host + strlen(long_host), 'a', 300);
     memcpy(long_host + 308, ":80", 4);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -115,10 +112,9 @@ static unsigned count_checks(const struct check_list *list, const char *instance
     return count;
 }
 
-static void a_list_knows_which_instances_have_checks(void **state) {
+TEST(a_list_knows_which_instances_have_checks) {
     static struct check_list list;
     struct error error;
-    (void)state;
     assert_true(check_list_add(&list, "web=tcp", &error));
     assert_true(check_list_add(&list, "Web:81=tcp", &error));
     assert_true(check_list_add(&list, "web:[fd00::2]:81=tcp", &error));
@@ -130,7 +126,7 @@ static void a_list_knows_which_instances_have_checks(void **state) {
     check_list_free(&list);
 }
 
-static void a_check_connects_to_the_address_that_clients_use(void **state) {
+TEST(a_check_connects_to_the_address_that_clients_use) {
     static const struct {
         const char *text;
         bool has_own_address, is_behind_nat;
@@ -149,7 +145,6 @@ static void a_check_connects_to_the_address_that_clients_use(void **state) {
     };
     struct target target;
     struct error error;
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct target_instance instance = {.has_own_address = cases[i].has_own_address,
                                            .is_behind_nat = cases[i].is_behind_nat};
@@ -162,7 +157,7 @@ static void a_check_connects_to_the_address_that_clients_use(void **state) {
     }
 }
 
-static void shell_syntax_and_bare_addresses_are_mistakes(void **state) {
+TEST(shell_syntax_and_bare_addresses_are_mistakes) {
     static const char *const cases[][2] = {
         {"a | b", "sh -c"},
         {"a && b", "sh -c"},
@@ -184,7 +179,6 @@ static void shell_syntax_and_bare_addresses_are_mistakes(void **state) {
     };
     struct target target;
     struct error error;
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(target_read(&target, cases[i][0], &error));
         const char *mistake = target_mistake(&target), *expected = cases[i][1];
@@ -194,14 +188,13 @@ static void shell_syntax_and_bare_addresses_are_mistakes(void **state) {
     }
 }
 
-static void the_checks_of_an_instance_keep_their_order_in_a_long_list(void **state) {
+TEST(the_checks_of_an_instance_keep_their_order_in_a_long_list) {
     static const char *const selectors[] = {"web:DB.example:80", "WEB", "web:80", "web", "web:db.example:80"};
     enum { COUNT = sizeof selectors / sizeof *selectors, OTHERS = 1000 };
     struct check_list list = {.lines = {0}};
     struct instance_id id;
     struct error error;
     char text[100];
-    (void)state;
     for (unsigned i = 0; i < COUNT; i++) {
         snprintf(text, sizeof text, "%s=./%u", selectors[i], i);
         assert_true(check_list_add(&list, text, &error));
@@ -220,17 +213,4 @@ static void the_checks_of_an_instance_keep_their_order_in_a_long_list(void **sta
     }
     assert_null(check_list_next(&list, &id, check));
     check_list_free(&list);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hosts_and_ports_are_parsed),
-        cmocka_unit_test(all_else_is_a_program),
-        cmocka_unit_test(mistakes_are_explained),
-        cmocka_unit_test(a_list_knows_which_instances_have_checks),
-        cmocka_unit_test(a_check_connects_to_the_address_that_clients_use),
-        cmocka_unit_test(shell_syntax_and_bare_addresses_are_mistakes),
-        cmocka_unit_test(the_checks_of_an_instance_keep_their_order_in_a_long_list),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

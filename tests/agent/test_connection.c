@@ -129,7 +129,7 @@ static const char *check(struct service *service, const char *format) {
     return service->complaint;
 }
 
-static void the_status_decides(void **state) {
+TEST(the_status_decides) {
     static const char *const cases[][2] = {
         {"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", "passed"},
         {"HTTP/1.1 204 No Content\r\n\r\n", "passed"},
@@ -160,7 +160,6 @@ static void the_status_decides(void **state) {
         {"HTTP/1.1 200", "closed the connection without a response"},
     };
     struct service *service = start_service();
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         service->answer = cases[i][0];
         assert_string_equal(check(service, "http://127.0.0.1:%u/health?a=1"), cases[i][1]);
@@ -168,9 +167,8 @@ static void the_status_decides(void **state) {
     end_service(service);
 }
 
-static void a_body_need_not_end(void **state) {
+TEST(a_body_need_not_end) {
     struct service *service = start_service();
-    (void)state;
     service->stays_open = true;
     service->answer = "HTTP/1.1 200 OK\r\n\r\ndata: 1\n";
     assert_string_equal(check(service, "http://127.0.0.1:%u/"), "passed");
@@ -179,9 +177,8 @@ static void a_body_need_not_end(void **state) {
     end_service(service);
 }
 
-static void options_set_the_host_and_the_accepted_statuses(void **state) {
+TEST(options_set_the_host_and_the_accepted_statuses) {
     struct service *service = start_service();
-    (void)state;
     service->answer = "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n";
     assert_string_equal(check(service, "http://127.0.0.1:%u/a host=shop.example status=401"), "passed");
     assert_non_null(strstr(service->request, "GET /a HTTP/1.1\r\nHost: shop.example\r\n"));
@@ -190,10 +187,9 @@ static void options_set_the_host_and_the_accepted_statuses(void **state) {
     end_service(service);
 }
 
-static void a_lack_of_descriptors_is_no_result(void **state) {
+TEST(a_lack_of_descriptors_is_no_result) {
     struct service *service = start_service();
     struct rlimit usual;
-    (void)state;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, usual.rlim_max}), 0);
     (void)check(service, "tcp:localhost:%u");
@@ -202,10 +198,9 @@ static void a_lack_of_descriptors_is_no_result(void **state) {
     end_service(service);
 }
 
-static void requests_name_path_and_host(void **state) {
+TEST(requests_name_path_and_host) {
     struct service *service = start_service();
     char expected[100];
-    (void)state;
     service->answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
     assert_string_equal(check(service, "http://localhost:%u/a?b#c"), "passed");
     snprintf(expected, sizeof expected, "GET /a?b HTTP/1.1\r\nHost: localhost:%u\r\n", service->port);
@@ -215,9 +210,8 @@ static void requests_name_path_and_host(void **state) {
     end_service(service);
 }
 
-static void a_port_passes_if_somebody_listens(void **state) {
+TEST(a_port_passes_if_somebody_listens) {
     struct service *service = start_service();
-    (void)state;
     assert_string_equal(check(service, "tcp:localhost:%u"), "passed");
     assert_string_equal(check(service, "tcp:127.0.0.1:%u"), "passed");
     uv_close((uv_handle_t *)&service->listener, NULL);
@@ -227,10 +221,9 @@ static void a_port_passes_if_somebody_listens(void **state) {
     end_service(service);
 }
 
-static void a_connection_can_be_stopped(void **state) {
+TEST(a_connection_can_be_stopped) {
     static const char *const texts[] = {"http://localhost:%u/", "http://127.0.0.1:%u/"};
     struct service *service = start_service();
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         char text[100];
         struct target target;
@@ -249,17 +242,4 @@ static void a_connection_can_be_stopped(void **state) {
         assert_string_not_equal(service->complaint, "passed");
     }
     end_service(service);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_status_decides),
-        cmocka_unit_test(a_body_need_not_end),
-        cmocka_unit_test(options_set_the_host_and_the_accepted_statuses),
-        cmocka_unit_test(a_lack_of_descriptors_is_no_result),
-        cmocka_unit_test(requests_name_path_and_host),
-        cmocka_unit_test(a_port_passes_if_somebody_listens),
-        cmocka_unit_test(a_connection_can_be_stopped),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

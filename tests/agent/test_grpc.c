@@ -11,7 +11,7 @@
 #define CASE(bytes, verdict, failure)                                                                                  \
     { bytes, sizeof(bytes) - 1, verdict, failure }
 
-static void a_check_passes_only_with_a_message_and_a_status(void **state) {
+TEST(a_check_passes_only_with_a_message_and_a_status) {
     static const struct {
         const char *bytes;
         size_t size;
@@ -27,15 +27,9 @@ static void a_check_passes_only_with_a_message_and_a_status(void **state) {
         CASE("HTTP/2 200 \r\ncontent-type: text/html\r\n\r\n" OK, GRPC_FAILING, "not gRPC: HTTP 200"),
         CASE("HTTP/2 503 \r\n\r\n" SERVING OK, GRPC_FAILING, "not gRPC: HTTP 503"),
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char failure[GRPC_FAILURE_SIZE] = "";
         assert_int_equal(grpc_judge_response(cases[i].bytes, cases[i].size, failure), cases[i].verdict);
         assert_non_null(strstr(failure, cases[i].failure));
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_check_passes_only_with_a_message_and_a_status)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ static const char *states_after(const char *results, unsigned failures, unsigned
     return states;
 }
 
-static void two_failures_in_a_row_make_a_service_fail(void **state) {
+TEST(two_failures_in_a_row_make_a_service_fail) {
     static const char *const cases[][2] = {
         {"pfpfpp", "PPPPPP"}, /* one failure is none */
         {"pffffp", "PPFFFP"}, /* one success is enough */
@@ -36,28 +36,25 @@ static void two_failures_in_a_row_make_a_service_fail(void **state) {
         {"nnffn", "uuuFF"},
     };
     char states[20];
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_string_equal(states_after(cases[i][0], 0, 0, states), cases[i][1]);
     }
 }
 
-static void a_check_has_its_own_number_of_failures(void **state) {
+TEST(a_check_has_its_own_number_of_failures) {
     char states[20];
-    (void)state;
     assert_string_equal(states_after("pfp", 1, 0, states), "PFP");
     assert_string_equal(states_after("pfffpffff", 4, 0, states), "PPPPPPPPF");
 }
 
-static void a_flapping_service_stays_out_of_rotation(void **state) {
+TEST(a_flapping_service_stays_out_of_rotation) {
     char states[20];
-    (void)state;
     assert_string_equal(states_after("ppp", 1, 3, states), "uuP");
     assert_string_equal(states_after("fppfppnpf", 1, 3, states), "FFFFFFFPF");
     assert_string_equal(states_after("fwpwpfpw", 2, 3, states), "uuuWPPPW"); /* in rotation, one result decides */
 }
 
-static void after_a_failure_the_next_check_comes_soon(void **state) {
+TEST(after_a_failure_the_next_check_comes_soon) {
     static const struct {
         enum health_result result;
         uint64_t every_ms, pause_ms;
@@ -65,7 +62,6 @@ static void after_a_failure_the_next_check_comes_soon(void **state) {
         {RESULT_PASSED, 1000, 1000},   {RESULT_FAILED, 1000, 500},     {RESULT_LATE, 1000, 500},
         {RESULT_PASSED, 10000, 10000}, {RESULT_FAILED, 3600000, 2000}, {RESULT_FAILED, 10000, 2000},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct health health = {.state = STATUS_STARTING};
         (void)health_add(&health, cases[i].result, 0, 0);
@@ -73,15 +69,13 @@ static void after_a_failure_the_next_check_comes_soon(void **state) {
     }
 }
 
-static void a_check_takes_no_longer_than_makes_sense(void **state) {
-    (void)state;
+TEST(a_check_takes_no_longer_than_makes_sense) {
     assert_int_equal(health_timeout_ms(100), 1000);
     assert_int_equal(health_timeout_ms(3000), 3000);
     assert_int_equal(health_timeout_ms(10000), 5000);
 }
 
-static void checks_with_different_ids_are_spread_over_their_interval(void **state) {
-    (void)state;
+TEST(checks_with_different_ids_are_spread_over_their_interval) {
     enum { EVERY_MS = 10000, BEGAN_MS = 123456, CHECKS = 100, LATE_MS = 7 };
     const struct health passing = {.state = STATUS_PASSING};
     unsigned per_second[EVERY_MS / 1000] = {0};
@@ -99,25 +93,11 @@ static void checks_with_different_ids_are_spread_over_their_interval(void **stat
     }
 }
 
-static void runs_that_decide_a_change_of_the_state_keep_their_distance(void **state) {
-    (void)state;
+TEST(runs_that_decide_a_change_of_the_state_keep_their_distance) {
     static const struct health changing[] = {{.state = STATUS_STARTING},
                                              {.state = STATUS_PASSING, .failures = 1},
                                              {.state = STATUS_CRITICAL, .successes = 1}};
     for (size_t i = 0; i < sizeof changing / sizeof *changing; i++) {
         assert_int_equal(health_spread_ms(&changing[i], "service:web", 123456, 10000, 10000), 133456);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_failures_in_a_row_make_a_service_fail),
-        cmocka_unit_test(a_check_has_its_own_number_of_failures),
-        cmocka_unit_test(a_flapping_service_stays_out_of_rotation),
-        cmocka_unit_test(after_a_failure_the_next_check_comes_soon),
-        cmocka_unit_test(a_check_takes_no_longer_than_makes_sense),
-        cmocka_unit_test(checks_with_different_ids_are_spread_over_their_interval),
-        cmocka_unit_test(runs_that_decide_a_change_of_the_state_keep_their_distance),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,7 @@
 
 #include "common/test.h"
 
-static void targets_have_a_path_and_a_query(void **state) {
+TEST(targets_have_a_path_and_a_query) {
     static const struct {
         const char *target, *path, *query;
     } cases[] = {
@@ -23,7 +23,6 @@ static void targets_have_a_path_and_a_query(void **state) {
         {"", "/", ""},
         {"*", "*", ""},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char target[100];
         const char *path, *query;
@@ -34,11 +33,10 @@ static void targets_have_a_path_and_a_query(void **state) {
     }
 }
 
-static void parameters_come_one_by_one(void **state) {
+TEST(parameters_come_one_by_one) {
     static const char *const expected[][2] = {{"tag", "role=web"}, {"tag", "a & b"}, {"empty", ""}, {"none", ""}};
     char text[] = "&tag=role=web&&tag=a+%26%20b&empty=&none&", *query = text;
     const char *name, *value;
-    (void)state;
     for (size_t i = 0; i < sizeof expected / sizeof *expected; i++) {
         assert_true(http_target_next(&query, &name, &value));
         assert_string_equal(name, expected[i][0]);
@@ -47,10 +45,9 @@ static void parameters_come_one_by_one(void **state) {
     assert_false(http_target_next(&query, &name, &value));
 }
 
-static void what_is_added_is_read_again(void **state) {
+TEST(what_is_added_is_read_again) {
     const char *name, *value, *path, *query;
     char *target = http_target_add(http_target_add(memory_copy("/v1/owners"), "key", "a&b=%20+\xc3\xa4"), "count", "2");
-    (void)state;
     assert_string_equal(target, "/v1/owners?key=a%26b%3D%2520%2B%C3%A4&count=2");
     http_target_split(target, &path, &query);
     char *rest = (char *)query;
@@ -59,13 +56,4 @@ static void what_is_added_is_read_again(void **state) {
     assert_true(http_target_next(&rest, &name, &value));
     assert_string_equal(value, "2");
     free(target);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(targets_have_a_path_and_a_query),
-        cmocka_unit_test(parameters_come_one_by_one),
-        cmocka_unit_test(what_is_added_is_read_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -124,8 +124,9 @@ static int tear_down(void **state) {
     return 0;
 }
 
-static void a_list_has_the_same_bytes_as_a_whole_object(void **state) {
-    (void)state;
+#define FIXTURE_TEST(name) TEST_WITH(name, set_up, tear_down)
+
+FIXTURE_TEST(a_list_has_the_same_bytes_as_a_whole_object) {
     json_t *items = json_array();
     for (unsigned i = 0; i < ITEMS; i++) {
         json_append(items, make_item(i));
@@ -145,8 +146,7 @@ static void a_list_has_the_same_bytes_as_a_whole_object(void **state) {
     json_decref(whole);
 }
 
-static void many_requests_share_one_slice_per_iteration(void **state) {
-    (void)state;
+FIXTURE_TEST(many_requests_share_one_slice_per_iteration) {
     int clients[8];
     for (size_t i = 0; i < 8; i++) {
         clients[i] = send_request("GET", "/slow", "");
@@ -161,8 +161,7 @@ static void many_requests_share_one_slice_per_iteration(void **state) {
     }
 }
 
-static void the_work_ends_when_the_client_leaves(void **state) {
-    (void)state;
+FIXTURE_TEST(the_work_ends_when_the_client_leaves) {
     int client = send_request("GET", "/slow", "");
     while (steps == 0) {
         run_once();
@@ -174,8 +173,7 @@ static void the_work_ends_when_the_client_leaves(void **state) {
     assert_in_range(steps, 1, ITEMS - 1);
 }
 
-static void a_stopping_agent_refuses_what_is_unfinished(void **state) {
-    (void)state;
+FIXTURE_TEST(a_stopping_agent_refuses_what_is_unfinished) {
     int client = send_request("GET", "/slow", "");
     while (steps == 0) {
         run_once();
@@ -202,8 +200,7 @@ static void send_burst(int *clients, unsigned client_count) {
     assert_int_equal(steps, 1);
 }
 
-static void a_burst_is_spread_over_iterations_also_if_its_clients_leave(void **state) {
-    (void)state;
+FIXTURE_TEST(a_burst_is_spread_over_iterations_also_if_its_clients_leave) {
     int clients[4];
     send_burst(clients, 4);
     for (unsigned i = 0; i < 4; i++) {
@@ -215,8 +212,7 @@ static void a_burst_is_spread_over_iterations_also_if_its_clients_leave(void **s
     }
 }
 
-static void a_stopping_agent_refuses_the_rest_of_a_burst(void **state) {
-    (void)state;
+FIXTURE_TEST(a_stopping_agent_refuses_the_rest_of_a_burst) {
     int clients[3];
     size_t refused = 0;
     send_burst(clients, 3);
@@ -234,8 +230,7 @@ static void count_slice(void) {
     slices += !list_is_empty(&served.agent.server.productions);
 }
 
-static void all_jobs_are_listed_in_slices(void **state) {
-    (void)state;
+FIXTURE_TEST(all_jobs_are_listed_in_slices) {
     char name[16];
     struct error error;
     for (unsigned i = 0; i < JOBS_MAX; i++) {
@@ -260,8 +255,7 @@ static void log_line(void) {
 }
 
 /* The slow list makes the monitor wait for its turn, while the history is overwritten. */
-static void a_stream_has_no_gap_between_its_history_and_live_lines(void **state) {
-    (void)state;
+FIXTURE_TEST(a_stream_has_no_gap_between_its_history_and_live_lines) {
     char last[20];
     size_t size = 0;
     for (logged = 0; logged < RING_RECORDS;) {
@@ -330,8 +324,7 @@ static void force_one_to_leave(void) {
     }
 }
 
-static void each_member_is_listed_once_while_others_change(void **state) {
-    (void)state;
+FIXTURE_TEST(each_member_is_listed_once_while_others_change) {
     crowd = (struct crowd){.hub = served.agent.member.node, .now = served.now, .elections = 3};
     served.clock = &crowd.now;
     served.send = send_to_crowd;
@@ -363,8 +356,7 @@ static void each_member_is_listed_once_while_others_change(void **state) {
 }
 
 /* Memory that malloc has collected from many responses returns in one long call of `free`. */
-static void a_sent_block_returns_to_the_system_at_once(void **state) {
-    (void)state;
+TEST(a_sent_block_returns_to_the_system_at_once) {
     static const char bytes[3 * HTTP_BLOCK_SIZE];
     struct http_body body = {0};
     http_body_append(&body, bytes, sizeof bytes);
@@ -377,21 +369,7 @@ static void a_sent_block_returns_to_the_system_at_once(void **state) {
     http_body_free(&body);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(a_list_has_the_same_bytes_as_a_whole_object),
-        TEST(many_requests_share_one_slice_per_iteration),
-        TEST(the_work_ends_when_the_client_leaves),
-        TEST(a_stopping_agent_refuses_what_is_unfinished),
-        TEST(a_burst_is_spread_over_iterations_also_if_its_clients_leave),
-        TEST(a_stopping_agent_refuses_the_rest_of_a_burst),
-        TEST(all_jobs_are_listed_in_slices),
-        TEST(a_stream_has_no_gap_between_its_history_and_live_lines),
-        TEST(each_member_is_listed_once_while_others_change),
-        cmocka_unit_test(a_sent_block_returns_to_the_system_at_once),
-    };
     (void)signal(SIGPIPE, SIG_IGN);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -28,9 +28,8 @@ static void pass_hours(unsigned hours) {
     selkie_node_wake(served.agent.member.node);
 }
 
-static void losses_take_no_memory_after_a_day_although_nobody_reads_them(void **state) {
+TEST(losses_take_no_memory_after_a_day_although_nobody_reads_them) {
     struct lost_instances *lost = &served.agent.lost;
-    (void)state;
     served_init(&served);
     for (unsigned i = 0; i < MEMBERS; i++) {
         crash_member(lost, i);
@@ -48,21 +47,12 @@ static void losses_take_no_memory_after_a_day_although_nobody_reads_them(void **
     served_free(&served);
 }
 
-static void the_losses_of_failed_members_do_not_count_as_announced(void **state) {
+TEST(the_losses_of_failed_members_do_not_count_as_announced) {
     struct lost_instances *lost = &served.agent.lost;
-    (void)state;
     served_init(&served);
     crash_member(lost, 0);
     assert_int_equal(lost_count_announced(lost), 0);
     lost_announce(lost, &(struct instance_id){.service = "web", .address.port = {0, 80}}, "ttl-expired");
     assert_int_equal(lost_count_announced(lost), 1);
     served_free(&served);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(losses_take_no_memory_after_a_day_although_nobody_reads_them),
-        cmocka_unit_test(the_losses_of_failed_members_do_not_count_as_announced),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,8 +71,7 @@ static bool handle_without_memory(size_t number, uint64_t call, unsigned usual) 
     return is_refused;
 }
 
-static void each_request_is_handled_or_refused(void **state) {
-    (void)state;
+TEST(each_request_is_handled_or_refused) {
     for (size_t number = 0; number < REQUESTS; number++) {
         uint64_t calls;
         unsigned usual = usual_status(number, &calls);
@@ -86,11 +85,4 @@ static void each_request_is_handled_or_refused(void **state) {
         print_message("%s: out of memory at each of %u calls, refused %u times\n", requests[number].path,
                       (unsigned)calls, refused);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_request_is_handled_or_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

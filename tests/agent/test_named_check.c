@@ -32,7 +32,7 @@ static void assert_refused(const char *text, const char *reason) {
     json_decref(list);
 }
 
-static void all_fields_are_read(void **state) {
+TEST(all_fields_are_read) {
     json_t *object = parse("{'id': 'a', 'name': 'b', 'notes': 'c\\nd', 'http': 'https://shop/a?b', 'tcp': null, "
                            "'every_s': 1.5, 'timeout_s': 9, 'failures': 3, 'successes': 4, 'initial_status': 'warning',"
                            "'method': 'HEAD', 'headers': {'host': ['x.example']}, 'verify_tls': false, "
@@ -40,7 +40,6 @@ static void all_fields_are_read(void **state) {
     struct target target;
     struct error error;
     const struct check_options *options = &target.options;
-    (void)state;
     assert_true(named_check_read(&target, object, &error));
     assert_true(target.kind == CHECK_HTTP && target.uses_tls && target.port == 443);
     assert_true(options->every_ms == 1500 && options->timeout_ms == 9000 && options->remove_after_ms == 60000);
@@ -52,7 +51,7 @@ static void all_fields_are_read(void **state) {
     json_decref(object);
 }
 
-static void invalid_checks_are_refused_without_quoting_secrets(void **state) {
+TEST(invalid_checks_are_refused_without_quoting_secrets) {
     static const char *const cases[][2] = {
         {"{}", "a list"},
         {"[1]", "one of"},
@@ -81,7 +80,6 @@ static void invalid_checks_are_refused_without_quoting_secrets(void **state) {
         {"[{'tcp': '169.254.7.7:80'}]", "link-local"},
         {"[{'http': 'https://[fe80::7%lo]/'}]", "link-local"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_refused(cases[i][0], cases[i][1]);
     }
@@ -94,7 +92,7 @@ static bool is_refused(const char *ip) {
     return target_refuses_address(&address);
 }
 
-static void only_link_local_and_multicast_addresses_are_refused(void **state) {
+TEST(only_link_local_and_multicast_addresses_are_refused) {
     static const char *const cases[][2] = {{"169.254.0.0", "169.253.255.255"},
                                            {"169.254.255.255", "169.255.0.0"},
                                            {"224.0.0.0", "223.255.255.255"},
@@ -102,17 +100,15 @@ static void only_link_local_and_multicast_addresses_are_refused(void **state) {
                                            {"::ffff:169.254.7.7", "::ffff:10.0.0.1"},
                                            {"febf::1", "fd00::1"},
                                            {"ff02::1", "::1"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(is_refused(cases[i][0]));
         assert_false(is_refused(cases[i][1]));
     }
 }
 
-static void checks_without_a_host_stay_at_the_instance(void **state) {
+TEST(checks_without_a_host_stay_at_the_instance) {
     json_t *local = parse("[{'tcp': ':1'}, {'http': 'https://:1/a'}, {'http': 'http:///a'}, {'ttl_s': 1}]");
     json_t *remote = parse("[{'ttl_s': 1}, {'http': 'http://localhost/'}]");
-    (void)state;
     assert_true(!named_checks_name_host(local) && named_checks_count_tls(local) == 1);
     assert_true(named_checks_name_host(remote) && named_checks_count_tls(remote) == 0);
     json_decref(local);
@@ -125,7 +121,7 @@ static void put_host(void *out, const char *name, const char *value) {
     }
 }
 
-static void the_host_header_has_no_default_port(void **state) {
+TEST(the_host_header_has_no_default_port) {
     static const char *const cases[][2] = {
         {"{'http': 'http://shop/'}", "shop"},
         {"{'http': 'https://shop/'}", "shop"},
@@ -135,7 +131,6 @@ static void the_host_header_has_no_default_port(void **state) {
         {"{'http': 'https://shop:80/'}", "shop:80"},
         {"{'http': 'http://shop/', 'headers': {'Host': ['shop:80']}}", "shop:80"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         json_t *object = parse(cases[i][0]);
         struct target target;
@@ -147,15 +142,4 @@ static void the_host_header_has_no_default_port(void **state) {
         free(host);
         json_decref(object);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_fields_are_read),
-        cmocka_unit_test(invalid_checks_are_refused_without_quoting_secrets),
-        cmocka_unit_test(only_link_local_and_multicast_addresses_are_refused),
-        cmocka_unit_test(checks_without_a_host_stay_at_the_instance),
-        cmocka_unit_test(the_host_header_has_no_default_port),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

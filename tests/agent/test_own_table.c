@@ -89,8 +89,9 @@ static void set_status(const char *id, enum check_status status) {
     own_table_set_checks(&table, own_table_look_up(&table, id), &(struct record_check){"c", "", "tcp", status}, 1);
 }
 
-static void an_abort_publishes_the_table_as_it_was(void **state) {
-    (void)state;
+#define TABLE_TEST(name) TEST_WITH(name, start, stop)
+
+TABLE_TEST(an_abort_publishes_the_table_as_it_was) {
     put("web:80 id=a");
     put("db:1");
     assert_string_equal(published(), "");
@@ -104,8 +105,7 @@ static void an_abort_publishes_the_table_as_it_was(void **state) {
     assert_string_equal(published(), "db:1 draining;web:80 passing;[a 80 passing]");
 }
 
-static void a_refused_instance_evicts_no_client(void **state) {
-    (void)state;
+TABLE_TEST(a_refused_instance_evicts_no_client) {
     put_as((struct definition){.client_socket = "/web"}, "web:80");
     commit();
     fill_reserved_space();
@@ -117,8 +117,7 @@ static void a_refused_instance_evicts_no_client(void **state) {
     assert_false(table.is_unsaved);
 }
 
-static void a_full_reserved_space_takes_changes_of_status(void **state) {
-    (void)state;
+TABLE_TEST(a_full_reserved_space_takes_changes_of_status) {
     char reason[200] = "";
     memset(reason, 'r', sizeof reason - 1);
     put("web:80 id=a");
@@ -131,8 +130,7 @@ static void a_full_reserved_space_takes_changes_of_status(void **state) {
     assert_string_equal(published(), "web:80 draining;[a 80 critical drained]");
 }
 
-static void a_renewal_writes_neither_the_record_nor_the_file(void **state) {
-    (void)state;
+TABLE_TEST(a_renewal_writes_neither_the_record_nor_the_file) {
     struct selkie_kv_status before, after;
     put("web:80 id=a");
     commit();
@@ -145,8 +143,7 @@ static void a_renewal_writes_neither_the_record_nor_the_file(void **state) {
     assert_false(table.is_unsaved);
 }
 
-static void only_an_inactive_registration_keeps_its_drain_for_over_an_hour(void **state) {
-    (void)state;
+TABLE_TEST(only_an_inactive_registration_keeps_its_drain_for_over_an_hour) {
     struct definition inactive = {.is_resumed = true};
     json_t *contents = json_pack("{s{s{ss}s{ss}}}", "states", "operator a:1", "drain", "", "operator b:1", "drain", "");
     own_states_restore(&table, contents);
@@ -166,8 +163,7 @@ static void put_definition(void *context, const struct definition *definition) {
     commit();
 }
 
-static void an_implied_strict_is_stored_outside_the_definition(void **state) {
-    (void)state;
+TABLE_TEST(an_implied_strict_is_stored_outside_the_definition) {
     struct definition definition;
     json_t *body = json_pack("{ssss}", "service", "web:80", "strict", "implied");
     assert_true(definition_read(&definition, body, &error));
@@ -200,8 +196,7 @@ static const char *entry_state(void) {
 }
 
 /* Readers show no record at an endpoint as better than its entry. */
-static void an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit(void **state) {
-    (void)state;
+TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit) {
     char words[200];
     put("web:80 id=a");
     own_table_drain(&table, own_table_look_up(&table, "a"), "");
@@ -234,8 +229,7 @@ static void put_replica(void) {
     assert_string_equal(entry_tags(), "replica");
 }
 
-static void an_entry_has_only_the_tags_of_the_instances_whose_state_it_has(void **state) {
-    (void)state;
+TABLE_TEST(an_entry_has_only_the_tags_of_the_instances_whose_state_it_has) {
     put_replica();
     set_status("a", STATUS_WARNING);
     assert_string_equal(entry_tags(), "primary,master,read-write,replica");
@@ -243,8 +237,7 @@ static void an_entry_has_only_the_tags_of_the_instances_whose_state_it_has(void 
     assert_string_equal(entry_tags(), "replica");
 }
 
-static void an_entry_follows_its_roles_in_full_member_data(void **state) {
-    (void)state;
+TABLE_TEST(an_entry_follows_its_roles_in_full_member_data) {
     char words[20];
     unsigned port = 0;
     put_replica();
@@ -261,8 +254,7 @@ static void an_entry_follows_its_roles_in_full_member_data(void **state) {
     assert_string_equal(entry_tags(), "primary,master,read-write");
 }
 
-static void a_refusal_names_the_row_among_many(void **state) {
-    (void)state;
+TABLE_TEST(a_refusal_names_the_row_among_many) {
     fill_reserved_space();
     put("db:1");
     put("web:80 id=a");
@@ -275,8 +267,7 @@ static void a_refusal_names_the_row_among_many(void **state) {
     assert_int_equal(table.groups.count, 0);
 }
 
-static void one_change_cannot_add_both_forms_of_an_endpoint(void **state) {
-    (void)state;
+TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint) {
     const struct selkie_inet self = own_member(table.node).address;
     struct definition alias = {.is_resumed = true};
     put("web:80");
@@ -296,8 +287,7 @@ static void put_all_records(const char *service) {
     }
 }
 
-static void thousands_of_records_can_change_their_service_at_once(void **state) {
-    (void)state;
+TEST_WITH(thousands_of_records_can_change_their_service_at_once, start_with_room, stop) {
     put_all_records("web");
     commit();
     put_all_records("api");
@@ -323,8 +313,7 @@ static void drain_all(const char *reason) {
     }
 }
 
-static void steps_publish_the_same_drain_as_one_commit(void **state) {
-    (void)state;
+TEST_WITH(steps_publish_the_same_drain_as_one_commit, start_with_room, stop) {
     put_all_records("web");
     assert_int_equal(commit_in_steps(), 1); /* new rows do not wait */
     const uint32_t passing = table.records.state_digest;
@@ -343,8 +332,7 @@ static void steps_publish_the_same_drain_as_one_commit(void **state) {
     assert_true(own_table_is_published(&table));
 }
 
-static void an_abort_between_steps_revives_no_removed_instance(void **state) {
-    (void)state;
+TEST_WITH(an_abort_between_steps_revives_no_removed_instance, start_with_room, stop) {
     put_all_records("web");
     commit();
     OWN_INSTANCES_EACH (each, &table) {
@@ -360,8 +348,7 @@ static void an_abort_between_steps_revives_no_removed_instance(void **state) {
     assert_true(list_is_empty(&table.rows));
 }
 
-static void an_instance_can_return_before_its_step(void **state) {
-    (void)state;
+TEST_WITH(an_instance_can_return_before_its_step, start_with_room, stop) {
     put_all_records("web");
     commit();
     OWN_INSTANCES_EACH (each, &table) {
@@ -375,8 +362,7 @@ static void an_instance_can_return_before_its_step(void **state) {
     assert_true(own_table_is_published(&table));
 }
 
-static void the_digest_of_a_registration_may_use_the_room_for_maintenance(void **state) {
-    (void)state;
+TABLE_TEST(the_digest_of_a_registration_may_use_the_room_for_maintenance) {
     char pad[901] = "";
     struct definition definition = {.is_resumed = true};
     memset(pad, 'p', sizeof pad - 1);
@@ -389,10 +375,9 @@ static void the_digest_of_a_registration_may_use_the_room_for_maintenance(void *
 }
 
 /* An evicted row still has its checks and its stream, whose callbacks must not meet it. */
-static void the_retry_of_an_election_commits_its_evictions_at_once(void **state) {
+TEST(the_retry_of_an_election_commits_its_evictions_at_once) {
     struct agent *agent = &served.agent;
     struct own_table *own = &agent->services.table;
-    (void)state;
     served_init_with_store(&served, 0);
     unsigned count = 0;
     do {
@@ -415,29 +400,4 @@ static void the_retry_of_an_election_commits_its_evictions_at_once(void **state)
     assert_null(own_table_find(own, &newest));
     assert_true(list_is_empty(&own->changed));
     served_free(&served);
-}
-
-#define TABLE_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TABLE_TEST(an_abort_publishes_the_table_as_it_was),
-        TABLE_TEST(a_refused_instance_evicts_no_client),
-        TABLE_TEST(a_full_reserved_space_takes_changes_of_status),
-        TABLE_TEST(a_renewal_writes_neither_the_record_nor_the_file),
-        TABLE_TEST(only_an_inactive_registration_keeps_its_drain_for_over_an_hour),
-        TABLE_TEST(an_implied_strict_is_stored_outside_the_definition),
-        TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit),
-        TABLE_TEST(an_entry_has_only_the_tags_of_the_instances_whose_state_it_has),
-        TABLE_TEST(an_entry_follows_its_roles_in_full_member_data),
-        TABLE_TEST(a_refusal_names_the_row_among_many),
-        TABLE_TEST(one_change_cannot_add_both_forms_of_an_endpoint),
-        TABLE_TEST(the_digest_of_a_registration_may_use_the_room_for_maintenance),
-        cmocka_unit_test_setup_teardown(thousands_of_records_can_change_their_service_at_once, start_with_room, stop),
-        cmocka_unit_test_setup_teardown(steps_publish_the_same_drain_as_one_commit, start_with_room, stop),
-        cmocka_unit_test_setup_teardown(an_abort_between_steps_revives_no_removed_instance, start_with_room, stop),
-        cmocka_unit_test_setup_teardown(an_instance_can_return_before_its_step, start_with_room, stop),
-        cmocka_unit_test(the_retry_of_an_election_commits_its_evictions_at_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

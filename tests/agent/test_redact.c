@@ -6,7 +6,7 @@
 
 #include "common/test.h"
 
-static void only_the_program_or_the_bare_url_is_shown(void **state) {
+TEST(only_the_program_or_the_bare_url_is_shown) {
     static const char *const cases[][2] = {
         {"", ""},
         {"/usr/bin/check", "/usr/bin/check"},
@@ -19,7 +19,6 @@ static void only_the_program_or_the_bare_url_is_shown(void **state) {
         {"redis://me:se?c/r=et@db-1", "redis"},
         {"/opt/node@18/bin/check a:b@c", "/opt/node@18/bin/check"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char shown[100];
         snprintf(shown, sizeof shown, "%.*s", redact_length(cases[i][0]), cases[i][0]);
@@ -27,7 +26,7 @@ static void only_the_program_or_the_bare_url_is_shown(void **state) {
     }
 }
 
-static void output_that_repeats_an_argument_is_masked(void **state) {
+TEST(output_that_repeats_an_argument_is_masked) {
     static const struct {
         char *argument;
         const char *output, *redacted;
@@ -45,19 +44,10 @@ static void output_that_repeats_an_argument_is_masked(void **state) {
         {"echo secret | login", "secret is wrong", "*** is wrong"},
         {"echo checking || login secret", "checking secret", "checking ***"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char *const secrets[] = {"", cases[i].argument, NULL};
         char *redacted = redact_output(cases[i].output, secrets);
         assert_string_equal(redacted, cases[i].redacted);
         free(redacted);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_program_or_the_bare_url_is_shown),
-        cmocka_unit_test(output_that_repeats_an_argument_is_masked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

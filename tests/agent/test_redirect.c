@@ -15,7 +15,7 @@ static void expect_path(const char *url, unsigned status, const char *location, 
     free(path);
 }
 
-static void references_resolve_as_in_rfc_3986(void **state) {
+TEST(references_resolve_as_in_rfc_3986) {
     static const char *const cases[][2] = {{"g", "/b/c/g"},
                                            {"./g", "/b/c/g"},
                                            {"g/", "/b/c/g/"},
@@ -33,7 +33,6 @@ static void references_resolve_as_in_rfc_3986(void **state) {
                                            {"//a", "/"},
                                            {"HTTP://A:80?y", "/?y"},
                                            {"/ \r\n\xff%41", "/%20%0D%0A%FF%41"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         expect_path("http://a/b/c/d?q/r", 302, cases[i][0], cases[i][1]);
     }
@@ -41,10 +40,9 @@ static void references_resolve_as_in_rfc_3986(void **state) {
     expect_path("http://a?q", 303, "#s", "/?q");
 }
 
-static void a_redirect_never_leaves_the_server(void **state) {
+TEST(a_redirect_never_leaves_the_server) {
     static const char *const others[] = {
         "", "//b/", "///g", "http://a:81/", "http://a.b/", "http://a:80@b/", "https://a:80/", "g:h"};
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         expect_path("http://a/", 302, others[i], "none");
     }
@@ -53,12 +51,4 @@ static void a_redirect_never_leaves_the_server(void **state) {
     expect_path("https://a/", 302, "http://a:443/g", "none");
     expect_path("https://[::1]/", 307, "https://[::1]/g", "/g");
     expect_path("http://a:8080/ host=shop", 308, "http://shop/g", "/g");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(references_resolve_as_in_rfc_3986),
-        cmocka_unit_test(a_redirect_never_leaves_the_server),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

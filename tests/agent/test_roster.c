@@ -88,10 +88,9 @@ static const char *told(struct heard *heard, enum selkie_node_change change, str
     return heard->text;
 }
 
-static void a_moved_member_fails_and_joins_once_more(void **state) {
+TEST(a_moved_member_fails_and_joins_once_more) {
     struct heard heard = {.text = ""};
     struct selkie_node_member moved = member_at(2, "web", "", 2);
-    (void)state;
     moved.former = member_at(1, "", "", 1).address;
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "a=b\0", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member_at(2, "web", "", 2)), "joined 2 web;");
@@ -104,9 +103,8 @@ static void a_moved_member_fails_and_joins_once_more(void **state) {
     catalog_free(heard.catalog);
 }
 
-static void an_old_member_that_leaves_does_not_hide_the_new_one(void **state) {
+TEST(an_old_member_that_leaves_does_not_hide_the_new_one) {
     struct heard heard = {.text = ""};
-    (void)state;
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(2, "web", "", 2));
     assert_string_equal(told(&heard, SELKIE_NODE_LEFT, member_at(1, "web", "", 1)), "left 1 web;moved 2 web;");
@@ -116,18 +114,16 @@ static void an_old_member_that_leaves_does_not_hide_the_new_one(void **state) {
     catalog_free(heard.catalog);
 }
 
-static void another_name_at_the_same_address_is_another_member(void **state) {
+TEST(another_name_at_the_same_address_is_another_member) {
     struct heard heard = {.text = ""};
-    (void)state;
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 2)), "left 1 web;restarted 1 db;");
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 3)), "restarted 1 db;");
     catalog_free(heard.catalog);
 }
 
-static void members_that_swap_their_addresses_do_not_fail(void **state) {
+TEST(members_that_swap_their_addresses_do_not_fail) {
     struct heard heard = {.text = ""};
-    (void)state;
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
     (void)told(&heard, SELKIE_NODE_JOINED, member_at(2, "db", "", 1));
     assert_string_equal(told(&heard, SELKIE_NODE_RESTARTED, member_at(2, "web", "", 2)), "left 2 db;restarted 2 web;");
@@ -136,9 +132,8 @@ static void members_that_swap_their_addresses_do_not_fail(void **state) {
     catalog_free(heard.catalog);
 }
 
-static void a_name_can_come_late(void **state) {
+TEST(a_name_can_come_late) {
     struct heard heard = {.text = ""};
-    (void)state;
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member_at(1, "", "", 1)), "joined 1 ;");
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "", 1)), "joined 1 web;");
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member_at(1, "web", "", 1)), "");
@@ -152,10 +147,9 @@ static void a_name_can_come_late(void **state) {
     catalog_free(heard.catalog);
 }
 
-static void each_change_of_tags_is_delivered_once(void **state) {
+TEST(each_change_of_tags_is_delivered_once) {
     struct heard heard = {.text = ""};
     const struct selkie_node_member other = member_at(2, "db", "", 1);
-    (void)state;
     (void)told(&heard, SELKIE_NODE_JOINED, other);
     assert_int_equal(selkie_node_set_tag(served.agent.member.node, "a", "c"), 0);
     assert_memory_equal(told(&heard, SELKIE_NODE_UPDATED, other), "updated 0 ", 10);
@@ -170,10 +164,9 @@ static void each_change_of_tags_is_delivered_once(void **state) {
 #define PASSING "\0\0\0\120"
 #define FAILING "\0\1\0\120"
 
-static void changes_of_services_are_delivered(void **state) {
+TEST(changes_of_services_are_delivered) {
     struct heard heard = {.text = ""};
     struct selkie_node_member member = member_at(1, "one", "", 1);
-    (void)state;
     member.services = "db" PASSING "web" PASSING;
     assert_string_equal(told(&heard, SELKIE_NODE_JOINED, member), "joined 1 one;db 1 passing;web 1 passing;");
     assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "");
@@ -185,10 +178,9 @@ static void changes_of_services_are_delivered(void **state) {
     catalog_free(heard.catalog);
 }
 
-static void services_of_a_duplicate_name_are_delivered_again(void **state) {
+TEST(services_of_a_duplicate_name_are_delivered_again) {
     struct heard heard = {.text = ""};
     struct selkie_node_member old = member_at(1, "one", "", 1), new = member_at(2, "one", "", 2);
-    (void)state;
     old.services = new.services = "web" PASSING;
     (void)told(&heard, SELKIE_NODE_JOINED, old);
     (void)told(&heard, SELKIE_NODE_JOINED, new);
@@ -321,8 +313,7 @@ static void check(const struct world *world, uint64_t seed) {
     }
 }
 
-static void lists_end_with_the_members_that_are_there(void **state) {
-    (void)state;
+TEST(lists_end_with_the_members_that_are_there) {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct world world = {.random = seed};
         for (unsigned i = 0; i < STEPS; i++) {
@@ -342,11 +333,10 @@ static void lists_end_with_the_members_that_are_there(void **state) {
 
 /* ---- The queue ---- */
 
-static void what_waits_is_bounded_by_the_members(void **state) {
+TEST(what_waits_is_bounded_by_the_members) {
     struct queue queue = {0};
     struct agent_event event;
     unsigned count = 0;
-    (void)state;
     for (unsigned i = 0; i < 1000; i++) {
         struct selkie_node_member member = member_at(i % 10, "web", "", i + 1);
         assert_true(agent_event_from_change(&event, i / 10 % 2 ? SELKIE_NODE_FAILED : SELKIE_NODE_JOINED, &member));
@@ -361,10 +351,9 @@ static void what_waits_is_bounded_by_the_members(void **state) {
     hash_table_free(&queue.by_name, NULL);
 }
 
-static void the_event_of_a_nameless_member_is_found_without_a_search(void **state) {
+TEST(the_event_of_a_nameless_member_is_found_without_a_search) {
     struct queue queue = {0};
     struct agent_event event;
-    (void)state;
     for (unsigned i = 0; i < 200; i++) {
         struct selkie_node_member member = member_at(i % 100, "", "", i + 1);
         assert_true(agent_event_from_change(&event, SELKIE_NODE_JOINED, &member));
@@ -378,12 +367,11 @@ static void the_event_of_a_nameless_member_is_found_without_a_search(void **stat
     hash_table_free(&queue.by_name, NULL);
 }
 
-static void events_wait_up_to_a_limit(void **state) {
+TEST(events_wait_up_to_a_limit) {
     static char payload[1025];
     struct agent_event event = {.kind = "event", .name = "deploy", .payload = payload, .payload_size = 1024};
     struct queue queue = {0};
     uint64_t number = 0;
-    (void)state;
     event.member = member_at(1, "web", "", 1);
     while (add_copy(&queue, &event, number) != NULL) {
         number++;
@@ -397,10 +385,9 @@ static void events_wait_up_to_a_limit(void **state) {
     assert_int_equal(queue.event_bytes, 0);
 }
 
-static void queues_share_an_event_until_the_last_has_delivered_it(void **state) {
+TEST(queues_share_an_event_until_the_last_has_delivered_it) {
     struct agent_event event = {.kind = "event", .name = "deploy", .payload = "v2", .payload_size = 2};
     struct queue one = {0}, other = {0};
-    (void)state;
     event.member = member_at(1, "web", "", 1);
     struct shared_event *shared = shared_event_make(&event);
     assert_ptr_equal(queue_add(&one, shared, 1)->event, queue_add(&other, shared, 1)->event);
@@ -411,20 +398,5 @@ static void queues_share_an_event_until_the_last_has_delivered_it(void **state) 
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_moved_member_fails_and_joins_once_more),
-        cmocka_unit_test(an_old_member_that_leaves_does_not_hide_the_new_one),
-        cmocka_unit_test(another_name_at_the_same_address_is_another_member),
-        cmocka_unit_test(members_that_swap_their_addresses_do_not_fail),
-        cmocka_unit_test(a_name_can_come_late),
-        cmocka_unit_test(each_change_of_tags_is_delivered_once),
-        cmocka_unit_test(changes_of_services_are_delivered),
-        cmocka_unit_test(services_of_a_duplicate_name_are_delivered_again),
-        cmocka_unit_test(lists_end_with_the_members_that_are_there),
-        cmocka_unit_test(what_waits_is_bounded_by_the_members),
-        cmocka_unit_test(the_event_of_a_nameless_member_is_found_without_a_search),
-        cmocka_unit_test(events_wait_up_to_a_limit),
-        cmocka_unit_test(queues_share_an_event_until_the_last_has_delivered_it),
-    };
-    return cmocka_run_group_tests(tests, start_node, stop_node);
+    return tests_run(start_node, stop_node);
 }

@@ -12,16 +12,14 @@ struct room {
     _Alignas(SELKIE_MEMORY_ALIGN) unsigned char bytes[ROOM];
 };
 
-static void sizes_are_rounded_up_to_the_alignment(void **state) {
-    (void)state;
+TEST(sizes_are_rounded_up_to_the_alignment) {
     assert_int_equal(arena_bytes(0), 0);
     assert_int_equal(arena_bytes(1), SELKIE_MEMORY_ALIGN);
     assert_int_equal(arena_bytes(SELKIE_MEMORY_ALIGN), SELKIE_MEMORY_ALIGN);
     assert_int_equal(arena_bytes(SELKIE_MEMORY_ALIGN + 1), 2 * SELKIE_MEMORY_ALIGN);
 }
 
-static void blocks_are_aligned_and_do_not_overlap(void **state) {
-    (void)state;
+TEST(blocks_are_aligned_and_do_not_overlap) {
     static const size_t sizes[] = {1, 16, 17, 3, 40};
     struct room room;
     struct arena arena = {room.bytes, sizeof room.bytes};
@@ -36,8 +34,7 @@ static void blocks_are_aligned_and_do_not_overlap(void **state) {
     assert_int_equal(arena.left, ROOM - (size_t)(expected - room.bytes));
 }
 
-static void the_last_byte_can_be_had_and_no_more(void **state) {
-    (void)state;
+TEST(the_last_byte_can_be_had_and_no_more) {
     struct room room;
     struct arena arena = {room.bytes, ROOM};
     struct selkie_allocator allocator = arena_allocator(&arena);
@@ -48,8 +45,7 @@ static void the_last_byte_can_be_had_and_no_more(void **state) {
     assert_null(memory_allocate(&allocator, 1));
 }
 
-static void a_size_that_wraps_when_rounded_up_is_refused(void **state) {
-    (void)state;
+TEST(a_size_that_wraps_when_rounded_up_is_refused) {
     struct room room;
     struct arena arena = {room.bytes, ROOM};
     struct selkie_allocator allocator = arena_allocator(&arena);
@@ -59,8 +55,7 @@ static void a_size_that_wraps_when_rounded_up_is_refused(void **state) {
 }
 
 /* Room for 24 bytes, of which 20 fit but the 32 that they would take do not. */
-static void a_block_must_fit_with_its_rounding(void **state) {
-    (void)state;
+TEST(a_block_must_fit_with_its_rounding) {
     struct room room;
     struct arena arena = {room.bytes, 24};
     struct selkie_allocator allocator = arena_allocator(&arena);
@@ -68,8 +63,7 @@ static void a_block_must_fit_with_its_rounding(void **state) {
     assert_ptr_equal(memory_allocate(&allocator, 16), room.bytes);
 }
 
-static void an_arena_neither_frees_nor_resizes(void **state) {
-    (void)state;
+TEST(an_arena_neither_frees_nor_resizes) {
     struct room room;
     struct arena arena = {room.bytes, ROOM};
     struct selkie_allocator allocator = arena_allocator(&arena);
@@ -88,25 +82,11 @@ static void *count_calls(void *ctx, void *memory, size_t old_size, size_t new_si
     return NULL;
 }
 
-static void allocating_and_freeing_nothing_does_not_call_the_allocator(void **state) {
-    (void)state;
+TEST(allocating_and_freeing_nothing_does_not_call_the_allocator) {
     struct selkie_allocator allocator = {sizeof allocator, NULL, count_calls};
     assert_null(memory_allocate(&allocator, 0));
     memory_free(&allocator, NULL, 7);
     assert_int_equal(asked, 0);
     assert_null(memory_allocate(&allocator, 1));
     assert_int_equal(asked, 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sizes_are_rounded_up_to_the_alignment),
-        cmocka_unit_test(blocks_are_aligned_and_do_not_overlap),
-        cmocka_unit_test(the_last_byte_can_be_had_and_no_more),
-        cmocka_unit_test(a_size_that_wraps_when_rounded_up_is_refused),
-        cmocka_unit_test(a_block_must_fit_with_its_rounding),
-        cmocka_unit_test(an_arena_neither_frees_nor_resizes),
-        cmocka_unit_test(allocating_and_freeing_nothing_does_not_call_the_allocator),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,8 +43,7 @@ static bool get_number(struct selkie_reader *reader, size_t size, uint64_t *valu
 static const size_t sizes[] = {1, 2, 4, 8};
 enum { SIZES = sizeof sizes / sizeof *sizes };
 
-static void numbers_are_written_low_byte_first(void **state) {
-    (void)state;
+TEST(numbers_are_written_low_byte_first) {
     static const unsigned char expected[] = {1, 2, 3, 4, 5, 6, 7, 8};
     for (size_t i = 0; i < SIZES; i++) {
         unsigned char room[ROOM] = {0};
@@ -57,8 +56,7 @@ static void numbers_are_written_low_byte_first(void **state) {
     }
 }
 
-static void numbers_are_read_low_byte_first(void **state) {
-    (void)state;
+TEST(numbers_are_read_low_byte_first) {
     static const unsigned char bytes[] = {0xf1, 0xf2, 0xf3, 0xf4, 0xf5, 0xf6, 0xf7, 0xf8, 0xf9};
     static const uint64_t expected[] = {0xf1, 0xf2f1, 0xf4f3f2f1, 0xf8f7f6f5f4f3f2f1};
     for (size_t i = 0; i < SIZES; i++) {
@@ -71,8 +69,7 @@ static void numbers_are_read_low_byte_first(void **state) {
     }
 }
 
-static void values_are_read_in_the_order_in_which_they_were_written(void **state) {
-    (void)state;
+TEST(values_are_read_in_the_order_in_which_they_were_written) {
     unsigned char room[1 + 2 + 4 + 8 + 3];
     struct selkie_writer writer = {room, sizeof room, false};
     assert_true(selkie_put_u8(&writer, UINT8_MAX));
@@ -96,8 +93,7 @@ static void values_are_read_in_the_order_in_which_they_were_written(void **state
     assert_int_equal(reader.left, 0);
 }
 
-static void a_value_that_does_not_fit_writes_nothing(void **state) {
-    (void)state;
+TEST(a_value_that_does_not_fit_writes_nothing) {
     for (size_t i = 0; i < SIZES; i++) {
         for (size_t room_size = 0; room_size < sizes[i]; room_size++) {
             unsigned char room[ROOM];
@@ -114,8 +110,7 @@ static void a_value_that_does_not_fit_writes_nothing(void **state) {
     }
 }
 
-static void a_value_that_is_cut_off_is_not_read(void **state) {
-    (void)state;
+TEST(a_value_that_is_cut_off_is_not_read) {
     static const unsigned char bytes[ROOM] = {1, 2, 3, 4, 5, 6, 7, 8};
     for (size_t i = 0; i < SIZES; i++) {
         for (size_t there = 0; there < sizes[i]; there++) {
@@ -130,8 +125,7 @@ static void a_value_that_is_cut_off_is_not_read(void **state) {
     }
 }
 
-static void bytes_that_do_not_fit_are_neither_written_nor_read(void **state) {
-    (void)state;
+TEST(bytes_that_do_not_fit_are_neither_written_nor_read) {
     unsigned char room[ROOM] = {0};
     struct selkie_writer writer = {room, 3, false};
     assert_false(selkie_put(&writer, "four", 4));
@@ -144,8 +138,7 @@ static void bytes_that_do_not_fit_are_neither_written_nor_read(void **state) {
 }
 
 /* The largest size there is must not wrap around in the comparison with what is left. */
-static void a_huge_size_fails_like_any_other(void **state) {
-    (void)state;
+TEST(a_huge_size_fails_like_any_other) {
     unsigned char room[ROOM] = {0};
     struct selkie_writer writer = {room, sizeof room, false};
     assert_false(selkie_put(&writer, room, SIZE_MAX));
@@ -153,8 +146,7 @@ static void a_huge_size_fails_like_any_other(void **state) {
     assert_false(selkie_get(&reader, room, SIZE_MAX));
 }
 
-static void a_writer_that_failed_once_writes_nothing_more(void **state) {
-    (void)state;
+TEST(a_writer_that_failed_once_writes_nothing_more) {
     unsigned char room[ROOM] = {0};
     struct selkie_writer writer = {room, 3, false};
     assert_false(selkie_put_u32(&writer, UINT32_MAX));
@@ -165,8 +157,7 @@ static void a_writer_that_failed_once_writes_nothing_more(void **state) {
     assert_ptr_equal(writer.next, room);
 }
 
-static void a_reader_that_failed_once_reads_nothing_more(void **state) {
-    (void)state;
+TEST(a_reader_that_failed_once_reads_nothing_more) {
     static const unsigned char bytes[] = {1, 2, 3};
     struct selkie_reader reader = {bytes, sizeof bytes, false};
     uint32_t u32 = 0;
@@ -181,28 +172,11 @@ static void a_reader_that_failed_once_reads_nothing_more(void **state) {
     assert_ptr_equal(reader.next, bytes);
 }
 
-static void zero_bytes_always_fit_and_need_no_memory(void **state) {
-    (void)state;
+TEST(zero_bytes_always_fit_and_need_no_memory) {
     struct selkie_writer writer = {NULL, 0, false};
     assert_true(selkie_put(&writer, NULL, 0));
     assert_false(writer.failed);
     struct selkie_reader reader = {NULL, 0, false};
     assert_true(selkie_get(&reader, NULL, 0));
     assert_false(reader.failed);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_are_written_low_byte_first),
-        cmocka_unit_test(numbers_are_read_low_byte_first),
-        cmocka_unit_test(values_are_read_in_the_order_in_which_they_were_written),
-        cmocka_unit_test(a_value_that_does_not_fit_writes_nothing),
-        cmocka_unit_test(a_value_that_is_cut_off_is_not_read),
-        cmocka_unit_test(bytes_that_do_not_fit_are_neither_written_nor_read),
-        cmocka_unit_test(a_huge_size_fails_like_any_other),
-        cmocka_unit_test(a_writer_that_failed_once_writes_nothing_more),
-        cmocka_unit_test(a_reader_that_failed_once_reads_nothing_more),
-        cmocka_unit_test(zero_bytes_always_fit_and_need_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,8 +28,7 @@ static void assert_list(const struct list *list, const char *names) {
     assert_int_equal(count, 0);
 }
 
-static void a_list_keeps_its_order(void **state) {
-    (void)state;
+TEST(a_list_keeps_its_order) {
     struct item a = {.name = 'a'}, b = {.name = 'b'}, c = {.name = 'c'}, d = {.name = 'd'};
     struct list list = {0}, other = {0};
     list_append(&list, &c.link);
@@ -86,8 +85,7 @@ static void fill_and_empty_a_table(size_t memory_limit, size_t expected_capacity
     hash_table_free(&table, &allocator);
 }
 
-static void a_hash_table_finds_its_items_with_any_amount_of_memory(void **state) {
-    (void)state;
+TEST(a_hash_table_finds_its_items_with_any_amount_of_memory) {
     fill_and_empty_a_table(SIZE_MAX, 1024);
     fill_and_empty_a_table(32 * sizeof(void *), 32);
     fill_and_empty_a_table(0, 0);
@@ -104,8 +102,7 @@ static void swap_numbers(void *items, size_t one, size_t other) {
     numbers[other] = number;
 }
 
-static void a_heap_sorts_also_after_its_items_change(void **state) {
-    (void)state;
+TEST(a_heap_sorts_also_after_its_items_change) {
     size_t numbers[ITEMS], previous = 0;
     for (size_t i = 0; i < ITEMS; i++) {
         numbers[i] = i * 7919 % 601;
@@ -119,13 +116,4 @@ static void a_heap_sorts_also_after_its_items_change(void **state) {
         numbers[0] = numbers[count - 1];
         heap_fix(numbers, count - 1, 0, is_smaller, swap_numbers);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_list_keeps_its_order),
-        cmocka_unit_test(a_hash_table_finds_its_items_with_any_amount_of_memory),
-        cmocka_unit_test(a_heap_sorts_also_after_its_items_change),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,8 +5,7 @@
 
 #include "base/fixed.h"
 
-static void powers_of_ten_are_exact(void **state) {
-    (void)state;
+TEST(powers_of_ten_are_exact) {
     uint64_t expected = 0;
     for (uint64_t power = 1; power <= UINT32_MAX; power *= 10) {
         assert_true(fixed_log10((uint32_t)power) == expected);
@@ -28,8 +27,7 @@ static const struct {
     {UINT32_MAX, UINT64_C(694127911058133389)},
 };
 
-static void other_logarithms_are_at_most_one_unit_too_low(void **state) {
-    (void)state;
+TEST(other_logarithms_are_at_most_one_unit_too_low) {
     for (size_t i = 0; i < sizeof logs / sizeof *logs; i++) {
         uint64_t log = fixed_log10(logs[i].n);
         assert_true(log <= logs[i].log);
@@ -37,8 +35,7 @@ static void other_logarithms_are_at_most_one_unit_too_low(void **state) {
     }
 }
 
-static void the_logarithm_never_falls(void **state) {
-    (void)state;
+TEST(the_logarithm_never_falls) {
     uint64_t last = 0;
     for (uint32_t n = 1; n < 20000; n++) {
         uint64_t log = fixed_log10(n);
@@ -47,8 +44,7 @@ static void the_logarithm_never_falls(void **state) {
     }
 }
 
-static void products_are_rounded_down(void **state) {
-    (void)state;
+TEST(products_are_rounded_down) {
     assert_true(fixed_scale(7, FIXED_ONE) == 7);
     assert_true(fixed_scale(7, FIXED_ONE / 2) == 3);
     assert_true(fixed_scale(1, FIXED_ONE - 1) == 0);
@@ -56,8 +52,7 @@ static void products_are_rounded_down(void **state) {
     assert_true(fixed_scale(4000000, fixed_log10(50)) == 6795880);
 }
 
-static void a_ratio_is_rounded_up(void **state) {
-    (void)state;
+TEST(a_ratio_is_rounded_up) {
     assert_true(fixed_ratio(0, 7) == 0);
     assert_true(fixed_ratio(7, 7) == FIXED_ONE);
     assert_true(fixed_ratio(1, 2) == FIXED_ONE / 2);
@@ -72,21 +67,11 @@ static void a_ratio_is_rounded_up(void **state) {
     }
 }
 
-static void a_product_over_64_bits_is_the_largest_number(void **state) {
-    (void)state;
+TEST(a_product_over_64_bits_is_the_largest_number) {
     assert_true(fixed_scale(UINT64_MAX, FIXED_ONE) == UINT64_MAX);
     assert_true(fixed_scale(UINT64_MAX - 1, FIXED_ONE) == UINT64_MAX - 1);
     assert_true(fixed_scale((uint64_t)1 << 63, 2 * FIXED_ONE) == UINT64_MAX);
     assert_true(fixed_scale(((uint64_t)1 << 63) - 1, 2 * FIXED_ONE) == UINT64_MAX - 1);
     assert_true(fixed_scale(UINT64_MAX, UINT64_MAX) == UINT64_MAX);
     assert_true(fixed_scale(UINT64_C(0x123456789abcdef0), 10 * FIXED_ONE) == UINT64_C(0xb60b60b60b60b560));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(powers_of_ten_are_exact),   cmocka_unit_test(other_logarithms_are_at_most_one_unit_too_low),
-        cmocka_unit_test(the_logarithm_never_falls), cmocka_unit_test(products_are_rounded_down),
-        cmocka_unit_test(a_ratio_is_rounded_up),     cmocka_unit_test(a_product_over_64_bits_is_the_largest_number),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

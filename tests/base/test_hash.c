@@ -24,8 +24,7 @@ static const struct {
     {256, UINT64_C(0x75b3e64e167de370)}, {300, UINT64_C(0x4016a23bda5a2224)},
 };
 
-static void hashes_are_siphash_1_3(void **state) {
-    (void)state;
+TEST(hashes_are_siphash_1_3) {
     struct hash_key key = reference_key();
     uint8_t bytes[300];
     for (size_t i = 0; i < sizeof bytes; i++) {
@@ -36,8 +35,7 @@ static void hashes_are_siphash_1_3(void **state) {
     }
 }
 
-static void bytes_may_lie_anywhere(void **state) {
-    (void)state;
+TEST(bytes_may_lie_anywhere) {
     struct hash_key key = reference_key();
     uint8_t room[16 + 8];
     for (size_t shift = 0; shift < 8; shift++) {
@@ -48,8 +46,7 @@ static void bytes_may_lie_anywhere(void **state) {
     }
 }
 
-static void every_bit_of_the_key_counts(void **state) {
-    (void)state;
+TEST(every_bit_of_the_key_counts) {
     struct hash_key key = reference_key();
     uint64_t expected = hash_bytes(&key, "selkie", 6);
     for (unsigned bit = 0; bit < 128; bit++) {
@@ -59,8 +56,7 @@ static void every_bit_of_the_key_counts(void **state) {
     }
 }
 
-static void numbers_are_multiplied_and_shifted(void **state) {
-    (void)state;
+TEST(numbers_are_multiplied_and_shifted) {
     static const uint64_t known[][2] = {
         {0, UINT64_C(0x9551e7496b6e4454)},
         {1, UINT64_C(0x7ceabd42d6dc88a8)},
@@ -120,8 +116,7 @@ static uint64_t multiples_of_the_golden_ratio(unsigned i) {
 
 /* Whatever the numbers are that somebody chooses who does not know the key, with any key each two of them meet with the
  * same chance, of one in BUCKETS. Of pairs that meet a Poisson number is expected; this allows for a tenth more. */
-static void numbers_cannot_be_chosen_to_collide(void **state) {
-    (void)state;
+TEST(numbers_cannot_be_chosen_to_collide) {
     static uint64_t (*const choices[])(unsigned i) = {
         counting, one_port_of_many_hosts, many_ports_of_one_host, far_apart, one_bit, multiples_of_the_golden_ratio};
     const unsigned expected = KEYS * (NUMBERS * (NUMBERS - 1) / 2) / BUCKETS;
@@ -133,8 +128,7 @@ static void numbers_cannot_be_chosen_to_collide(void **state) {
     }
 }
 
-static void derived_keys_differ_by_purpose_and_by_each_bit_of_the_seed(void **state) {
-    (void)state;
+TEST(derived_keys_differ_by_purpose_and_by_each_bit_of_the_seed) {
     uint8_t seed[16] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     struct hash_key first = hash_key_derive(seed, 1), second = hash_key_derive(seed, 2);
     struct hash_key again = hash_key_derive(seed, 1);
@@ -150,25 +144,11 @@ static void derived_keys_differ_by_purpose_and_by_each_bit_of_the_seed(void **st
 }
 
 /* Rules: P25.7 */
-static void derived_keys_are_the_same_on_every_platform(void **state) {
-    (void)state;
+TEST(derived_keys_are_the_same_on_every_platform) {
     static const uint8_t seed[16] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
     struct hash_key key = hash_key_derive(seed, 3);
     assert_true(key.words[0] == UINT64_C(0xf7ac5cb79a47ab31));
     assert_true(key.words[1] == UINT64_C(0x654a0fd0beeef05c));
     assert_true(key.words[2] == UINT64_C(0x5b4263764502628e));
     assert_true(key.words[3] == UINT64_C(0x570f275e2cb99a55));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hashes_are_siphash_1_3),
-        cmocka_unit_test(bytes_may_lie_anywhere),
-        cmocka_unit_test(every_bit_of_the_key_counts),
-        cmocka_unit_test(numbers_are_multiplied_and_shifted),
-        cmocka_unit_test(numbers_cannot_be_chosen_to_collide),
-        cmocka_unit_test(derived_keys_differ_by_purpose_and_by_each_bit_of_the_seed),
-        cmocka_unit_test(derived_keys_are_the_same_on_every_platform),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

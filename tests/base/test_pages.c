@@ -38,8 +38,7 @@ static struct selkie_allocator allocator_of(struct memory *memory) {
     return allocator;
 }
 
-static void an_empty_array_takes_no_memory(void **state) {
-    (void)state;
+TEST(an_empty_array_takes_no_memory) {
     struct memory memory = {0};
     struct selkie_allocator allocator = allocator_of(&memory);
     struct pages pages;
@@ -49,8 +48,7 @@ static void an_empty_array_takes_no_memory(void **state) {
     pages_free(&pages);
 }
 
-static void items_never_move_and_start_as_zero(void **state) {
-    (void)state;
+TEST(items_never_move_and_start_as_zero) {
     enum { ITEMS = 40 * PAGE_ITEMS };
     struct memory memory = {0};
     struct selkie_allocator allocator = allocator_of(&memory);
@@ -71,8 +69,7 @@ static void items_never_move_and_start_as_zero(void **state) {
     assert_int_equal(memory.bytes, 0);
 }
 
-static void items_of_any_size_lie_side_by_side(void **state) {
-    (void)state;
+TEST(items_of_any_size_lie_side_by_side) {
     struct memory memory = {0};
     struct selkie_allocator allocator = allocator_of(&memory);
     struct pages pages;
@@ -90,8 +87,7 @@ static void items_of_any_size_lie_side_by_side(void **state) {
     pages_free(&pages);
 }
 
-static void reserving_what_is_there_asks_for_nothing(void **state) {
-    (void)state;
+TEST(reserving_what_is_there_asks_for_nothing) {
     struct memory memory = {0};
     struct selkie_allocator allocator = allocator_of(&memory);
     struct pages pages;
@@ -106,8 +102,7 @@ static void reserving_what_is_there_asks_for_nothing(void **state) {
     pages_free(&pages);
 }
 
-static void the_limit_can_be_reached_and_not_passed(void **state) {
-    (void)state;
+TEST(the_limit_can_be_reached_and_not_passed) {
     static const uint32_t limits[] = {1, PAGE_ITEMS - 1, PAGE_ITEMS, PAGE_ITEMS + 1, 3 * PAGE_ITEMS + 7};
     for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
         struct memory memory = {0};
@@ -124,8 +119,7 @@ static void the_limit_can_be_reached_and_not_passed(void **state) {
     }
 }
 
-static void an_arena_of_the_stated_size_is_enough_and_one_byte_less_is_not(void **state) {
-    (void)state;
+TEST(an_arena_of_the_stated_size_is_enough_and_one_byte_less_is_not) {
     static const uint32_t limits[] = {1, PAGE_ITEMS, 2 * PAGE_ITEMS + 100};
     for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
         static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[32768];
@@ -142,8 +136,7 @@ static void an_arena_of_the_stated_size_is_enough_and_one_byte_less_is_not(void 
 }
 
 /* Fail each allocation of a growth in turn. What was there stays, and the next try succeeds. */
-static void a_failed_growth_leaves_what_was_there(void **state) {
-    (void)state;
+TEST(a_failed_growth_leaves_what_was_there) {
     for (unsigned fail = 1;; fail++) {
         struct memory memory = {0};
         struct selkie_allocator allocator = allocator_of(&memory);
@@ -164,17 +157,4 @@ static void a_failed_growth_leaves_what_was_there(void **state) {
             return;
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_array_takes_no_memory),
-        cmocka_unit_test(items_never_move_and_start_as_zero),
-        cmocka_unit_test(items_of_any_size_lie_side_by_side),
-        cmocka_unit_test(reserving_what_is_there_asks_for_nothing),
-        cmocka_unit_test(the_limit_can_be_reached_and_not_passed),
-        cmocka_unit_test(an_arena_of_the_stated_size_is_enough_and_one_byte_less_is_not),
-        cmocka_unit_test(a_failed_growth_leaves_what_was_there),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,8 +6,7 @@
 #include "base/random.h"
 
 /* What the authors' own program gives for the state 1, 2, 3, 4. */
-static void the_series_is_xoshiro128plusplus(void **state) {
-    (void)state;
+TEST(the_series_is_xoshiro128plusplus) {
     static const uint32_t expected[] = {641,        1573767,    3222811527, 3517856514, 836907274,
                                         4247214768, 3867114732, 1355841295, 495546011,  621204420};
     struct random random = {{1, 2, 3, 4}};
@@ -16,8 +15,7 @@ static void the_series_is_xoshiro128plusplus(void **state) {
     }
 }
 
-static void a_key_of_zeros_gives_a_series_too(void **state) {
-    (void)state;
+TEST(a_key_of_zeros_gives_a_series_too) {
     struct hash_key key = {{0, 0}};
     struct random random;
     uint32_t bits = 0;
@@ -28,8 +26,7 @@ static void a_key_of_zeros_gives_a_series_too(void **state) {
     assert_int_equal(bits, UINT32_MAX);
 }
 
-static void all_of_the_key_goes_into_the_series(void **state) {
-    (void)state;
+TEST(all_of_the_key_goes_into_the_series) {
     struct hash_key key = {{UINT64_C(0x1122334455667788), UINT64_C(0x99aabbccddeeff01)}};
     struct random random;
     random_init(&random, &key);
@@ -46,16 +43,14 @@ static struct random some_random(uint64_t seed) {
     return random;
 }
 
-static void a_number_below_one_is_zero(void **state) {
-    (void)state;
+TEST(a_number_below_one_is_zero) {
     struct random random = some_random(7);
     for (int i = 0; i < 100; i++) {
         assert_int_equal(random_below(&random, 1), 0);
     }
 }
 
-static void numbers_stay_below_their_bound_and_reach_it(void **state) {
-    (void)state;
+TEST(numbers_stay_below_their_bound_and_reach_it) {
     static const uint32_t bounds[] = {2, 3, 5, 7, 16, 31, 100};
     struct random random = some_random(11);
     for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++) {
@@ -72,8 +67,7 @@ static void numbers_stay_below_their_bound_and_reach_it(void **state) {
 
 /* Pearson's test with n - 1 degrees of freedom. Its mean is n - 1 and its deviation sqrt(2 (n - 1)); the fixed seed
  * makes the outcome a fact. */
-static void numbers_are_uniform(void **state) {
-    (void)state;
+TEST(numbers_are_uniform) {
     enum { CELLS = 50, DRAWS = 100000, EACH = DRAWS / CELLS };
     struct random random = some_random(13);
     long long counts[CELLS] = {0};
@@ -88,8 +82,7 @@ static void numbers_are_uniform(void **state) {
 }
 
 /* Scaling 32 bits to this bound without further care would give each third number twice as often as the others. */
-static void a_bound_that_does_not_divide_the_range_gives_no_bias(void **state) {
-    (void)state;
+TEST(a_bound_that_does_not_divide_the_range_gives_no_bias) {
     enum { DRAWS = 90000 };
     uint32_t bound = UINT32_C(3) << 30;
     struct random random = some_random(17);
@@ -100,17 +93,4 @@ static void a_bound_that_does_not_divide_the_range_gives_no_bias(void **state) {
     for (int i = 0; i < 3; i++) {
         assert_in_range(counts[i], DRAWS / 3 - 600, DRAWS / 3 + 600);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_series_is_xoshiro128plusplus),
-        cmocka_unit_test(a_key_of_zeros_gives_a_series_too),
-        cmocka_unit_test(all_of_the_key_goes_into_the_series),
-        cmocka_unit_test(a_number_below_one_is_zero),
-        cmocka_unit_test(numbers_stay_below_their_bound_and_reach_it),
-        cmocka_unit_test(numbers_are_uniform),
-        cmocka_unit_test(a_bound_that_does_not_divide_the_range_gives_no_bias),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,8 +17,7 @@ struct later {
 
 enum { OLDEST = offsetof(struct now, second) };
 
-static void fields_that_an_old_program_does_not_have_become_zero(void **state) {
-    (void)state;
+TEST(fields_that_an_old_program_does_not_have_become_zero) {
     struct now from = {OLDEST, 1, 2}, to;
     memset(&to, 0xa5, sizeof to);
     assert_true(versioned_take(&to, sizeof to, &from, OLDEST));
@@ -27,16 +26,14 @@ static void fields_that_an_old_program_does_not_have_become_zero(void **state) {
     assert_int_equal(to.second, 0);
 }
 
-static void a_struct_below_its_first_version_is_refused(void **state) {
-    (void)state;
+TEST(a_struct_below_its_first_version_is_refused) {
     struct now from = {OLDEST - 1, 1, 2}, to;
     assert_false(versioned_take(&to, sizeof to, &from, OLDEST));
     from.struct_size = 0;
     assert_false(versioned_take(&to, sizeof to, &from, OLDEST));
 }
 
-static void fields_of_a_later_version_must_be_zero(void **state) {
-    (void)state;
+TEST(fields_of_a_later_version_must_be_zero) {
     struct later from = {{sizeof from, 1, 2}, 0, 0};
     struct now to;
     assert_true(versioned_take(&to, sizeof to, &from, OLDEST));
@@ -46,8 +43,7 @@ static void fields_of_a_later_version_must_be_zero(void **state) {
     assert_false(versioned_take(&to, sizeof to, &from, OLDEST));
 }
 
-static void an_old_program_gets_what_it_knows_and_no_byte_more(void **state) {
-    (void)state;
+TEST(an_old_program_gets_what_it_knows_and_no_byte_more) {
     struct now from = {sizeof from, 1, 2}, to;
     memset(&to, 0xa5, sizeof to);
     versioned_give(&to, OLDEST, &from, sizeof from);
@@ -56,8 +52,7 @@ static void an_old_program_gets_what_it_knows_and_no_byte_more(void **state) {
     assert_int_equal(to.second, 0xa5a5a5a5);
 }
 
-static void a_later_program_gets_zeros_for_what_we_do_not_know(void **state) {
-    (void)state;
+TEST(a_later_program_gets_zeros_for_what_we_do_not_know) {
     struct now from = {sizeof from, 1, 2};
     struct later to;
     memset(&to, 0xa5, sizeof to);
@@ -65,15 +60,4 @@ static void a_later_program_gets_zeros_for_what_we_do_not_know(void **state) {
     assert_int_equal(to.now.struct_size, sizeof to);
     assert_int_equal(to.now.second, 2);
     assert_int_equal(to.third | to.fourth, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_that_an_old_program_does_not_have_become_zero),
-        cmocka_unit_test(a_struct_below_its_first_version_is_refused),
-        cmocka_unit_test(fields_of_a_later_version_must_be_zero),
-        cmocka_unit_test(an_old_program_gets_what_it_knows_and_no_byte_more),
-        cmocka_unit_test(a_later_program_gets_zeros_for_what_we_do_not_know),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,8 +16,7 @@ static void restart_reader(const char *seeds, const char *saved) {
     catalog_start(catalog, selkie_node_get_state(node_of(READER)) == SELKIE_NODE_STATE_JOINING);
 }
 
-static void the_search_ends_for_good_when_all_others_are_forced_to_leave(void **state) {
-    (void)state;
+CLUSTER_TEST(the_search_ends_for_good_when_all_others_are_forced_to_leave) {
     for (unsigned i = 1; i < MEMBERS; i++) {
         network_crash(&network, i);
     }
@@ -64,8 +63,7 @@ static void leave(unsigned member) {
     run_ms(2000);
 }
 
-static void a_reinstalled_seed_denies_nothing_until_it_is_found(void **state) {
-    (void)state;
+CLUSTER_TEST(a_reinstalled_seed_denies_nothing_until_it_is_found) {
     PUBLISH(2, "web", .id = "a");
     assert_int_equal(selkie_node_join(node_of(1), SELF), 0);
     leave(READER);
@@ -86,8 +84,7 @@ static void restart_with_files(const char *seeds) {
     offer_own_service();
 }
 
-static void a_seed_that_stopped_last_waits_for_10_seconds(void **state) {
-    (void)state;
+CLUSTER_TEST(a_seed_that_stopped_last_waits_for_10_seconds) {
     for (unsigned i = 1; i < MEMBERS; i++) {
         leave(i);
         network_crash(&network, i);
@@ -99,8 +96,9 @@ static void a_seed_that_stopped_last_waits_for_10_seconds(void **state) {
     assert_int_equal(ms_until_ready(), 10000);
 }
 
-static void a_site_of_one_machine_waits_only_at_its_first_start_as_a_seed(void **state) {
-    (void)state;
+#define ALONE_TEST(name) TEST_WITH(name, set_up_alone, tear_down)
+
+ALONE_TEST(a_site_of_one_machine_waits_only_at_its_first_start_as_a_seed) {
     restart_reader("", NULL);
     assert_int_equal(ms_until_ready(), 0);
     restart_reader(SELF, NULL);
@@ -120,25 +118,11 @@ static bool serves_own_service_with(const char *query) {
     return is_served;
 }
 
-static void the_only_seed_does_not_deny_a_tag_of_its_own_service(void **state) {
-    (void)state;
+ALONE_TEST(the_only_seed_does_not_deny_a_tag_of_its_own_service) {
     restart_reader(SELF, NULL);
     offer_own_service();
     assert_true(serves_own_service_with("passing"));
     assert_false(serves_own_service_with("tag=primary"));
     (void)ms_until_ready();
     assert_true(serves_own_service_with("tag=primary"));
-}
-
-#define ALONE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up_alone, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(the_search_ends_for_good_when_all_others_are_forced_to_leave),
-        CLUSTER_TEST(a_reinstalled_seed_denies_nothing_until_it_is_found),
-        CLUSTER_TEST(a_seed_that_stopped_last_waits_for_10_seconds),
-        ALONE_TEST(a_site_of_one_machine_waits_only_at_its_first_start_as_a_seed),
-        ALONE_TEST(the_only_seed_does_not_deny_a_tag_of_its_own_service),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

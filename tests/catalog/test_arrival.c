@@ -1,8 +1,9 @@
 /* What a starting agent waits for before it denies a service, and what it does not wait for. */
 #include "reader.h"
 
-static void a_member_list_that_is_still_growing_is_not_served(void **state) {
-    (void)state;
+#define START_TEST(name) TEST_WITH(name, NULL, tear_down)
+
+START_TEST(a_member_list_that_is_still_growing_is_not_served) {
     set_up_network();
     start_named(1, "m1");
     start_reader(NULL);
@@ -28,8 +29,7 @@ static void fill_store(unsigned member, unsigned entry_count) {
     }
 }
 
-static void records_are_awaited_while_a_large_store_arrives_over_a_slow_link(void **state) {
-    (void)state;
+START_TEST(records_are_awaited_while_a_large_store_arrives_over_a_slow_link) {
     set_up_network();
     network.options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     network.delay_us = SELKIE_MS(150);
@@ -49,8 +49,7 @@ static void records_are_awaited_while_a_large_store_arrives_over_a_slow_link(voi
 }
 
 /* Like a program that embeds a node with the default options. */
-static void a_member_without_a_name_and_a_store_is_not_awaited(void **state) {
-    (void)state;
+START_TEST(a_member_without_a_name_and_a_store_is_not_awaited) {
     set_up_network();
     start_named(1, "m1");
     const uint64_t kv_size = network.options.kv_size;
@@ -61,15 +60,4 @@ static void a_member_without_a_name_and_a_store_is_not_awaited(void **state) {
     start_reader(NULL);
     RUN_UNTIL(view->readiness == CATALOG_READY, 2)
     assert_int_equal(network_status(&network, READER, 2), SELKIE_MEMBER_ALIVE);
-}
-
-#define START_TEST(name) cmocka_unit_test_teardown(name, tear_down)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        START_TEST(a_member_list_that_is_still_growing_is_not_served),
-        START_TEST(records_are_awaited_while_a_large_store_arrives_over_a_slow_link),
-        START_TEST(a_member_without_a_name_and_a_store_is_not_awaited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,8 +25,7 @@ static const char *list_outdated(void) {
     return labels;
 }
 
-static void a_change_outdates_only_the_reads_that_it_concerns(void **state) {
-    (void)state;
+CLUSTER_TEST(a_change_outdates_only_the_reads_that_it_concerns) {
     OFFER(1, "db");
     (void)list_outdated();
     OFFER(1, "web");
@@ -38,9 +37,4 @@ static void a_change_outdates_only_the_reads_that_it_concerns(void **state) {
     assert_int_equal(selkie_node_set_tag(node_of(2), "zone", "a"), 0);
     run_ms(3000);
     assert_string_equal(list_outdated(), "services nodes m1 m2 any ");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {CLUSTER_TEST(a_change_outdates_only_the_reads_that_it_concerns)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,8 +22,7 @@ static void declare_workers(void) {
     OFFER(MEMBERS - 1, "db");
 }
 
-static void a_cut_keeps_a_worker_only_for_its_time_and_it_returns_with_its_service(void **state) {
-    (void)state;
+CLUSTER_TEST(a_cut_keeps_a_worker_only_for_its_time_and_it_returns_with_its_service) {
     declare_workers();
     network.partition = FIRST_WORKER;
     RUN_UNTIL(!is_live("web") && is_kept("web"), 30)
@@ -36,8 +35,7 @@ static void a_cut_keeps_a_worker_only_for_its_time_and_it_returns_with_its_servi
     RUN_UNTIL(is_live("web") && service("web")->incomplete_count == 0, 90)
 }
 
-static void a_reader_that_is_cut_off_alone_keeps_its_workers(void **state) {
-    (void)state;
+CLUSTER_TEST(a_reader_that_is_cut_off_alone_keeps_its_workers) {
     declare_workers();
     network.partition = READER + 1;
     run_ms(3 * TIME_S * 1000);
@@ -46,8 +44,7 @@ static void a_reader_that_is_cut_off_alone_keeps_its_workers(void **state) {
     assert_true(is_kept("web"));
 }
 
-static void a_restarted_reader_is_ready_without_the_forgotten_majority(void **state) {
-    (void)state;
+CLUSTER_TEST(a_restarted_reader_is_ready_without_the_forgotten_majority) {
     declare_workers();
     for (unsigned i = FIRST_WORKER; i < MEMBERS - 1; i++) {
         network_crash(&network, i);
@@ -63,13 +60,4 @@ static void a_restarted_reader_is_ready_without_the_forgotten_majority(void **st
     run_ms(40000);
     assert_null(service("web"));
     assert_int_equal(view->members.count, FIRST_WORKER + 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(a_cut_keeps_a_worker_only_for_its_time_and_it_returns_with_its_service),
-        CLUSTER_TEST(a_reader_that_is_cut_off_alone_keeps_its_workers),
-        CLUSTER_TEST(a_restarted_reader_is_ready_without_the_forgotten_majority),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,7 @@ static void expect_web_out_of_rotation(void) {
     assert_false(catalog_is_kept(catalog, service("web")->instances.items[0]));
 }
 
-static void a_member_in_a_crash_loop_does_not_fail_together_with_itself(void **state) {
-    (void)state;
+CLUSTER_TEST(a_member_in_a_crash_loop_does_not_fail_together_with_itself) {
     OFFER(WEB, "web");
     crash(WEB);
     const uint64_t first_failure_us = network.now;
@@ -22,8 +21,7 @@ static void a_member_in_a_crash_loop_does_not_fail_together_with_itself(void **s
     expect_web_out_of_rotation();
 }
 
-static void a_failure_that_the_file_of_version_0_5_does_not_doubt_was_a_lone_one(void **state) {
-    (void)state;
+CLUSTER_TEST(a_failure_that_the_file_of_version_0_5_does_not_doubt_was_a_lone_one) {
     OFFER(WEB, "web");
     crash(WEB);
     run_ms(12000); /* the snapshot has the failure, which is still recent */
@@ -38,12 +36,4 @@ static void a_failure_that_the_file_of_version_0_5_does_not_doubt_was_a_lone_one
     free(saved);
     RUN_UNTIL(view->readiness == CATALOG_READY, 3)
     expect_web_out_of_rotation();
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(a_member_in_a_crash_loop_does_not_fail_together_with_itself),
-        CLUSTER_TEST(a_failure_that_the_file_of_version_0_5_does_not_doubt_was_a_lone_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,8 +35,7 @@ static void lose_record(const char *id) {
 }
 
 /* Rules: P31.53 */
-static void the_format_of_records_is_stable(void **state) {
-    (void)state;
+TEST(the_format_of_records_is_stable) {
     static const char expected[] = "\1\1\1\1\1\5\x50\0\2\0\3\0"
                                    "a/1\0Web\0h\0r\0t\0k\0v\0lan\0x\0\7\0c\0n\0ttl\0\1";
     const struct instance_record record = {.id = "a/1",
@@ -64,8 +63,7 @@ static void the_format_of_records_is_stable(void **state) {
     assert_int_equal(record_key_digest(key), 0x12903a9a);
 }
 
-static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
-    (void)state;
+CLUSTER_TEST(a_marked_instance_is_hidden_until_its_record_arrives) {
     set_in_member_data(SELKIE_HEALTH_PASSING, true);
     assert_string_equal(listed(), "");
     set_in_member_data(SELKIE_HEALTH_PASSING, false);
@@ -78,8 +76,7 @@ static void a_marked_instance_is_hidden_until_its_record_arrives(void **state) {
     assert_string_equal(listed(), "");
 }
 
-static void member_data_decides_the_health_of_an_instance_that_it_describes_alone(void **state) {
-    (void)state;
+CLUSTER_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone) {
     set_record("a", STATUS_PASSING);
     set_in_member_data(SELKIE_HEALTH_FAILING, true);
     assert_string_equal(listed(), "a critical");
@@ -90,8 +87,7 @@ static void member_data_decides_the_health_of_an_instance_that_it_describes_alon
     assert_string_equal(listed(), "a critical, b passing");
 }
 
-static void no_instance_is_healthier_than_member_data_says_of_its_endpoint(void **state) {
-    (void)state;
+CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint) {
     set_record("a", STATUS_CRITICAL);
     set_in_member_data(SELKIE_HEALTH_UNCHECKED, true);
     assert_string_equal(listed(), "a starting");
@@ -111,8 +107,7 @@ static void write_raw(const char *key, const void *value, size_t size, bool is_e
     assert_int_equal(selkie_node_kv_set(node_of(READER), &entry), 0);
 }
 
-static void only_the_invalid_record_is_ignored(void **state) {
-    (void)state;
+CLUSTER_TEST(only_the_invalid_record_is_ignored) {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     char key[RECORD_KEY_SIZE];
     const struct instance_record record = {.id = "x", .service = "web", .drain_reason = "\xff"};
@@ -150,8 +145,7 @@ static size_t count_of(unsigned member) {
     return member_at(member)->instances.count;
 }
 
-static void the_records_of_each_member_are_bounded(void **state) {
-    (void)state;
+CLUSTER_TEST(the_records_of_each_member_are_bounded) {
     for (unsigned i = 0; i < MEMBER_RECORDS_MAX + 10; i++) {
         receive(2, i, 1);
     }
@@ -180,8 +174,7 @@ static void crash_with_records(unsigned member, unsigned count) {
     run_ms(3000);
 }
 
-static void the_oldest_failures_lose_their_records_at_the_limit(void **state) {
-    (void)state;
+TEST_WITH(the_oldest_failures_lose_their_records_at_the_limit, NULL, tear_down) {
     enum { FIRST = 2, END = FIRST + 20, RECORDS = 130 }; /* 2 MB each, so 32 MiB hold 16 members */
     char name[16];
     set_up_network_of(END);
@@ -201,8 +194,7 @@ static void the_oldest_failures_lose_their_records_at_the_limit(void **state) {
 }
 
 /* A key names no member, so a peer can use the key of another member's record. */
-static void a_peer_cannot_damage_or_replace_the_records_of_others(void **state) {
-    (void)state;
+CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others) {
     char key[RECORD_KEY_SIZE];
     struct selkie_kv_entry entry = {
         .key = record_key("web", "0", key), .value = "\1\xff", .value_size = 2, .is_ephemeral = true};
@@ -227,8 +219,7 @@ static bool is_in_dns(const char *name, const char *host) {
     return result;
 }
 
-static void an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host(void **state) {
-    (void)state;
+CLUSTER_TEST(an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host) {
     char label[65] = {0};
     assert_true(is_in_dns("a", "") && is_in_dns("b", "db.example.com.") && is_in_dns("c", "2001:db8::5"));
     assert_true(is_in_dns("d", memset(label, 'x', 63)));
@@ -260,16 +251,14 @@ static void return_with_wrong_digest(const char *rights) {
     RUN_UNTIL(member_at(1) != NULL && !member_at(1)->is_failed, 40)
 }
 
-static void a_kept_record_ends_with_the_right_to_its_service(void **state) {
-    (void)state;
+TEST_WITH(a_kept_record_ends_with_the_right_to_its_service, NULL, tear_down) {
     return_with_wrong_digest("store-read");
     assert_null(service("pay"));
     crash(1);
     assert_null(service("pay"));
 }
 
-static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
-    (void)state;
+TEST_WITH(a_kept_record_ends_when_its_signer_is_revoked, NULL, tear_down) {
     return_with_wrong_digest("service:pay,store-read");
     run_ms(10000);
     assert_non_null(service("pay"));
@@ -278,8 +267,7 @@ static void a_kept_record_ends_when_its_signer_is_revoked(void **state) {
     assert_non_null(member_at(1));
 }
 
-static void a_kept_record_outlives_the_credential_that_its_member_has_replaced(void **state) {
-    (void)state;
+TEST_WITH(a_kept_record_outlives_the_credential_that_its_member_has_replaced, NULL, tear_down) {
     set_up_network();
     certify(READER, "reader", "all", 1);
     certify(1, "m1", "service:pay,store-read", 1);
@@ -321,8 +309,7 @@ static void expect_pay_for(unsigned duration_ms) {
     }
 }
 
-static void a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data(void **state) {
-    (void)state;
+TEST_WITH(a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data, NULL, tear_down) {
     lose_key_early();
     expect_pay_for(200);
     assert_int_equal(selkie_node_set_credential(node_of(1), authority_credential(0, "m1", "all", 1)), 0);
@@ -333,8 +320,7 @@ static void count_failures(void *count, const struct catalog_change *change) {
     *(unsigned *)count += change->reported != NULL && change->kind == SELKIE_NODE_FAILED;
 }
 
-static void a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key(void **state) {
-    (void)state;
+TEST_WITH(a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key, NULL, tear_down) {
     unsigned failures = 0;
     struct catalog_observer observer = {.changed = count_failures, .context = &failures};
     lose_key_early();
@@ -344,24 +330,4 @@ static void a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key(vo
     assert_true(member_at(1) == NULL && service("pay") == NULL);
     assert_int_equal(failures, 1);
     catalog_unobserve(catalog, &observer);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_format_of_records_is_stable),
-        CLUSTER_TEST(a_marked_instance_is_hidden_until_its_record_arrives),
-        CLUSTER_TEST(member_data_decides_the_health_of_an_instance_that_it_describes_alone),
-        CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint),
-        CLUSTER_TEST(only_the_invalid_record_is_ignored),
-        CLUSTER_TEST(the_records_of_each_member_are_bounded),
-        cmocka_unit_test_teardown(the_oldest_failures_lose_their_records_at_the_limit, tear_down),
-        CLUSTER_TEST(a_peer_cannot_damage_or_replace_the_records_of_others),
-        CLUSTER_TEST(an_instance_is_not_in_dns_if_no_dns_name_can_hold_its_service_or_its_host),
-        cmocka_unit_test_teardown(a_kept_record_ends_with_the_right_to_its_service, tear_down),
-        cmocka_unit_test_teardown(a_kept_record_ends_when_its_signer_is_revoked, tear_down),
-        cmocka_unit_test_teardown(a_kept_record_outlives_the_credential_that_its_member_has_replaced, tear_down),
-        cmocka_unit_test_teardown(a_member_stays_listed_if_the_loss_of_the_key_overtakes_its_signed_data, tear_down),
-        cmocka_unit_test_teardown(a_member_without_a_credential_fails_2_s_after_the_loss_of_the_key, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,8 +33,7 @@ static void expect_no_denial(const char *name, unsigned duration_s) {
     assert_int_equal(view->readiness, CATALOG_READY);
 }
 
-static void one_absent_member_is_awaited_in_full_beside_a_partitioned_one(void **state) {
-    (void)state;
+CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_partitioned_one) {
     OFFER(7, "web");
     crash(2);
     crash(3);
@@ -48,8 +47,7 @@ static void one_absent_member_is_awaited_in_full_beside_a_partitioned_one(void *
 }
 
 /* The first member looks like a single crash, and the agent is killed while the second is suspect. */
-static void a_kill_between_two_failures_keeps_the_second_member(void **state) {
-    (void)state;
+CLUSTER_TEST(a_kill_between_two_failures_keeps_the_second_member) {
     OFFER(7, "web");
     run_ms(15000);
     crash(2);
@@ -62,8 +60,7 @@ static void a_kill_between_two_failures_keeps_the_second_member(void **state) {
     expect_no_denial("web", 35);
 }
 
-static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once(void **state) {
-    (void)state;
+CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once) {
     for (unsigned i = 1; i < MEMBERS; i++) {
         network_crash(&network, i);
     }
@@ -77,8 +74,7 @@ static void members_that_do_not_return_from_a_restart_of_all_are_awaited_only_on
 }
 
 /* It appears just before the wait for it would end, and its records never arrive. */
-static void a_late_member_gets_two_seconds_for_its_records(void **state) {
-    (void)state;
+CLUSTER_TEST(a_late_member_gets_two_seconds_for_its_records) {
     for (unsigned i = 1; i < MEMBERS; i++) {
         network_crash(&network, i);
     }
@@ -95,8 +91,7 @@ static void a_late_member_gets_two_seconds_for_its_records(void **state) {
     RUN_UNTIL(view->readiness == CATALOG_READY, 1)
 }
 
-static void an_instance_without_its_record_does_not_replace_the_kept_ones(void **state) {
-    (void)state;
+CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones) {
     OFFER(3, "web");
     crash(2);
     crash(3);
@@ -107,7 +102,7 @@ static void an_instance_without_its_record_does_not_replace_the_kept_ones(void *
 }
 
 /* Depending on the time of its start, the agent hears of the two members as alive, suspect or failed. */
-static void gossip_about_a_member_does_not_replace_its_remembered_data(void **state) {
+CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data) {
     for (unsigned off_ms = 0; off_ms <= 9000; off_ms += 750) {
         OFFER(6, "web");
         OFFER(7, "db");
@@ -127,7 +122,7 @@ static void gossip_about_a_member_does_not_replace_its_remembered_data(void **st
     }
 }
 
-static void saved_records_are_not_offered_without_the_member_data_that_drains_them(void **state) {
+CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them) {
     for (unsigned off_ms = 0; off_ms <= 9000; off_ms += 750) {
         PUBLISH(6, "web", .id = "a");
         assert_int_equal(selkie_node_set_maintenance(node_of(6), "kernel"), 0);
@@ -146,8 +141,7 @@ static void saved_records_are_not_offered_without_the_member_data_that_drains_th
     }
 }
 
-static void saved_records_are_not_offered_if_their_member_has_announced_others(void **state) {
-    (void)state;
+CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others) {
     PUBLISH(6, "web", .id = "a");
     run_ms(15000);
     char *saved = catalog_save(catalog);
@@ -165,7 +159,7 @@ static void saved_records_are_not_offered_if_their_member_has_announced_others(v
 
 /* The reader is killed before the change, or after it has stored its snapshot but not yet its catalog. */
 /* Rules: P31.57 */
-static void a_drain_or_failure_that_only_a_record_shows_outdates_the_memory(void **state) {
+CLUSTER_TEST(a_drain_or_failure_that_only_a_record_shows_outdates_the_memory) {
     const struct record_check critical = {.id = "c", .name = "c", .type = "", .status = STATUS_CRITICAL};
     for (unsigned round = 0; round < 4; round++) {
         const bool sees_change = round % 2 == 1, is_drain = round < 2;
@@ -190,8 +184,7 @@ static void a_drain_or_failure_that_only_a_record_shows_outdates_the_memory(void
 }
 
 /* The member announces the same record, which never arrives, and fails only after the catalog is ready. */
-static void saved_records_stand_in_for_those_that_do_not_arrive(void **state) {
-    (void)state;
+CLUSTER_TEST(saved_records_stand_in_for_those_that_do_not_arrive) {
     char key[RECORD_KEY_SIZE];
     PUBLISH(6, "web", .id = "a");
     run_ms(15000);
@@ -205,8 +198,7 @@ static void saved_records_stand_in_for_those_that_do_not_arrive(void **state) {
     expect_no_denial("web", 30);
 }
 
-static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void **state) {
-    (void)state;
+CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes) {
     OFFER(7, "web");
     run_ms(15000);
     network.partition = 6;
@@ -230,8 +222,7 @@ static void members_that_restarted_in_an_earlier_cut_know_of_later_changes(void 
     assert_false(is_kept("web"));
 }
 
-static void failures_just_before_and_after_a_restart_count_as_together(void **state) {
-    (void)state;
+CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together) {
     OFFER(6, "web");
     OFFER(7, "db");
     char *saved = catalog_save(catalog);
@@ -245,8 +236,7 @@ static void failures_just_before_and_after_a_restart_count_as_together(void **st
     assert_true(is_kept("web") && is_kept("db"));
 }
 
-static void the_former_address_of_a_member_does_not_return_when_that_member_fails(void **state) {
-    (void)state;
+CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails) {
     OFFER(7, "web");
     run_ms(15000);
     char *saved = kill_reader();
@@ -261,23 +251,4 @@ static void the_former_address_of_a_member_does_not_return_when_that_member_fail
     restart_reader();
     run_ms(35000);
     assert_null(member_at(7));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(one_absent_member_is_awaited_in_full_beside_a_partitioned_one),
-        CLUSTER_TEST(a_kill_between_two_failures_keeps_the_second_member),
-        CLUSTER_TEST(members_that_do_not_return_from_a_restart_of_all_are_awaited_only_once),
-        CLUSTER_TEST(a_late_member_gets_two_seconds_for_its_records),
-        CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones),
-        CLUSTER_TEST(gossip_about_a_member_does_not_replace_its_remembered_data),
-        CLUSTER_TEST(saved_records_are_not_offered_without_the_member_data_that_drains_them),
-        CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others),
-        CLUSTER_TEST(a_drain_or_failure_that_only_a_record_shows_outdates_the_memory),
-        CLUSTER_TEST(saved_records_stand_in_for_those_that_do_not_arrive),
-        CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes),
-        CLUSTER_TEST(failures_just_before_and_after_a_restart_count_as_together),
-        CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fails),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

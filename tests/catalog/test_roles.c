@@ -25,8 +25,7 @@ static const struct catalog_instance *instance_at(unsigned member) {
 /* ---- Entries and records ---- */
 
 /* The entry stands for a second ID too, whose record has not arrived. */
-static void an_entry_improves_a_record_only_if_it_has_its_dns_tags(void **state) {
-    (void)state;
+CLUSTER_TEST(an_entry_improves_a_record_only_if_it_has_its_dns_tags) {
     FAIL(STANDBY, "Primary", "v=15");
     OFFER(STANDBY, "db", .tags = "prim,primary-2,replica", .has_record = true);
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
@@ -34,8 +33,7 @@ static void an_entry_improves_a_record_only_if_it_has_its_dns_tags(void **state)
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
 }
 
-static void a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails(void **state) {
-    (void)state;
+CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails) {
     PASS(STANDBY, "late");
     OFFER(STANDBY, "db", .tags = "first", .has_record = true);
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
@@ -55,8 +53,7 @@ static void cut_off_primary(void) {
     RUN_UNTIL(member_at(PRIMARY)->is_failed && member_at(BYSTANDER)->is_failed, 30)
 }
 
-static void a_replaced_primary_is_not_kept_until_it_has_been_back(void **state) {
-    (void)state;
+CLUSTER_TEST(a_replaced_primary_is_not_kept_until_it_has_been_back) {
     PASS(PRIMARY, "primary");
     cut_off_primary();
     assert_true(is_primary_kept());
@@ -73,8 +70,7 @@ static void a_replaced_primary_is_not_kept_until_it_has_been_back(void **state) 
     assert_true(is_primary_kept());
 }
 
-static void a_primary_without_tags_is_replaced_while_it_is_only_suspect(void **state) {
-    (void)state;
+CLUSTER_TEST(a_primary_without_tags_is_replaced_while_it_is_only_suspect) {
     PASS(PRIMARY, NULL);
     network.partition = BYSTANDER;
     RUN_UNTIL(member_at(PRIMARY)->is_suspect, 10)
@@ -85,8 +81,7 @@ static void a_primary_without_tags_is_replaced_while_it_is_only_suspect(void **s
     assert_false(is_primary_kept());
 }
 
-static void a_passing_replica_replaces_the_primary_by_taking_its_tag(void **state) {
-    (void)state;
+CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag) {
     PASS(PRIMARY, "primary");
     PASS(STANDBY, "replica");
     cut_off_primary();
@@ -95,8 +90,7 @@ static void a_passing_replica_replaces_the_primary_by_taking_its_tag(void **stat
     assert_false(is_primary_kept());
 }
 
-static void instances_with_other_tags_or_of_other_services_replace_nothing(void **state) {
-    (void)state;
+CLUSTER_TEST(instances_with_other_tags_or_of_other_services_replace_nothing) {
     PASS(PRIMARY, "primary", "orders");
     cut_off_primary();
     PASS(STANDBY, "replica", "orders");
@@ -107,8 +101,7 @@ static void instances_with_other_tags_or_of_other_services_replace_nothing(void 
     assert_true(is_primary_kept());
 }
 
-static void an_equal_instance_that_passed_before_the_cut_replaces_nothing(void **state) {
-    (void)state;
+CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing) {
     PASS(PRIMARY, "shard");
     PASS(STANDBY, "shard");
     cut_off_primary();
@@ -118,8 +111,7 @@ static void an_equal_instance_that_passed_before_the_cut_replaces_nothing(void *
 }
 
 /* Member data does not say whether `strict` is implied. */
-static void an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes(void **state) {
-    (void)state;
+CLUSTER_TEST(an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes) {
     PASS(PRIMARY, "primary");
     cut_off_primary();
     OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_FAILING);
@@ -132,8 +124,7 @@ static void an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_pa
     assert_null(catalog_unavailable(catalog, "db"));
 }
 
-static void an_instance_that_could_have_said_strict_is_never_replaced(void **state) {
-    (void)state;
+CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced) {
     PUBLISH(PRIMARY, "db", .id = "a");
     cut_off_primary();
     PASS(STANDBY, NULL);
@@ -157,31 +148,12 @@ static void restart_reader_beside(const char *role_of_standby) {
     RUN_UNTIL(view->readiness == CATALOG_READY, 35)
 }
 
-static void a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen(void **state) {
-    (void)state;
+CLUSTER_TEST(a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen) {
     restart_reader_beside("primary");
     assert_false(is_primary_kept());
 }
 
-static void a_restarted_reader_keeps_a_primary_beside_a_flapping_replica(void **state) {
-    (void)state;
+CLUSTER_TEST(a_restarted_reader_keeps_a_primary_beside_a_flapping_replica) {
     restart_reader_beside("replica");
     assert_true(is_primary_kept());
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(an_entry_improves_a_record_only_if_it_has_its_dns_tags),
-        CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails),
-        CLUSTER_TEST(a_replaced_primary_is_not_kept_until_it_has_been_back),
-        CLUSTER_TEST(a_primary_without_tags_is_replaced_while_it_is_only_suspect),
-        CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag),
-        CLUSTER_TEST(instances_with_other_tags_or_of_other_services_replace_nothing),
-        CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing),
-        CLUSTER_TEST(an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes),
-        CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced),
-        CLUSTER_TEST(a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen),
-        CLUSTER_TEST(a_restarted_reader_keeps_a_primary_beside_a_flapping_replica),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

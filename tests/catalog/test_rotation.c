@@ -5,9 +5,8 @@
 
 enum { SEEDS = 10 };
 
-static void a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_average(void **state) {
+TEST(a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_average) {
     static const unsigned sizes[] = {3, 10};
-    (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         unsigned total_ms = 0;
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
@@ -23,8 +22,7 @@ static void a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds
 
 /* Among three members, two probes in a row often go to the dead member. If the reader took that for a cut, the machine
  * would stay in the answers until it fails, after 6 seconds or more. */
-static void two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers(void **state) {
-    (void)state;
+TEST(two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers) {
     for (unsigned seed = 1; seed <= 10 * SEEDS; seed++) {
         const struct rotation_case scenario = {.members = 3, .fault = ROTATION_CRASH};
         assert_in_range(rotation_run(scenario, seed).gone_after_ms, 1000, 5500);
@@ -32,9 +30,8 @@ static void two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answe
 }
 
 /* Now and then a member fails its loss test, and is impaired for a minute. That wakes the reader twice. */
-static void packet_loss_rarely_wakes_a_reader(void **state) {
+TEST(packet_loss_rarely_wakes_a_reader) {
     static const unsigned sizes[] = {3, 10};
-    (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         unsigned wakeups = 0;
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
@@ -53,15 +50,13 @@ static void assert_answer_stays(enum rotation_fault fault, unsigned loss_percent
     }
 }
 
-static void a_reader_that_is_briefly_cut_off_lacks_at_most_one_instance_for_three_seconds(void **state) {
-    (void)state;
+TEST(a_reader_that_is_briefly_cut_off_lacks_at_most_one_instance_for_three_seconds) {
     assert_answer_stays(ROTATION_READER_LOSS, 100, 2000);
     assert_answer_stays(ROTATION_READER_LOSS, 100, 3000);
 }
 
-static void a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance(void **state) {
+TEST(a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance) {
     static const unsigned durations_ms[] = {4000, 5000, 15000};
-    (void)state;
     for (size_t i = 0; i < sizeof durations_ms / sizeof *durations_ms; i++) {
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
             const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 100, durations_ms[i]};
@@ -70,34 +65,17 @@ static void a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance(vo
     }
 }
 
-static void a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds(void **state) {
-    (void)state;
+TEST(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds) {
     assert_answer_stays(ROTATION_READER_PAUSE, 0, 3000);
     assert_answer_stays(ROTATION_READER_PAUSE, 0, 10000);
 }
 
-static void a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds(void **state) {
-    (void)state;
+TEST(a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds) {
     assert_answer_stays(ROTATION_READER_LOSS, 60, 60000);
 }
 
 /* A sick reader usually learns that others suspect it. With this seed, only its unanswered probes warn it in time. */
-static void a_reader_without_answers_disregards_its_suspicions(void **state) {
-    (void)state;
+TEST(a_reader_without_answers_disregards_its_suspicions) {
     const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 60, 60000};
     assert_in_range(rotation_run(scenario, 584).longest_missing_ms, 0, 3000);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_average),
-        cmocka_unit_test(two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers),
-        cmocka_unit_test(packet_loss_rarely_wakes_a_reader),
-        cmocka_unit_test(a_reader_that_is_briefly_cut_off_lacks_at_most_one_instance_for_three_seconds),
-        cmocka_unit_test(a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance),
-        cmocka_unit_test(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds),
-        cmocka_unit_test(a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds),
-        cmocka_unit_test(a_reader_without_answers_disregards_its_suspicions),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

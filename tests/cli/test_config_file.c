@@ -73,8 +73,7 @@ static void expect_notes(const char *text, const char *expected) {
     assert_string_equal(values.notes, expected);
 }
 
-static void a_line_has_a_name_and_a_value(void **state) {
-    (void)state;
+TEST(a_line_has_a_name_and_a_value) {
     expect_notes("note value\n\ntag\n", "note[value]tag[]");
     expect_notes("note=1\nnote = 1\nnote: 1\nnote 1\n--note=1\n- note: 1",
                  "note[1]note[1]note[1]note[1]note[1]note[1]");
@@ -84,21 +83,18 @@ static void a_line_has_a_name_and_a_value(void **state) {
     expect_notes("NOTE 1\n\"tag\" 2\n", "note[1]tag[2]");
 }
 
-static void comments_are_skipped(void **state) {
-    (void)state;
+TEST(comments_are_skipped) {
     expect_notes("# x\n; x\n// x\nnote 1 # x\ntag#x\nnote http://x\n", "note[1]tag[]note[http://x]");
 }
 
-static void quotes_keep_spaces_and_signs(void **state) {
-    (void)state;
+TEST(quotes_keep_spaces_and_signs) {
     expect_notes("note \" 1 # 2 \" # 3\nnote = 'x \"y\"'\nnote \"\"\nnote it's\n",
                  "note[ 1 # 2 ]note[x \"y\"]note[]note[it's]");
     expect_notes("note \"a --b c\"\n", "note[a --b c]");
     expect_notes("note \xe2\x80\x9cx y\xe2\x80\x9d\n", "note[x y]"); /* typographic quotes */
 }
 
-static void a_comment_begins_a_line_or_follows_a_space(void **state) {
-    (void)state;
+TEST(a_comment_begins_a_line_or_follows_a_space) {
     expect_notes("note=#1\nnote web#1 #2\nnote a # \"b\"\nnote\t\"#1\"#2\n", "note[#1]note[web#1]note[a]note[#1]");
     expect_notes("label chan=web#1\nlabel chan=\"#ops\"\nlabel chan='a # b' # c\n",
                  "label[chan=web#1]label[chan=#ops]label[chan=a # b]");
@@ -106,8 +102,7 @@ static void a_comment_begins_a_line_or_follows_a_space(void **state) {
     expect_notes("hosts a#b\n", "hosts[a]"); /* only texts can contain it */
 }
 
-static void a_pair_has_no_spaces_around_its_sign(void **state) {
-    (void)state;
+TEST(a_pair_has_no_spaces_around_its_sign) {
     expect_notes("label = role = web\nlabel: role =web\nlabel \"role = web\"\n",
                  "label[role=web]label[role=web]label[role=web]");
     expect_notes("label \"role\" = \"web\"\nlabel a = b = c\nlabel a=\nlabel a=it's\n",
@@ -115,30 +110,26 @@ static void a_pair_has_no_spaces_around_its_sign(void **state) {
     expect_notes("label pad = \"  x \"\nlabel use='--force -f'\n", "label[pad=  x ]label[use=--force -f]");
 }
 
-static void a_command_keeps_its_dashes_and_quotes(void **state) {
-    (void)state;
+TEST(a_command_keeps_its_dashes_and_quotes) {
     expect_notes("run = x=/usr/bin/logger -t selkie --id # log\n", "run[x=/usr/bin/logger -t selkie --id]");
     expect_notes("run \"x=logger -t 'a # b'\"\nrun x=logger -t \"a # b\" 'c'\n",
                  "run[x=logger -t 'a # b']run[x=logger -t \"a # b\" 'c']");
 }
 
-static void hosts_can_have_quotes_and_spaces(void **state) {
-    (void)state;
+TEST(hosts_can_have_quotes_and_spaces) {
     expect_notes("hosts \"a\", 'b' ,c\n", "hosts[a,b,c]");
 }
 
-static void a_text_keeps_its_characters(void **state) {
-    (void)state;
+TEST(a_text_keeps_its_characters) {
     expect_notes("note\xc2\xa0\xe2\x80\x93 Z\xc3\xbcrich \xe2\x80\x93 \n",
                  "note[\xe2\x80\x93 Z\xc3\xbcrich \xe2\x80\x93]");
 }
 
 /* ---- Values ---- */
 
-static void each_value_goes_to_its_field(void **state) {
+TEST(each_value_goes_to_its_field) {
     struct values values = {.unrelated = 7};
     struct error error = {0};
-    (void)state;
     assert_true(
         config_file_parse("name web 1\nworkers 1e1\ntimeout 1.5 s\nsampled 0,5 %\ncache 25%\nlargest_request 20kB\n"
                           "quiet\ncolour Green\n",
@@ -163,8 +154,7 @@ static void expect_error(const char *text, const char *message) {
     assert_string_equal(error.text, message);
 }
 
-static void an_error_names_the_file_and_the_line(void **state) {
-    (void)state;
+TEST(an_error_names_the_file_and_the_line) {
     expect_error("note 1\n\nnote bad\nnote 2", "f:3: note: that is bad");
     expect_error("note \"x", "f:1: the quote before \"x\" is not closed");
     expect_error("note \"x\" y", "f:1: \"y\" follows the closing quote: the end of the line is expected");
@@ -178,8 +168,7 @@ static void an_error_names_the_file_and_the_line(void **state) {
     expect_error("", "f: this file is empty: one setting per line is expected, see `selkie help serve`");
 }
 
-static void an_error_says_what_is_expected(void **state) {
-    (void)state;
+TEST(an_error_says_what_is_expected) {
     expect_error("workers 65", "f:1: workers: \"65\" is not a whole number from 1 to 64");
     expect_error("timeout 2m", "f:1: timeout: 2m is out of range: 1ms to 60s is expected");
     expect_error("cache 2.5%", "f:1: cache: \"2.5%\" is not a whole number of percent");
@@ -189,37 +178,18 @@ static void an_error_says_what_is_expected(void **state) {
                  "f:1: name: \"a-name-of-sixteen\" is too long: at most 15 bytes are expected");
 }
 
-static void an_unknown_name_is_explained(void **state) {
-    (void)state;
+TEST(an_unknown_name_is_explained) {
     expect_error("wrokers 1", "f:1: unknown setting \"wrokers\": did you mean workers?");
     expect_error("xyzzy 1", "f:1: unknown setting \"xyzzy\": see `selkie help serve`");
     expect_error("help", "f:1: help belongs on the command line, as --help");
     expect_error("buffer-size 1", "f:1: buffer-size is set by \"set buffer_size=VALUE\"");
 }
 
-static void a_file_that_cannot_be_read_is_named(void **state) {
+TEST(a_file_that_cannot_be_read_is_named) {
     struct values values = {.unrelated = 7};
     struct error error;
-    (void)state;
     assert_false(config_file_read("/nowhere/at/all", &groups, &values, &error));
     assert_string_equal(error.text, "/nowhere/at/all: No such file or directory");
     assert_false(config_file_read("/", &groups, &values, &error));
     assert_string_equal(error.text, "/: Is a directory");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_line_has_a_name_and_a_value),
-                                       cmocka_unit_test(comments_are_skipped),
-                                       cmocka_unit_test(quotes_keep_spaces_and_signs),
-                                       cmocka_unit_test(a_text_keeps_its_characters),
-                                       cmocka_unit_test(a_comment_begins_a_line_or_follows_a_space),
-                                       cmocka_unit_test(a_pair_has_no_spaces_around_its_sign),
-                                       cmocka_unit_test(a_command_keeps_its_dashes_and_quotes),
-                                       cmocka_unit_test(hosts_can_have_quotes_and_spaces),
-                                       cmocka_unit_test(each_value_goes_to_its_field),
-                                       cmocka_unit_test(an_error_names_the_file_and_the_line),
-                                       cmocka_unit_test(an_error_says_what_is_expected),
-                                       cmocka_unit_test(an_unknown_name_is_explained),
-                                       cmocka_unit_test(a_file_that_cannot_be_read_is_named)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,9 +8,8 @@
 static struct error error;
 
 /* test_help.py checks that no field is missing. */
-static void each_setting_has_a_field_of_its_own(void **state) {
+TEST(each_setting_has_a_field_of_its_own) {
     unsigned char covered[sizeof(struct selkie_config)] = {0};
-    (void)state;
     assert_null(engine_settings[ENGINE_SETTING_COUNT].name);
     for (unsigned i = 0; i < ENGINE_SETTING_COUNT; i++) {
         for (size_t at = 0; at < engine_settings[i].size; at++) {
@@ -27,10 +26,9 @@ static void set(struct engine_config *engine, const char *text) {
     }
 }
 
-static void settings_change_the_preset(void **state) {
+TEST(settings_change_the_preset) {
     struct engine_config engine = {.preset = PRESET_WAN};
     struct selkie_config config, preset;
-    (void)state;
     set(&engine, "probe_period=2500ms");
     set(&engine, "max_packet_size=512");
     set(&engine, "suspects_hear_first=no");
@@ -45,10 +43,9 @@ static void settings_change_the_preset(void **state) {
     assert_true(preset.probe_period_us != 2500000);
 }
 
-static void setting_a_computed_value_fixes_it(void **state) {
+TEST(setting_a_computed_value_fixes_it) {
     struct engine_config plain = {.preset = PRESET_LAN}, fixed = plain, both = plain;
     struct selkie_config config;
-    (void)state;
     engine_config_make(&plain, 100, &config);
     assert_int_equal(config.adapt_multiplier, 4);
     set(&fixed, "max_transmissions=5");
@@ -69,19 +66,17 @@ static void expect_probe_rtt(enum engine_preset preset, const char *period, uint
     assert_int_equal(config.probe_rtt_us, expected_us);
 }
 
-static void a_short_period_reduces_the_time_for_an_answer(void **state) {
-    (void)state;
+TEST(a_short_period_reduces_the_time_for_an_answer) {
     expect_probe_rtt(PRESET_LAN, "probe_period=500ms", 250000); /* half of it, as in lan */
     expect_probe_rtt(PRESET_LAN, "probe_period=4s", 500000);    /* as in lan */
     expect_probe_rtt(PRESET_WAN, "probe_period=1s", 500000);    /* half of it, as in wan */
 }
 
-static void the_settings_of_memberlist_grow_as_there(void **state) {
+TEST(the_settings_of_memberlist_grow_as_there) {
     struct engine_config engine = {.preset = PRESET_MEMBERLIST};
     static const struct {
         uint32_t members, transmissions, suspicion_ms, push_pull_s;
     } cases[] = {{9, 4, 4000, 30}, {10, 8, 4000, 30}, {32, 8, 6020, 30}, {100, 12, 8000, 90}, {1000, 16, 12000, 180}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct selkie_config config;
         engine_config_make(&engine, cases[i].members, &config);
@@ -98,20 +93,9 @@ static void expect_error(const char *text, const char *message) {
     assert_string_equal(error.text, message);
 }
 
-static void an_error_names_the_setting(void **state) {
-    (void)state;
+TEST(an_error_names_the_setting) {
     expect_error("probe_perod=2s", "unknown setting \"probe_perod\": did you mean probe_period?");
     expect_error("xyzzy=2s", "unknown setting \"xyzzy\": see `selkie help engine`");
     expect_error("probe_period", "\"probe_period\" sets nothing: NAME=VALUE is expected, as in probe_period=500ms");
     expect_error("probe_period=0", "probe_period: 0 is out of range: 1us to 86400s is expected");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_setting_has_a_field_of_its_own),
-                                       cmocka_unit_test(settings_change_the_preset),
-                                       cmocka_unit_test(setting_a_computed_value_fixes_it),
-                                       cmocka_unit_test(the_settings_of_memberlist_grow_as_there),
-                                       cmocka_unit_test(a_short_period_reduces_the_time_for_an_answer),
-                                       cmocka_unit_test(an_error_names_the_setting)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

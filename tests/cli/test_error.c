@@ -15,8 +15,7 @@ static void must_be_text(const char *text) {
     }
 }
 
-static void long_messages_lose_whole_characters(void **state) {
-    (void)state;
+TEST(long_messages_lose_whole_characters) {
     for (size_t before = 0; before < 4; before++) {
         char quoted[3 + 4 * 200 + 1] = "xxx";
         struct error error;
@@ -30,18 +29,9 @@ static void long_messages_lose_whole_characters(void **state) {
     }
 }
 
-static void control_characters_are_masked(void **state) {
+TEST(control_characters_are_masked) {
     struct error error;
-    (void)state;
     error_set(&error, "\"%s\" is unknown", "a\x1b[2J\n\xff\xc2\x9b");
     must_be_text(error.text);
     assert_string_equal(error.text, "\"a?[2J????\" is unknown");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(long_messages_lose_whole_characters),
-        cmocka_unit_test(control_characters_are_masked),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

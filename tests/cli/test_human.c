@@ -10,8 +10,7 @@
 
 static char text[HUMAN_TEXT_SIZE];
 
-static void times_have_three_digits_that_matter(void **state) {
-    (void)state;
+TEST(times_have_three_digits_that_matter) {
     assert_string_equal(human_duration(text, 340200), "340 ms");
     assert_string_equal(human_duration(text, 5), "0.01 ms");
     assert_string_equal(human_duration(text, 1234), "1.23 ms");
@@ -26,8 +25,7 @@ static void times_have_three_digits_that_matter(void **state) {
     assert_string_equal(human_duration(text, (double)NAN), "-");
 }
 
-static void numbers_are_in_groups_of_three(void **state) {
-    (void)state;
+TEST(numbers_are_in_groups_of_three) {
     assert_string_equal(human_count(text, 0), "0");
     assert_string_equal(human_count(text, 999), "999");
     assert_string_equal(human_count(text, 1000), "1,000");
@@ -39,18 +37,10 @@ static void numbers_are_in_groups_of_three(void **state) {
     assert_string_equal(human_number(text, (double)NAN), "-");
 }
 
-static void bytes_have_a_unit(void **state) {
-    (void)state;
+TEST(bytes_have_a_unit) {
     assert_string_equal(human_bytes(text, 46), "46.0 B");
     assert_string_equal(human_bytes(text, 1560), "1.56 kB");
     assert_string_equal(human_bytes(text, 310e6), "310 MB");
     assert_string_equal(human_bytes(text, 4.2e9), "4.20 GB");
     assert_string_equal(human_bytes(text, 0), "0 B");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(times_have_three_digits_that_matter),
-                                       cmocka_unit_test(numbers_are_in_groups_of_three),
-                                       cmocka_unit_test(bytes_have_a_unit)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

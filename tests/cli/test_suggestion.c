@@ -12,8 +12,7 @@ static struct suggestion suggest(const char *written) {
     return suggestion;
 }
 
-static void a_similar_name_is_suggested(void **state) {
-    (void)state;
+TEST(a_similar_name_is_suggested) {
     assert_string_equal(suggest("crsh").nearest, "crash");
     assert_string_equal(suggest("member").nearest, "members");
     assert_string_equal(suggest("durration").nearest, "duration");
@@ -21,28 +20,19 @@ static void a_similar_name_is_suggested(void **state) {
     assert_string_equal(suggest("probe").nearest, "probe_period"); /* its beginning */
 }
 
-static void nothing_is_suggested_if_no_name_is_similar(void **state) {
-    (void)state;
+TEST(nothing_is_suggested_if_no_name_is_similar) {
     assert_null(suggest("xyz").nearest);
     assert_null(suggest("").nearest);
     assert_null(suggest("a-name-that-is-longer-than-any-name-that-there-could-ever-be").nearest);
 }
 
-static void the_error_ends_with_the_suggestion_or_other_advice(void **state) {
+TEST(the_error_ends_with_the_suggestion_or_other_advice) {
     struct suggestion near = suggest("crsh"), far = suggest("xyz");
     struct error error;
-    (void)state;
     error_set(&error, "unknown flag");
     assert_false(suggestion_complete(&near, "--", "read the manual", &error));
     assert_string_equal(error.text, "unknown flag: did you mean --crash?");
     error_set(&error, "unknown flag");
     assert_false(suggestion_complete(&far, "--", "read the manual", &error));
     assert_string_equal(error.text, "unknown flag: read the manual");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_similar_name_is_suggested),
-                                       cmocka_unit_test(nothing_is_suggested_if_no_name_is_similar),
-                                       cmocka_unit_test(the_error_ends_with_the_suggestion_or_other_advice)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

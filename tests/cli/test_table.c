@@ -22,48 +22,35 @@ static void expect(struct table *table, const char *const *cells, const char *ex
 }
 #define EXPECT(table, expected, ...) expect((table), (const char *const[]){__VA_ARGS__, NULL}, (expected))
 
-static void the_widest_cell_decides_the_width(void **state) {
+TEST(the_widest_cell_decides_the_width) {
     struct table table;
-    (void)state;
     table_begin(&table, 3, 2);
     EXPECT(&table, "name   role  load\nalpha  db     100\nb      web      7\n", "name", "role", "load", "alpha", "db",
            "100", "b", "web", "7");
 }
 
-static void characters_count_and_not_bytes(void **state) {
+TEST(characters_count_and_not_bytes) {
     struct table table;
-    (void)state;
     table_begin(&table, 2, 1);
     EXPECT(&table, "Z\xc3\xbcrich  1\nBern    2\n", "Z\xc3\xbcrich", "1", "Bern", "2");
 }
 
-static void a_line_does_not_end_with_spaces(void **state) {
+TEST(a_line_does_not_end_with_spaces) {
     struct table table;
-    (void)state;
     table_begin(&table, 3, 1);
     EXPECT(&table, "title\na      1  2\n\n", "title", "", "", "a", "1", "2", "", "", "");
 }
 
-static void a_column_can_be_wider_than_its_cells(void **state) {
+TEST(a_column_can_be_wider_than_its_cells) {
     struct table table;
-    (void)state;
     table_begin(&table, 2, 1);
     table.widths[0] = 4;
     table.widths[1] = 3;
     EXPECT(&table, "a       1\n", "a", "1");
 }
 
-static void a_cell_cannot_control_the_terminal(void **state) {
+TEST(a_cell_cannot_control_the_terminal) {
     struct table table;
-    (void)state;
     table_begin(&table, 2, 2);
     EXPECT(&table, "\\x1b[2J  1\nb        2\n", "\x1b[2J", "1", "b", "2");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_widest_cell_decides_the_width), cmocka_unit_test(characters_count_and_not_bytes),
-        cmocka_unit_test(a_cell_cannot_control_the_terminal), cmocka_unit_test(a_line_does_not_end_with_spaces),
-        cmocka_unit_test(a_column_can_be_wider_than_its_cells)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,8 +14,7 @@ static void expect_us(const char *text, uint64_t us) {
     assert_int_equal(read, us);
 }
 
-static void durations_have_a_unit_and_may_have_a_fraction(void **state) {
-    (void)state;
+TEST(durations_have_a_unit_and_may_have_a_fraction) {
     expect_us("500ms", 500000);
     expect_us("20s", 20000000);
     expect_us("1.5m", 90000000);
@@ -36,13 +35,12 @@ static void durations_have_a_unit_and_may_have_a_fraction(void **state) {
     expect_us("1e3s", 1000000000);
 }
 
-static void text_that_is_not_a_duration_is_refused(void **state) {
+TEST(text_that_is_not_a_duration_is_refused) {
     static const char *const bad[] = {"",      "s",          "20",     "-1s",  "1.s",
                                       ".5s",   "0.0000001s", "1s 1m",  "1m30", "1ms..3ms",
                                       "1 30s", "1x",         "366.1d", "1ss",  "99999999999999999999s",
                                       "0x1s",  "1.5us"};
     uint64_t us = 7;
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         assert_false(parse_duration(bad[i], &us, &error));
         char quoted[64];
@@ -51,9 +49,8 @@ static void text_that_is_not_a_duration_is_refused(void **state) {
     }
 }
 
-static void counts_are_whole_and_within_their_bounds(void **state) {
+TEST(counts_are_whole_and_within_their_bounds) {
     uint64_t count;
-    (void)state;
     assert_true(parse_count("65535", 1, 65535, &count, &error));
     assert_int_equal(count, 65535);
     assert_true(parse_count("18446744073709551615", 0, UINT64_MAX, &count, &error));
@@ -70,9 +67,8 @@ static void counts_are_whole_and_within_their_bounds(void **state) {
     assert_false(parse_count("-1", 0, 65535, &count, &error));
 }
 
-static void percentages_are_parts_per_million(void **state) {
+TEST(percentages_are_parts_per_million) {
     uint32_t ppm;
-    (void)state;
     assert_true(parse_percentage("2%", &ppm, &error) && ppm == 20000);
     assert_true(parse_percentage("0.05%", &ppm, &error) && ppm == 500);
     assert_true(parse_percentage("200ppm", &ppm, &error) && ppm == 200);
@@ -84,9 +80,8 @@ static void percentages_are_parts_per_million(void **state) {
     assert_false(parse_percentage("-2%", &ppm, &error));
 }
 
-static void signed_percentages_go_both_ways(void **state) {
+TEST(signed_percentages_go_both_ways) {
     int32_t ppm;
-    (void)state;
     assert_true(parse_signed_percentage("5%", &ppm, &error) && ppm == 50000);
     assert_true(parse_signed_percentage("-2.5%", &ppm, &error) && ppm == -25000);
     assert_true(parse_signed_percentage("-99.9999%", &ppm, &error) && ppm == -999999);
@@ -95,9 +90,8 @@ static void signed_percentages_go_both_ways(void **state) {
     assert_false(parse_signed_percentage("--5%", &ppm, &error));
 }
 
-static void bytes_may_be_thousands(void **state) {
+TEST(bytes_may_be_thousands) {
     uint64_t bytes;
-    (void)state;
     assert_true(parse_bytes("1400", 65536, &bytes, &error) && bytes == 1400);
     assert_true(parse_bytes("20kB", 65536, &bytes, &error) && bytes == 20000);
     assert_true(parse_bytes("1.5MB", 2000000, &bytes, &error) && bytes == 1500000);
@@ -111,9 +105,8 @@ static void bytes_may_be_thousands(void **state) {
 }
 
 /* Whatever it is: printed and read, it is the same. */
-static void formatted_values_are_parsed_as_the_same(void **state) {
+TEST(formatted_values_are_parsed_as_the_same) {
     uint64_t us = 1;
-    (void)state;
     for (unsigned i = 0; i < 2000; i++) {
         char text[VALUE_TEXT_SIZE];
         uint64_t read_us, bytes;
@@ -128,15 +121,4 @@ static void formatted_values_are_parsed_as_the_same(void **state) {
         assert_true(parse_bytes(format_bytes(text, value % UINT32_MAX), UINT32_MAX, &bytes, &error));
         assert_true(bytes == value % UINT32_MAX);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(durations_have_a_unit_and_may_have_a_fraction),
-                                       cmocka_unit_test(text_that_is_not_a_duration_is_refused),
-                                       cmocka_unit_test(counts_are_whole_and_within_their_bounds),
-                                       cmocka_unit_test(percentages_are_parts_per_million),
-                                       cmocka_unit_test(signed_percentages_go_both_ways),
-                                       cmocka_unit_test(bytes_may_be_thousands),
-                                       cmocka_unit_test(formatted_values_are_parsed_as_the_same)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@ uint64_t scenario_seed(void) {
     return seed_given;
 }
 
-int scenario_main(int argc, char **argv, const char *name, const struct CMUnitTest *tests, size_t count) {
+int main(int argc, char **argv) {
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         seed_given = strtoull(argv[2], NULL, 0);
     } else if (argc != 1) {
@@ -19,7 +19,7 @@ int scenario_main(int argc, char **argv, const char *name, const struct CMUnitTe
         return 2;
     }
     printf("seed %" PRIu64 "\n", seed_given);
-    return _cmocka_run_group_tests(name, tests, count, NULL, NULL);
+    return tests_run(NULL, NULL);
 }
 
 struct selkie_config lan(uint32_t members) {

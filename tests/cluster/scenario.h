@@ -71,13 +71,7 @@ struct selkie_config plain(uint32_t members);
  * well is always refuted. */
 struct selkie_config talkative(uint32_t members);
 
+/* 1, or the argument of --seed. scenario.c has the main function of all tests of this directory. */
 uint64_t scenario_seed(void);
-int scenario_main(int argc, char **argv, const char *name, const struct CMUnitTest *tests, size_t count);
-
-#define SCENARIOS(...)                                                                                                 \
-    int main(int argc, char **argv) {                                                                                  \
-        const struct CMUnitTest tests[] = {__VA_ARGS__};                                                               \
-        return scenario_main(argc, argv, __FILE__, tests, sizeof tests / sizeof *tests);                               \
-    }
 
 #endif

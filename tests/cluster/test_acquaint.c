@@ -1,8 +1,7 @@
 /* Clusters whose members know each other without ever having joined. */
 #include "scenario.h"
 
-static void acquainted_members_know_all_at_once_and_without_a_packet(void **state) {
-    (void)state;
+TEST(acquainted_members_know_all_at_once_and_without_a_packet) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 30));
     selkie_sim_acquaint(sim, SELKIE_S(1));
@@ -16,8 +15,7 @@ static void acquainted_members_know_all_at_once_and_without_a_packet(void **stat
     finish(sim);
 }
 
-static void acquainted_members_go_on_as_a_cluster(void **state) {
-    (void)state;
+TEST(acquainted_members_go_on_as_a_cluster) {
     struct watch watch;
     struct selkie_config config = lan(10);
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 10, .config = &config));
@@ -67,15 +65,13 @@ static void check_spread(uint64_t spread_us) {
     finish(sim);
 }
 
-static void periods_of_acquainted_members_are_spread_as_asked_for(void **state) {
-    (void)state;
+TEST(periods_of_acquainted_members_are_spread_as_asked_for) {
     check_spread(0);
     check_spread(1);
     check_spread(SELKIE_S(1));
 }
 
-static void newcomers_are_introduced_to_those_that_run_already(void **state) {
-    (void)state;
+TEST(newcomers_are_introduced_to_those_that_run_already) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 6));
     for (uint32_t member = 0; member < 3; member++) {
@@ -90,8 +86,7 @@ static void newcomers_are_introduced_to_those_that_run_already(void **state) {
     finish(sim);
 }
 
-static void members_that_do_not_run_are_not_introduced(void **state) {
-    (void)state;
+TEST(members_that_do_not_run_are_not_introduced) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 5));
     selkie_sim_start(sim, 1);
@@ -107,8 +102,7 @@ static void members_that_do_not_run_are_not_introduced(void **state) {
     finish(sim);
 }
 
-static void members_that_do_not_run_can_join_later(void **state) {
-    (void)state;
+TEST(members_that_do_not_run_can_join_later) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 5));
     for (uint32_t member = 0; member < 4; member++) {
@@ -121,10 +115,3 @@ static void members_that_do_not_run_can_join_later(void **state) {
     check(sim, selkie_sim_until_all_know_all(sim, SELKIE_S(10)) != SELKIE_SIM_NEVER);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(acquainted_members_know_all_at_once_and_without_a_packet),
-          cmocka_unit_test(acquainted_members_go_on_as_a_cluster),
-          cmocka_unit_test(periods_of_acquainted_members_are_spread_as_asked_for),
-          cmocka_unit_test(newcomers_are_introduced_to_those_that_run_already),
-          cmocka_unit_test(members_that_do_not_run_are_not_introduced),
-          cmocka_unit_test(members_that_do_not_run_can_join_later))

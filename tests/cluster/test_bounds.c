@@ -25,8 +25,7 @@ static uint64_t total(selkie_sim *sim, bool displaced) {
 }
 
 /* Rules: P25.2, P25.5 */
-static void a_table_that_is_exactly_full_works_like_any(void **state) {
-    (void)state;
+TEST(a_table_that_is_exactly_full_works_like_any) {
     struct watch watch;
     selkie_sim *sim = bounded(&watch, 10, 9);
     check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
@@ -49,8 +48,7 @@ static void a_table_that_is_exactly_full_works_like_any(void **state) {
 /* Ten members that remember five others each. None of them can know all others, and none may be declared Down for that.
  * */
 /* Rules: P25.2, P25.3 */
-static void members_that_find_no_place_in_a_table_do_not_flap(void **state) {
-    (void)state;
+TEST(members_that_find_no_place_in_a_table_do_not_flap) {
     struct watch watch;
     selkie_sim *sim = bounded(&watch, 10, 5);
     selkie_sim_start(sim, 0);
@@ -71,6 +69,3 @@ static void members_that_find_no_place_in_a_table_do_not_flap(void **state) {
     }
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_table_that_is_exactly_full_works_like_any),
-          cmocka_unit_test(members_that_find_no_place_in_a_table_do_not_flap))

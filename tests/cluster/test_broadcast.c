@@ -82,8 +82,7 @@ static void reach(uint32_t members, unsigned loss, uint64_t within_us) {
 }
 
 /* Rules: P14.1, P14.5, P14.8, P15.4 */
-static void a_broadcast_is_new_once_to_each_member(void **state) {
-    (void)state;
+TEST(a_broadcast_is_new_once_to_each_member) {
     reach(2, 0, SELKIE_S(1));
     reach(10, 0, SELKIE_S(2));
     reach(100, 0, SELKIE_S(3));
@@ -91,8 +90,7 @@ static void a_broadcast_is_new_once_to_each_member(void **state) {
 }
 
 /* Rules: P14.8 */
-static void each_member_sends_a_broadcast_as_often_as_configured(void **state) {
-    (void)state;
+TEST(each_member_sends_a_broadcast_as_often_as_configured) {
     static struct audience audience;
     selkie_sim *sim = with_audience(&audience, 10, 0);
     say(sim, 4, 7, 1);
@@ -106,8 +104,7 @@ static void each_member_sends_a_broadcast_as_often_as_configured(void **state) {
 }
 
 /* Rules: P14.3, P14.4 */
-static void all_members_end_up_with_the_latest_of_many_versions(void **state) {
-    (void)state;
+TEST(all_members_end_up_with_the_latest_of_many_versions) {
     static struct audience audience;
     selkie_sim *sim = with_audience(&audience, 20, 0);
     for (uint8_t version = 1; version <= 50; version++) {
@@ -123,7 +120,3 @@ static void all_members_end_up_with_the_latest_of_many_versions(void **state) {
     expect_silence(sim);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_broadcast_is_new_once_to_each_member),
-          cmocka_unit_test(each_member_sends_a_broadcast_as_often_as_configured),
-          cmocka_unit_test(all_members_end_up_with_the_latest_of_many_versions))

@@ -235,20 +235,17 @@ static void expect_all_claims_to_fail(void) {
     }
 }
 
-static void each_claim_fails_where_a_member_breaks_it(void **state) {
-    (void)state;
+TEST(each_claim_fails_where_a_member_breaks_it) {
     expect_all_claims_to_fail();
 }
 
-static void claims_fail_where_members_refute_being_down(void **state) {
-    (void)state;
+TEST(claims_fail_where_members_refute_being_down) {
     converges = true;
     expect_all_claims_to_fail();
     converges = false;
 }
 
-static void no_check_fails_where_no_member_breaks_a_rule(void **state) {
-    (void)state;
+TEST(no_check_fails_where_no_member_breaks_a_rule) {
     for (size_t i = 0; i < 2 * (sizeof cases / sizeof *cases); i++) {
         converges = i % 2 == 1;
         selkie_sim *sim = formed(NO_FAULT, false, MEMBERS, 0);
@@ -291,8 +288,7 @@ static unsigned found_after_forging(uint8_t state, uint32_t excused) {
     return world.found;
 }
 
-static void a_forged_update_has_no_cause_unless_the_scenario_excuses_it(void **state) {
-    (void)state;
+TEST(a_forged_update_has_no_cause_unless_the_scenario_excuses_it) {
     unsigned down = SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_DOWN);
     unsigned suspicion = SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_SUSPICION);
     assert_true(found_after_forging(SELKIE_DOWN, SELKIE_SIM_NOBODY) & down);
@@ -302,8 +298,7 @@ static void a_forged_update_has_no_cause_unless_the_scenario_excuses_it(void **s
     assert_int_equal(found_after_forging(SELKIE_SUSPECT, 2), 0);
 }
 
-static void an_evicted_member_is_down_for_a_cause(void **state) {
-    (void)state;
+TEST(an_evicted_member_is_down_for_a_cause) {
     selkie_sim *sim = formed(NO_FAULT, false, MEMBERS, 0);
     unsigned char identity[8];
     memcpy(identity, selkie_sim_identity(sim, 2), sizeof identity);
@@ -316,8 +311,7 @@ static void an_evicted_member_is_down_for_a_cause(void **state) {
 }
 
 /* Not even the program of an engine that has evicted somebody may give it another out for Down. */
-static void an_eviction_is_no_cause_for_another_member(void **state) {
-    (void)state;
+TEST(an_eviction_is_no_cause_for_another_member) {
     selkie_sim *sim = formed(NO_FAULT, false, MEMBERS, 0);
     unsigned char identity[8];
     struct selkie_member lie = {.struct_size = sizeof lie, .state = SELKIE_DOWN};
@@ -330,8 +324,7 @@ static void an_eviction_is_no_cause_for_another_member(void **state) {
     selkie_sim_free(sim);
 }
 
-static void all_members_can_be_excused(void **state) {
-    (void)state;
+TEST(all_members_can_be_excused) {
     selkie_sim *sim = formed(NO_FAULT, false, MEMBERS, 0);
     selkie_sim_excuse(sim, SELKIE_SIM_ALL);
     forge(sim, SELKIE_DOWN);
@@ -346,8 +339,7 @@ static const uint32_t conduct_off =
     SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_TABLE) | SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_INCARNATION) |
     SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_TELLING);
 
-static void a_crash_has_to_be_known_within_the_bound_and_not_before(void **state) {
-    (void)state;
+TEST(a_crash_has_to_be_known_within_the_bound_and_not_before) {
     selkie_sim *sim = formed(LOSES_SUSPICIONS, false, MEMBERS, conduct_off);
     uint64_t bound_us = selkie_sim_detection_bound_us(sim);
     assert_int_equal(bound_us, SELKIE_S((2 * (MEMBERS - 1) + 2) * 9 + 6 * 4));
@@ -365,8 +357,7 @@ static void a_crash_has_to_be_known_within_the_bound_and_not_before(void **state
     selkie_sim_free(sim);
 }
 
-static void a_disturbance_puts_detection_off(void **state) {
-    (void)state;
+TEST(a_disturbance_puts_detection_off) {
     selkie_sim *sim = formed(LOSES_SUSPICIONS, false, MEMBERS, conduct_off);
     uint64_t bound_us = selkie_sim_detection_bound_us(sim);
     selkie_sim_crash(sim, 2);
@@ -386,8 +377,7 @@ static void halves_meet_again(selkie_sim *sim) {
     selkie_sim_heal(sim);
 }
 
-static void halves_that_never_find_each_other_break_the_convergence_bound(void **state) {
-    (void)state;
+TEST(halves_that_never_find_each_other_break_the_convergence_bound) {
     selkie_sim *sim = formed(NEVER_KNOCKS, true, 4, 0);
     halves_meet_again(sim);
     selkie_sim_run(sim, selkie_sim_convergence_bound_us(sim) - 1);
@@ -398,8 +388,7 @@ static void halves_that_never_find_each_other_break_the_convergence_bound(void *
     selkie_sim_free(sim);
 }
 
-static void halves_that_heal_agree_within_the_convergence_bound(void **state) {
-    (void)state;
+TEST(halves_that_heal_agree_within_the_convergence_bound) {
     selkie_sim *sim = formed(NO_FAULT, true, 4, 0);
     halves_meet_again(sim);
     assert_int_not_equal(selkie_sim_until_agreed(sim, selkie_sim_convergence_bound_us(sim)), SELKIE_SIM_NEVER);
@@ -416,8 +405,7 @@ static uint64_t convergence_of(const struct selkie_config *config) {
     return bound_us;
 }
 
-static void a_configuration_that_cannot_heal_has_no_bounds(void **state) {
-    (void)state;
+TEST(a_configuration_that_cannot_heal_has_no_bounds) {
     struct selkie_config config = lan(4);
     assert_int_not_equal(convergence_of(&config), SELKIE_SIM_NEVER);
     config.notify_down_members = false;
@@ -436,8 +424,7 @@ static void a_configuration_that_cannot_heal_has_no_bounds(void **state) {
 }
 
 /* Two who were never introduced to each other owe each other nothing. */
-static void strangers_do_not_have_to_agree(void **state) {
-    (void)state;
+TEST(strangers_do_not_have_to_agree) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 4, .seed = scenario_seed(), .violated = violated));
     memset(&world, 0, sizeof world);
     selkie_sim_start(sim, 0);
@@ -448,16 +435,3 @@ static void strangers_do_not_have_to_agree(void **state) {
     assert_string_equal(world.what, "");
     selkie_sim_free(sim);
 }
-
-SCENARIOS(cmocka_unit_test(each_claim_fails_where_a_member_breaks_it),
-          cmocka_unit_test(claims_fail_where_members_refute_being_down),
-          cmocka_unit_test(no_check_fails_where_no_member_breaks_a_rule),
-          cmocka_unit_test(a_forged_update_has_no_cause_unless_the_scenario_excuses_it),
-          cmocka_unit_test(an_evicted_member_is_down_for_a_cause),
-          cmocka_unit_test(an_eviction_is_no_cause_for_another_member), cmocka_unit_test(all_members_can_be_excused),
-          cmocka_unit_test(a_crash_has_to_be_known_within_the_bound_and_not_before),
-          cmocka_unit_test(a_disturbance_puts_detection_off),
-          cmocka_unit_test(halves_that_never_find_each_other_break_the_convergence_bound),
-          cmocka_unit_test(halves_that_heal_agree_within_the_convergence_bound),
-          cmocka_unit_test(a_configuration_that_cannot_heal_has_no_bounds),
-          cmocka_unit_test(strangers_do_not_have_to_agree))

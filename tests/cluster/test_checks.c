@@ -37,8 +37,7 @@ static void assert_finds(enum lie lie, enum selkie_sim_check check) {
 
 /* ---- Nothing is found without a lie ---- */
 
-static void honest_members_violate_nothing(void **state) {
-    (void)state;
+TEST(honest_members_violate_nothing) {
     struct findings findings;
     selkie_sim *sim = play(LIE_NONE, 0, &findings);
     selkie_sim_run(sim, selkie_sim_convergence_bound_us(sim));
@@ -48,8 +47,7 @@ static void honest_members_violate_nothing(void **state) {
 
 /* ---- Each check can fail ---- */
 
-static void each_lie_is_found_by_its_check(void **state) {
-    (void)state;
+TEST(each_lie_is_found_by_its_check) {
     assert_finds(LIE_INCARNATION_OF_ANOTHER, SELKIE_SIM_CHECK_INCARNATION);
     assert_finds(LIE_OWN_INCARNATION, SELKIE_SIM_CHECK_INCARNATION);
     assert_finds(LIE_IDENTITY, SELKIE_SIM_CHECK_STRANGER);
@@ -72,8 +70,7 @@ static void each_lie_is_found_by_its_check(void **state) {
     assert_finds(LIE_DEAF_TO_BAD_NEWS, SELKIE_SIM_CHECK_DETECTION);
 }
 
-static void a_member_that_never_agrees_with_the_others_is_found(void **state) {
-    (void)state;
+TEST(a_member_that_never_agrees_with_the_others_is_found) {
     struct findings findings;
     selkie_sim *sim = play(LIE_DEAF_TO_BAD_NEWS, 0, &findings);
     uint64_t bound_us = selkie_sim_convergence_bound_us(sim);
@@ -84,16 +81,14 @@ static void a_member_that_never_agrees_with_the_others_is_found(void **state) {
     selkie_sim_free(sim);
 }
 
-static void a_call_that_fails_is_found(void **state) {
-    (void)state;
+TEST(a_call_that_fails_is_found) {
     struct findings findings;
     selkie_sim *sim = play(LIE_JUNK, 0, &findings);
     assert_true((findings.of_others & SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_CALL)) != 0);
     selkie_sim_free(sim);
 }
 
-static void a_check_that_is_off_reports_and_counts_nothing(void **state) {
-    (void)state;
+TEST(a_check_that_is_off_reports_and_counts_nothing) {
     struct findings findings;
     selkie_sim *sim = play(LIE_ALIVE_IS_DOWN, UINT32_MAX, &findings);
     struct selkie_sim_counters counters;
@@ -103,8 +98,7 @@ static void a_check_that_is_off_reports_and_counts_nothing(void **state) {
     selkie_sim_free(sim);
 }
 
-static void every_check_has_a_name_and_a_text(void **state) {
-    (void)state;
+TEST(every_check_has_a_name_and_a_text) {
     assert_string_equal(selkie_sim_check_name(SELKIE_SIM_CHECK_DOWN), "DOWN");
     for (int check = 0; check < SELKIE_SIM_CHECK_COUNT; check++) {
         assert_true(strlen(selkie_sim_check_text((enum selkie_sim_check)check)) > 20);
@@ -179,8 +173,7 @@ static void let_time_pass(selkie_sim *sim, uint32_t turn) {
     }
 }
 
-static void a_program_can_call_its_engines_without_a_violation(void **state) {
-    (void)state;
+TEST(a_program_can_call_its_engines_without_a_violation) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5, .seed = scenario_seed()));
     selkie_sim_form(sim);
     for (uint32_t turn = 0; turn < 400; turn++) {
@@ -192,8 +185,7 @@ static void a_program_can_call_its_engines_without_a_violation(void **state) {
 
 /* It may have asked for them once, long before. That it tells them of a pause ends their probes, and they say
  * nothing. */
-static void engines_that_a_program_kept_may_be_called_at_any_time(void **state) {
-    (void)state;
+TEST(engines_that_a_program_kept_may_be_called_at_any_time) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5, .seed = scenario_seed()));
     selkie *engines[4];
     selkie_sim_acquaint(sim, SELKIE_S(1));
@@ -239,20 +231,10 @@ static unsigned found_of_made_up_updates(bool excused, bool bounded) {
     return findings.of_liar | findings.of_others;
 }
 
-static void a_made_up_update_with_an_excuse_is_no_violation(void **state) {
-    (void)state;
+TEST(a_made_up_update_with_an_excuse_is_no_violation) {
     unsigned made_up = SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_SUSPICION) | SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_DOWN) |
                        SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_INCARNATION);
     assert_int_equal(found_of_made_up_updates(true, false), 0);
     assert_int_equal(found_of_made_up_updates(true, true), 0);
     assert_true((found_of_made_up_updates(false, false) & made_up) != 0);
 }
-
-SCENARIOS(cmocka_unit_test(honest_members_violate_nothing), cmocka_unit_test(each_lie_is_found_by_its_check),
-          cmocka_unit_test(a_member_that_never_agrees_with_the_others_is_found),
-          cmocka_unit_test(a_call_that_fails_is_found),
-          cmocka_unit_test(a_check_that_is_off_reports_and_counts_nothing),
-          cmocka_unit_test(every_check_has_a_name_and_a_text),
-          cmocka_unit_test(a_program_can_call_its_engines_without_a_violation),
-          cmocka_unit_test(engines_that_a_program_kept_may_be_called_at_any_time),
-          cmocka_unit_test(a_made_up_update_with_an_excuse_is_no_violation))

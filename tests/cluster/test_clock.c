@@ -19,8 +19,7 @@ static void count_ping(void *ctx, uint32_t from, uint32_t to, const struct selki
 }
 
 /* The lan preset pings once a second: of those seconds that each member's own clock shows. */
-static void members_probe_by_their_own_clocks(void **state) {
-    (void)state;
+TEST(members_probe_by_their_own_clocks) {
     static const int32_t fast_ppm[CLOCKS] = {0, 50000, -50000, 1000000, -500000};
     static const uint64_t expected[CLOCKS] = {1000, 1050, 950, 2000, 500};
     struct pings pings = {0};
@@ -52,8 +51,7 @@ static void members_probe_by_their_own_clocks(void **state) {
 }
 
 /* Every 1.125 s on average, by the clock of who would join. */
-static void members_try_to_join_by_their_own_clocks(void **state) {
-    (void)state;
+TEST(members_try_to_join_by_their_own_clocks) {
     struct pings pings = {0};
     selkie_sim *sim = selkie_sim_new(
         SELKIE_SIM_OPTIONS(.members = CLOCKS, .seed = scenario_seed(), .ctx = &pings, .sent = count_ping));
@@ -68,8 +66,7 @@ static void members_try_to_join_by_their_own_clocks(void **state) {
 
 /* Durations are all that engines compare, each its own with its own: a clock that is wrong by a twentieth, which is
  * hundreds of times worse than a bad quartz, changes nothing. */
-static void clocks_that_are_wrong_by_a_twentieth_do_no_harm(void **state) {
-    (void)state;
+TEST(clocks_that_are_wrong_by_a_twentieth_do_no_harm) {
     struct watch watch;
     struct selkie_config config = lan(10);
     selkie_sim *sim = watch_lan(&watch, 10);
@@ -88,8 +85,7 @@ static void clocks_that_are_wrong_by_a_twentieth_do_no_harm(void **state) {
 }
 
 /* Ten times as fast, the round trip that it allows for is over before the answer comes. */
-static void a_clock_that_runs_away_makes_a_member_suspect_the_others(void **state) {
-    (void)state;
+TEST(a_clock_that_runs_away_makes_a_member_suspect_the_others) {
     struct watch watch;
     selkie_sim *sim = watch_plain(&watch, 10); /* otherwise it would doubt itself */
     selkie_sim_latency(sim, SELKIE_MS(40), SELKIE_MS(80));
@@ -103,8 +99,3 @@ static void a_clock_that_runs_away_makes_a_member_suspect_the_others(void **stat
     check(sim, selkie_sim_until_agreed(sim, SELKIE_S(120)) != SELKIE_SIM_NEVER);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(members_probe_by_their_own_clocks),
-          cmocka_unit_test(members_try_to_join_by_their_own_clocks),
-          cmocka_unit_test(clocks_that_are_wrong_by_a_twentieth_do_no_harm),
-          cmocka_unit_test(a_clock_that_runs_away_makes_a_member_suspect_the_others))

@@ -9,8 +9,7 @@ static bool never(const selkie_sim *sim, void *ctx) {
     return false;
 }
 
-static void a_condition_that_does_not_come_true_takes_exactly_its_bound(void **state) {
-    (void)state;
+TEST(a_condition_that_does_not_come_true_takes_exactly_its_bound) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 3);
     uint64_t before_us = selkie_sim_now(sim);
@@ -24,8 +23,7 @@ static void a_condition_that_does_not_come_true_takes_exactly_its_bound(void **s
 
 /* ---- The network ---- */
 
-static void packets_take_as_long_as_configured(void **state) {
-    (void)state;
+TEST(packets_take_as_long_as_configured) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 2));
     selkie_sim_latency(sim, SELKIE_MS(70), SELKIE_MS(70));
@@ -40,8 +38,7 @@ static void packets_take_as_long_as_configured(void **state) {
     finish(sim);
 }
 
-static void packets_are_lost_and_duplicated_as_often_as_configured(void **state) {
-    (void)state;
+TEST(packets_are_lost_and_duplicated_as_often_as_configured) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 10);
     check(sim, counters_of(sim).lost == 0 && counters_of(sim).duplicated == 0);
@@ -56,8 +53,7 @@ static void packets_are_lost_and_duplicated_as_often_as_configured(void **state)
     finish(sim);
 }
 
-static void a_cut_stops_packets_in_its_direction_only_until_it_is_healed(void **state) {
-    (void)state;
+TEST(a_cut_stops_packets_in_its_direction_only_until_it_is_healed) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 3));
     selkie_sim_start(sim, 0);
@@ -75,8 +71,7 @@ static void a_cut_stops_packets_in_its_direction_only_until_it_is_healed(void **
     finish(sim);
 }
 
-static void packets_do_not_pass_between_sides(void **state) {
-    (void)state;
+TEST(packets_do_not_pass_between_sides) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 4));
     selkie_sim_split(sim, 2);
@@ -97,8 +92,7 @@ static void packets_do_not_pass_between_sides(void **state) {
 
 /* ---- Lives ---- */
 
-static void a_crashed_member_sends_and_receives_nothing(void **state) {
-    (void)state;
+TEST(a_crashed_member_sends_and_receives_nothing) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 2);
     selkie_sim_crash(sim, 0);
@@ -111,8 +105,7 @@ static void a_crashed_member_sends_and_receives_nothing(void **state) {
     finish(sim);
 }
 
-static void each_restart_gives_a_newer_identity_at_the_same_address(void **state) {
-    (void)state;
+TEST(each_restart_gives_a_newer_identity_at_the_same_address) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 3));
     unsigned char before[8];
@@ -131,8 +124,7 @@ static void each_restart_gives_a_newer_identity_at_the_same_address(void **state
     finish(sim);
 }
 
-static void a_paused_member_does_nothing_until_it_is_resumed(void **state) {
-    (void)state;
+TEST(a_paused_member_does_nothing_until_it_is_resumed) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 2);
     selkie_sim_pause(sim, 0);
@@ -148,8 +140,7 @@ static void a_paused_member_does_nothing_until_it_is_resumed(void **state) {
     finish(sim);
 }
 
-static void the_views_distinguish_the_identities_of_a_member(void **state) {
-    (void)state;
+TEST(the_views_distinguish_the_identities_of_a_member) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 3);
     selkie_sim_crash(sim, 2);
@@ -171,8 +162,7 @@ static void expect_a_failed_call(void *ctx, const struct selkie_sim_violation *v
 }
 
 /* Garbage is not the network's doing, so it counts. */
-static void an_engines_error_is_counted_and_reported(void **state) {
-    (void)state;
+TEST(an_engines_error_is_counted_and_reported) {
     struct watch watch;
     struct selkie_config config = lan(2);
     struct selkie_codec codec;
@@ -207,8 +197,7 @@ static void make_name(void *ctx, uint32_t member, void *identity) {
     snprintf(name, 16, "member-%u", (unsigned)member);
 }
 
-static void members_may_have_names_instead_of_addresses(void **state) {
-    (void)state;
+TEST(members_may_have_names_instead_of_addresses) {
     const struct selkie_identity_type names = {.struct_size = sizeof names, .size = 16, .addr_size = 16};
     selkie_sim *sim = selkie_sim_new(
         SELKIE_SIM_OPTIONS(.members = 12, .seed = scenario_seed(), .type = &names, .make_identity = make_name));
@@ -218,15 +207,3 @@ static void members_may_have_names_instead_of_addresses(void **state) {
     check(sim, selkie_sim_until_all_see(sim, 7, SELKIE_SIM_SEES_DOWN, SELKIE_S(60)) != SELKIE_SIM_NEVER);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_condition_that_does_not_come_true_takes_exactly_its_bound),
-          cmocka_unit_test(packets_take_as_long_as_configured),
-          cmocka_unit_test(packets_are_lost_and_duplicated_as_often_as_configured),
-          cmocka_unit_test(a_cut_stops_packets_in_its_direction_only_until_it_is_healed),
-          cmocka_unit_test(packets_do_not_pass_between_sides),
-          cmocka_unit_test(a_crashed_member_sends_and_receives_nothing),
-          cmocka_unit_test(each_restart_gives_a_newer_identity_at_the_same_address),
-          cmocka_unit_test(a_paused_member_does_nothing_until_it_is_resumed),
-          cmocka_unit_test(the_views_distinguish_the_identities_of_a_member),
-          cmocka_unit_test(an_engines_error_is_counted_and_reported),
-          cmocka_unit_test(members_may_have_names_instead_of_addresses))

@@ -61,16 +61,14 @@ static void live_through_an_hour(const struct selkie_codec *codec) {
     finish(sim);
 }
 
-static void an_hour_of_churn_with_the_packed_codec(void **state) {
-    (void)state;
+TEST(an_hour_of_churn_with_the_packed_codec) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, sizeof(struct named));
     live_through_an_hour(&codec);
 }
 
 /* Rules: P29.1 */
-static void an_hour_of_churn_with_each_codec_of_foca(void **state) {
-    (void)state;
+TEST(an_hour_of_churn_with_each_codec_of_foca) {
     struct selkie_codec codec;
     assert_int_equal(selkie_codec_bincode1(&codec, named_fields), 0);
     live_through_an_hour(&codec);
@@ -81,6 +79,3 @@ static void an_hour_of_churn_with_each_codec_of_foca(void **state) {
     assert_int_equal(selkie_codec_postcard(&codec, named_fields), 0);
     live_through_an_hour(&codec);
 }
-
-SCENARIOS(cmocka_unit_test(an_hour_of_churn_with_the_packed_codec),
-          cmocka_unit_test(an_hour_of_churn_with_each_codec_of_foca))

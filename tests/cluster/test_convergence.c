@@ -22,8 +22,7 @@ static void expect_calm(selkie_sim *sim) {
     finish(sim);
 }
 
-static void halves_become_one_cluster_again_and_keep_their_identities(void **state) {
-    (void)state;
+TEST(halves_become_one_cluster_again_and_keep_their_identities) {
     struct watch watch;
     selkie_sim *sim = formed(&watch);
     selkie_sim_split(sim, MEMBERS / 2);
@@ -38,8 +37,7 @@ static void halves_become_one_cluster_again_and_keep_their_identities(void **sta
 
 /* Where Down is final, a member that others have as Down has to take a new identity. Repair tells it so at once. */
 /* Rules: P17.12, P9.4 */
-static void halves_with_repair_alone_become_one_cluster_under_new_identities(void **state) {
-    (void)state;
+TEST(halves_with_repair_alone_become_one_cluster_under_new_identities) {
     struct watch watch;
     struct selkie_config config = lan(MEMBERS);
     config.refutable_down = false;
@@ -56,8 +54,7 @@ static void halves_with_repair_alone_become_one_cluster_under_new_identities(voi
     expect_calm(sim);
 }
 
-static void members_crash_restart_pause_and_leave(void **state) {
-    (void)state;
+TEST(members_crash_restart_pause_and_leave) {
     struct watch watch;
     selkie_sim *sim = formed(&watch);
     selkie_sim_crash(sim, 3);
@@ -78,8 +75,7 @@ static void members_crash_restart_pause_and_leave(void **state) {
     expect_calm(sim);
 }
 
-static void a_lossy_network_is_no_reason_to_take_a_new_identity(void **state) {
-    (void)state;
+TEST(a_lossy_network_is_no_reason_to_take_a_new_identity) {
     struct watch watch;
     selkie_sim *sim = formed(&watch);
     struct selkie_sim_link link = *SELKIE_SIM_LINK(.loss_ppm = 200000);
@@ -91,8 +87,3 @@ static void a_lossy_network_is_no_reason_to_take_a_new_identity(void **state) {
     check(sim, counters_of(sim).rejoins == 0);
     expect_calm(sim);
 }
-
-SCENARIOS(cmocka_unit_test(halves_become_one_cluster_again_and_keep_their_identities),
-          cmocka_unit_test(halves_with_repair_alone_become_one_cluster_under_new_identities),
-          cmocka_unit_test(members_crash_restart_pause_and_leave),
-          cmocka_unit_test(a_lossy_network_is_no_reason_to_take_a_new_identity))

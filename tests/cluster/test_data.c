@@ -92,8 +92,7 @@ static void expect_rest(struct cluster *cluster) {
 
 /* A cluster without data sends no data digests, so no digest has ever told its members that they miss nothing. */
 /* Rules: P18.13 */
-static void the_first_data_of_a_cluster_reaches_all_within_a_second(void **state) {
-    (void)state;
+TEST(the_first_data_of_a_cluster_reaches_all_within_a_second) {
     for (uint32_t setters = 1; setters <= MEMBERS; setters *= 3) {
         struct cluster cluster;
         form_without_data(&cluster, 10, NULL);
@@ -107,9 +106,8 @@ static void the_first_data_of_a_cluster_reaches_all_within_a_second(void **state
 }
 
 /* Rules: P18.13 */
-static void a_change_reaches_all_within_a_second(void **state) {
+TEST(a_change_reaches_all_within_a_second) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, 100, NULL);
     for (uint32_t member = 0; member < 20; member++) {
         change(&cluster, member);
@@ -120,9 +118,8 @@ static void a_change_reaches_all_within_a_second(void **state) {
 }
 
 /* Rules: P18.17, P18.18, P18.24 */
-static void a_newcomer_soon_has_all_data(void **state) {
+TEST(a_newcomer_soon_has_all_data) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, SELKIE_DATA_MAX, NULL);
     for (uint32_t percent = 0; percent <= 5; percent += 5) {
         lose(&cluster, percent);
@@ -135,9 +132,8 @@ static void a_newcomer_soon_has_all_data(void **state) {
 }
 
 /* Rules: P18.13, P18.15, P18.17 */
-static void repair_brings_the_data_that_gossip_missed(void **state) {
+TEST(repair_brings_the_data_that_gossip_missed) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, 300, NULL);
     lose(&cluster, 30);
     for (int round = 0; round < 10; round++) {
@@ -149,9 +145,8 @@ static void repair_brings_the_data_that_gossip_missed(void **state) {
 }
 
 /* Rules: P18.18, P18.10 */
-static void both_sides_of_a_partition_change_and_agree_once_it_heals(void **state) {
+TEST(both_sides_of_a_partition_change_and_agree_once_it_heals) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, 100, NULL);
     selkie_sim_split(cluster.sim, MEMBERS / 3);
     selkie_sim_run(cluster.sim, SELKIE_S(5));
@@ -167,9 +162,8 @@ static void both_sides_of_a_partition_change_and_agree_once_it_heals(void **stat
 }
 
 /* Rules: P18.16 */
-static void a_restarted_process_exceeds_the_version_of_its_former_data(void **state) {
+TEST(a_restarted_process_exceeds_the_version_of_its_former_data) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, 100, NULL);
     /* The others hold data of m4 that it knows nothing of. */
     unsigned char packet[SELKIE_DATA_MAX];
@@ -204,10 +198,9 @@ static void note(void *ctx, const struct selkie_sim_violation *violation) {
 }
 
 /* The program of m1 gives its engine other data than the simulator knows of: so nobody has what it should. */
-static void data_that_does_not_arrive_is_found(void **state) {
+TEST(data_that_does_not_arrive_is_found) {
     struct selkie_config config = lan(3);
     unsigned found = 0;
-    (void)state;
     config.refutable_down = config.repair = true;
     selkie_sim *sim =
         selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .config = &config, .violated = note, .ctx = &found));
@@ -232,9 +225,8 @@ static void bound(void *ctx, uint32_t member, struct selkie_options *options) {
     options->max_members = member % 2 == 0 ? 0 : 2 * MEMBERS;
 }
 
-static void bounded_members_have_all_data_too(void **state) {
+TEST(bounded_members_have_all_data_too) {
     struct cluster cluster;
-    (void)state;
     form(&cluster, 500, bound);
     selkie_sim_crash(cluster.sim, 1);
     selkie_sim_crash(cluster.sim, 2);
@@ -244,10 +236,3 @@ static void bounded_members_have_all_data_too(void **state) {
     selkie_sim_run(cluster.sim, SELKIE_S(30));
     finish(cluster.sim);
 }
-
-SCENARIOS(cmocka_unit_test(the_first_data_of_a_cluster_reaches_all_within_a_second),
-          cmocka_unit_test(a_change_reaches_all_within_a_second), cmocka_unit_test(a_newcomer_soon_has_all_data),
-          cmocka_unit_test(repair_brings_the_data_that_gossip_missed),
-          cmocka_unit_test(both_sides_of_a_partition_change_and_agree_once_it_heals),
-          cmocka_unit_test(a_restarted_process_exceeds_the_version_of_its_former_data),
-          cmocka_unit_test(data_that_does_not_arrive_is_found), cmocka_unit_test(bounded_members_have_all_data_too))

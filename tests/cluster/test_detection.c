@@ -32,8 +32,7 @@ static void crash_one_of(uint32_t members, uint32_t victim) {
 }
 
 /* Rules: P6.3, P7.25, P6.7, P7.19, P20.2 */
-static void a_crash_is_known_to_all_in_time_and_not_too_early(void **state) {
-    (void)state;
+TEST(a_crash_is_known_to_all_in_time_and_not_too_early) {
     crash_one_of(3, 2);
     crash_one_of(10, 0);
     crash_one_of(100, 57);
@@ -56,8 +55,7 @@ static void note_ping(void *ctx, uint32_t from, uint32_t to, const struct selkie
 }
 
 /* Rules: P6.3, P7.25, P6.5, P6.6 */
-static void one_of_two_members_detects_a_crash_at_the_exact_time(void **state) {
-    (void)state;
+TEST(one_of_two_members_detects_a_crash_at_the_exact_time) {
     struct selkie_config config = lan(2);
     struct last_ping ping = {0};
     selkie_sim *sim = selkie_sim_new(
@@ -83,8 +81,7 @@ static void one_of_two_members_detects_a_crash_at_the_exact_time(void **state) {
     finish(sim);
 }
 
-static void a_crash_is_found_without_gossip_too(void **state) {
-    (void)state;
+TEST(a_crash_is_found_without_gossip_too) {
     struct selkie_config config;
     SELKIE_INIT(&config);
     selkie_config_simple(&config);
@@ -109,8 +106,7 @@ static void expect_no_failure(selkie_sim *sim, const struct watch *watch, uint32
 }
 
 /* Rules: P4.3, P6.13, P6.15 */
-static void members_that_cannot_reach_each_other_one_way_are_vouched_for_by_others(void **state) {
-    (void)state;
+TEST(members_that_cannot_reach_each_other_one_way_are_vouched_for_by_others) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 5);
     selkie_sim_cut_one_way(sim, 1, 3);
@@ -119,8 +115,3 @@ static void members_that_cannot_reach_each_other_one_way_are_vouched_for_by_othe
     expect_no_failure(sim, &watch, 1);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_crash_is_known_to_all_in_time_and_not_too_early),
-          cmocka_unit_test(one_of_two_members_detects_a_crash_at_the_exact_time),
-          cmocka_unit_test(a_crash_is_found_without_gossip_too),
-          cmocka_unit_test(members_that_cannot_reach_each_other_one_way_are_vouched_for_by_others))

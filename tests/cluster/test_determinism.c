@@ -31,18 +31,15 @@ static uint64_t hash_of_run(uint64_t seed) {
 }
 
 /* Rules: P25.7 */
-static void the_same_seed_gives_the_same_run(void **state) {
-    (void)state;
+TEST(the_same_seed_gives_the_same_run) {
     assert_true(hash_of_run(scenario_seed()) == hash_of_run(scenario_seed()));
 }
 
-static void another_seed_gives_another_run(void **state) {
-    (void)state;
+TEST(another_seed_gives_another_run) {
     assert_true(hash_of_run(scenario_seed()) != hash_of_run(scenario_seed() + 1));
 }
 
-static void looking_does_not_change_what_happens(void **state) {
-    (void)state;
+TEST(looking_does_not_change_what_happens) {
     FILE *trace = tmpfile();
     assert_non_null(trace);
     selkie_sim *sim = eventful_run(scenario_seed(), trace);
@@ -54,8 +51,7 @@ static void looking_does_not_change_what_happens(void **state) {
 }
 
 /* The trace as a reader sees it: two members that meet, one line for each thing that happens. */
-static void the_trace_tells_what_happens_line_by_line(void **state) {
-    (void)state;
+TEST(the_trace_tells_what_happens_line_by_line) {
     static const char *const expected[] = {
         "     0.000000  start m0\n",
         "     0.000000  start m1\n",
@@ -85,7 +81,3 @@ static void the_trace_tells_what_happens_line_by_line(void **state) {
     assert_null(fgets(line, sizeof line, trace));
     fclose(trace);
 }
-
-SCENARIOS(cmocka_unit_test(the_same_seed_gives_the_same_run), cmocka_unit_test(another_seed_gives_another_run),
-          cmocka_unit_test(looking_does_not_change_what_happens),
-          cmocka_unit_test(the_trace_tells_what_happens_line_by_line))

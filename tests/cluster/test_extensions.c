@@ -36,8 +36,7 @@ static bool single_half_comes_back(bool announces_while_idle) {
 }
 
 /* Rules: P5.11 */
-static void a_half_of_one_member_finds_the_other_half(void **state) {
-    (void)state;
+TEST(a_half_of_one_member_finds_the_other_half) {
     assert_false(single_half_comes_back(false));
     assert_true(single_half_comes_back(true));
 }
@@ -147,16 +146,14 @@ static uint64_t broadcast_takes(uint8_t share_percent, size_t size) {
 }
 
 /* Rules: P14.13, P14.15 */
-static void broadcasts_arrive_in_time_while_a_thousand_members_change(void **state) {
-    (void)state;
+TEST(broadcasts_arrive_in_time_while_a_thousand_members_change) {
     assert_true(broadcast_takes(0, 100) > SELKIE_S(10));
     assert_true(broadcast_takes(25, 100) <= SELKIE_S(2));
     assert_true(broadcast_takes(25, 1200) <= SELKIE_S(4)); /* larger than its share: it saves up */
 }
 
 /* Rules: P14.9 */
-static void an_urgent_broadcast_overtakes_a_hundred(void **state) {
-    (void)state;
+TEST(an_urgent_broadcast_overtakes_a_hundred) {
     static struct radio radio;
     struct selkie_config config = talkative(10);
     selkie_sim *sim = on_air(&radio, 10, &config);
@@ -186,8 +183,7 @@ static bool leave_update_is_done(const selkie_sim *sim, void *ctx) {
 }
 
 /* Rules: P14.12 */
-static void a_member_that_waits_until_its_leave_update_is_sent_was_heard(void **state) {
-    (void)state;
+TEST(a_member_that_waits_until_its_leave_update_is_sent_was_heard) {
     static struct radio radio;
     struct selkie_config config = talkative(10);
     selkie_sim *sim = on_air(&radio, 10, &config);
@@ -209,8 +205,3 @@ static void a_member_that_waits_until_its_leave_update_is_sent_was_heard(void **
     check(sim, selkie_sim_all_see(sim, 3, SELKIE_SIM_SEES_DOWN));
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_half_of_one_member_finds_the_other_half),
-          cmocka_unit_test(broadcasts_arrive_in_time_while_a_thousand_members_change),
-          cmocka_unit_test(an_urgent_broadcast_overtakes_a_hundred),
-          cmocka_unit_test(a_member_that_waits_until_its_leave_update_is_sent_was_heard))

@@ -16,8 +16,7 @@ static struct id identity_of(uint32_t member, uint32_t bump) {
     return id;
 }
 
-static void exactly_one_of_two_numbers_wins(void **state) {
-    (void)state;
+TEST(exactly_one_of_two_numbers_wins) {
     for (uint32_t known = 0; known < NUMBERS; known += 4369) {
         for (uint32_t other = 0; other < NUMBERS; other++) {
             struct id a = identity_of(1, known), b = identity_of(1, other);
@@ -26,8 +25,7 @@ static void exactly_one_of_two_numbers_wins(void **state) {
     }
 }
 
-static void a_renewed_number_wins_also_where_it_goes_round(void **state) {
-    (void)state;
+TEST(a_renewed_number_wins_also_where_it_goes_round) {
     for (uint32_t number = 0; number < NUMBERS; number++) {
         struct id old = identity_of(1, number), renewed = old;
         assert_true(renew(NULL, &renewed));
@@ -35,8 +33,7 @@ static void a_renewed_number_wins_also_where_it_goes_round(void **state) {
     }
 }
 
-static void a_random_number_wins_after_two_renewals(void **state) {
-    (void)state;
+TEST(a_random_number_wins_after_two_renewals) {
     struct id known = identity_of(1, 40000);
     unsigned long renewals = 0, too_many = 0;
     for (uint32_t number = 0; number < NUMBERS; number++) {
@@ -116,20 +113,9 @@ static void restart_with(uint32_t number, uint64_t after_us) {
     selkie_sim_free(sim);
 }
 
-static void a_member_that_restarts_with_any_number_is_taken_in(void **state) {
-    (void)state;
+TEST(a_member_that_restarts_with_any_number_is_taken_in) {
     for (uint32_t number = 7; number < NUMBERS; number += 6007) {
         restart_with(number, SELKIE_MS(500)); /* before it is missed */
         restart_with(number, SELKIE_S(60));   /* when it is Down */
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(exactly_one_of_two_numbers_wins),
-        cmocka_unit_test(a_renewed_number_wins_also_where_it_goes_round),
-        cmocka_unit_test(a_random_number_wins_after_two_renewals),
-        cmocka_unit_test(a_member_that_restarts_with_any_number_is_taken_in),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

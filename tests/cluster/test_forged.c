@@ -28,8 +28,7 @@ static void forge(selkie_sim *sim, enum selkie_message message, const struct sel
     assert_int_equal(selkie_sim_inject(sim, 0, bytes, sizeof bytes - writer.left), SELKIE_OK);
 }
 
-static void one_datagram_declares_a_member_down(void **state) {
-    (void)state;
+TEST(one_datagram_declares_a_member_down) {
     selkie_sim *sim = cluster();
     struct selkie_member update = {.struct_size = sizeof update, .identity = selkie_sim_identity(sim, VICTIM)};
     struct selkie_sim_counters counters;
@@ -44,8 +43,7 @@ static void one_datagram_declares_a_member_down(void **state) {
     finish(sim);
 }
 
-static void the_highest_generation_shuts_a_member_out(void **state) {
-    (void)state;
+TEST(the_highest_generation_shuts_a_member_out) {
     selkie_sim *sim = cluster();
     unsigned char identity[IDENTITY];
     struct selkie_member update = {.struct_size = sizeof update, .identity = identity, .state = SELKIE_DOWN};
@@ -59,8 +57,7 @@ static void the_highest_generation_shuts_a_member_out(void **state) {
     finish(sim);
 }
 
-static void an_announce_draws_a_packet_to_an_address_of_its_choice(void **state) {
-    (void)state;
+TEST(an_announce_draws_a_packet_to_an_address_of_its_choice) {
     selkie_sim *sim = cluster();
     struct selkie_sim_counters before, after;
     selkie_sim_get_counters(sim, &before);
@@ -69,7 +66,3 @@ static void an_announce_draws_a_packet_to_an_address_of_its_choice(void **state)
     check(sim, after.sent[SELKIE_FEED] == before.sent[SELKIE_FEED] + 1);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(one_datagram_declares_a_member_down),
-          cmocka_unit_test(the_highest_generation_shuts_a_member_out),
-          cmocka_unit_test(an_announce_draws_a_packet_to_an_address_of_its_choice))

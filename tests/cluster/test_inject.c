@@ -28,8 +28,7 @@ static selkie_sim *pair(struct overheard *overheard) {
     return sim;
 }
 
-static void junk_is_refused_and_changes_nothing(void **state) {
-    (void)state;
+TEST(junk_is_refused_and_changes_nothing) {
     struct overheard overheard;
     selkie_sim *sim = pair(&overheard);
     assert_int_equal(selkie_sim_inject(sim, 0, NULL, 0), SELKIE_E_DECODE);
@@ -40,8 +39,7 @@ static void junk_is_refused_and_changes_nothing(void **state) {
     finish(sim);
 }
 
-static void bytes_are_handled_as_a_packet_at_once(void **state) {
-    (void)state;
+TEST(bytes_are_handled_as_a_packet_at_once) {
     struct overheard overheard;
     selkie_sim *sim = pair(&overheard);
     struct selkie_sim_counters before, after;
@@ -52,6 +50,3 @@ static void bytes_are_handled_as_a_packet_at_once(void **state) {
     assert_int_equal(selkie_sim_inject(sim, 1, overheard.bytes, overheard.size), SELKIE_E_DATA_FROM_OURSELVES);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(junk_is_refused_and_changes_nothing),
-          cmocka_unit_test(bytes_are_handled_as_a_packet_at_once))

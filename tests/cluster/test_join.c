@@ -17,19 +17,16 @@ static uint64_t form(uint32_t members) {
 }
 
 /* Rules: P4.2, P5.1, P5.5, P20.1 */
-static void two_members_find_each_other_in_one_round_trip(void **state) {
-    (void)state;
+TEST(two_members_find_each_other_in_one_round_trip) {
     assert_in_range(form(2), SELKIE_MS(2), SELKIE_MS(6));
 }
 
-static void members_that_join_through_one_know_each_other(void **state) {
-    (void)state;
+TEST(members_that_join_through_one_know_each_other) {
     form(10);
     form(100);
 }
 
-static void a_chain_of_joins_makes_one_cluster(void **state) {
-    (void)state;
+TEST(a_chain_of_joins_makes_one_cluster) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 8));
     selkie_sim_start(sim, 0);
@@ -41,8 +38,7 @@ static void a_chain_of_joins_makes_one_cluster(void **state) {
     finish(sim);
 }
 
-static void two_clusters_become_one_when_a_member_joins_the_other(void **state) {
-    (void)state;
+TEST(two_clusters_become_one_when_a_member_joins_the_other) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 8));
     selkie_sim_start(sim, 0);
@@ -61,8 +57,7 @@ static void two_clusters_become_one_when_a_member_joins_the_other(void **state) 
 }
 
 /* Rules: P17.25 */
-static void a_member_learns_of_a_missed_newcomer_that_it_cannot_reach(void **state) {
-    (void)state;
+TEST(a_member_learns_of_a_missed_newcomer_that_it_cannot_reach) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 3));
     selkie_sim_start(sim, 0);
@@ -78,9 +73,3 @@ static void a_member_learns_of_a_missed_newcomer_that_it_cannot_reach(void **sta
     check(sim, watch.wrong_downs == 0);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(two_members_find_each_other_in_one_round_trip),
-          cmocka_unit_test(members_that_join_through_one_know_each_other),
-          cmocka_unit_test(a_member_learns_of_a_missed_newcomer_that_it_cannot_reach),
-          cmocka_unit_test(a_chain_of_joins_makes_one_cluster),
-          cmocka_unit_test(two_clusters_become_one_when_a_member_joins_the_other))

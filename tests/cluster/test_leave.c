@@ -2,8 +2,7 @@
 #include "scenario.h"
 
 /* Rules: P13.9, P20.3, P21.3, P21.4 */
-static void a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out(void **state) {
-    (void)state;
+TEST(a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 10);
     selkie_sim_run(sim, SELKIE_S(5));
@@ -18,8 +17,7 @@ static void a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out
     finish(sim);
 }
 
-static void a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost(void **state) {
-    (void)state;
+TEST(a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 20);
     selkie_sim_run(sim, SELKIE_S(5));
@@ -31,8 +29,7 @@ static void a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost(void **s
 
 /* The engine of the member continues to run, and does not refute that it is suspected. */
 /* Rules: P8.8 */
-static void a_member_whose_leave_update_is_lost_is_detected_like_a_crash(void **state) {
-    (void)state;
+TEST(a_member_whose_leave_update_is_lost_is_detected_like_a_crash) {
     for (uint64_t turn = 0; turn < 60; turn++) {
         struct watch watch;
         uint32_t last = 2 + (uint32_t)turn % 4;
@@ -46,7 +43,3 @@ static void a_member_whose_leave_update_is_lost_is_detected_like_a_crash(void **
         finish(sim);
     }
 }
-
-SCENARIOS(cmocka_unit_test(a_member_whose_leave_update_is_lost_is_detected_like_a_crash),
-          cmocka_unit_test(a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out),
-          cmocka_unit_test(a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost))

@@ -31,8 +31,7 @@ static unsigned healthy_called_down(const struct selkie_config *config, unsigned
 }
 
 /* Rules: P10.3, P10.4 */
-static void a_slow_member_that_minds_its_health_takes_no_healthy_ones_down(void **state) {
-    (void)state;
+TEST(a_slow_member_that_minds_its_health_takes_no_healthy_ones_down) {
     unsigned without, with;
     struct selkie_config config = plain(16);
     assert_true(healthy_called_down(&config, &without) > 0);
@@ -79,8 +78,7 @@ static uint64_t death_takes(const struct selkie_config *config, bool only_first)
 }
 
 /* Rules: P7.2, P7.4, P7.5, P7.9 */
-static void agreement_shortens_a_true_death_from_six_times_the_least_to_the_least(void **state) {
-    (void)state;
+TEST(agreement_shortens_a_true_death_from_six_times_the_least_to_the_least) {
     struct selkie_config config = plain(16);
     config.suspicion_max_factor = 6;
     config.suspicion_confirmations = 3;
@@ -107,8 +105,7 @@ static bool suspect_is_called_down(struct selkie_config config, uint32_t member)
 }
 
 /* Rules: P7.18 */
-static void a_suspect_hears_of_the_suspicion_in_the_next_ping_of_its_accuser(void **state) {
-    (void)state;
+TEST(a_suspect_hears_of_the_suspicion_in_the_next_ping_of_its_accuser) {
     struct selkie_config config = plain(4);
     config.max_transmissions = 1;
     config.suspect_to_down_after_us = SELKIE_S(8);
@@ -155,13 +152,7 @@ static unsigned called_down_by_a_paused_member(bool notices_pause) {
 }
 
 /* Rules: P21.18, P21.19 */
-static void a_member_that_notices_its_pause_declares_no_other_down(void **state) {
-    (void)state;
+TEST(a_member_that_notices_its_pause_declares_no_other_down) {
     assert_true(called_down_by_a_paused_member(false) > 0);
     assert_int_equal(called_down_by_a_paused_member(true), 0);
 }
-
-SCENARIOS(cmocka_unit_test(a_slow_member_that_minds_its_health_takes_no_healthy_ones_down),
-          cmocka_unit_test(agreement_shortens_a_true_death_from_six_times_the_least_to_the_least),
-          cmocka_unit_test(a_suspect_hears_of_the_suspicion_in_the_next_ping_of_its_accuser),
-          cmocka_unit_test(a_member_that_notices_its_pause_declares_no_other_down))

@@ -33,8 +33,7 @@ static selkie_sim *seen_cluster(struct seen *seen, uint32_t members, const struc
     return seen->sim;
 }
 
-static void the_closest_link_holds(void **state) {
-    (void)state;
+TEST(the_closest_link_holds) {
     struct seen seen;
     selkie_sim *sim = seen_cluster(&seen, 6, SELKIE_SIM_LINK(.latency_us = 1000));
     selkie_sim_set_link(sim, SELKIE_SIM_ALL, 2, SELKIE_SIM_LINK(.latency_us = 2000));
@@ -60,8 +59,7 @@ static void the_closest_link_holds(void **state) {
     finish(sim);
 }
 
-static void the_short_forms_change_one_thing_about_the_link_of_all(void **state) {
-    (void)state;
+TEST(the_short_forms_change_one_thing_about_the_link_of_all) {
     struct selkie_sim_counters before, after;
     struct seen seen;
     selkie_sim *sim = seen_cluster(&seen, 5, SELKIE_SIM_LINK(.latency_us = 1000, .duplicate_ppm = 1000000));
@@ -93,8 +91,7 @@ static void count_feed(void *ctx, uint32_t from, uint32_t to, const struct selki
     *feeds += header->message == SELKIE_FEED && from == 1;
 }
 
-static void packets_that_are_held_back_are_overtaken(void **state) {
-    (void)state;
+TEST(packets_that_are_held_back_are_overtaken) {
     uint32_t feeds = 0;
     selkie_sim *sim = selkie_sim_new(
         SELKIE_SIM_OPTIONS(.members = 2, .seed = scenario_seed(),
@@ -120,8 +117,7 @@ static void packets_that_are_held_back_are_overtaken(void **state) {
 /* ---- What a cluster makes of them ---- */
 
 /* Three places, near to each other or far away: no member is ever suspected. */
-static void a_cluster_over_three_places_is_as_quiet_as_in_one(void **state) {
-    (void)state;
+TEST(a_cluster_over_three_places_is_as_quiet_as_in_one) {
     struct watch watch;
     struct selkie_config config;
     SELKIE_INIT(&config);
@@ -149,8 +145,7 @@ static void a_cluster_over_three_places_is_as_quiet_as_in_one(void **state) {
 
 /* Of what is sent to one member, four packets of five are lost. It does not hear most answers to its own probes, nor
  * most Pings; but with news told often enough, it hears of its being suspected nearly always, and refutes. */
-static void a_member_that_receives_a_fifth_of_its_packets_is_often_suspected_and_rarely_down(void **state) {
-    (void)state;
+TEST(a_member_that_receives_a_fifth_of_its_packets_is_often_suspected_and_rarely_down) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 10);
     selkie_sim_set_link(sim, SELKIE_SIM_ALL, 3,
@@ -170,8 +165,7 @@ static void a_member_that_receives_a_fifth_of_its_packets_is_often_suspected_and
 
 /* One in a hundred takes longer than 400 ms, and one in a thousand longer than a second: now and then a probe needs the
  * helpers. Nobody is called down. */
-static void a_long_tail_of_latency_costs_helpers_but_no_member(void **state) {
-    (void)state;
+TEST(a_long_tail_of_latency_costs_helpers_but_no_member) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 10);
     selkie_sim_set_link(sim, SELKIE_SIM_ALL, SELKIE_SIM_ALL,
@@ -186,8 +180,7 @@ static void a_long_tail_of_latency_costs_helpers_but_no_member(void **state) {
 }
 
 /* Members 3 to 5 are elsewhere. */
-static void packets_to_another_region_take_a_second_link(void **state) {
-    (void)state;
+TEST(packets_to_another_region_take_a_second_link) {
     struct seen seen;
     selkie_sim *sim = seen_cluster(&seen, 6, SELKIE_SIM_LINK(.latency_us = 1000));
     for (uint32_t member = 3; member < 6; member++) {
@@ -216,10 +209,3 @@ static void packets_to_another_region_take_a_second_link(void **state) {
     check(sim, seen.way_us[0][3] == 1000);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(the_closest_link_holds), cmocka_unit_test(packets_to_another_region_take_a_second_link),
-          cmocka_unit_test(the_short_forms_change_one_thing_about_the_link_of_all),
-          cmocka_unit_test(packets_that_are_held_back_are_overtaken),
-          cmocka_unit_test(a_member_that_receives_a_fifth_of_its_packets_is_often_suspected_and_rarely_down),
-          cmocka_unit_test(a_long_tail_of_latency_costs_helpers_but_no_member),
-          cmocka_unit_test(a_cluster_over_three_places_is_as_quiet_as_in_one))

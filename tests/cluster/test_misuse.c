@@ -49,8 +49,7 @@ static void let_time_pass_inside(selkie_sim *sim, void *ctx) {
     selkie_sim_run(sim, 0);
 }
 
-static void calls_that_make_no_sense_end_in_a_panic(void **state) {
-    (void)state;
+TEST(calls_that_make_no_sense_end_in_a_panic) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed()));
     selkie_sim_start(sim, 0);
     selkie_sim_run(sim, 5);
@@ -116,8 +115,7 @@ static void inject_into_the_paused(selkie_sim *sim, void *ctx) {
     selkie_sim_inject(sim, 0, "x", 1);
 }
 
-static void faults_that_make_no_sense_end_in_a_panic(void **state) {
-    (void)state;
+TEST(faults_that_make_no_sense_end_in_a_panic) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed()));
     selkie_sim_start(sim, 0);
     assert_non_null(strstr(panic_of(sim, set_a_link_without_a_size), "struct_size"));
@@ -138,8 +136,7 @@ static void make_a_bad_link(selkie_sim *sim, void *ctx) {
     selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 1, .link = SELKIE_SIM_LINK(.loss_ppm = 2000000)));
 }
 
-static void a_cluster_with_a_link_that_makes_no_sense_ends_in_a_panic(void **state) {
-    (void)state;
+TEST(a_cluster_with_a_link_that_makes_no_sense_ends_in_a_panic) {
     assert_non_null(strstr(panic_of(NULL, make_a_bad_link), "parts per million"));
 }
 
@@ -148,12 +145,6 @@ static void make_none(selkie_sim *sim, void *ctx) {
     selkie_sim_new(SELKIE_SIM_OPTIONS(.seed = 1));
 }
 
-static void a_cluster_without_members_ends_in_a_panic(void **state) {
-    (void)state;
+TEST(a_cluster_without_members_ends_in_a_panic) {
     assert_non_null(strstr(panic_of(NULL, make_none), "members must be"));
 }
-
-SCENARIOS(cmocka_unit_test(calls_that_make_no_sense_end_in_a_panic),
-          cmocka_unit_test(faults_that_make_no_sense_end_in_a_panic),
-          cmocka_unit_test(a_cluster_with_a_link_that_makes_no_sense_ends_in_a_panic),
-          cmocka_unit_test(a_cluster_without_members_ends_in_a_panic))

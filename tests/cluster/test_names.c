@@ -48,17 +48,12 @@ static uint64_t move_an_address(struct two_clusters *two) {
     return took_us;
 }
 
-static void clusters_without_names_become_one_when_an_address_moves(void **state) {
-    (void)state;
+TEST(clusters_without_names_become_one_when_an_address_moves) {
     assert_true(move_an_address(&(struct two_clusters){.names = {NULL, NULL}}) != SELKIE_SIM_NEVER);
 }
 
 /* Rules: P26.3 */
-static void clusters_with_names_stay_two_when_an_address_moves(void **state) {
-    (void)state;
+TEST(clusters_with_names_stay_two_when_an_address_moves) {
     assert_true(move_an_address(&(struct two_clusters){.names = {"staging", "production"}}) == SELKIE_SIM_NEVER);
     assert_true(move_an_address(&(struct two_clusters){.names = {NULL, "production"}}) == SELKIE_SIM_NEVER);
 }
-
-SCENARIOS(cmocka_unit_test(clusters_without_names_become_one_when_an_address_moves),
-          cmocka_unit_test(clusters_with_names_stay_two_when_an_address_moves), )

@@ -20,8 +20,7 @@ static void live_with_loss(uint32_t members, unsigned percent) {
     finish(sim);
 }
 
-static void members_stay_up_despite_packet_loss(void **state) {
-    (void)state;
+TEST(members_stay_up_despite_packet_loss) {
     live_with_loss(20, 0);
     live_with_loss(20, 5);
     live_with_loss(20, 10);
@@ -31,8 +30,7 @@ static void members_stay_up_despite_packet_loss(void **state) {
 }
 
 /* Rules: P6.15, P11.13 */
-static void packets_that_come_twice_do_no_harm(void **state) {
-    (void)state;
+TEST(packets_that_come_twice_do_no_harm) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 15));
     selkie_sim_duplicates(sim, SELKIE_SIM_PERCENT(50));
@@ -50,8 +48,7 @@ static void packets_that_come_twice_do_no_harm(void **state) {
 
 /* A round trip takes up to 900 ms: often longer than probe_rtt, never longer than a period. News overtakes older
  * news. */
-static void packets_that_overtake_each_other_do_no_harm(void **state) {
-    (void)state;
+TEST(packets_that_overtake_each_other_do_no_harm) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 15));
     selkie_sim_latency(sim, SELKIE_MS(1), SELKIE_MS(450));
@@ -86,8 +83,7 @@ static void note_size(void *ctx, uint32_t from, uint32_t to, const struct selkie
 
 /* With room for seven members in a packet, thirty still get to know each other. */
 /* Rules: P3.2, P3.5, P3.8, P4.6 */
-static void small_packets_are_filled_and_never_exceeded(void **state) {
-    (void)state;
+TEST(small_packets_are_filled_and_never_exceeded) {
     struct sizes sizes = {0};
     struct selkie_config config = renewing(30);
     config.max_packet_size = 100;
@@ -106,7 +102,3 @@ static void small_packets_are_filled_and_never_exceeded(void **state) {
     check(sim, sizes.largest > 100 - 11 && sizes.largest <= 100);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(members_stay_up_despite_packet_loss), cmocka_unit_test(packets_that_come_twice_do_no_harm),
-          cmocka_unit_test(packets_that_overtake_each_other_do_no_harm),
-          cmocka_unit_test(small_packets_are_filled_and_never_exceeded))

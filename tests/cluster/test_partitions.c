@@ -36,8 +36,7 @@ static selkie_sim *unacquainted_members(void) {
 
 static const char *const whole[] = {"+++++", "+++++", "+++++", "+++++", "+++++"};
 
-static void cuts_hold_for_their_direction_and_add_up(void **state) {
-    (void)state;
+TEST(cuts_hold_for_their_direction_and_add_up) {
     selkie_sim *sim = unacquainted_members();
     expect_reach(sim, whole);
     selkie_sim_cut_one_way(sim, 0, 3);
@@ -49,8 +48,7 @@ static void cuts_hold_for_their_direction_and_add_up(void **state) {
     finish(sim);
 }
 
-static void a_member_can_be_cut_off_from_all_others_in_either_direction(void **state) {
-    (void)state;
+TEST(a_member_can_be_cut_off_from_all_others_in_either_direction) {
     selkie_sim *sim = unacquainted_members();
     selkie_sim_cut_one_way(sim, SELKIE_SIM_ALL, 3);
     expect_reach(sim, (const char *[]){"+++.+", "+++.+", "+++.+", "+++++", "+++.+"});
@@ -66,8 +64,7 @@ static void a_member_can_be_cut_off_from_all_others_in_either_direction(void **s
     finish(sim);
 }
 
-static void isolated_members_do_not_reach_each_other_either(void **state) {
-    (void)state;
+TEST(isolated_members_do_not_reach_each_other_either) {
     selkie_sim *sim = unacquainted_members();
     selkie_sim_isolate(sim, 1);
     selkie_sim_isolate(sim, 4);
@@ -79,8 +76,7 @@ static void isolated_members_do_not_reach_each_other_either(void **state) {
     finish(sim);
 }
 
-static void the_first_part_of_a_one_way_split_is_heard(void **state) {
-    (void)state;
+TEST(the_first_part_of_a_one_way_split_is_heard) {
     selkie_sim *sim = unacquainted_members();
     selkie_sim_split_one_way(sim, 2);
     expect_reach(sim, (const char *[]){"+++++", "+++++", "..+++", "..+++", "..+++"});
@@ -90,8 +86,7 @@ static void the_first_part_of_a_one_way_split_is_heard(void **state) {
     finish(sim);
 }
 
-static void members_in_a_ring_reach_their_neighbours(void **state) {
-    (void)state;
+TEST(members_in_a_ring_reach_their_neighbours) {
     selkie_sim *sim = unacquainted_members();
     selkie_sim_ring(sim, true);
     expect_reach(sim, (const char *[]){"++..+", "+++..", ".+++.", "..+++", "+..++"});
@@ -116,8 +111,7 @@ static void expect_healed(selkie_sim *sim) {
 
 /* It hears that it is suspected, but its word to the contrary is not heard; TurnUndead lets it renew, and nobody learns
  * of that. The others lose nobody else. */
-static void a_member_that_no_other_hears_is_down_for_all_and_does_no_harm(void **state) {
-    (void)state;
+TEST(a_member_that_no_other_hears_is_down_for_all_and_does_no_harm) {
     struct watch watch;
     selkie_sim *sim = watch_renewing(&watch, 10);
     selkie_sim_cut_one_way(sim, 3, SELKIE_SIM_ALL);
@@ -134,8 +128,7 @@ static void a_member_that_no_other_hears_is_down_for_all_and_does_no_harm(void *
 
 /* It is heard when it suspects the others, and their refutations are not. Until they hold it for Down, it has some of
  * them called down, who must renew; from then on its word counts for nothing. */
-static void a_member_that_hears_no_other_does_harm_until_it_is_down(void **state) {
-    (void)state;
+TEST(a_member_that_hears_no_other_does_harm_until_it_is_down) {
     struct watch watch;
     selkie_sim *sim = watch_renewing(&watch, 10);
     selkie_sim_cut_one_way(sim, SELKIE_SIM_ALL, 3);
@@ -151,8 +144,7 @@ static void a_member_that_hears_no_other_does_harm_until_it_is_down(void **state
 }
 
 /* The others refute its updates about them, and their refutations reach each other. */
-static void members_that_refute_being_down_suffer_from_neither(void **state) {
-    (void)state;
+TEST(members_that_refute_being_down_suffer_from_neither) {
     for (uint32_t deaf = 0; deaf < 2; deaf++) {
         struct watch watch;
         selkie_sim *sim = watch_lan(&watch, 10);
@@ -169,8 +161,7 @@ static void members_that_refute_being_down_suffer_from_neither(void **state) {
     }
 }
 
-static void a_split_for_one_direction_ends_in_two_clusters(void **state) {
-    (void)state;
+TEST(a_split_for_one_direction_ends_in_two_clusters) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 10);
     selkie_sim_split_one_way(sim, 5);
@@ -184,8 +175,7 @@ static void a_split_for_one_direction_ends_in_two_clusters(void **state) {
 /* Whoever is not next to a member has a neighbour in common with it, and with three helpers to ask, all are asked: so
  * each probe finds its way round. */
 /* Rules: P6.13, P6.15 */
-static void members_of_a_ring_of_up_to_five_are_never_suspected(void **state) {
-    (void)state;
+TEST(members_of_a_ring_of_up_to_five_are_never_suspected) {
     for (uint32_t members = 3; members <= 5; members++) {
         struct watch watch;
         selkie_sim *sim = watch_lan(&watch, members);
@@ -201,8 +191,7 @@ static void members_of_a_ring_of_up_to_five_are_never_suspected(void **state) {
 }
 
 /* Further away no helper helps: members are suspected, and called down, again and again. */
-static void members_of_a_larger_ring_come_and_go_until_it_is_healed(void **state) {
-    (void)state;
+TEST(members_of_a_larger_ring_come_and_go_until_it_is_healed) {
     struct watch watch;
     selkie_sim *sim = watch_plain(&watch, 8);
     selkie_sim_ring(sim, true);
@@ -214,8 +203,7 @@ static void members_of_a_larger_ring_come_and_go_until_it_is_healed(void **state
 }
 
 /* No answer ever comes back: in the end nobody probes any more, nor does anybody knock, in plain SWIM. */
-static void members_of_a_one_way_ring_all_end_up_alone(void **state) {
-    (void)state;
+TEST(members_of_a_one_way_ring_all_end_up_alone) {
     struct watch watch;
     selkie_sim *sim = watch_plain(&watch, 5);
     selkie_sim_ring(sim, false);
@@ -228,16 +216,3 @@ static void members_of_a_one_way_ring_all_end_up_alone(void **state) {
     }
     expect_healed(sim);
 }
-
-SCENARIOS(cmocka_unit_test(cuts_hold_for_their_direction_and_add_up),
-          cmocka_unit_test(a_member_can_be_cut_off_from_all_others_in_either_direction),
-          cmocka_unit_test(isolated_members_do_not_reach_each_other_either),
-          cmocka_unit_test(the_first_part_of_a_one_way_split_is_heard),
-          cmocka_unit_test(members_in_a_ring_reach_their_neighbours),
-          cmocka_unit_test(a_member_that_no_other_hears_is_down_for_all_and_does_no_harm),
-          cmocka_unit_test(a_member_that_hears_no_other_does_harm_until_it_is_down),
-          cmocka_unit_test(members_that_refute_being_down_suffer_from_neither),
-          cmocka_unit_test(a_split_for_one_direction_ends_in_two_clusters),
-          cmocka_unit_test(members_of_a_ring_of_up_to_five_are_never_suspected),
-          cmocka_unit_test(members_of_a_larger_ring_come_and_go_until_it_is_healed),
-          cmocka_unit_test(members_of_a_one_way_ring_all_end_up_alone))

@@ -10,8 +10,7 @@ static void pause_until_suspected(selkie_sim *sim, uint32_t member, uint64_t mor
 }
 
 /* Rules: P8.2, P7.6, P7.20 */
-static void a_short_pause_is_refuted_and_costs_no_identity(void **state) {
-    (void)state;
+TEST(a_short_pause_is_refuted_and_costs_no_identity) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 8);
     unsigned char identity[8];
@@ -32,8 +31,7 @@ static void a_short_pause_is_refuted_and_costs_no_identity(void **state) {
 }
 
 /* Rules: P9.1, P8.5, P8.6, P8.7, P20.4 */
-static void a_long_pause_ends_under_a_renewed_identity(void **state) {
-    (void)state;
+TEST(a_long_pause_ends_under_a_renewed_identity) {
     struct watch watch;
     struct selkie_config config = talkative(8);
     config.refutable_down = config.repair = false;
@@ -60,8 +58,7 @@ static void a_long_pause_ends_under_a_renewed_identity(void **state) {
 /* It wakes up with everything overdue, and doubts the others before it has read what they sent. They are asked, and
  * stay. */
 /* Rules: P6.3, P8.2 */
-static void a_member_that_resumes_does_not_declare_the_others_down(void **state) {
-    (void)state;
+TEST(a_member_that_resumes_does_not_declare_the_others_down) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 10);
     for (unsigned times = 0; times < 10; times++) {
@@ -78,8 +75,7 @@ static void a_member_that_resumes_does_not_declare_the_others_down(void **state)
     finish(sim);
 }
 
-static void members_come_together_again_after_all_but_one_paused(void **state) {
-    (void)state;
+TEST(members_come_together_again_after_all_but_one_paused) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 5);
     for (uint32_t member = 0; member < 4; member++) {
@@ -100,8 +96,7 @@ static void members_come_together_again_after_all_but_one_paused(void **state) {
 /* It was held for Down meanwhile, and goes on under another identity; but who told it so has ended. It keeps what it
  * knew, and looks at nobody before somebody is heard of (P21.6). That is no violation, however long it takes. */
 /* Rules: P5.4, P21.6 */
-static void a_member_that_resumes_alone_keeps_its_table(void **state) {
-    (void)state;
+TEST(a_member_that_resumes_alone_keeps_its_table) {
     struct watch watch;
     selkie_sim *sim = watch_plain(&watch, 2);
     selkie_sim_pause(sim, 1);
@@ -116,8 +111,7 @@ static void a_member_that_resumes_alone_keeps_its_table(void **state) {
     finish(sim);
 }
 
-static void a_paused_members_inbox_is_bounded(void **state) {
-    (void)state;
+TEST(a_paused_members_inbox_is_bounded) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 10, .inbox_packets = 4));
     check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);
@@ -132,10 +126,3 @@ static void a_paused_members_inbox_is_bounded(void **state) {
     check(sim, selkie_sim_until_agreed(sim, SELKIE_S(60)) != SELKIE_SIM_NEVER);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_short_pause_is_refuted_and_costs_no_identity),
-          cmocka_unit_test(a_long_pause_ends_under_a_renewed_identity),
-          cmocka_unit_test(a_member_that_resumes_does_not_declare_the_others_down),
-          cmocka_unit_test(members_come_together_again_after_all_but_one_paused),
-          cmocka_unit_test(a_member_that_resumes_alone_keeps_its_table),
-          cmocka_unit_test(a_paused_members_inbox_is_bounded))

@@ -41,8 +41,7 @@ static uint32_t neighbour_of(const struct pings *pings, uint32_t prober) {
 }
 
 /* Rules: P6.19 */
-static void each_member_is_the_neighbour_of_one_that_probes_it_regularly(void **state) {
-    (void)state;
+TEST(each_member_is_the_neighbour_of_one_that_probes_it_regularly) {
     static struct pings pings;
     bool has_prober[MEMBERS] = {false};
     selkie_sim *sim = record_pings(&pings, 2);
@@ -62,5 +61,3 @@ static void each_member_is_the_neighbour_of_one_that_probes_it_regularly(void **
     }
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(each_member_is_the_neighbour_of_one_that_probes_it_regularly))

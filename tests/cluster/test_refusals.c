@@ -9,8 +9,7 @@ static selkie_sim *formed(struct watch *watch, uint32_t members, bool refuses) {
     return sim;
 }
 
-static void a_machine_refuses_packets_while_no_program_runs_there(void **state) {
-    (void)state;
+TEST(a_machine_refuses_packets_while_no_program_runs_there) {
     struct watch watch;
     selkie_sim *sim = formed(&watch, 5, true);
     selkie_sim_pause(sim, 3);
@@ -28,8 +27,7 @@ static void a_machine_refuses_packets_while_no_program_runs_there(void **state) 
     finish(sim);
 }
 
-static void a_machine_that_is_cut_off_or_crashed_refuses_nothing(void **state) {
-    (void)state;
+TEST(a_machine_that_is_cut_off_or_crashed_refuses_nothing) {
     struct watch watch;
     selkie_sim *sim = formed(&watch, 5, true);
     selkie_sim_crash(sim, 3);
@@ -67,8 +65,7 @@ static void crash_in_clusters(uint64_t *took_us, uint32_t clusters, uint32_t los
 }
 
 /* Rules: P6.20, P6.21, P6.22 */
-static void all_know_within_two_seconds_that_a_process_was_killed(void **state) {
-    (void)state;
+TEST(all_know_within_two_seconds_that_a_process_was_killed) {
     enum { CLUSTERS = 25 };
     for (uint32_t loss_percent = 0; loss_percent <= 5; loss_percent += 5) {
         uint64_t took_us[CLUSTERS];
@@ -81,8 +78,7 @@ static void all_know_within_two_seconds_that_a_process_was_killed(void **state) 
 }
 
 /* Rules: P7.31 */
-static void a_machine_that_crashed_has_the_time_of_silent_members(void **state) {
-    (void)state;
+TEST(a_machine_that_crashed_has_the_time_of_silent_members) {
     enum { CLUSTERS = 5 };
     uint64_t took_us[CLUSTERS];
     crash_in_clusters(took_us, CLUSTERS, 0, false);
@@ -91,8 +87,7 @@ static void a_machine_that_crashed_has_the_time_of_silent_members(void **state) 
 }
 
 /* Rules: P6.20 */
-static void a_process_that_restarts_within_half_a_second_does_not_fail(void **state) {
-    (void)state;
+TEST(a_process_that_restarts_within_half_a_second_does_not_fail) {
     for (uint32_t i = 0; i < 20; i++) {
         struct watch watch;
         struct selkie_config config = lan(100);
@@ -108,9 +103,3 @@ static void a_process_that_restarts_within_half_a_second_does_not_fail(void **st
         finish(sim);
     }
 }
-
-SCENARIOS(cmocka_unit_test(a_machine_refuses_packets_while_no_program_runs_there),
-          cmocka_unit_test(a_machine_that_is_cut_off_or_crashed_refuses_nothing),
-          cmocka_unit_test(all_know_within_two_seconds_that_a_process_was_killed),
-          cmocka_unit_test(a_machine_that_crashed_has_the_time_of_silent_members),
-          cmocka_unit_test(a_process_that_restarts_within_half_a_second_does_not_fail))

@@ -79,10 +79,9 @@ static void run_for(uint64_t duration_us) {
 }
 
 /* Rules: P8.10 */
-static void renew_gets_the_winning_identity_and_can_restore_the_own_fields(void **state) {
+TEST(renew_gets_the_winning_identity_and_can_restore_the_own_fields) {
     const struct identity former = {1, 50, "old"}, expected = {1, 51, "new"};
     struct selkie_member seen;
-    (void)state;
     start((struct identity){0, 1, "seed"});
     start(former);
     run_for(SELKIE_S(5));
@@ -101,11 +100,10 @@ static void renew_gets_the_winning_identity_and_can_restore_the_own_fields(void 
 
 /* Such a member takes the identity in a notice for a former one of its own, as foca does. */
 /* Rules: P9.12 */
-static void a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity(void **state) {
+TEST(a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity) {
     const struct identity seed = {0, 1, "seed"};
     const uint64_t outages_us[] = {0, SELKIE_S(60)}; /* the former identity is still Alive, or already Down */
     struct selkie_config simple;
-    (void)state;
     selkie_config_simple(&simple);
     simple.notify_down_members = true;
     simple.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(30), 2};
@@ -128,12 +126,4 @@ static void a_member_without_refutable_down_rejoins_and_the_other_keeps_its_iden
         crash(&members[0]);
         crash(&members[1]);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(renew_gets_the_winning_identity_and_can_restore_the_own_fields),
-        cmocka_unit_test(a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

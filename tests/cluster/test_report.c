@@ -27,8 +27,7 @@ static void assert_says(const char *text, const char *part) {
 
 /* ---- What is in force ---- */
 
-static void the_report_names_only_the_default_link_if_nothing_else_is_set(void **state) {
-    (void)state;
+TEST(the_report_names_only_the_default_link_if_nothing_else_is_set) {
     char text[TEXT_MOST];
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3));
     report_of(sim, text);
@@ -39,8 +38,7 @@ static void the_report_names_only_the_default_link_if_nothing_else_is_set(void *
     finish(sim);
 }
 
-static void the_report_names_the_extensions_of_swim_that_are_on(void **state) {
-    (void)state;
+TEST(the_report_names_the_extensions_of_swim_that_are_on) {
     char text[TEXT_MOST];
     struct selkie_config config = plain(3);
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3));
@@ -70,8 +68,7 @@ static void disturb(selkie_sim *sim) {
     selkie_sim_bandwidth(sim, 3, 1000, 100);
 }
 
-static void the_report_names_the_settings_in_force(void **state) {
-    (void)state;
+TEST(the_report_names_the_settings_in_force) {
     char text[TEXT_MOST];
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5));
     selkie_sim_start(sim, 2);
@@ -89,8 +86,7 @@ static void the_report_names_the_settings_in_force(void **state) {
     finish(sim);
 }
 
-static void the_report_does_not_name_settings_that_were_undone(void **state) {
-    (void)state;
+TEST(the_report_does_not_name_settings_that_were_undone) {
     char text[TEXT_MOST];
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5));
     selkie_sim_start(sim, 2);
@@ -101,8 +97,7 @@ static void the_report_does_not_name_settings_that_were_undone(void **state) {
     finish(sim);
 }
 
-static void long_lists_are_cut_short(void **state) {
-    (void)state;
+TEST(long_lists_are_cut_short) {
     char text[TEXT_MOST];
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 20));
     selkie_sim_cut(sim, SELKIE_SIM_ALL, 0);
@@ -228,8 +223,7 @@ static const char expected[] =
     "  to have it again: make the same calls with seed 7; selkie_sim_trace(sim, stderr) from 0 us on shows all "
     "packets\n";
 
-static void a_violation_is_reported_with_what_led_to_it_and_how_to_have_it_again(void **state) {
-    (void)state;
+TEST(a_violation_is_reported_with_what_led_to_it_and_how_to_have_it_again) {
     struct story story = {.found = 0};
     char text[TEXT_MOST];
     selkie_sim *sim = play(&story, 7, 0);
@@ -238,8 +232,7 @@ static void a_violation_is_reported_with_what_led_to_it_and_how_to_have_it_again
     assert_string_equal(text, expected);
 }
 
-static void the_report_says_how_to_run_its_program_again(void **state) {
-    (void)state;
+TEST(the_report_says_how_to_run_its_program_again) {
     struct story story = {.found = 0};
     struct selkie_sim_options options = *SELKIE_SIM_OPTIONS(.members = 3, .replay = "swarm --seed 17");
     char text[TEXT_MOST];
@@ -281,8 +274,7 @@ static unsigned count_evidence(char *report, const char *trace, uint64_t from_us
     return count;
 }
 
-static void the_same_calls_repeat_a_violation_that_can_be_traced_from_any_time(void **state) {
-    (void)state;
+TEST(the_same_calls_repeat_a_violation_that_can_be_traced_from_any_time) {
     struct story story = {.found = 0}, again = {.trace = tmpfile()};
     static char report[TEXT_MOST], trace[TEXT_MOST];
     selkie_sim *sim = play(&story, scenario_seed(), 0);
@@ -303,12 +295,3 @@ static void the_same_calls_repeat_a_violation_that_can_be_traced_from_any_time(v
     assert_true(time_of(trace) >= from_us);
     assert_true(count_evidence(report, trace, from_us) >= 3);
 }
-
-SCENARIOS(cmocka_unit_test(the_report_names_the_extensions_of_swim_that_are_on),
-          cmocka_unit_test(the_report_names_only_the_default_link_if_nothing_else_is_set),
-          cmocka_unit_test(the_report_names_the_settings_in_force),
-          cmocka_unit_test(the_report_does_not_name_settings_that_were_undone),
-          cmocka_unit_test(long_lists_are_cut_short),
-          cmocka_unit_test(a_violation_is_reported_with_what_led_to_it_and_how_to_have_it_again),
-          cmocka_unit_test(the_report_says_how_to_run_its_program_again),
-          cmocka_unit_test(the_same_calls_repeat_a_violation_that_can_be_traced_from_any_time))

@@ -2,8 +2,7 @@
 #include "scenario.h"
 
 /* Rules: P1.4, P2.6, P20.4 */
-static void a_quick_restart_is_a_rename_and_nothing_else(void **state) {
-    (void)state;
+TEST(a_quick_restart_is_a_rename_and_nothing_else) {
     struct watch watch;
     struct selkie_config config = lan(8);
     selkie_sim *sim = watch_talkative(&watch, 8);
@@ -20,8 +19,7 @@ static void a_quick_restart_is_a_rename_and_nothing_else(void **state) {
 }
 
 /* All members have forgotten it and do not announce themselves to it: it has to join without their help. */
-static void a_member_that_left_and_restarts_joins_as_before(void **state) {
-    (void)state;
+TEST(a_member_that_left_and_restarts_joins_as_before) {
     struct watch watch;
     struct selkie_config config = lan(4);
     config.periodic_announce_to_down_members.every_us = 0;
@@ -35,8 +33,7 @@ static void a_member_that_left_and_restarts_joins_as_before(void **state) {
     finish(sim);
 }
 
-static void a_whole_cluster_can_be_restarted_one_by_one(void **state) {
-    (void)state;
+TEST(a_whole_cluster_can_be_restarted_one_by_one) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 6);
     for (uint32_t member = 0; member < 6; member++) {
@@ -52,8 +49,7 @@ static void a_whole_cluster_can_be_restarted_one_by_one(void **state) {
 }
 
 /* Rules: P20.4, P21.6, P21.8 */
-static void a_member_that_changes_its_identity_stays_a_member_of_all(void **state) {
-    (void)state;
+TEST(a_member_that_changes_its_identity_stays_a_member_of_all) {
     struct watch watch;
     struct selkie_config config = lan(8);
     selkie_sim *sim = watch_talkative(&watch, 8);
@@ -69,8 +65,3 @@ static void a_member_that_changes_its_identity_stays_a_member_of_all(void **stat
     check(sim, watch.about[3].downs == 0 && watch.wrong_downs == 0);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_quick_restart_is_a_rename_and_nothing_else),
-          cmocka_unit_test(a_member_that_left_and_restarts_joins_as_before),
-          cmocka_unit_test(a_whole_cluster_can_be_restarted_one_by_one),
-          cmocka_unit_test(a_member_that_changes_its_identity_stays_a_member_of_all))

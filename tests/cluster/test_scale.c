@@ -9,8 +9,7 @@ static uint32_t victim(uint32_t n) {
 }
 
 /* Nobody else is held for Down meanwhile, for how many were told so is known. */
-static void a_thousand_members_learn_of_ten_crashes(void **state) {
-    (void)state;
+TEST(a_thousand_members_learn_of_ten_crashes) {
     struct watch watch;
     struct selkie_config config = lan(MEMBERS);
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = MEMBERS, .config = &config));
@@ -33,5 +32,3 @@ static void a_thousand_members_learn_of_ten_crashes(void **state) {
     check(sim, counters.downs == CRASHES * (MEMBERS - CRASHES));
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_thousand_members_learn_of_ten_crashes))

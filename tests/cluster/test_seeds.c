@@ -28,8 +28,7 @@ static void start(selkie_sim *sim, uint32_t member) {
     assert_int_equal(selkie_join(selkie_sim_engine(sim, member), seeds, SEEDS), SELKIE_OK);
 }
 
-static void members_with_the_same_seeds_become_one_cluster_whatever_starts_first(void **state) {
-    (void)state;
+TEST(members_with_the_same_seeds_become_one_cluster_whatever_starts_first) {
     for (int repair = 0; repair < 2; repair++) {
         struct watch watch;
         selkie_sim *sim = make_cluster(&watch, repair != 0);
@@ -46,8 +45,7 @@ static void members_with_the_same_seeds_become_one_cluster_whatever_starts_first
     }
 }
 
-static void members_of_a_healthy_cluster_do_not_announce_to_seeds(void **state) {
-    (void)state;
+TEST(members_of_a_healthy_cluster_do_not_announce_to_seeds) {
     struct watch watch;
     selkie_sim *sim = make_cluster(&watch, true); /* there PeriodicAnnounce sends Syncs */
     for (uint32_t member = 0; member < MEMBERS; member++) {
@@ -60,6 +58,3 @@ static void members_of_a_healthy_cluster_do_not_announce_to_seeds(void **state) 
     check(sim, counters_of(sim).sent[SELKIE_ANNOUNCE] == before);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(members_with_the_same_seeds_become_one_cluster_whatever_starts_first),
-          cmocka_unit_test(members_of_a_healthy_cluster_do_not_announce_to_seeds))

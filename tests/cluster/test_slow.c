@@ -60,8 +60,7 @@ static void expect_answers(const struct answers *answers, const uint64_t expecte
     }
 }
 
-static void a_slow_member_does_one_thing_after_the_other(void **state) {
-    (void)state;
+TEST(a_slow_member_does_one_thing_after_the_other) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_slow(sim, 0, 10000);
@@ -71,8 +70,7 @@ static void a_slow_member_does_one_thing_after_the_other(void **state) {
     finish(sim);
 }
 
-static void a_packet_waits_until_neither_end_is_blocked(void **state) {
-    (void)state;
+TEST(a_packet_waits_until_neither_end_is_blocked) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_block(sim, 0, true);
@@ -94,8 +92,7 @@ static void a_packet_waits_until_neither_end_is_blocked(void **state) {
 }
 
 /* Otherwise a lasting block and a repeated one take a time that grows with the square of the run. */
-static void the_end_of_a_block_causes_no_work_for_packets_of_another(void **state) {
-    (void)state;
+TEST(the_end_of_a_block_causes_no_work_for_packets_of_another) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_block(sim, 0, true);
@@ -108,8 +105,7 @@ static void the_end_of_a_block_causes_no_work_for_packets_of_another(void **stat
     finish(sim);
 }
 
-static void a_slow_members_inbox_overflows(void **state) {
-    (void)state;
+TEST(a_slow_members_inbox_overflows) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 3);
     selkie_sim_slow(sim, 0, 10000);
@@ -122,8 +118,7 @@ static void a_slow_members_inbox_overflows(void **state) {
     finish(sim);
 }
 
-static void events_that_wait_are_handled_at_once_when_a_member_is_fast_again(void **state) {
-    (void)state;
+TEST(events_that_wait_are_handled_at_once_when_a_member_is_fast_again) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_slow(sim, 0, 10000);
@@ -136,8 +131,7 @@ static void events_that_wait_are_handled_at_once_when_a_member_is_fast_again(voi
     finish(sim);
 }
 
-static void a_slow_member_that_was_paused_works_off_what_came(void **state) {
-    (void)state;
+TEST(a_slow_member_that_was_paused_works_off_what_came) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_slow(sim, 0, 10000);
@@ -156,8 +150,7 @@ static void a_slow_member_that_was_paused_works_off_what_came(void **state) {
 }
 
 /* The Announce came first, but a program looks at its timers before its socket. */
-static void a_member_that_is_resumed_handles_its_timers_first(void **state) {
-    (void)state;
+TEST(a_member_that_is_resumed_handles_its_timers_first) {
     for (uint64_t slow_us = 0; slow_us <= 10000; slow_us += 10000) {
         struct answers answers;
         selkie_sim *sim = callers(&answers, 0);
@@ -175,8 +168,7 @@ static void a_member_that_is_resumed_handles_its_timers_first(void **state) {
     }
 }
 
-static void calm_undoes_everything(void **state) {
-    (void)state;
+TEST(calm_undoes_everything) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_bandwidth(sim, SELKIE_SIM_ALL, 1000, 50);
@@ -198,8 +190,7 @@ static void calm_undoes_everything(void **state) {
 }
 
 /* What waited is gone, and the machine is as slow as before. */
-static void a_slow_member_that_restarts_begins_with_nothing_to_do(void **state) {
-    (void)state;
+TEST(a_slow_member_that_restarts_begins_with_nothing_to_do) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_slow(sim, 0, 10000);
@@ -214,8 +205,7 @@ static void a_slow_member_that_restarts_begins_with_nothing_to_do(void **state) 
 
 /* An Announce has 20 bytes: at a thousand a second, it takes 20 ms to leave. The Feed that answers it leaves at once
  * when it has come. */
-static void a_narrow_link_lets_packets_leave_one_after_the_other_and_loses_what_does_not_fit(void **state) {
-    (void)state;
+TEST(a_narrow_link_lets_packets_leave_one_after_the_other_and_loses_what_does_not_fit) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_bandwidth(sim, 0, 1000, 50);
@@ -230,8 +220,7 @@ static void a_narrow_link_lets_packets_leave_one_after_the_other_and_loses_what_
     finish(sim);
 }
 
-static void packets_do_not_wait_without_a_limit(void **state) {
-    (void)state;
+TEST(packets_do_not_wait_without_a_limit) {
     struct answers answers;
     selkie_sim *sim = callers(&answers, 0);
     selkie_sim_bandwidth(sim, SELKIE_SIM_ALL, 1000, 50);
@@ -245,8 +234,7 @@ static void packets_do_not_wait_without_a_limit(void **state) {
 /* ---- What a cluster makes of it ---- */
 
 /* Five things a second come to a member of ten: at a twentieth of a second each, it is never late by much. */
-static void a_slow_member_that_keeps_up_is_never_suspected(void **state) {
-    (void)state;
+TEST(a_slow_member_that_keeps_up_is_never_suspected) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 10);
     selkie_sim_slow(sim, 3, SELKIE_MS(50));
@@ -257,8 +245,7 @@ static void a_slow_member_that_keeps_up_is_never_suspected(void **state) {
 
 /* At two fifths of a second each it falls behind more and more. It is called down, learns that late, and renews, again
  * and again. Nobody else is harmed. */
-static void a_slow_member_that_does_not_keep_up_harms_only_itself(void **state) {
-    (void)state;
+TEST(a_slow_member_that_does_not_keep_up_harms_only_itself) {
     struct watch watch;
     selkie_sim *sim = watch_renewing(&watch, 10);
     selkie_sim_slow(sim, 3, SELKIE_MS(400));
@@ -276,8 +263,7 @@ static void a_slow_member_that_does_not_keep_up_harms_only_itself(void **state) 
 
 /* A member of ten sends 50 bytes a second while nothing happens, and much more when there is news. With 1,000 it lives
  * well, with 100 it does not. */
-static void a_member_that_cannot_send_enough_is_called_down(void **state) {
-    (void)state;
+TEST(a_member_that_cannot_send_enough_is_called_down) {
     for (uint64_t bytes_per_s = 100; bytes_per_s <= 1000; bytes_per_s *= 10) {
         struct watch watch;
         selkie_sim *sim = watch_lan(&watch, 10);
@@ -289,17 +275,3 @@ static void a_member_that_cannot_send_enough_is_called_down(void **state) {
         finish(sim);
     }
 }
-
-SCENARIOS(cmocka_unit_test(a_slow_member_does_one_thing_after_the_other),
-          cmocka_unit_test(a_packet_waits_until_neither_end_is_blocked),
-          cmocka_unit_test(the_end_of_a_block_causes_no_work_for_packets_of_another),
-          cmocka_unit_test(a_slow_members_inbox_overflows),
-          cmocka_unit_test(events_that_wait_are_handled_at_once_when_a_member_is_fast_again),
-          cmocka_unit_test(a_slow_member_that_was_paused_works_off_what_came),
-          cmocka_unit_test(a_member_that_is_resumed_handles_its_timers_first), cmocka_unit_test(calm_undoes_everything),
-          cmocka_unit_test(a_slow_member_that_restarts_begins_with_nothing_to_do),
-          cmocka_unit_test(a_narrow_link_lets_packets_leave_one_after_the_other_and_loses_what_does_not_fit),
-          cmocka_unit_test(packets_do_not_wait_without_a_limit),
-          cmocka_unit_test(a_slow_member_that_keeps_up_is_never_suspected),
-          cmocka_unit_test(a_slow_member_that_does_not_keep_up_harms_only_itself),
-          cmocka_unit_test(a_member_that_cannot_send_enough_is_called_down))

@@ -64,18 +64,10 @@ static void expect_to_keep_up(bool postpones) {
     assert_in_range(programs[SLOW].received, sent - BURST, sent);
 }
 
-static void an_overdue_timer_keeps_its_place_in_the_inbox(void **state) {
-    (void)state;
+TEST(an_overdue_timer_keeps_its_place_in_the_inbox) {
     expect_to_keep_up(false);
 }
 
-static void timers_that_were_replaced_take_no_time(void **state) {
-    (void)state;
+TEST(timers_that_were_replaced_take_no_time) {
     expect_to_keep_up(true);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(an_overdue_timer_keeps_its_place_in_the_inbox),
-                                       cmocka_unit_test(timers_that_were_replaced_take_no_time)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,8 +13,7 @@ static void expect_whole_and_quiet(selkie_sim *sim) {
 
 /* Only the periodic announce to Down members heals a partition. */
 /* Rules: P15.3 */
-static void halves_that_do_not_announce_to_down_members_stay_apart(void **state) {
-    (void)state;
+TEST(halves_that_do_not_announce_to_down_members_stay_apart) {
     struct selkie_config config = renewing(10);
     config.periodic_announce_to_down_members.every_us = 0;
     struct watch watch;
@@ -28,8 +27,7 @@ static void halves_that_do_not_announce_to_down_members_stay_apart(void **state)
     finish(sim);
 }
 
-static void a_split_into_three_heals(void **state) {
-    (void)state;
+TEST(a_split_into_three_heals) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 12);
     for (uint32_t member = 0; member < 12; member++) {
@@ -44,8 +42,7 @@ static void a_split_into_three_heals(void **state) {
 
 /* Where a Ping was lost, the helpers are asked when the network is whole again. */
 /* Rules: P6.13 */
-static void a_split_that_is_shorter_than_a_round_trip_raises_no_suspicion(void **state) {
-    (void)state;
+TEST(a_split_that_is_shorter_than_a_round_trip_raises_no_suspicion) {
     struct watch watch;
     struct selkie_config config = lan(10);
     selkie_sim *sim = watch_lan(&watch, 10);
@@ -65,8 +62,7 @@ static void a_split_that_is_shorter_than_a_round_trip_raises_no_suspicion(void *
     finish(sim);
 }
 
-static void an_isolated_member_is_idle_and_comes_back_by_itself(void **state) {
-    (void)state;
+TEST(an_isolated_member_is_idle_and_comes_back_by_itself) {
     struct watch watch;
     struct selkie_config config = lan(10);
     selkie_sim *sim = watch_lan(&watch, 10);
@@ -81,8 +77,3 @@ static void an_isolated_member_is_idle_and_comes_back_by_itself(void **state) {
     expect_whole_and_quiet(sim);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(halves_that_do_not_announce_to_down_members_stay_apart),
-          cmocka_unit_test(a_split_into_three_heals),
-          cmocka_unit_test(a_split_that_is_shorter_than_a_round_trip_raises_no_suspicion),
-          cmocka_unit_test(an_isolated_member_is_idle_and_comes_back_by_itself))

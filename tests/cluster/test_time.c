@@ -22,8 +22,7 @@ static void note(selkie_sim *sim, void *ctx) {
     }
 }
 
-static void a_call_comes_at_its_time_and_calls_of_one_time_in_the_order_they_were_asked_for(void **state) {
-    (void)state;
+TEST(a_call_comes_at_its_time_and_calls_of_one_time_in_the_order_they_were_asked_for) {
     struct watch watch;
     struct diary diary = {0};
     struct diary_entry entries[] = {{&diary, 0}, {&diary, 1}, {&diary, 2}};
@@ -38,8 +37,7 @@ static void a_call_comes_at_its_time_and_calls_of_one_time_in_the_order_they_wer
     finish(sim);
 }
 
-static void a_call_may_ask_for_another_at_the_same_moment(void **state) {
-    (void)state;
+TEST(a_call_may_ask_for_another_at_the_same_moment) {
     struct watch watch;
     struct diary diary = {0};
     struct diary_entry entries[] = {{&diary, 0}, {&diary, 1}, {&diary, 2}};
@@ -57,8 +55,7 @@ static void crash_the_last(selkie_sim *sim, void *ctx) {
     selkie_sim_crash(sim, selkie_sim_size(sim) - 1);
 }
 
-static void a_scheduled_call_can_change_the_cluster(void **state) {
-    (void)state;
+TEST(a_scheduled_call_can_change_the_cluster) {
     struct watch watch;
     uint64_t crashed_us = 0;
     selkie_sim *sim = watch_lan(&watch, 5);
@@ -72,8 +69,7 @@ static void a_scheduled_call_can_change_the_cluster(void **state) {
 }
 
 /* A member that crashes at the moment at which a packet arrives does not receive it. */
-static void a_call_goes_before_the_packets_of_its_moment(void **state) {
-    (void)state;
+TEST(a_call_goes_before_the_packets_of_its_moment) {
     struct watch watch;
     uint64_t crashed_us = 0;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 2));
@@ -88,8 +84,7 @@ static void a_call_goes_before_the_packets_of_its_moment(void **state) {
     finish(sim);
 }
 
-static void steps_lead_through_the_same_run_as_time_does(void **state) {
-    (void)state;
+TEST(steps_lead_through_the_same_run_as_time_does) {
     uint64_t hashes[2], steps = 0;
     for (unsigned by_steps = 0; by_steps < 2; by_steps++) {
         struct watch watch;
@@ -114,8 +109,7 @@ static void steps_lead_through_the_same_run_as_time_does(void **state) {
     assert_true(steps > 100);
 }
 
-static void a_cluster_without_events_takes_no_step(void **state) {
-    (void)state;
+TEST(a_cluster_without_events_takes_no_step) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = 2));
     check(sim, !selkie_sim_step(sim));
@@ -127,19 +121,10 @@ static void a_cluster_without_events_takes_no_step(void **state) {
     finish(sim);
 }
 
-static void waiting_for_ever_ends_when_the_condition_holds(void **state) {
-    (void)state;
+TEST(waiting_for_ever_ends_when_the_condition_holds) {
     struct watch watch;
     selkie_sim *sim = watch_lan(&watch, 3);
     selkie_sim_crash(sim, 1);
     check_between(sim, selkie_sim_until_all_see(sim, 1, SELKIE_SIM_SEES_DOWN, UINT64_MAX), 1, SELKIE_S(60));
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_call_comes_at_its_time_and_calls_of_one_time_in_the_order_they_were_asked_for),
-          cmocka_unit_test(a_call_may_ask_for_another_at_the_same_moment),
-          cmocka_unit_test(a_scheduled_call_can_change_the_cluster),
-          cmocka_unit_test(a_call_goes_before_the_packets_of_its_moment),
-          cmocka_unit_test(steps_lead_through_the_same_run_as_time_does),
-          cmocka_unit_test(a_cluster_without_events_takes_no_step),
-          cmocka_unit_test(waiting_for_ever_ends_when_the_condition_holds))

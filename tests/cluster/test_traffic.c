@@ -2,8 +2,7 @@
 #include "scenario.h"
 
 /* Rules: P6.6, P15.1, P15.2, P15.4, P13.3, P13.11 */
-static void a_quiet_cluster_sends_probes_and_little_else(void **state) {
-    (void)state;
+TEST(a_quiet_cluster_sends_probes_and_little_else) {
     struct watch watch;
     struct selkie_config config = lan(10);
     selkie_sim *sim = watch_lan(&watch, 10);
@@ -42,8 +41,7 @@ static uint64_t packets_to_crashed(uint32_t members) {
 
 /* Four times the members send about 6 times as many packets. If each told each, it would be 15 times. */
 /* Rules: P9.11 */
-static void the_packets_of_a_mass_failure_do_not_grow_with_the_square_of_the_cluster(void **state) {
-    (void)state;
+TEST(the_packets_of_a_mass_failure_do_not_grow_with_the_square_of_the_cluster) {
     assert_true(packets_to_crashed(240) < 10 * packets_to_crashed(60));
 }
 
@@ -96,8 +94,7 @@ static void learn_of_a_thousand(selkie_sim *sim) {
 
 /* A thousand updates wait, a hundred fit in a packet: filling one does not look at the rest. */
 /* Rules: P13.5 */
-static void filling_a_packet_does_not_go_through_all_that_waits(void **state) {
-    (void)state;
+TEST(filling_a_packet_does_not_go_through_all_that_waits) {
     struct counting_codec counting = {.packed = {.struct_size = sizeof counting.packed}};
     selkie_codec_packed(&counting.packed, 8);
     struct selkie_codec codec = counting.packed;
@@ -119,7 +116,3 @@ static void filling_a_packet_does_not_go_through_all_that_waits(void **state) {
     check_between(sim, counting.encoded, 100, 110);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(a_quiet_cluster_sends_probes_and_little_else),
-          cmocka_unit_test(the_packets_of_a_mass_failure_do_not_grow_with_the_square_of_the_cluster),
-          cmocka_unit_test(filling_a_packet_does_not_go_through_all_that_waits))

@@ -169,8 +169,7 @@ static uint64_t step_to(selkie_sim *sim, const struct trouble *trouble, const st
     return SELKIE_SIM_NEVER;
 }
 
-static void every_wait_ends_at_the_event_at_which_its_condition_comes_true(void **state) {
-    (void)state;
+TEST(every_wait_ends_at_the_event_at_which_its_condition_comes_true) {
     static const unsigned ways[] = {SELKIE_SIM_SEES_NOTHING, SELKIE_SIM_SEES_ALIVE,  SELKIE_SIM_SEES_SUSPECT,
                                     SELKIE_SIM_SEES_DOWN,    SELKIE_SIM_SEES_FORMER, SELKIE_SIM_SEES_ACTIVE};
     unsigned at_once = 0, later = 0, never = 0;
@@ -205,8 +204,7 @@ static void heal(selkie_sim *sim, void *ctx) {
     selkie_sim_heal(sim);
 }
 
-static void a_short_pause_and_a_short_split_are_over_when_they_end(void **state) {
-    (void)state;
+TEST(a_short_pause_and_a_short_split_are_over_when_they_end) {
     struct watch watch;
     selkie_sim *sim = watch_cluster(&watch, SELKIE_SIM_OPTIONS(.members = MEMBERS));
     selkie_sim_acquaint(sim, SELKIE_S(1));
@@ -219,6 +217,3 @@ static void a_short_pause_and_a_short_split_are_over_when_they_end(void **state)
     check_between(sim, selkie_sim_until_agreed(sim, WAIT_US), 777, 777);
     finish(sim);
 }
-
-SCENARIOS(cmocka_unit_test(every_wait_ends_at_the_event_at_which_its_condition_comes_true),
-          cmocka_unit_test(a_short_pause_and_a_short_split_are_over_when_they_end))

@@ -71,8 +71,7 @@ static bool is_refused(int which, struct selkie_field field, const char *wire) {
 }
 
 /* Rules: P29.2 */
-static void each_field_looks_as_serde_writes_it(void **state) {
-    (void)state;
+TEST(each_field_looks_as_serde_writes_it) {
     static const struct {
         uint16_t kind, size;
         const char *memory;
@@ -109,8 +108,7 @@ static void each_field_looks_as_serde_writes_it(void **state) {
 }
 
 /* Rules: P29.5 */
-static void an_ipv4_mapped_address_of_ipv6_is_refused(void **state) {
-    (void)state;
+TEST(an_ipv4_mapped_address_of_ipv6_is_refused) {
     for (int which = 0; which < FORMATS; which++) {
         const char *tag = which == BINCODE1_FIXED ? "01000000" : "01";
         char wire[ROOM];
@@ -125,8 +123,7 @@ static void an_ipv4_mapped_address_of_ipv6_is_refused(void **state) {
 }
 
 /* Rules: P29.4 */
-static void an_address_of_a_third_family_is_refused(void **state) {
-    (void)state;
+TEST(an_address_of_a_third_family_is_refused) {
     for (int which = 0; which < FORMATS; which++) {
         const char *wire = which == BINCODE1_FIXED ? "02000000" V6 "0000" : "02" V6 "0000";
         assert_true(is_refused(which, (struct selkie_field){SELKIE_FIELD_SOCKADDR, 0}, wire));
@@ -178,8 +175,7 @@ static size_t put_length_and(int which, const char *hex, unsigned char bytes[ROO
 }
 
 /* Rules: P29.6 */
-static void text_is_utf8_in_both_directions(void **state) {
-    (void)state;
+TEST(text_is_utf8_in_both_directions) {
     static const struct selkie_field fields[] = {{SELKIE_FIELD_STRING, TEXT}, {SELKIE_FIELD_END, 0}};
     enum { GOOD = sizeof good_texts / sizeof *good_texts, BAD = sizeof bad_texts / sizeof *bad_texts };
     for (int which = 0; which < FORMATS; which++) {
@@ -201,8 +197,7 @@ static void text_is_utf8_in_both_directions(void **state) {
 }
 
 /* So a program can write something else in the place of the record. */
-static void an_invalid_value_leaves_the_writer_as_it_was(void **state) {
-    (void)state;
+TEST(an_invalid_value_leaves_the_writer_as_it_was) {
     static const struct selkie_field fields[] = {
         {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_STRING, TEXT}, {SELKIE_FIELD_END, 0}};
     static const unsigned char bad[2 + TEXT] = {1, 2, 0xff}, good[2 + TEXT] = {1, 2, 'a'};
@@ -221,8 +216,7 @@ static void an_invalid_value_leaves_the_writer_as_it_was(void **state) {
 }
 
 /* Rules: P29.6 */
-static void text_longer_than_its_field_is_refused(void **state) {
-    (void)state;
+TEST(text_longer_than_its_field_is_refused) {
     static const struct selkie_field fields[] = {{SELKIE_FIELD_STRING, TEXT}, {SELKIE_FIELD_END, 0}};
     for (int which = 0; which < FORMATS; which++) {
         unsigned char wire[ROOM], read[TEXT + 1];
@@ -250,8 +244,7 @@ static void fill(unsigned char record[EVERYTHING_BYTES], bool most) {
 }
 
 /* Rules: P29.7 */
-static void the_least_and_the_most_bytes_of_a_record_are_exact(void **state) {
-    (void)state;
+TEST(the_least_and_the_most_bytes_of_a_record_are_exact) {
     assert_int_equal(selkie_fields_size(everything), EVERYTHING_BYTES);
     for (int which = 0; which < FORMATS; which++) {
         unsigned char record[EVERYTHING_BYTES], bytes[ROOM], read[EVERYTHING_BYTES];
@@ -269,8 +262,7 @@ static void the_least_and_the_most_bytes_of_a_record_are_exact(void **state) {
 }
 
 /* The length of a text takes more bytes where more text can be. Rules: P29.7 */
-static void the_most_bytes_count_the_length_of_the_longest_text(void **state) {
-    (void)state;
+TEST(the_most_bytes_count_the_length_of_the_longest_text) {
     static const uint16_t sizes[] = {1, 127, 128, 250, 251, 500};
     for (int which = 0; which < FORMATS; which++) {
         for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
@@ -283,8 +275,7 @@ static void the_most_bytes_count_the_length_of_the_longest_text(void **state) {
 }
 
 /* Rules: P29.4 */
-static void a_record_is_read_and_written_within_its_bounds(void **state) {
-    (void)state;
+TEST(a_record_is_read_and_written_within_its_bounds) {
     for (int which = 0; which < FORMATS; which++) {
         for (int most = 0; most <= 1; most++) {
             struct selkie_codec codec = codec_of(which);
@@ -304,8 +295,7 @@ static void a_record_is_read_and_written_within_its_bounds(void **state) {
 }
 
 /* Rules: P29.10 */
-static void the_packed_codec_copies_a_record_as_it_is(void **state) {
-    (void)state;
+TEST(the_packed_codec_copies_a_record_as_it_is) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     unsigned char record[EVERYTHING_BYTES], bytes[EVERYTHING_BYTES], read[EVERYTHING_BYTES];
@@ -322,8 +312,7 @@ static void the_packed_codec_copies_a_record_as_it_is(void **state) {
 }
 
 /* Rules: P29.8 */
-static void a_wrong_table_has_no_size_and_makes_no_codec_and_no_record(void **state) {
-    (void)state;
+TEST(a_wrong_table_has_no_size_and_makes_no_codec_and_no_record) {
     static const struct selkie_field wrong[][3] = {
         {{SELKIE_FIELD_END, 0}},
         {{SELKIE_FIELD_SOCKADDR + 1, 0}},
@@ -351,21 +340,4 @@ static void a_wrong_table_has_no_size_and_makes_no_codec_and_no_record(void **st
     static const struct selkie_field largest[] = {
         {SELKIE_FIELD_BYTES, UINT16_MAX - 2}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
     assert_int_equal(selkie_fields_size(largest), UINT16_MAX);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_field_looks_as_serde_writes_it),
-        cmocka_unit_test(an_ipv4_mapped_address_of_ipv6_is_refused),
-        cmocka_unit_test(an_address_of_a_third_family_is_refused),
-        cmocka_unit_test(text_is_utf8_in_both_directions),
-        cmocka_unit_test(an_invalid_value_leaves_the_writer_as_it_was),
-        cmocka_unit_test(text_longer_than_its_field_is_refused),
-        cmocka_unit_test(the_least_and_the_most_bytes_of_a_record_are_exact),
-        cmocka_unit_test(the_most_bytes_count_the_length_of_the_longest_text),
-        cmocka_unit_test(a_record_is_read_and_written_within_its_bounds),
-        cmocka_unit_test(the_packed_codec_copies_a_record_as_it_is),
-        cmocka_unit_test(a_wrong_table_has_no_size_and_makes_no_codec_and_no_record),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

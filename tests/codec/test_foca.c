@@ -435,30 +435,18 @@ static void check_verdict(const struct vector *vector) {
 }
 
 /* Rules: P29.1, P29.2, P29.11 */
-static void packets_that_foca_wrote_are_read_and_written_as_the_same_bytes(void **state) {
-    (void)state;
+TEST(packets_that_foca_wrote_are_read_and_written_as_the_same_bytes) {
     assert_int_equal(for_each("bincode.txt", BINCODE1, check_line), 67);
     assert_int_equal(for_each("bincode.txt", BINCODE2, check_line), 67);
     assert_int_equal(for_each("postcard.txt", POSTCARD, check_line), 67);
 }
 
 /* Rules: P29.1, P29.2, P29.10, P29.11 */
-static void packets_with_integers_of_fixed_length_are_read_and_written_too(void **state) {
-    (void)state;
+TEST(packets_with_integers_of_fixed_length_are_read_and_written_too) {
     assert_int_equal(for_each("agent_fixed.txt", BINCODE1_FIXED, check_agent_packet), 15);
 }
 
 /* Rules: P29.3, P29.4 */
-static void packets_are_accepted_or_refused_exactly_as_by_foca(void **state) {
-    (void)state;
+TEST(packets_are_accepted_or_refused_exactly_as_by_foca) {
     assert_int_equal(for_each("decode.txt", FORMATS, check_verdict), 39);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(packets_that_foca_wrote_are_read_and_written_as_the_same_bytes),
-        cmocka_unit_test(packets_with_integers_of_fixed_length_are_read_and_written_too),
-        cmocka_unit_test(packets_are_accepted_or_refused_exactly_as_by_foca),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

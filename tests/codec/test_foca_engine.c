@@ -140,8 +140,7 @@ enum { CAPTURED = sizeof captured / sizeof *captured };
 /* ---- Packets ---- */
 
 /* Rules: P29.11 */
-static void an_engine_applies_the_gossip_of_foca(void **state) {
-    (void)state;
+TEST(an_engine_applies_the_gossip_of_foca) {
     static const char *const packets[] = {"packet_gossip_A_to_B_2_updates_2_customs@v0.18.0,HEAD",
                                           "packet_ping_1_A_to_B_2_updates_2_customs@v0.18.0,HEAD"};
     for (size_t i = 0; i < CAPTURED * 2; i++) {
@@ -158,8 +157,7 @@ static void an_engine_applies_the_gossip_of_foca(void **state) {
 }
 
 /* Rules: P29.11 */
-static void an_engine_understands_the_other_packets_of_foca(void **state) {
-    (void)state;
+TEST(an_engine_understands_the_other_packets_of_foca) {
     for (size_t i = 0; i < CAPTURED; i++) {
         struct world world = {.config = NULL};
         const char *file = captured[i].file;
@@ -189,8 +187,7 @@ static void demand_sent(const struct world *world, const char *hex) {
 }
 
 /* Rules: P29.11 */
-static void an_engine_announces_itself_and_answers_in_the_bytes_of_foca(void **state) {
-    (void)state;
+TEST(an_engine_announces_itself_and_answers_in_the_bytes_of_foca) {
     static const char *const sent[CAPTURED][2] = {
         {"0a000001fb0a1f01000a000002fb0a1f0006", "0a000002fb0a1f00000a000001fb0a1f01070000"},
         {"0a000001fb0a1f01000a000002fb0a1f0006", "0a000002fb0a1f00000a000001fb0a1f01070000"},
@@ -211,8 +208,7 @@ static void an_engine_announces_itself_and_answers_in_the_bytes_of_foca(void **s
 }
 
 /* Before 0.17, foca wrote broadcasts without a length before each. Their members are understood, they are not. */
-static void the_members_of_a_foca_before_0_17_are_understood_and_its_broadcasts_are_not(void **state) {
-    (void)state;
+TEST(the_members_of_a_foca_before_0_17_are_understood_and_its_broadcasts_are_not) {
     static const char *const packets[] = {"packet_gossip_A_to_B_2_updates_2_customs@v0.10.0",
                                           "packet_ping_1_A_to_B_2_updates_2_customs@v0.10.0"};
     for (size_t i = 0; i < CAPTURED * 2; i++) {
@@ -229,8 +225,7 @@ static void the_members_of_a_foca_before_0_17_are_understood_and_its_broadcasts_
 }
 
 /* Up to 0.17.1 TurnUndead could carry broadcasts: nothing of such a packet happens. */
-static void a_turn_undead_with_broadcasts_does_not_decode(void **state) {
-    (void)state;
+TEST(a_turn_undead_with_broadcasts_does_not_decode) {
     for (size_t i = 0; i < CAPTURED; i++) {
         struct world world = {.config = NULL};
         open_world(&world, captured[i].format, id_fields, C);
@@ -244,8 +239,7 @@ static void a_turn_undead_with_broadcasts_does_not_decode(void **state) {
 /* ---- The example agents ---- */
 
 /* Rules: P29.11 */
-static void the_example_agent_of_foca_0_18_is_understood(void **state) {
-    (void)state;
+TEST(the_example_agent_of_foca_0_18_is_understood) {
     struct world world = {.config = NULL};
     open_world(&world, BINCODE1, agent_fields, PEER);
     assert_int_equal(receive(&world, "agent.txt", "agent18_gossip_two_updates_one_custom"), 0);
@@ -262,8 +256,7 @@ static void the_example_agent_of_foca_0_18_is_understood(void **state) {
 }
 
 /* Rules: P29.11 */
-static void the_example_agent_with_integers_of_fixed_length_is_understood(void **state) {
-    (void)state;
+TEST(the_example_agent_with_integers_of_fixed_length_is_understood) {
     struct world world = {.config = NULL};
     open_world(&world, BINCODE1_FIXED, agent_fields, MAPPED "7f000001856d000000006b2494f5");
     const char *gossip = "fixed_gossip_39387_to_34157_2_members_2_broadcasts";
@@ -276,8 +269,7 @@ static void the_example_agent_with_integers_of_fixed_length_is_understood(void *
 }
 
 /* Rules: P29.10, P29.11 */
-static void the_example_agents_broadcast_is_read_and_written_as_the_same_bytes(void **state) {
-    (void)state;
+TEST(the_example_agents_broadcast_is_read_and_written_as_the_same_bytes) {
     static const char text[] = "Hello from ID(127.0.0.1:8301, 1795445742)! I have 2 peers";
     struct world world = {.config = NULL};
     open_world(&world, BINCODE1, agent_fields, PEER);
@@ -298,8 +290,7 @@ static void the_example_agents_broadcast_is_read_and_written_as_the_same_bytes(v
 
 /* The agents announce themselves to an address whose generation they do not know: they name their own.
  * Rules: P29.1, P29.11 */
-static void the_example_agents_announces_are_taken_whatever_generation_they_name(void **state) {
-    (void)state;
+TEST(the_example_agents_announces_are_taken_whatever_generation_they_name) {
     struct world world = {.config = NULL};
     open_world(&world, BINCODE1, agent_fields, PEER);
     assert_int_equal(receive(&world, "agent.txt", "agent18_announce"), 0);
@@ -328,8 +319,7 @@ static void learn(struct world *world, const char *identity, uint8_t state, cons
 
 /* Everything that the lan preset has is on; what the codec cannot say the engine does without.
  * Rules: P29.9, P10.5, P7.2, P7.14 */
-static void an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers(void **state) {
-    (void)state;
+TEST(an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers) {
     struct selkie_config config;
     selkie_config_lan(&config, 10);
     config.adapt_multiplier = 0;
@@ -368,8 +358,7 @@ static void an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers(
 #endif
 
 /* A Nack is no message of foca's. Rules: P4.1, P29.4 */
-static void a_nack_does_not_decode(void **state) {
-    (void)state;
+TEST(a_nack_does_not_decode) {
     for (int format = 0; format < FORMATS; format++) {
         struct world world = {.config = NULL};
         open_world(&world, format, id_fields, C);
@@ -399,8 +388,7 @@ static void a_nack_does_not_decode(void **state) {
 /* ---- How large a broadcast may be ---- */
 
 /* Rules: P14.17, P14.18 */
-static void identities_of_ipv4_leave_more_room_for_broadcasts_until_a_longer_one_is_met(void **state) {
-    (void)state;
+TEST(identities_of_ipv4_leave_more_room_for_broadcasts_until_a_longer_one_is_met) {
     static const char ipv6[] = "20010db8000000000000000000000001206c000000006553f100";
     struct world world = {.config = NULL};
     unsigned char them[IDENTITY_ROOM];
@@ -482,8 +470,7 @@ static void tell_of_somebody(selkie *engine, uint32_t *random) {
 }
 
 /* Rules: P3.8, P25.6 */
-static void members_of_varying_size_need_no_more_memory_than_selkie_memory_size(void **state) {
-    (void)state;
+TEST(members_of_varying_size_need_no_more_memory_than_selkie_memory_size) {
     for (int which = 0; which < FORMATS; which++) {
         struct selkie_codec codec;
         assert_int_equal(format_codec(which, &codec, agent_fields), 0);
@@ -509,25 +496,4 @@ static void members_of_varying_size_need_no_more_memory_than_selkie_memory_size(
         free(mine);
         free(theirs);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_engine_applies_the_gossip_of_foca),
-        cmocka_unit_test(an_engine_understands_the_other_packets_of_foca),
-        cmocka_unit_test(an_engine_announces_itself_and_answers_in_the_bytes_of_foca),
-        cmocka_unit_test(the_members_of_a_foca_before_0_17_are_understood_and_its_broadcasts_are_not),
-        cmocka_unit_test(a_turn_undead_with_broadcasts_does_not_decode),
-        cmocka_unit_test(the_example_agent_of_foca_0_18_is_understood),
-        cmocka_unit_test(the_example_agent_with_integers_of_fixed_length_is_understood),
-        cmocka_unit_test(the_example_agents_broadcast_is_read_and_written_as_the_same_bytes),
-        cmocka_unit_test(the_example_agents_announces_are_taken_whatever_generation_they_name),
-#ifndef SELKIE_PLAIN
-        cmocka_unit_test(an_engine_with_a_codec_of_foca_wants_no_nacks_and_names_no_accusers),
-#endif
-        cmocka_unit_test(a_nack_does_not_decode),
-        cmocka_unit_test(identities_of_ipv4_leave_more_room_for_broadcasts_until_a_longer_one_is_met),
-        cmocka_unit_test(members_of_varying_size_need_no_more_memory_than_selkie_memory_size),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

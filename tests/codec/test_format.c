@@ -37,8 +37,7 @@ static bool refuses(int which, unsigned width, const char *hex) {
 }
 
 /* Rules: P29.2 */
-static void numbers_are_written_in_their_shortest_form(void **state) {
-    (void)state;
+TEST(numbers_are_written_in_their_shortest_form) {
     for (int which = BINCODE1; which <= BINCODE2; which += BINCODE2 - BINCODE1) {
         demand_written(which, 0, 2, "00");
         demand_written(which, 250, 2, "fa");
@@ -65,8 +64,7 @@ static void numbers_are_written_in_their_shortest_form(void **state) {
 }
 
 /* Rules: P29.3 */
-static void bincode_1_takes_any_marker_whose_number_fits(void **state) {
-    (void)state;
+TEST(bincode_1_takes_any_marker_whose_number_fits) {
     assert_true(reads(BINCODE1, 2, "fb0500", 5));
     assert_true(reads(BINCODE1, 2, "fc05000000", 5));
     assert_true(reads(BINCODE1, 2, "fd0500000000000000", 5));
@@ -81,8 +79,7 @@ static void bincode_1_takes_any_marker_whose_number_fits(void **state) {
 }
 
 /* Rules: P29.3 */
-static void bincode_2_takes_no_marker_wider_than_the_type(void **state) {
-    (void)state;
+TEST(bincode_2_takes_no_marker_wider_than_the_type) {
     assert_true(reads(BINCODE2, 2, "fb0500", 5));
     assert_true(refuses(BINCODE2, 2, "fc05000000"));
     assert_true(refuses(BINCODE2, 2, "fd0500000000000000"));
@@ -95,8 +92,7 @@ static void bincode_2_takes_no_marker_wider_than_the_type(void **state) {
 }
 
 /* Rules: P29.3 */
-static void postcard_takes_as_many_bytes_as_the_type_needs_and_no_bit_more(void **state) {
-    (void)state;
+TEST(postcard_takes_as_many_bytes_as_the_type_needs_and_no_bit_more) {
     assert_true(reads(POSTCARD, 2, "8500", 5));
     assert_true(reads(POSTCARD, 2, "858000", 5));
     assert_true(refuses(POSTCARD, 2, "85808000"));
@@ -112,8 +108,7 @@ static void postcard_takes_as_many_bytes_as_the_type_needs_and_no_bit_more(void 
 }
 
 /* Rules: P29.2, P29.7 */
-static void every_number_near_a_border_is_read_back_and_has_the_stated_size(void **state) {
-    (void)state;
+TEST(every_number_near_a_border_is_read_back_and_has_the_stated_size) {
     for (int which = 0; which < FORMATS; which++) {
         enum number_format format = format_numbers(which);
         for (unsigned width = 2; width <= 8; width *= 2) {
@@ -134,8 +129,7 @@ static void every_number_near_a_border_is_read_back_and_has_the_stated_size(void
 }
 
 /* Rules: P29.4 */
-static void a_number_that_is_cut_short_or_has_no_room_fails_in_its_bounds(void **state) {
-    (void)state;
+TEST(a_number_that_is_cut_short_or_has_no_room_fails_in_its_bounds) {
     static const uint64_t values[] = {5, 251, 0xffff, 0x10000, 0xffffffff, UINT64_MAX};
     for (int which = 0; which < FORMATS; which++) {
         enum number_format format = format_numbers(which);
@@ -153,16 +147,4 @@ static void a_number_that_is_cut_short_or_has_no_room_fails_in_its_bounds(void *
             }
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_are_written_in_their_shortest_form),
-        cmocka_unit_test(bincode_1_takes_any_marker_whose_number_fits),
-        cmocka_unit_test(bincode_2_takes_no_marker_wider_than_the_type),
-        cmocka_unit_test(postcard_takes_as_many_bytes_as_the_type_needs_and_no_bit_more),
-        cmocka_unit_test(every_number_near_a_border_is_read_back_and_has_the_stated_size),
-        cmocka_unit_test(a_number_that_is_cut_short_or_has_no_room_fails_in_its_bounds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

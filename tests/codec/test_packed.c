@@ -108,8 +108,7 @@ static int decode_member(const struct selkie_codec *codec, const unsigned char *
 }
 
 /* The codec's own statement of its sizes is what bounds the engine's buffers: neither less nor more than the truth. */
-static void the_sizes_that_the_codec_states_are_exact(void **state) {
-    (void)state;
+TEST(the_sizes_that_the_codec_states_are_exact) {
     for (size_t i = 0; i < IDENTITY_SIZES; i++) {
         struct selkie_codec codec;
         selkie_codec_packed(&codec, identity_sizes[i]);
@@ -135,8 +134,7 @@ static void the_sizes_that_the_codec_states_are_exact(void **state) {
 }
 
 /* Rules: P27.5 */
-static void a_header_that_ends_at_any_byte_too_early_is_refused(void **state) {
-    (void)state;
+TEST(a_header_that_ends_at_any_byte_too_early_is_refused) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     for (int message = 0; message < SELKIE_MESSAGE_COUNT; message++) {
@@ -151,8 +149,7 @@ static void a_header_that_ends_at_any_byte_too_early_is_refused(void **state) {
 }
 
 /* Rules: P27.5 */
-static void a_member_that_ends_at_any_byte_too_early_is_refused(void **state) {
-    (void)state;
+TEST(a_member_that_ends_at_any_byte_too_early_is_refused) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     for (size_t i = 0; i < LEGAL; i++) {
@@ -167,8 +164,7 @@ static void a_member_that_ends_at_any_byte_too_early_is_refused(void **state) {
 }
 
 /* Rules: P27.2 */
-static void only_version_one_is_spoken(void **state) {
-    (void)state;
+TEST(only_version_one_is_spoken) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     struct selkie_header header = a_header(SELKIE_PING);
@@ -193,8 +189,7 @@ static int verdict_on_message(unsigned byte) {
 }
 
 /* Rules: P27.3, P27.4 */
-static void messages_and_header_flags_of_later_versions_are_refused(void **state) {
-    (void)state;
+TEST(messages_and_header_flags_of_later_versions_are_refused) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     struct selkie_header header = a_header(SELKIE_PING_REQ); /* as long as any */
@@ -229,8 +224,7 @@ static int verdict_on_bits(unsigned bits) {
 }
 
 /* Rules: P27.1, P27.3, P27.4 */
-static void a_members_bits_are_taken_only_in_their_five_meanings(void **state) {
-    (void)state;
+TEST(a_members_bits_are_taken_only_in_their_five_meanings) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     struct selkie_member member = a_member(SELKIE_SUSPECT, 0, true);
@@ -252,8 +246,7 @@ static void a_members_bits_are_taken_only_in_their_five_meanings(void **state) {
 }
 
 /* Rules: P27.6 */
-static void a_member_that_could_not_be_decoded_is_not_encoded(void **state) {
-    (void)state;
+TEST(a_member_that_could_not_be_decoded_is_not_encoded) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     unsigned char bytes[ROOM];
@@ -292,8 +285,7 @@ static void a_member_that_could_not_be_decoded_is_not_encoded(void **state) {
 }
 
 /* Rules: P27.7 */
-static void a_codec_for_identities_of_an_impossible_size_is_invalid(void **state) {
-    (void)state;
+TEST(a_codec_for_identities_of_an_impossible_size_is_invalid) {
     static const size_t wrong[] = {0, SELKIE_IDENTITY_MAX + 1, 65536 + 8, SIZE_MAX};
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         struct selkie_codec codec;
@@ -303,16 +295,14 @@ static void a_codec_for_identities_of_an_impossible_size_is_invalid(void **state
     }
 }
 
-static void the_packed_codec_carries_all_there_is(void **state) {
-    (void)state;
+TEST(the_packed_codec_carries_all_there_is) {
     struct selkie_codec codec;
     selkie_codec_packed(&codec, 8);
     assert_int_equal(codec.struct_size, sizeof codec);
     assert_int_equal(codec.can, SELKIE_CAN_LEFT | SELKIE_CAN_ACCUSER | SELKIE_CAN_NACK | SELKIE_CAN_SYNC);
 }
 
-static void a_caller_with_a_smaller_struct_gets_no_more_than_that(void **state) {
-    (void)state;
+TEST(a_caller_with_a_smaller_struct_gets_no_more_than_that) {
     struct selkie_codec codec, before;
     memset(&codec, CANARY, sizeof codec);
     before = codec;
@@ -323,8 +313,7 @@ static void a_caller_with_a_smaller_struct_gets_no_more_than_that(void **state) 
     assert_memory_equal((unsigned char *)&codec + known, (unsigned char *)&before + known, sizeof codec - known);
 }
 
-static void a_caller_with_a_larger_struct_gets_the_rest_cleared(void **state) {
-    (void)state;
+TEST(a_caller_with_a_larger_struct_gets_the_rest_cleared) {
     struct {
         struct selkie_codec codec;
         uint64_t later;
@@ -337,18 +326,5 @@ static void a_caller_with_a_larger_struct_gets_the_rest_cleared(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_sizes_that_the_codec_states_are_exact),
-        cmocka_unit_test(a_header_that_ends_at_any_byte_too_early_is_refused),
-        cmocka_unit_test(a_member_that_ends_at_any_byte_too_early_is_refused),
-        cmocka_unit_test(only_version_one_is_spoken),
-        cmocka_unit_test(messages_and_header_flags_of_later_versions_are_refused),
-        cmocka_unit_test(a_members_bits_are_taken_only_in_their_five_meanings),
-        cmocka_unit_test(a_member_that_could_not_be_decoded_is_not_encoded),
-        cmocka_unit_test(a_codec_for_identities_of_an_impossible_size_is_invalid),
-        cmocka_unit_test(the_packed_codec_carries_all_there_is),
-        cmocka_unit_test(a_caller_with_a_smaller_struct_gets_no_more_than_that),
-        cmocka_unit_test(a_caller_with_a_larger_struct_gets_the_rest_cleared),
-    };
-    return cmocka_run_group_tests(tests, fill_identities, NULL);
+    return tests_run(fill_identities, NULL);
 }

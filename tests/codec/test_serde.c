@@ -133,8 +133,7 @@ static void demand_member_back(const struct selkie_codec *codec, const struct se
 }
 
 /* Rules: P29.1 */
-static void every_header_and_every_member_comes_back_as_it_went(void **state) {
-    (void)state;
+TEST(every_header_and_every_member_comes_back_as_it_went) {
     static const uint16_t incarnations[] = {0, 1, 127, 128, 250, 251, 0x1234, UINT16_MAX};
     for (size_t i = 0; i < FORMATS * TABLES * 2; i++) {
         struct selkie_codec codec = a_codec((int)(i % FORMATS), tables[i / FORMATS % TABLES], i / FORMATS / TABLES);
@@ -153,8 +152,7 @@ static void every_header_and_every_member_comes_back_as_it_went(void **state) {
 
 /* The codec's own statement of its sizes is what bounds the engine's buffers: neither less nor more than the truth.
  * Rules: P29.7 */
-static void the_sizes_that_the_codec_states_are_exact(void **state) {
-    (void)state;
+TEST(the_sizes_that_the_codec_states_are_exact) {
     for (size_t i = 0; i < FORMATS * TABLES; i++) {
         const struct selkie_field *fields = tables[i / FORMATS];
         unsigned char bytes[ROOM];
@@ -176,8 +174,7 @@ static void the_sizes_that_the_codec_states_are_exact(void **state) {
 }
 
 /* Rules: P29.4 */
-static void packets_that_are_cut_off_at_any_byte_are_refused(void **state) {
-    (void)state;
+TEST(packets_that_are_cut_off_at_any_byte_are_refused) {
     for (size_t i = 0; i < FORMATS * TABLES * 2; i++) {
         struct selkie_codec codec = a_codec((int)(i % FORMATS), tables[i / FORMATS % TABLES], i / FORMATS / TABLES);
         unsigned char bytes[ROOM];
@@ -198,8 +195,7 @@ static void packets_that_are_cut_off_at_any_byte_are_refused(void **state) {
 }
 
 /* Rules: P29.4 */
-static void messages_and_states_that_foca_does_not_know_are_neither_read_nor_written(void **state) {
-    (void)state;
+TEST(messages_and_states_that_foca_does_not_know_are_neither_read_nor_written) {
     for (int which = 0; which < FORMATS; which++) {
         struct selkie_codec codec = a_codec(which, shortest, false);
         unsigned char bytes[ROOM];
@@ -225,8 +221,7 @@ static void messages_and_states_that_foca_does_not_know_are_neither_read_nor_wri
 }
 
 /* A tag is a number of 32 bits: what its low bits say does not matter if high ones are set. Rules: P29.4 */
-static void a_tag_is_not_cut_down_to_a_byte(void **state) {
-    (void)state;
+TEST(a_tag_is_not_cut_down_to_a_byte) {
     static const char *const gossip_and_256[FORMATS] = {"000000fb0801", "0000000008010000", "000000fb0801",
                                                         "0000008802"};
     for (int which = 0; which < FORMATS; which++) {
@@ -239,8 +234,7 @@ static void a_tag_is_not_cut_down_to_a_byte(void **state) {
 }
 
 /* Rules: P29.6 */
-static void an_identity_that_is_no_text_is_not_written(void **state) {
-    (void)state;
+TEST(an_identity_that_is_no_text_is_not_written) {
     for (int which = 0; which < FORMATS; which++) {
         struct selkie_codec codec = a_codec(which, named, true);
         unsigned char bytes[ROOM];
@@ -254,8 +248,7 @@ static void an_identity_that_is_no_text_is_not_written(void **state) {
 }
 
 /* Rules: P29.9 */
-static void messages_that_foca_does_not_know_are_not_encoded(void **state) {
-    (void)state;
+TEST(messages_that_foca_does_not_know_are_not_encoded) {
     for (int which = 0; which < FORMATS; which++) {
         struct selkie_codec codec = a_codec(which, agent, true);
         unsigned char plain[ROOM], bytes[ROOM];
@@ -276,8 +269,7 @@ static void messages_that_foca_does_not_know_are_not_encoded(void **state) {
 }
 
 /* Rules: P29.8 */
-static void identities_of_1_to_255_bytes_make_a_codec_and_no_others(void **state) {
-    (void)state;
+TEST(identities_of_1_to_255_bytes_make_a_codec_and_no_others) {
     for (int which = 0; which < FORMATS; which++) {
         for (uint16_t size = 1; size <= SELKIE_IDENTITY_MAX + 2; size++) {
             const struct selkie_field fields[] = {{SELKIE_FIELD_BYTES, size}, {SELKIE_FIELD_END, 0}};
@@ -288,8 +280,7 @@ static void identities_of_1_to_255_bytes_make_a_codec_and_no_others(void **state
     }
 }
 
-static void a_codec_of_another_version_gets_what_it_has_room_for(void **state) {
-    (void)state;
+TEST(a_codec_of_another_version_gets_what_it_has_room_for) {
     struct {
         struct selkie_codec codec;
         unsigned char more[8];
@@ -304,19 +295,4 @@ static void a_codec_of_another_version_gets_what_it_has_room_for(void **state) {
     assert_int_equal(selkie_codec_postcard_(&older, size, agent), 0);
     assert_int_equal(older.struct_size, size);
     assert_int_equal(((unsigned char *)&older)[size], CANARY);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_header_and_every_member_comes_back_as_it_went),
-        cmocka_unit_test(the_sizes_that_the_codec_states_are_exact),
-        cmocka_unit_test(packets_that_are_cut_off_at_any_byte_are_refused),
-        cmocka_unit_test(messages_and_states_that_foca_does_not_know_are_neither_read_nor_written),
-        cmocka_unit_test(a_tag_is_not_cut_down_to_a_byte),
-        cmocka_unit_test(an_identity_that_is_no_text_is_not_written),
-        cmocka_unit_test(messages_that_foca_does_not_know_are_not_encoded),
-        cmocka_unit_test(identities_of_1_to_255_bytes_make_a_codec_and_no_others),
-        cmocka_unit_test(a_codec_of_another_version_gets_what_it_has_room_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -429,8 +429,7 @@ static void check_foca_header(const struct vector *vector) {
 /* ---- The tests ---- */
 
 /* Rules: P4.1, P27.1 */
-static void headers_are_written_and_read_as_the_page_shows(void **state) {
-    (void)state;
+TEST(headers_are_written_and_read_as_the_page_shows) {
     messages_seen = 0;
     flags_seen = 0;
     assert_true(for_each_vector("header", false, check_header) >= SELKIE_MESSAGE_COUNT);
@@ -439,34 +438,29 @@ static void headers_are_written_and_read_as_the_page_shows(void **state) {
 }
 
 /* Rules: P27.1 */
-static void members_are_written_and_read_as_the_page_shows(void **state) {
-    (void)state;
+TEST(members_are_written_and_read_as_the_page_shows) {
     assert_true(for_each_vector("member", false, check_member) >= 5);
 }
 
 /* Rules: P27.2, P27.3, P27.4, P27.5 */
-static void packets_that_the_page_calls_refused_are_refused(void **state) {
-    (void)state;
+TEST(packets_that_the_page_calls_refused_are_refused) {
     assert_true(for_each_vector("header", true, check_refused_header) >= 15);
     assert_true(for_each_vector("member", true, check_refused_member) >= 9);
 }
 
 /* Rules: P2.4, P3.5, P3.6, P11.11, P11.12, P14.5 */
-static void an_engine_understands_the_packet_that_the_page_shows(void **state) {
-    (void)state;
+TEST(an_engine_understands_the_packet_that_the_page_shows) {
     assert_int_equal(for_each_vector("packet", false, feed_packet), 1);
 }
 
 /* Rules: P17.1, P18.1, P26.2 */
-static void hashes_have_the_values_that_the_page_shows(void **state) {
-    (void)state;
+TEST(hashes_have_the_values_that_the_page_shows) {
     assert_int_equal(for_each_vector("hash", false, check_hash), 2);
     assert_int_equal(for_each_vector("prefix", false, check_prefix), 1);
 }
 
 /* Rules: P17.2, P17.11, P18.4, P18.5, P18.17, P18.23 */
-static void an_engine_responds_to_requests_as_the_page_shows(void **state) {
-    (void)state;
+TEST(an_engine_responds_to_requests_as_the_page_shows) {
     responder = new_lan_engine("7f0000011f0b0001", &responses);
     assert_int_equal(selkie_set_data(responder, "hi", 2), 0);
     add_alive_member(responder, "7f0000011f0a0001");
@@ -478,8 +472,7 @@ static void an_engine_responds_to_requests_as_the_page_shows(void **state) {
 }
 
 /* Rules: P29.1 */
-static void the_foca_codecs_write_the_headers_that_the_page_shows(void **state) {
-    (void)state;
+TEST(the_foca_codecs_write_the_headers_that_the_page_shows) {
     static const struct selkie_field fields[] = {
         {SELKIE_FIELD_SOCKADDR_V4, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
     assert_int_equal(selkie_codec_bincode1(&foca_codec, fields), 0);
@@ -490,17 +483,4 @@ static void the_foca_codecs_write_the_headers_that_the_page_shows(void **state) 
     assert_int_equal(for_each_vector("bincode2", false, check_foca_header), 1);
     assert_int_equal(selkie_codec_postcard(&foca_codec, fields), 0);
     assert_int_equal(for_each_vector("postcard", false, check_foca_header), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(headers_are_written_and_read_as_the_page_shows),
-        cmocka_unit_test(members_are_written_and_read_as_the_page_shows),
-        cmocka_unit_test(packets_that_the_page_calls_refused_are_refused),
-        cmocka_unit_test(an_engine_understands_the_packet_that_the_page_shows),
-        cmocka_unit_test(hashes_have_the_values_that_the_page_shows),
-        cmocka_unit_test(an_engine_responds_to_requests_as_the_page_shows),
-        cmocka_unit_test(the_foca_codecs_write_the_headers_that_the_page_shows),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,7 +55,7 @@ static void expect_config_at(const struct fixture *f, unsigned multiplier, unsig
 }
 
 /* Rules: P22.6, P22.7 */
-static void adapted_values_are_computed_when_the_size_has_doubled_or_halved(void **state) {
+ENGINE_TEST(adapted_values_are_computed_when_the_size_has_doubled_or_halved) {
     struct fixture *f = *state;
     follow_the_size(f, 4);
     expect_config(f, 4, 10, 3000000); /* as configured: nobody is there yet, which counts as one */
@@ -76,7 +76,7 @@ static void adapted_values_are_computed_when_the_size_has_doubled_or_halved(void
 }
 
 /* Rules: P22.7, P22.1 */
-static void the_multiplier_is_that_of_suspicion(void **state) {
+ENGINE_TEST(the_multiplier_is_that_of_suspicion) {
     struct fixture *f = *state;
     follow_the_size(f, 255);
     have_members(f, 2);
@@ -90,7 +90,7 @@ static void the_multiplier_is_that_of_suspicion(void **state) {
 }
 
 /* Rules: P22.7 */
-static void members_may_be_silent_for_confirmed_down_after_in_any_cluster(void **state) {
+ENGINE_TEST(members_may_be_silent_for_confirmed_down_after_in_any_cluster) {
     struct fixture *f = *state;
     f->config.confirmed_down_after_us = SELKIE_S(7);
     follow_the_size(f, 4);
@@ -110,7 +110,7 @@ static void members_may_be_silent_for_confirmed_down_after_in_any_cluster(void *
 }
 
 /* Rules: P22.7 */
-static void a_suspicion_of_enormous_periods_lasts_as_long_as_possible(void **state) {
+ENGINE_TEST(a_suspicion_of_enormous_periods_lasts_as_long_as_possible) {
     struct fixture *f = *state;
     f->config.probe_period_us = UINT64_MAX / 4;
     follow_the_size(f, 5);
@@ -119,7 +119,7 @@ static void a_suspicion_of_enormous_periods_lasts_as_long_as_possible(void **sta
 }
 
 /* Rules: P22.6, P24.1 */
-static void adapted_values_are_computed_before_the_update_is_queued(void **state) {
+ENGINE_TEST(adapted_values_are_computed_before_the_update_is_queued) {
     struct fixture *f = *state;
     follow_the_size(f, 4);
     know(f, "B1@0 alive");
@@ -132,7 +132,7 @@ static void adapted_values_are_computed_before_the_update_is_queued(void **state
 }
 
 /* Rules: P22.6, P7.2 */
-static void a_suspicion_that_begins_goes_by_the_new_time(void **state) {
+ENGINE_TEST(a_suspicion_that_begins_goes_by_the_new_time) {
     struct fixture *f = *state;
     f->config.suspicion_max_factor = 6;
     f->config.suspicion_confirmations = 3;
@@ -154,7 +154,7 @@ static unsigned transmissions_left(struct fixture *f, const char *part) {
 }
 
 /* Rules: P22.8 */
-static void queued_updates_gain_the_additional_transmissions(void **state) {
+ENGINE_TEST(queued_updates_gain_the_additional_transmissions) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     follow_the_size(f, 4);
@@ -180,7 +180,7 @@ static void queued_updates_gain_the_additional_transmissions(void **state) {
 }
 
 /* Rules: P22.8 */
-static void transmissions_rise_by_the_same_for_all_and_never_exceed_255(void **state) {
+ENGINE_TEST(transmissions_rise_by_the_same_for_all_and_never_exceed_255) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.max_transmissions = 254;
@@ -203,7 +203,7 @@ static void transmissions_rise_by_the_same_for_all_and_never_exceed_255(void **s
 }
 
 /* Rules: P23.5 */
-static void the_queue_is_prepared_for_the_transmissions_of_any_cluster(void **state) {
+ENGINE_TEST(the_queue_is_prepared_for_the_transmissions_of_any_cluster) {
     struct fixture *f = *state;
     follow_the_size(f, 4);
     assert_true(f->engine->update_queue.backlog.reserved_levels >= config_transmissions_for(UINT32_MAX));
@@ -228,7 +228,7 @@ static void adapt(struct fixture *f) {
 }
 
 /* Rules: P22.9 */
-static void a_configuration_that_was_read_can_be_set_again(void **state) {
+ENGINE_TEST(a_configuration_that_was_read_can_be_set_again) {
     struct fixture *f = *state;
     adapt(f);
     static const struct {
@@ -245,7 +245,7 @@ static void a_configuration_that_was_read_can_be_set_again(void **state) {
 }
 
 /* Rules: P22.10 */
-static void another_value_ends_it_and_both_hold_as_given(void **state) {
+ENGINE_TEST(another_value_ends_it_and_both_hold_as_given) {
     struct fixture *f = *state;
     static const struct {
         unsigned transmissions;
@@ -261,7 +261,7 @@ static void another_value_ends_it_and_both_hold_as_given(void **state) {
 }
 
 /* Rules: P22.10 */
-static void zero_ends_it_and_the_values_given_hold(void **state) {
+ENGINE_TEST(zero_ends_it_and_the_values_given_hold) {
     struct fixture *f = *state;
     adapt(f);
     set(f, 0, 10, 3000000);
@@ -271,7 +271,7 @@ static void zero_ends_it_and_the_values_given_hold(void **state) {
 }
 
 /* Rules: P22.11 */
-static void another_multiplier_starts_it_anew_with_a_computation_at_once(void **state) {
+ENGINE_TEST(another_multiplier_starts_it_anew_with_a_computation_at_once) {
     struct fixture *f = *state;
     adapt(f);
     have_members(f, 11);
@@ -292,7 +292,7 @@ static void another_multiplier_starts_it_anew_with_a_computation_at_once(void **
 }
 
 /* Rules: P22.11, P22.8 */
-static void a_start_while_running_raises_what_is_queued_from_what_was_in_force(void **state) {
+ENGINE_TEST(a_start_while_running_raises_what_is_queued_from_what_was_in_force) {
     struct fixture *f = *state;
     f->config.max_transmissions = 1;
     follow_the_size(f, 0);
@@ -304,7 +304,7 @@ static void a_start_while_running_raises_what_is_queued_from_what_was_in_force(v
 }
 
 /* Rules: P25.6 */
-static void going_up_and_down_for_ever_takes_no_more_memory(void **state) {
+ENGINE_TEST(going_up_and_down_for_ever_takes_no_more_memory) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     follow_the_size(f, 4);
@@ -321,25 +321,4 @@ static void going_up_and_down_for_ever_takes_no_more_memory(void **state) {
         }
     }
     assert_int_equal(f->allocations, allocations);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(adapted_values_are_computed_when_the_size_has_doubled_or_halved),
-        test_of_one(the_multiplier_is_that_of_suspicion),
-        test_of_one(members_may_be_silent_for_confirmed_down_after_in_any_cluster),
-        test_of_one(a_suspicion_of_enormous_periods_lasts_as_long_as_possible),
-        test_of_one(adapted_values_are_computed_before_the_update_is_queued),
-        test_of_one(a_suspicion_that_begins_goes_by_the_new_time),
-        test_of_one(queued_updates_gain_the_additional_transmissions),
-        test_of_one(transmissions_rise_by_the_same_for_all_and_never_exceed_255),
-        test_of_one(the_queue_is_prepared_for_the_transmissions_of_any_cluster),
-        test_of_one(a_configuration_that_was_read_can_be_set_again),
-        test_of_one(another_value_ends_it_and_both_hold_as_given),
-        test_of_one(zero_ends_it_and_the_values_given_hold),
-        test_of_one(another_multiplier_starts_it_anew_with_a_computation_at_once),
-        test_of_one(going_up_and_down_for_ever_takes_no_more_memory),
-        test_of_one(a_start_while_running_raises_what_is_queued_from_what_was_in_force),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,7 +32,7 @@ static char accuser_of(const struct fixture *f, const char *identity) {
 }
 
 /* Rules: P7.1, P20.9, P24.1 */
-static void a_suspicion_that_we_heard_has_a_timer(void **state) {
+ENGINE_TEST(a_suspicion_that_we_heard_has_a_timer) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_SUSPECT;
     agree(f);
@@ -51,7 +51,7 @@ static void a_suspicion_that_we_heard_has_a_timer(void **state) {
 }
 
 /* Rules: P20.13, P20.5 */
-static void each_accuser_is_notified_once(void **state) {
+ENGINE_TEST(each_accuser_is_notified_once) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_ACCUSED;
     agree(f);
@@ -68,7 +68,7 @@ static void each_accuser_is_notified_once(void **state) {
 }
 
 /* Rules: P7.1, P7.8, P24.6 */
-static void our_own_failed_probe_begins_one_suspicion_and_we_are_its_accuser(void **state) {
+ENGINE_TEST(our_own_failed_probe_begins_one_suspicion_and_we_are_its_accuser) {
     struct fixture *f = *state;
     f->config.suspicion_max_factor = 6;
     f->config.suspicion_confirmations = 3;
@@ -89,7 +89,7 @@ static void our_own_failed_probe_begins_one_suspicion_and_we_are_its_accuser(voi
 }
 
 /* Rules: P7.4, P7.5, P7.19 */
-static void each_further_accuser_shortens_the_time(void **state) {
+ENGINE_TEST(each_further_accuser_shortens_the_time) {
     struct fixture *f = *state;
     /* Max - (Max - Min) log(C + 1) / log(4), from 24 s to 4 s, as differences. */
     static const char *const steps[] = {"timer suspect in 4000 ms", "timer suspect in 4150374 us",
@@ -112,7 +112,7 @@ static void each_further_accuser_shortens_the_time(void **state) {
 }
 
 /* Rules: P7.6 */
-static void a_suspicion_that_is_outdated_ends_silently(void **state) {
+ENGINE_TEST(a_suspicion_that_is_outdated_ends_silently) {
     struct fixture *f = *state;
     static const char *const changes[] = {"B1@1 alive", "B1@1 suspect", "B2@0 alive", "B2@0 suspect", "B1@0 down"};
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
@@ -125,7 +125,7 @@ static void a_suspicion_that_is_outdated_ends_silently(void **state) {
 }
 
 /* Rules: P7.3 */
-static void a_cluster_too_small_for_confirmations_does_not_wait_for_them(void **state) {
+ENGINE_TEST(a_cluster_too_small_for_confirmations_does_not_wait_for_them) {
     struct fixture *f = *state;
     for (int few = 0; few <= 1; few++) {
         f->config.suspicion_max_factor = 6;
@@ -144,7 +144,7 @@ static void a_cluster_too_small_for_confirmations_does_not_wait_for_them(void **
 }
 
 /* Rules: P7.3 */
-static void a_codec_without_accusers_makes_the_shortest_time_and_so_does_a_factor_of_one(void **state) {
+ENGINE_TEST(a_codec_without_accusers_makes_the_shortest_time_and_so_does_a_factor_of_one) {
     struct fixture *f = *state;
     f->codec.can = SELKIE_CAN_LEFT | SELKIE_CAN_NACK;
     agree(f);
@@ -155,7 +155,7 @@ static void a_codec_without_accusers_makes_the_shortest_time_and_so_does_a_facto
 }
 
 /* Rules: P7.2, P22.4 */
-static void the_longest_time_is_fixed_when_a_suspicion_starts(void **state) {
+ENGINE_TEST(the_longest_time_is_fixed_when_a_suspicion_starts) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1");
@@ -178,7 +178,7 @@ static void the_longest_time_is_fixed_when_a_suspicion_starts(void **state) {
 }
 
 /* Rules: P7.9, P7.10 */
-static void an_accuser_counts_once_and_a_member_cannot_accuse_itself(void **state) {
+ENGINE_TEST(an_accuser_counts_once_and_a_member_cannot_accuse_itself) {
     struct fixture *f = *state;
     static const struct {
         const char *news;
@@ -197,7 +197,7 @@ static void an_accuser_counts_once_and_a_member_cannot_accuse_itself(void **stat
 }
 
 /* Rules: P7.8 */
-static void a_member_that_started_a_suspicion_without_its_name_may_accuse_later(void **state) {
+ENGINE_TEST(a_member_that_started_a_suspicion_without_its_name_may_accuse_later) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect");
@@ -208,7 +208,7 @@ static void a_member_that_started_a_suspicion_without_its_name_may_accuse_later(
 }
 
 /* Rules: P7.9 */
-static void accusers_beyond_the_last_confirmation_change_nothing(void **state) {
+ENGINE_TEST(accusers_beyond_the_last_confirmation_change_nothing) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1, B1@0 suspect by F1");
@@ -219,7 +219,7 @@ static void accusers_beyond_the_last_confirmation_change_nothing(void **state) {
 }
 
 /* Rules: P7.9 */
-static void a_further_accuser_queues_the_update_again_if_it_is_to_be_spread(void **state) {
+ENGINE_TEST(a_further_accuser_queues_the_update_again_if_it_is_to_be_spread) {
     struct fixture *f = *state;
     f->config.max_transmissions = 1;
     agree(f);
@@ -249,7 +249,7 @@ static void accuse_ourselves(struct fixture *f) {
 }
 
 /* Rules: P7.9 */
-static void our_own_failed_probe_of_a_suspect_is_an_accusation(void **state) {
+ENGINE_TEST(our_own_failed_probe_of_a_suspect_is_an_accusation) {
     struct fixture *f = *state;
     f->config.suspicion_max_factor = 6;
     f->config.suspicion_confirmations = 3;
@@ -263,7 +263,7 @@ static void our_own_failed_probe_of_a_suspect_is_an_accusation(void **state) {
 }
 
 /* Rules: P7.11, P7.5 */
-static void an_accuser_that_comes_after_the_time_is_over_ends_the_suspicion_at_once(void **state) {
+ENGINE_TEST(an_accuser_that_comes_after_the_time_is_over_ends_the_suspicion_at_once) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     agree(f);
@@ -292,7 +292,7 @@ static void end_of_all(struct fixture *f) {
 }
 
 /* Rules: P7.11 */
-static void the_connection_is_adjusted_at_the_end_of_the_batch_that_ended_it(void **state) {
+ENGINE_TEST(the_connection_is_adjusted_at_the_end_of_the_batch_that_ended_it) {
     struct fixture *f = *state;
     end_of_all(f);
     learn(f, "B1@0 suspect by F1, Y1@0 down");
@@ -303,7 +303,7 @@ static void the_connection_is_adjusted_at_the_end_of_the_batch_that_ended_it(voi
 }
 
 /* Rules: P7.11, P24.6 */
-static void the_connection_is_adjusted_at_the_end_of_the_cycle_that_ended_it(void **state) {
+ENGINE_TEST(the_connection_is_adjusted_at_the_end_of_the_cycle_that_ended_it) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     end_of_all(f);
@@ -324,7 +324,7 @@ static void raise_timer_epoch(struct fixture *f) {
 }
 
 /* Rules: P7.12, P7.14, P19.1 */
-static void an_accusation_begins_the_suspicion_anew_where_none_runs(void **state) {
+ENGINE_TEST(an_accusation_begins_the_suspicion_anew_where_none_runs) {
     struct fixture *f = *state;
     raise_timer_epoch(f);
     learn(f, "B1@0 suspect by E1");
@@ -339,7 +339,7 @@ static void an_accusation_begins_the_suspicion_anew_where_none_runs(void **state
 }
 
 /* Rules: P7.13, P21.14 */
-static void revive_begins_all_suspicions_anew_by_their_slots(void **state) {
+ENGINE_TEST(revive_begins_all_suspicions_anew_by_their_slots) {
     struct fixture *f = *state;
     agree(f);
     know(f, "C1@2 suspect by D1, B1@0 suspect by D1, H1@0 down");
@@ -360,7 +360,7 @@ static void revive_begins_all_suspicions_anew_by_their_slots(void **state) {
 /* ---- which accuser is named ---- */
 
 /* Rules: P7.14 */
-static void an_update_names_the_accuser_of_the_last_accusation_that_counted(void **state) {
+ENGINE_TEST(an_update_names_the_accuser_of_the_last_accusation_that_counted) {
     struct fixture *f = *state;
     agree(f);
     learn_and_tell(f, "B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by C1");
@@ -377,7 +377,7 @@ static void an_update_names_the_accuser_of_the_last_accusation_that_counted(void
 }
 
 /* Rules: P7.14 */
-static void an_accuser_that_is_unknown_is_not_named(void **state) {
+ENGINE_TEST(an_accuser_that_is_unknown_is_not_named) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by X1, C1@0 suspect by E2");
@@ -390,7 +390,7 @@ static void an_accuser_that_is_unknown_is_not_named(void **state) {
 }
 
 /* Rules: P7.15 */
-static void the_accuser_can_be_inspected_even_if_the_codec_cannot_carry_it(void **state) {
+ENGINE_TEST(the_accuser_can_be_inspected_even_if_the_codec_cannot_carry_it) {
     struct fixture *f = *state;
     f->codec.can = 0;
     f->config.observe = SELKIE_OBSERVE_MEMBER_SUSPECT;
@@ -407,7 +407,7 @@ static void the_accuser_can_be_inspected_even_if_the_codec_cannot_carry_it(void 
 }
 
 /* Rules: P7.27 */
-static void accusers_are_neither_counted_nor_named_without_confirmations(void **state) {
+ENGINE_TEST(accusers_are_neither_counted_nor_named_without_confirmations) {
     struct fixture *f = *state;
     static const struct { uint8_t factor, confirmations; } cases[] = {{0, 0}, {1, 3}, {0, 3}, {6, 0}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -442,7 +442,7 @@ static void have_told_the_end(struct fixture *f, bool agreement) {
 }
 
 /* Rules: P7.17 */
-static void a_suspicion_of_a_down_member_is_answered_with_its_end(void **state) {
+ENGINE_TEST(a_suspicion_of_a_down_member_is_answered_with_its_end) {
     struct fixture *f = *state;
     static const char *const news[] = {"B1@0 suspect by C1", "B1@3 suspect", "B1@9 suspect by A1"};
     for (size_t i = 0; i < sizeof news / sizeof *news; i++) {
@@ -461,7 +461,7 @@ static void a_suspicion_of_a_down_member_is_answered_with_its_end(void **state) 
 }
 
 /* Rules: P7.17, P7.27 */
-static void other_updates_of_a_down_member_are_not_answered(void **state) {
+ENGINE_TEST(other_updates_of_a_down_member_are_not_answered) {
     struct fixture *f = *state;
     have_told_the_end(f, true);
     learn_and_tell(f, "B1@9 alive, B1@3 down, B0@3 suspect");
@@ -476,7 +476,7 @@ static void other_updates_of_a_down_member_are_not_answered(void **state) {
 /* ---- without a place ---- */
 
 /* Rules: P7.23, P7.15, P7.3 */
-static void an_untracked_suspicion_lasts_the_shortest_time(void **state) {
+ENGINE_TEST(an_untracked_suspicion_lasts_the_shortest_time) {
     struct fixture *f = *state;
     f->options.max_members = 20;
     f->options.max_suspicions = 1;
@@ -494,7 +494,7 @@ static void an_untracked_suspicion_lasts_the_shortest_time(void **state) {
 }
 
 /* Rules: P7.22 */
-static void a_place_is_taken_until_the_timer_came_back_for_the_last_time(void **state) {
+ENGINE_TEST(a_place_is_taken_until_the_timer_came_back_for_the_last_time) {
     struct fixture *f = *state;
     f->options.max_members = 20;
     f->options.max_suspicions = 1;
@@ -508,7 +508,7 @@ static void a_place_is_taken_until_the_timer_came_back_for_the_last_time(void **
 }
 
 /* Rules: P7.23, P7.24 */
-static void a_slot_has_one_such_timer_which_goes_on_for_what_it_finds(void **state) {
+ENGINE_TEST(a_slot_has_one_such_timer_which_goes_on_for_what_it_finds) {
     struct fixture *f = *state;
     f->options.max_members = 20;
     f->options.max_suspicions = 1;
@@ -530,7 +530,7 @@ static void a_slot_has_one_such_timer_which_goes_on_for_what_it_finds(void **sta
 }
 
 /* Rules: P7.24, P7.12 */
-static void a_stale_untracked_timer_starts_again_if_the_member_needs_it(void **state) {
+ENGINE_TEST(a_stale_untracked_timer_starts_again_if_the_member_needs_it) {
     struct fixture *f = *state;
     f->options.max_members = 20;
     f->options.max_suspicions = 1;
@@ -550,7 +550,7 @@ static void a_stale_untracked_timer_starts_again_if_the_member_needs_it(void **s
 }
 
 /* Rules: P7.26, P7.25 */
-static void a_suspicion_of_a_replaced_identity_gets_no_untracked_timer(void **state) {
+ENGINE_TEST(a_suspicion_of_a_replaced_identity_gets_no_untracked_timer) {
     struct fixture *f = *state;
     for (uint32_t places = 1; places <= 2; places++) {
         f->options.max_members = 20;
@@ -570,7 +570,7 @@ static void a_suspicion_of_a_replaced_identity_gets_no_untracked_timer(void **st
 /* ---- pauses ---- */
 
 /* Rules: P21.18, P21.19 */
-static void a_pause_is_a_debt_of_whole_milliseconds_that_comes_when_the_timer_is_due(void **state) {
+ENGINE_TEST(a_pause_is_a_debt_of_whole_milliseconds_that_comes_when_the_timer_is_due) {
     struct fixture *f = *state;
     for (int agreement = 0; agreement <= 1; agreement++) {
         f->config.suspicion_max_factor = 6;
@@ -594,7 +594,7 @@ static void a_pause_is_a_debt_of_whole_milliseconds_that_comes_when_the_timer_is
 }
 
 /* Rules: P21.19, P7.5 */
-static void a_debt_does_not_count_as_a_time_that_the_timer_was_due(void **state) {
+ENGINE_TEST(a_debt_does_not_count_as_a_time_that_the_timer_was_due) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1");
@@ -608,7 +608,7 @@ static void a_debt_does_not_count_as_a_time_that_the_timer_was_due(void **state)
 }
 
 /* Rules: P21.18, P21.19 */
-static void a_debt_is_paid_whatever_became_of_the_member_and_not_by_what_is_stale(void **state) {
+ENGINE_TEST(a_debt_is_paid_whatever_became_of_the_member_and_not_by_what_is_stale) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1");
@@ -627,7 +627,7 @@ static void a_debt_is_paid_whatever_became_of_the_member_and_not_by_what_is_stal
 }
 
 /* Rules: P21.20 */
-static void an_untracked_suspicion_from_before_a_pause_starts_again(void **state) {
+ENGINE_TEST(an_untracked_suspicion_from_before_a_pause_starts_again) {
     struct fixture *f = *state;
     f->options.max_members = 20;
     f->options.max_suspicions = 1;
@@ -642,43 +642,4 @@ static void an_untracked_suspicion_from_before_a_pause_starts_again(void **state
     expect_nothing(f);
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     expect(f, "timer remove in 86400000 ms", "member-down D1@0 down");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_suspicion_that_we_heard_has_a_timer),
-        test_of_one(each_accuser_is_notified_once),
-        test_of_one(our_own_failed_probe_begins_one_suspicion_and_we_are_its_accuser),
-        test_of_one(each_further_accuser_shortens_the_time),
-        test_of_one(a_suspicion_that_is_outdated_ends_silently),
-        test_of_one(a_cluster_too_small_for_confirmations_does_not_wait_for_them),
-        test_of_one(a_codec_without_accusers_makes_the_shortest_time_and_so_does_a_factor_of_one),
-        test_of_one(the_longest_time_is_fixed_when_a_suspicion_starts),
-        test_of_one(an_accuser_counts_once_and_a_member_cannot_accuse_itself),
-        test_of_one(a_member_that_started_a_suspicion_without_its_name_may_accuse_later),
-        test_of_one(accusers_beyond_the_last_confirmation_change_nothing),
-        test_of_one(a_further_accuser_queues_the_update_again_if_it_is_to_be_spread),
-        test_of_one(our_own_failed_probe_of_a_suspect_is_an_accusation),
-        test_of_one(an_accuser_that_comes_after_the_time_is_over_ends_the_suspicion_at_once),
-        test_of_one(the_connection_is_adjusted_at_the_end_of_the_batch_that_ended_it),
-        test_of_one(the_connection_is_adjusted_at_the_end_of_the_cycle_that_ended_it),
-        test_of_one(an_accusation_begins_the_suspicion_anew_where_none_runs),
-        test_of_one(revive_begins_all_suspicions_anew_by_their_slots),
-        test_of_one(an_update_names_the_accuser_of_the_last_accusation_that_counted),
-        test_of_one(an_accuser_that_is_unknown_is_not_named),
-        test_of_one(the_accuser_can_be_inspected_even_if_the_codec_cannot_carry_it),
-        test_of_one(accusers_are_neither_counted_nor_named_without_confirmations),
-        test_of_one(a_suspicion_of_a_down_member_is_answered_with_its_end),
-        test_of_one(other_updates_of_a_down_member_are_not_answered),
-        test_of_one(an_untracked_suspicion_lasts_the_shortest_time),
-        test_of_one(a_place_is_taken_until_the_timer_came_back_for_the_last_time),
-        test_of_one(a_slot_has_one_such_timer_which_goes_on_for_what_it_finds),
-        test_of_one(a_stale_untracked_timer_starts_again_if_the_member_needs_it),
-        test_of_one(a_suspicion_of_a_replaced_identity_gets_no_untracked_timer),
-        test_of_one(a_pause_is_a_debt_of_whole_milliseconds_that_comes_when_the_timer_is_due),
-        test_of_one(a_debt_does_not_count_as_a_time_that_the_timer_was_due),
-        test_of_one(a_debt_is_paid_whatever_became_of_the_member_and_not_by_what_is_stale),
-        test_of_one(an_untracked_suspicion_from_before_a_pause_starts_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

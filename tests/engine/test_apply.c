@@ -10,7 +10,7 @@
 /* ---- RemoveDown ---- */
 
 /* Rules: P9.6, P22.4 */
-static void a_down_member_is_forgotten_when_its_timer_comes(void **state) {
+ENGINE_TEST(a_down_member_is_forgotten_when_its_timer_comes) {
     struct fixture *f = *state;
     f->config.remove_down_after_us = SELKIE_S(60);
     restart(f);
@@ -23,7 +23,7 @@ static void a_down_member_is_forgotten_when_its_timer_comes(void **state) {
 }
 
 /* Rules: P9.6, P19.5 */
-static void a_member_that_came_back_is_not_forgotten(void **state) {
+ENGINE_TEST(a_member_that_came_back_is_not_forgotten) {
     struct fixture *f = *state;
     know(f, "C1@0 down");
     know(f, "C2@0 alive");
@@ -34,7 +34,7 @@ static void a_member_that_came_back_is_not_forgotten(void **state) {
 }
 
 /* Rules: P9.7 */
-static void a_newer_identity_that_goes_down_waits_for_the_timer_on_its_way_and_then_the_full_time(void **state) {
+ENGINE_TEST(a_newer_identity_that_goes_down_waits_for_the_timer_on_its_way_and_then_the_full_time) {
     struct fixture *f = *state;
     know(f, "C1@0 down");
     learn(f, "C2@0 alive, C2@0 down, C3@0 down");
@@ -49,7 +49,7 @@ static void a_newer_identity_that_goes_down_waits_for_the_timer_on_its_way_and_t
 }
 
 /* Rules: P13.8 */
-static void forgetting_a_member_drops_its_update(void **state) {
+ENGINE_TEST(forgetting_a_member_drops_its_update) {
     struct fixture *f = *state;
     learn_and_tell(f, "C1@0 down");
     assert_int_equal(selkie_updates_backlog(f->engine), 1);
@@ -58,7 +58,7 @@ static void forgetting_a_member_drops_its_update(void **state) {
 }
 
 /* Rules: P21.14, P9.7 */
-static void restarting_timers_submits_only_the_removals_that_were_refused(void **state) {
+ENGINE_TEST(restarting_timers_submits_only_the_removals_that_were_refused) {
     struct fixture *f = *state;
     f->refuse_timers = true;
     assert_int_equal(learn(f, "B1@0 down, C1@0 down"), SELKIE_E_TIMER_LOST);
@@ -76,7 +76,7 @@ static void restarting_timers_submits_only_the_removals_that_were_refused(void *
 /* ---- a full table ---- */
 
 /* Rules: P25.1 */
-static void a_new_active_member_takes_a_down_ones_place_in_silence(void **state) {
+ENGINE_TEST(a_new_active_member_takes_a_down_ones_place_in_silence) {
     struct fixture *f = *state;
     f->options.max_members = 3;
     restart(f);
@@ -96,7 +96,7 @@ static void a_new_active_member_takes_a_down_ones_place_in_silence(void **state)
 }
 
 /* Rules: P25.1 */
-static void the_down_member_that_is_replaced_is_random(void **state) {
+ENGINE_TEST(the_down_member_that_is_replaced_is_random) {
     struct fixture *f = *state;
     unsigned replaced[4] = {0};
     f->options.max_members = 5;
@@ -113,7 +113,7 @@ static void the_down_member_that_is_replaced_is_random(void **state) {
 }
 
 /* Rules: P25.1 */
-static void a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it(void **state) {
+ENGINE_TEST(a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it) {
     struct fixture *f = *state;
     f->options.max_members = 3;
     restart(f);
@@ -125,7 +125,7 @@ static void a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it(void **
 }
 
 /* Rules: P1.4 */
-static void a_member_that_a_batch_brings_is_known_to_the_rest_of_it(void **state) {
+ENGINE_TEST(a_member_that_a_batch_brings_is_known_to_the_rest_of_it) {
     struct fixture *f = *state;
     learn(f, "B1@0 alive, B1@2 suspect, B1@1 alive, C1@0 alive, B1@2 suspect, C2@0 down");
     expect_members(f, "B1@2 suspect, C2@0 down");
@@ -135,7 +135,7 @@ static void a_member_that_a_batch_brings_is_known_to_the_rest_of_it(void **state
 }
 
 /* Rules: P25.2 */
-static void an_unknown_down_member_never_takes_the_last_place(void **state) {
+ENGINE_TEST(an_unknown_down_member_never_takes_the_last_place) {
     struct fixture *f = *state;
     f->options.max_members = 3;
     restart(f);
@@ -155,7 +155,7 @@ static void an_unknown_down_member_never_takes_the_last_place(void **state) {
 }
 
 /* Rules: P25.3 */
-static void a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_record(void **state) {
+ENGINE_TEST(a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_record) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.notify_down_members = true;
@@ -181,7 +181,7 @@ static void a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_recor
 /* ---- memory ---- */
 
 /* Rules: P23.5 */
-static void calls_without_memory_have_no_effect(void **state) {
+ENGINE_TEST(calls_without_memory_have_no_effect) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -209,7 +209,7 @@ static void calls_without_memory_have_no_effect(void **state) {
 }
 
 /* Rules: P23.5 */
-static void a_timer_without_memory_does_all_but_queue_the_update_and_counts_it(void **state) {
+ENGINE_TEST(a_timer_without_memory_does_all_but_queue_the_update_and_counts_it) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -237,7 +237,7 @@ static void a_timer_without_memory_does_all_but_queue_the_update_and_counts_it(v
 enum { ALL_OF_THEM = SELKIE_OBSERVE_MEMBER_SUSPECT | SELKIE_OBSERVE_MEMBER_REFUTED | SELKIE_OBSERVE_MEMBER_REMOVED };
 
 /* Rules: P20.9, P20.5 */
-static void the_beginning_of_a_suspicion_is_notified(void **state) {
+ENGINE_TEST(the_beginning_of_a_suspicion_is_notified) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_SUSPECT;
     restart(f);
@@ -256,7 +256,7 @@ static void the_beginning_of_a_suspicion_is_notified(void **state) {
 }
 
 /* Rules: P20.10 */
-static void a_suspect_that_is_alive_again_has_refuted(void **state) {
+ENGINE_TEST(a_suspect_that_is_alive_again_has_refuted) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_REFUTED;
     restart(f);
@@ -282,7 +282,7 @@ static void look_for_members(selkie *engine) {
 }
 
 /* Rules: P20.11 */
-static void a_member_that_is_forgotten_is_notified_when_its_slot_is_free(void **state) {
+ENGINE_TEST(a_member_that_is_forgotten_is_notified_when_its_slot_is_free) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_REMOVED;
     f->options.max_members = 3;
@@ -299,7 +299,7 @@ static void a_member_that_is_forgotten_is_notified_when_its_slot_is_free(void **
 }
 
 /* Rules: P20.5 */
-static void notifications_that_were_not_asked_for_do_not_come(void **state) {
+ENGINE_TEST(notifications_that_were_not_asked_for_do_not_come) {
     struct fixture *f = *state;
     for (int asked = 0; asked <= 1; asked++) {
         f->config.observe = asked ? ALL_OF_THEM : SELKIE_OBSERVE_PROBE_FAILED;
@@ -313,7 +313,7 @@ static void notifications_that_were_not_asked_for_do_not_come(void **state) {
 }
 
 /* Rules: P25.3 */
-static void a_notice_from_a_stranger_to_a_full_table_is_refuted(void **state) {
+ENGINE_TEST(a_notice_from_a_stranger_to_a_full_table_is_refuted) {
     struct fixture *f = *state;
     f->config.refutable_down = true;
     f->options.max_members = 1;
@@ -334,7 +334,7 @@ static void a_notice_from_a_stranger_to_a_full_table_is_refuted(void **state) {
 
 /* The stranger would answer each reply with the same notice, as fast as the network allows. */
 /* Rules: P25.3 */
-static void a_notice_that_a_full_table_cannot_refute_gets_no_reply(void **state) {
+ENGINE_TEST(a_notice_that_a_full_table_cannot_refute_gets_no_reply) {
     struct fixture *f = *state;
     f->config.refutable_down = false;
     f->options.max_members = 1;
@@ -352,7 +352,7 @@ static void lose_timers(struct fixture *f) {
 }
 
 /* Rules: P21.14 */
-static void restarting_timers_replaces_removals_that_were_accepted_and_lost(void **state) {
+ENGINE_TEST(restarting_timers_replaces_removals_that_were_accepted_and_lost) {
     struct fixture *f = *state;
     f->refuse_timers = true;
     assert_int_equal(learn(f, "B1@0 down"), SELKIE_E_TIMER_LOST);
@@ -366,7 +366,7 @@ static void restarting_timers_replaces_removals_that_were_accepted_and_lost(void
 }
 
 /* Rules: P21.14 */
-static void restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion(void **state) {
+ENGINE_TEST(restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion) {
     struct fixture *f = *state;
     f->config.suspicion_confirmations = 1;
     f->config.suspicion_max_factor = 2;
@@ -377,31 +377,4 @@ static void restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion(
     lose_timers(f);
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
     assert_int_equal(in_flight(f, TIMER_CHANGE_SUSPECT_TO_DOWN), 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_down_member_is_forgotten_when_its_timer_comes),
-        test_of_one(a_member_that_came_back_is_not_forgotten),
-        test_of_one(a_newer_identity_that_goes_down_waits_for_the_timer_on_its_way_and_then_the_full_time),
-        test_of_one(forgetting_a_member_drops_its_update),
-        test_of_one(restarting_timers_submits_only_the_removals_that_were_refused),
-        test_of_one(a_new_active_member_takes_a_down_ones_place_in_silence),
-        test_of_one(the_down_member_that_is_replaced_is_random),
-        test_of_one(a_member_that_a_batch_displaces_is_unknown_to_the_rest_of_it),
-        test_of_one(a_member_that_a_batch_brings_is_known_to_the_rest_of_it),
-        test_of_one(an_unknown_down_member_never_takes_the_last_place),
-        test_of_one(a_stranger_to_a_full_table_is_answered_as_far_as_that_needs_no_record),
-        test_of_one(calls_without_memory_have_no_effect),
-        test_of_one(a_timer_without_memory_does_all_but_queue_the_update_and_counts_it),
-        test_of_one(the_beginning_of_a_suspicion_is_notified),
-        test_of_one(a_suspect_that_is_alive_again_has_refuted),
-        test_of_one(a_member_that_is_forgotten_is_notified_when_its_slot_is_free),
-        test_of_one(notifications_that_were_not_asked_for_do_not_come),
-        test_of_one(a_notice_from_a_stranger_to_a_full_table_is_refuted),
-        test_of_one(a_notice_that_a_full_table_cannot_refute_gets_no_reply),
-        test_of_one(restarting_timers_replaces_removals_that_were_accepted_and_lost),
-        test_of_one(restarting_timers_replaces_the_lost_timer_of_an_untracked_suspicion),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -132,8 +132,7 @@ static void fill_packet(struct world *world, size_t left, bool refuse_some) {
 }
 
 /* Rules: P13.4, P13.5, P13.6, P14.9 */
-static void the_backlog_has_the_order_of_a_sorted_list(void **state) {
-    (void)state;
+TEST(the_backlog_has_the_order_of_a_sorted_list) {
     for (int round = 0; round < 30; round++) {
         struct world world;
         unsigned transmissions = 1 + seed_below(&seed, 12);
@@ -155,8 +154,7 @@ static void the_backlog_has_the_order_of_a_sorted_list(void **state) {
 }
 
 /* Rules: P13.5 */
-static void a_candidate_that_is_left_lying_is_neither_dropped_nor_counted(void **state) {
-    (void)state;
+TEST(a_candidate_that_is_left_lying_is_neither_dropped_nor_counted) {
     struct world world;
     begin(&world, UINT32_MAX);
     for (int step = 0; step < 2000; step++) {
@@ -173,8 +171,7 @@ static void a_candidate_that_is_left_lying_is_neither_dropped_nor_counted(void *
 
 /* With few sizes, the second pass takes more entries from the buckets of the first. */
 /* Rules: P14.13 */
-static void a_rewound_fill_offers_the_rest_and_counts_each_entry_once(void **state) {
-    (void)state;
+TEST(a_rewound_fill_offers_the_rest_and_counts_each_entry_once) {
     struct world world;
     begin(&world, UINT32_MAX);
     for (int step = 0; step < 2000; step++) {
@@ -195,8 +192,7 @@ static void a_rewound_fill_offers_the_rest_and_counts_each_entry_once(void **sta
 }
 
 /* Rules: P13.3, P14.8 */
-static void each_entry_is_sent_as_often_as_it_may_and_then_dropped(void **state) {
-    (void)state;
+TEST(each_entry_is_sent_as_often_as_it_may_and_then_dropped) {
     struct world world;
     begin(&world, UINT32_MAX);
     push(&world, 0, 0, 255, 5);
@@ -209,8 +205,7 @@ static void each_entry_is_sent_as_often_as_it_may_and_then_dropped(void **state)
     backlog_free(&world.backlog);
 }
 
-static void entries_of_no_bytes_fit_into_nothing(void **state) {
-    (void)state;
+TEST(entries_of_no_bytes_fit_into_nothing) {
     struct world world;
     begin(&world, UINT32_MAX);
     push(&world, 0, 0, 1, 1);
@@ -222,8 +217,7 @@ static void entries_of_no_bytes_fit_into_nothing(void **state) {
     backlog_free(&world.backlog);
 }
 
-static void a_fill_returns_no_entry_if_none_fits(void **state) {
-    (void)state;
+TEST(a_fill_returns_no_entry_if_none_fits) {
     struct world world;
     begin(&world, UINT32_MAX);
     for (uint32_t i = 0; i < ITEMS; i++) {
@@ -236,8 +230,7 @@ static void a_fill_returns_no_entry_if_none_fits(void **state) {
     backlog_free(&world.backlog);
 }
 
-static void the_limit_holds_and_an_arena_of_the_stated_size_is_enough(void **state) {
-    (void)state;
+TEST(the_limit_holds_and_an_arena_of_the_stated_size_is_enough) {
     static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[1 << 16];
     enum { LIMIT = 290 };
     struct world world;
@@ -260,14 +253,5 @@ static void the_limit_holds_and_an_arena_of_the_stated_size_is_enough(void **sta
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_backlog_has_the_order_of_a_sorted_list),
-        cmocka_unit_test(a_candidate_that_is_left_lying_is_neither_dropped_nor_counted),
-        cmocka_unit_test(a_rewound_fill_offers_the_rest_and_counts_each_entry_once),
-        cmocka_unit_test(each_entry_is_sent_as_often_as_it_may_and_then_dropped),
-        cmocka_unit_test(entries_of_no_bytes_fit_into_nothing),
-        cmocka_unit_test(a_fill_returns_no_entry_if_none_fits),
-        cmocka_unit_test(the_limit_holds_and_an_arena_of_the_stated_size_is_enough),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

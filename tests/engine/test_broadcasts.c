@@ -114,8 +114,7 @@ static void expect_counts(const struct world *world) {
 }
 
 /* Rules: P14.3, P14.4, P14.9, P14.8 */
-static void each_broadcast_is_sent_unchanged_and_as_often_as_it_may(void **state) {
-    (void)state;
+TEST(each_broadcast_is_sent_unchanged_and_as_often_as_it_may) {
     for (int by_equal_keys = 0; by_equal_keys < 2; by_equal_keys++) {
         struct world world;
         begin(&world, by_equal_keys, UINT32_MAX, UINT32_MAX);
@@ -133,8 +132,7 @@ static void each_broadcast_is_sent_unchanged_and_as_often_as_it_may(void **state
 }
 
 /* Rules: P14.3 */
-static void a_queued_broadcast_never_invalidates_a_new_one(void **state) {
-    (void)state;
+TEST(a_queued_broadcast_never_invalidates_a_new_one) {
     struct world world;
     begin(&world, false, UINT32_MAX, UINT32_MAX);
     offer(&world, 8, 10, 1);
@@ -146,8 +144,7 @@ static void a_queued_broadcast_never_invalidates_a_new_one(void **state) {
 }
 
 /* Rules: P14.9 */
-static void a_broadcast_that_does_not_fit_with_its_length_is_skipped(void **state) {
-    (void)state;
+TEST(a_broadcast_that_does_not_fit_with_its_length_is_skipped) {
     struct world world;
     begin(&world, true, UINT32_MAX, UINT32_MAX);
     offer(&world, 1, 50, 3);
@@ -164,8 +161,7 @@ static void a_broadcast_that_does_not_fit_with_its_length_is_skipped(void **stat
 }
 
 /* Rules: P14.4 */
-static void a_broadcast_without_a_key_replaces_the_last_one(void **state) {
-    (void)state;
+TEST(a_broadcast_without_a_key_replaces_the_last_one) {
     struct world world;
     struct hash_key key = {{1, 2}};
     bool queued;
@@ -180,8 +176,7 @@ static void a_broadcast_without_a_key_replaces_the_last_one(void **state) {
 }
 
 /* Rules: P25.4, P25.6 */
-static void an_arena_of_the_stated_size_is_enough_in_any_order(void **state) {
-    (void)state;
+TEST(an_arena_of_the_stated_size_is_enough_in_any_order) {
     static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[1 << 16];
     enum { COUNT = 12, BYTES = 600 };
     struct world world;
@@ -203,8 +198,7 @@ static void an_arena_of_the_stated_size_is_enough_in_any_order(void **state) {
     }
 }
 
-static void bounds_are_reached_and_not_passed(void **state) {
-    (void)state;
+TEST(bounds_are_reached_and_not_passed) {
     struct world world;
     begin(&world, true, 3, 100);
     offer(&world, 0, 60, 1);
@@ -218,13 +212,5 @@ static void bounds_are_reached_and_not_passed(void **state) {
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_broadcast_is_sent_unchanged_and_as_often_as_it_may),
-        cmocka_unit_test(a_queued_broadcast_never_invalidates_a_new_one),
-        cmocka_unit_test(a_broadcast_that_does_not_fit_with_its_length_is_skipped),
-        cmocka_unit_test(a_broadcast_without_a_key_replaces_the_last_one),
-        cmocka_unit_test(an_arena_of_the_stated_size_is_enough_in_any_order),
-        cmocka_unit_test(bounds_are_reached_and_not_passed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

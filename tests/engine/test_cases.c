@@ -9,7 +9,7 @@
 
 /* Two members that hold each other for Down answered TurnUndead with TurnUndead for ever. */
 /* Rules: P9.8, P9.9, P24.3 */
-static void a_turn_undead_from_a_down_member_is_applied_and_not_answered(void **state) {
+ENGINE_TEST(a_turn_undead_from_a_down_member_is_applied_and_not_answered) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     restart(f);
@@ -29,7 +29,7 @@ static void a_turn_undead_from_a_down_member_is_applied_and_not_answered(void **
 
 /* Idle and active again while a probe was under way. */
 /* Rules: P5.6, P6.2, P19.1 */
-static void a_probe_that_idling_interrupted_starts_clean(void **state) {
+ENGINE_TEST(a_probe_that_idling_interrupted_starts_clean) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -48,7 +48,7 @@ static void a_probe_that_idling_interrupted_starts_clean(void **state) {
 
 /* A Feed was built in a buffer that was used before. */
 /* Rules: P4.6, P3.4 */
-static void a_feed_ends_after_its_last_member(void **state) {
+ENGINE_TEST(a_feed_ends_after_its_last_member) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive, D1@0 alive, E1@0 alive, F1@0 alive, G1@0 alive");
     hear(f, "announce from Z1@0"); /* a long one */
@@ -59,7 +59,7 @@ static void a_feed_ends_after_its_last_member(void **state) {
 
 /* Announcing often showed the same members again and again. */
 /* Rules: P4.6, P13.13 */
-static void each_feed_is_a_new_random_sample(void **state) {
+ENGINE_TEST(each_feed_is_a_new_random_sample) {
     struct fixture *f = *state;
     enum { HEADER = 8, COUNT = 2, MEMBER = 5, FEEDS = 200 };
     know(f, "B1@0 alive, C1@0 alive, D1@0 alive, E1@0 alive, F1@0 alive");
@@ -77,7 +77,7 @@ static void each_feed_is_a_new_random_sample(void **state) {
 
 /* The backlog grew for ever where Down members were forgotten too soon: they came back as news. */
 /* Rules: P2.8, P9.6, P13.2, P22.1 */
-static void an_old_update_of_a_remembered_down_member_changes_nothing(void **state) {
+ENGINE_TEST(an_old_update_of_a_remembered_down_member_changes_nothing) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     for (int i = 0; i < 50; i++) {
@@ -91,7 +91,7 @@ static void an_old_update_of_a_remembered_down_member_changes_nothing(void **sta
 /* A packet into which nothing fits emptied and refilled the whole queue. That it costs little is measured elsewhere;
  * that it changes nothing is held here. */
 /* Rules: P13.5, P14.9 */
-static void a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were(void **state) {
+ENGINE_TEST(a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart_in_place(f, 8);
@@ -106,16 +106,4 @@ static void a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were(void
     assert_int_equal(count_lines(f, "> indirect-ping 1 for B1 from A1@0 to C1 ()"), 20);
     assert_int_equal(selkie_updates_backlog(f->engine), 3);
     assert_int_equal(selkie_broadcasts_backlog(f->engine), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_turn_undead_from_a_down_member_is_applied_and_not_answered),
-        test_of_one(a_probe_that_idling_interrupted_starts_clean),
-        test_of_one(a_feed_ends_after_its_last_member),
-        test_of_one(each_feed_is_a_new_random_sample),
-        test_of_one(an_old_update_of_a_remembered_down_member_changes_nothing),
-        test_of_one(a_packet_into_which_nothing_fits_leaves_the_queues_as_they_were),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static void restart_in(struct fixture *f, const char *cluster) {
 }
 
 /* Rules: P26.1, P26.2 */
-static void packets_begin_with_the_name_and_are_as_without_one_behind_it(void **state) {
+ENGINE_TEST(packets_begin_with_the_name_and_are_as_without_one_behind_it) {
     struct fixture *f = *state;
     static const unsigned char staging[] = {0xff, 0x02, 0xc7, 0xd6, 0x13};
     unsigned char plain[TEXT_PACKET_MAX];
@@ -54,7 +54,7 @@ static int hear_in(struct fixture *f, const char *cluster, const char *text) {
 }
 
 /* Rules: P26.3 */
-static void packets_of_other_clusters_are_counted_and_change_nothing(void **state) {
+ENGINE_TEST(packets_of_other_clusters_are_counted_and_change_nothing) {
     struct fixture *f = *state;
     static const char ping[] = "ping 1 from B1@0 (C1@0 alive)";
     static unsigned char too_large[1500];
@@ -73,7 +73,7 @@ static void packets_of_other_clusters_are_counted_and_change_nothing(void **stat
 }
 
 /* Rules: P26.3 */
-static void packets_of_our_cluster_are_taken(void **state) {
+ENGINE_TEST(packets_of_our_cluster_are_taken) {
     struct fixture *f = *state;
     restart_in(f, "staging");
     assert_int_equal(hear_in(f, "staging", "ping 1 from B1@0 (C1@0 alive)"), SELKIE_OK);
@@ -83,7 +83,7 @@ static void packets_of_our_cluster_are_taken(void **state) {
 }
 
 /* Rules: P26.2 */
-static void no_codec_takes_the_mark_for_a_header(void **state) {
+ENGINE_TEST(no_codec_takes_the_mark_for_a_header) {
     struct fixture *f = *state;
     static const struct selkie_field fields[] = {
         {SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
@@ -105,7 +105,7 @@ static void no_codec_takes_the_mark_for_a_header(void **state) {
 }
 
 /* Rules: P26.4 */
-static void the_name_takes_its_bytes_within_the_packet(void **state) {
+ENGINE_TEST(the_name_takes_its_bytes_within_the_packet) {
     struct fixture *f = *state;
     static char bytes[1400];
     memset(bytes, 'x', sizeof bytes);
@@ -132,21 +132,9 @@ static uint32_t smallest_packet(struct fixture *f) {
 }
 
 /* Rules: P26.4 */
-static void packets_too_small_for_the_name_and_an_update_are_refused(void **state) {
+ENGINE_TEST(packets_too_small_for_the_name_and_an_update_are_refused) {
     struct fixture *f = *state;
     uint32_t plain = smallest_packet(f);
     f->options.cluster = "staging";
     assert_int_equal(smallest_packet(f), plain + SELKIE_CLUSTER_PREFIX);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(packets_begin_with_the_name_and_are_as_without_one_behind_it),
-        test_of_one(packets_of_other_clusters_are_counted_and_change_nothing),
-        test_of_one(packets_of_our_cluster_are_taken),
-        test_of_one(no_codec_takes_the_mark_for_a_header),
-        test_of_one(the_name_takes_its_bytes_within_the_packet),
-        test_of_one(packets_too_small_for_the_name_and_an_update_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

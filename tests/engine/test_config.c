@@ -9,8 +9,7 @@
 /* ---- presets ---- */
 
 /* Rules: P22.1 */
-static void the_simple_preset(void **state) {
-    (void)state;
+TEST(the_simple_preset) {
     struct selkie_config config;
     selkie_config_simple(&config);
     assert_int_equal(config.struct_size, sizeof config);
@@ -60,8 +59,7 @@ static void expect_periodic(const struct selkie_periodic *periodic, uint64_t eve
 }
 
 /* Rules: P22.1 */
-static void the_lan_preset(void **state) {
-    (void)state;
+TEST(the_lan_preset) {
     struct selkie_config config;
     selkie_config_lan(&config, 10);
     assert_int_equal(config.probe_period_us, SELKIE_S(1));
@@ -78,8 +76,7 @@ static void the_lan_preset(void **state) {
 }
 
 /* Rules: P22.1 */
-static void the_wan_preset(void **state) {
-    (void)state;
+TEST(the_wan_preset) {
     struct selkie_config config;
     selkie_config_wan(&config, 10);
     assert_int_equal(config.probe_period_us, SELKIE_S(2));
@@ -96,8 +93,7 @@ static void the_wan_preset(void **state) {
 }
 
 /* Rules: P22.1 */
-static void presets_follow_the_number_of_members(void **state) {
-    (void)state;
+TEST(presets_follow_the_number_of_members) {
     static const struct {
         uint32_t members;
         uint64_t lan_us, wan_us;
@@ -128,8 +124,7 @@ static void presets_follow_the_number_of_members(void **state) {
     }
 }
 
-static void a_preset_writes_no_more_than_the_program_knows(void **state) {
-    (void)state;
+TEST(a_preset_writes_no_more_than_the_program_knows) {
     struct selkie_config config;
     memset(&config, 0xa5, sizeof config);
     selkie_config_lan_(&config, offsetof(struct selkie_config, max_packet_size), 100);
@@ -210,7 +205,7 @@ static const struct {
 };
 
 /* Rules: P22.2 */
-static void each_field_that_needs_a_number_is_complained_about_by_name(void **state) {
+ENGINE_TEST(each_field_that_needs_a_number_is_complained_about_by_name) {
     struct fixture *f = *state;
     selkie *engine = NULL;
     for (size_t i = 0; i < sizeof spoils / sizeof *spoils; i++) {
@@ -227,8 +222,7 @@ static void each_field_that_needs_a_number_is_complained_about_by_name(void **st
 }
 
 /* Rules: P22.2 */
-static void a_round_trip_one_microsecond_below_the_period_is_taken(void **state) {
-    (void)state;
+TEST(a_round_trip_one_microsecond_below_the_period_is_taken) {
     struct selkie_config config;
     selkie_config_simple(&config);
     config.probe_rtt_us = config.probe_period_us - 1;
@@ -236,8 +230,7 @@ static void a_round_trip_one_microsecond_below_the_period_is_taken(void **state)
 }
 
 /* Rules: P22.2 */
-static void the_largest_share_and_the_most_confirmations_are_taken(void **state) {
-    (void)state;
+TEST(the_largest_share_and_the_most_confirmations_are_taken) {
     struct selkie_config config;
     selkie_config_simple(&config);
     config.broadcast_share_percent = 100;
@@ -247,7 +240,7 @@ static void the_largest_share_and_the_most_confirmations_are_taken(void **state)
 }
 
 /* Rules: P22.3, P22.2, P23.2 */
-static void a_running_engine_refuses_what_creation_would(void **state) {
+ENGINE_TEST(a_running_engine_refuses_what_creation_would) {
     struct fixture *f = *state;
     selkie_config_lan(&f->config, 10);
     restart_in_place(f, 4);
@@ -277,7 +270,7 @@ static void start_gossip(struct selkie_config *config) {
 }
 
 /* Rules: P22.3, P23.2 */
-static void a_running_engine_refuses_another_rhythm_and_new_tasks(void **state) {
+ENGINE_TEST(a_running_engine_refuses_another_rhythm_and_new_tasks) {
     struct fixture *f = *state;
     spoil *const changes[] = {longer_period, shorter_rtt, start_announce, start_announcing_to_down_members,
                               start_gossip};
@@ -292,7 +285,7 @@ static void a_running_engine_refuses_another_rhythm_and_new_tasks(void **state) 
 }
 
 /* Rules: P22.3 */
-static void everything_else_may_change_while_running(void **state) {
+ENGINE_TEST(everything_else_may_change_while_running) {
     struct fixture *f = *state;
     struct selkie_config config, now;
     selkie_config_lan(&f->config, 10);
@@ -320,7 +313,7 @@ static void everything_else_may_change_while_running(void **state) {
 }
 
 /* Rules: P22.3 */
-static void a_running_engine_has_no_room_for_more_confirmations(void **state) {
+ENGINE_TEST(a_running_engine_has_no_room_for_more_confirmations) {
     struct fixture *f = *state;
     struct selkie_config config;
     selkie_config_lan(&f->config, 10);
@@ -338,7 +331,7 @@ static void a_running_engine_has_no_room_for_more_confirmations(void **state) {
 }
 
 /* Rules: P22.3 */
-static void an_engine_in_the_callers_memory_cannot_grow_its_packets_or_helpers(void **state) {
+ENGINE_TEST(an_engine_in_the_callers_memory_cannot_grow_its_packets_or_helpers) {
     struct fixture *f = *state;
     restart_in_place(f, 4);
     struct selkie_config config = f->config;
@@ -355,7 +348,7 @@ static void an_engine_in_the_callers_memory_cannot_grow_its_packets_or_helpers(v
 }
 
 /* Rules: P22.4 */
-static void another_packet_size_holds_at_once_both_ways(void **state) {
+ENGINE_TEST(another_packet_size_holds_at_once_both_ways) {
     struct fixture *f = *state;
     static const unsigned char bytes[1500] = {0}; /* of no version that there is */
     know(f, "B1@0 alive");
@@ -376,7 +369,7 @@ static void another_packet_size_holds_at_once_both_ways(void **state) {
 }
 
 /* Rules: P22.3 */
-static void a_packet_size_that_creation_refuses_is_refused_later(void **state) {
+ENGINE_TEST(a_packet_size_that_creation_refuses_is_refused_later) {
     struct fixture *f = *state;
     uint32_t least = (uint32_t)f->codec.header_max + 2 + 5; /* an update of A1 takes 5 bytes */
     f->config.max_packet_size = least - 1;
@@ -386,7 +379,7 @@ static void a_packet_size_that_creation_refuses_is_refused_later(void **state) {
 }
 
 /* Rules: P22.4 */
-static void the_probe_and_timers_in_flight_stay_as_they_are(void **state) {
+ENGINE_TEST(the_probe_and_timers_in_flight_stay_as_they_are) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -412,7 +405,7 @@ static void expect_complaint(struct fixture *f, const char *start) {
     assert_int_equal(selkie_timers_max(&f->options), 0);
 }
 
-static void every_part_of_the_options_is_checked(void **state) {
+ENGINE_TEST(every_part_of_the_options_is_checked) {
     struct fixture *f = *state;
     const struct fixture good = *f;
     assert_null(selkie_options_validate(&f->options));
@@ -460,7 +453,7 @@ static uint32_t least_packet(const struct fixture *f, uint32_t member) {
 }
 
 /* Rules: P22.5 */
-static void an_identity_that_no_packet_has_room_for_is_refused_at_the_start(void **state) {
+ENGINE_TEST(an_identity_that_no_packet_has_room_for_is_refused_at_the_start) {
     struct fixture *f = *state;
     selkie *engine = NULL;
     f->options.max_members = 4;
@@ -485,7 +478,7 @@ static bool encode_at_length(const struct selkie_codec *codec, struct selkie_wri
 }
 
 /* Rules: P22.5 */
-static void the_packet_size_must_suit_our_identity_and_not_the_largest_possible_one(void **state) {
+ENGINE_TEST(the_packet_size_must_suit_our_identity_and_not_the_largest_possible_one) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_at_length;
     f->codec.member_max = 9;
@@ -503,7 +496,7 @@ static void the_packet_size_must_suit_our_identity_and_not_the_largest_possible_
 }
 
 /* Rules: P22.5 */
-static void a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested(void **state) {
+ENGINE_TEST(a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested) {
     struct fixture *f = *state;
     f->codec.member_max = f->codec.member_min;
     f->config.max_packet_size = least_packet(f, 5) - 1;
@@ -516,7 +509,7 @@ static void a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested(v
     expect_complaint(f, "config.max_packet_size is too small for this identity");
 }
 
-static void an_engine_without_a_configuration_uses_the_simple_preset(void **state) {
+ENGINE_TEST(an_engine_without_a_configuration_uses_the_simple_preset) {
     struct fixture *f = *state;
     struct selkie_config simple, config;
     f->options.config = NULL;
@@ -524,31 +517,4 @@ static void an_engine_without_a_configuration_uses_the_simple_preset(void **stat
     selkie_config_simple(&simple);
     selkie_get_config(f->engine, &config);
     assert_memory_equal(&config, &simple, sizeof config);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_simple_preset),
-        cmocka_unit_test(the_lan_preset),
-        cmocka_unit_test(the_wan_preset),
-        cmocka_unit_test(presets_follow_the_number_of_members),
-        cmocka_unit_test(a_preset_writes_no_more_than_the_program_knows),
-        test_of_one(each_field_that_needs_a_number_is_complained_about_by_name),
-        cmocka_unit_test(a_round_trip_one_microsecond_below_the_period_is_taken),
-        cmocka_unit_test(the_largest_share_and_the_most_confirmations_are_taken),
-        test_of_one(a_running_engine_refuses_what_creation_would),
-        test_of_one(a_running_engine_refuses_another_rhythm_and_new_tasks),
-        test_of_one(everything_else_may_change_while_running),
-        test_of_one(a_running_engine_has_no_room_for_more_confirmations),
-        test_of_one(an_engine_in_the_callers_memory_cannot_grow_its_packets_or_helpers),
-        test_of_one(another_packet_size_holds_at_once_both_ways),
-        test_of_one(a_packet_size_that_creation_refuses_is_refused_later),
-        test_of_one(the_probe_and_timers_in_flight_stay_as_they_are),
-        test_of_one(every_part_of_the_options_is_checked),
-        test_of_one(an_identity_that_no_packet_has_room_for_is_refused_at_the_start),
-        test_of_one(the_packet_size_must_suit_our_identity_and_not_the_largest_possible_one),
-        test_of_one(a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested),
-        test_of_one(an_engine_without_a_configuration_uses_the_simple_preset),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

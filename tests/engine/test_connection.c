@@ -6,7 +6,7 @@
 #include "fixture.h"
 
 /* Rules: P5.1 */
-static void an_engine_starts_alone_and_silent(void **state) {
+ENGINE_TEST(an_engine_starts_alone_and_silent) {
     struct fixture *f = *state;
     expect_nothing(f);
     expect_members(f, "");
@@ -15,7 +15,7 @@ static void an_engine_starts_alone_and_silent(void **state) {
 }
 
 /* Rules: P5.2, P5.5 */
-static void the_first_active_member_connects_and_a_down_one_does_not(void **state) {
+ENGINE_TEST(the_first_active_member_connects_and_a_down_one_does_not) {
     struct fixture *f = *state;
     learn(f, "B1@0 down");
     assert_int_equal(selkie_connection(f->engine), SELKIE_DISCONNECTED);
@@ -26,7 +26,7 @@ static void the_first_active_member_connects_and_a_down_one_does_not(void **stat
 }
 
 /* Rules: P5.2, P5.6, P19.1 */
-static void losing_the_last_active_member_is_idle_and_ends_the_probe(void **state) {
+ENGINE_TEST(losing_the_last_active_member_is_idle_and_ends_the_probe) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -45,7 +45,7 @@ static void losing_the_last_active_member_is_idle_and_ends_the_probe(void **stat
 }
 
 /* Rules: P5.2, P5.7, P5.9 */
-static void the_adjustment_does_not_change_undead(void **state) {
+ENGINE_TEST(the_adjustment_does_not_change_undead) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -59,7 +59,7 @@ static void the_adjustment_does_not_change_undead(void **state) {
 }
 
 /* Rules: P5.7, P19.1 */
-static void becoming_undead_makes_timers_stale_and_ends_the_probe(void **state) {
+ENGINE_TEST(becoming_undead_makes_timers_stale_and_ends_the_probe) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -82,7 +82,7 @@ static void be_out_of_adjustment(struct fixture *f) {
 }
 
 /* Rules: P5.4 */
-static void only_a_batch_and_a_suspicion_adjust_the_connection(void **state) {
+ENGINE_TEST(only_a_batch_and_a_suspicion_adjust_the_connection) {
     struct fixture *f = *state;
     be_out_of_adjustment(f);
     assert_int_equal(selkie_announce(f->engine, "B1"), SELKIE_OK);
@@ -101,7 +101,7 @@ static void only_a_batch_and_a_suspicion_adjust_the_connection(void **state) {
 }
 
 /* Rules: P5.3 */
-static void a_packet_without_updates_adjusts(void **state) {
+ENGINE_TEST(a_packet_without_updates_adjusts) {
     struct fixture *f = *state;
     be_out_of_adjustment(f);
     hear(f, "ping 1 from B1@0");
@@ -110,7 +110,7 @@ static void a_packet_without_updates_adjusts(void **state) {
 }
 
 /* Rules: P5.3, P8.7 */
-static void reconnect_at_once_adjusts_the_connection_in_the_call_of_the_rejoin(void **state) {
+ENGINE_TEST(reconnect_at_once_adjusts_the_connection_in_the_call_of_the_rejoin) {
     struct fixture *f = *state;
     f->config.reconnect_at_once = true;
     restart(f);
@@ -128,7 +128,7 @@ static void reconnect_at_once_adjusts_the_connection_in_the_call_of_the_rejoin(v
 }
 
 /* Rules: P5.3, P5.4 */
-static void otherwise_a_rejoin_waits_for_the_next_batch(void **state) {
+ENGINE_TEST(otherwise_a_rejoin_waits_for_the_next_batch) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "turn-undead from B1@0");
@@ -137,19 +137,4 @@ static void otherwise_a_rejoin_waits_for_the_next_batch(void **state) {
     f->config.reconnect_at_once = true;
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK); /* this call is none in which we rejoined */
     assert_int_equal(selkie_connection(f->engine), SELKIE_DISCONNECTED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(an_engine_starts_alone_and_silent),
-        test_of_one(the_first_active_member_connects_and_a_down_one_does_not),
-        test_of_one(losing_the_last_active_member_is_idle_and_ends_the_probe),
-        test_of_one(the_adjustment_does_not_change_undead),
-        test_of_one(becoming_undead_makes_timers_stale_and_ends_the_probe),
-        test_of_one(only_a_batch_and_a_suspicion_adjust_the_connection),
-        test_of_one(a_packet_without_updates_adjusts),
-        test_of_one(reconnect_at_once_adjusts_the_connection_in_the_call_of_the_rejoin),
-        test_of_one(otherwise_a_rejoin_waits_for_the_next_batch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

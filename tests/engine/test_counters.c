@@ -430,8 +430,7 @@ static bool play(struct fixture *f, const char *counter) {
 }
 
 /* Rules: P23.7 */
-static void each_counter_moves(void **state) {
-    (void)state;
+TEST(each_counter_moves) {
     for (size_t i = 0; i < sizeof counters / sizeof *counters; i++) {
         void *world = NULL;
         assert_int_equal(fixture_setup(&world), 0);
@@ -470,7 +469,7 @@ static bool is_of(const char *packet, int message) {
 }
 
 /* Rules: P23.7 */
-static void packets_are_counted_by_their_message_and_all_their_bytes(void **state) {
+ENGINE_TEST(packets_are_counted_by_their_message_and_all_their_bytes) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     talk(f);
@@ -498,7 +497,7 @@ static void packets_are_counted_by_their_message_and_all_their_bytes(void **stat
 }
 
 /* Rules: P23.7 */
-static void packets_that_are_refused_or_for_others_are_not_taken_in(void **state) {
+ENGINE_TEST(packets_that_are_refused_or_for_others_are_not_taken_in) {
     struct fixture *f = *state;
     hear(f, "ping 1 from B1@0 to A9");
     hear(f, "ping 1 from A1@0");
@@ -514,7 +513,7 @@ static void packets_that_are_refused_or_for_others_are_not_taken_in(void **state
 }
 
 /* Rules: P23.8, P23.6 */
-static void an_error_is_counted_once_by_the_call_that_returns_it(void **state) {
+ENGINE_TEST(an_error_is_counted_once_by_the_call_that_returns_it) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -535,7 +534,7 @@ static void an_error_is_counted_once_by_the_call_that_returns_it(void **state) {
 }
 
 /* Rules: P23.8, P21.17 */
-static void a_call_from_inside_is_counted_and_nothing_else(void **state) {
+ENGINE_TEST(a_call_from_inside_is_counted_and_nothing_else) {
     struct fixture *f = *state;
     call_from_inside(f);
     assert_int_equal(counted(f, error_reentrant), 1);
@@ -543,7 +542,7 @@ static void a_call_from_inside_is_counted_and_nothing_else(void **state) {
 }
 
 /* Rules: P23.7 */
-static void updates_are_counted_by_what_they_did(void **state) {
+ENGINE_TEST(updates_are_counted_by_what_they_did) {
     struct fixture *f = *state;
     hear(f, "gossip from B1@0 (C1@0 alive, D1@0 down, C1@0 alive, D1@5 alive, C1@1 suspect)");
     assert_int_equal(counted(f, updates_applied), 3);
@@ -554,7 +553,7 @@ static void updates_are_counted_by_what_they_did(void **state) {
 }
 
 /* Rules: P23.7 */
-static void the_longest_that_queues_ever_were_is_remembered(void **state) {
+ENGINE_TEST(the_longest_that_queues_ever_were_is_remembered) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.max_transmissions = 1;
@@ -576,7 +575,7 @@ static void the_longest_that_queues_ever_were_is_remembered(void **state) {
 }
 
 /* Rules: P23.7, P14.12 */
-static void broadcasts_are_counted_by_their_verdict_and_their_end(void **state) {
+ENGINE_TEST(broadcasts_are_counted_by_their_verdict_and_their_end) {
     struct fixture *f = *state;
     broadcast_everything(f);
     hear(f, "gossip from B1@0 () \"z1\" \"?\" \"?\" \"!\"");
@@ -589,7 +588,7 @@ static void broadcasts_are_counted_by_their_verdict_and_their_end(void **state) 
 }
 
 /* Rules: P23.7 */
-static void a_probe_is_counted_by_its_first_answer(void **state) {
+ENGINE_TEST(a_probe_is_counted_by_its_first_answer) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -608,7 +607,7 @@ static void a_probe_is_counted_by_its_first_answer(void **state) {
 }
 
 /* Rules: P23.7, P7.9 */
-static void suspicions_are_counted_by_how_they_began_and_ended(void **state) {
+ENGINE_TEST(suspicions_are_counted_by_how_they_began_and_ended) {
     struct fixture *f = *state;
     suspect_together(f);
     assert_int_equal(counted(f, suspicions_heard), 2);
@@ -625,7 +624,7 @@ static void suspicions_are_counted_by_how_they_began_and_ended(void **state) {
 }
 
 /* Rules: P23.7 */
-static void each_change_of_a_member_is_counted(void **state) {
+ENGINE_TEST(each_change_of_a_member_is_counted) {
     struct fixture *f = *state;
     know(f, "B1@0 down, B2@0 alive, C1@0 alive, C2@0 alive, D1@0 down, D2@0 down");
     know(f, "E1@0 down left, E2@0 alive");
@@ -638,7 +637,7 @@ static void each_change_of_a_member_is_counted(void **state) {
     assert_int_equal(counted(f, refutations), 2);
 }
 
-static void an_older_program_gets_the_counters_that_it_knows(void **state) {
+ENGINE_TEST(an_older_program_gets_the_counters_that_it_knows) {
     struct fixture *f = *state;
     struct selkie_stats stats;
     memset(&stats, 0xa5, sizeof stats);
@@ -648,22 +647,4 @@ static void an_older_program_gets_the_counters_that_it_knows(void **state) {
     assert_int_equal(stats.struct_size, known);
     assert_int_equal(stats.packets_not_for_us, 1);
     assert_true(stats.packets_from_inactive == UINT64_C(0xa5a5a5a5a5a5a5a5));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_counter_moves),
-        test_of_one(packets_are_counted_by_their_message_and_all_their_bytes),
-        test_of_one(packets_that_are_refused_or_for_others_are_not_taken_in),
-        test_of_one(an_error_is_counted_once_by_the_call_that_returns_it),
-        test_of_one(a_call_from_inside_is_counted_and_nothing_else),
-        test_of_one(updates_are_counted_by_what_they_did),
-        test_of_one(the_longest_that_queues_ever_were_is_remembered),
-        test_of_one(broadcasts_are_counted_by_their_verdict_and_their_end),
-        test_of_one(a_probe_is_counted_by_its_first_answer),
-        test_of_one(suspicions_are_counted_by_how_they_began_and_ended),
-        test_of_one(each_change_of_a_member_is_counted),
-        test_of_one(an_older_program_gets_the_counters_that_it_knows),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ static void set_hooks(struct fixture *f) {
 }
 
 /* Rules: P18.25, P18.26 */
-static void hooks_sign_our_data_and_refuse_that_of_others(void **state) {
+ENGINE_TEST(hooks_sign_our_data_and_refuse_that_of_others) {
     struct fixture *f = *state;
     with_data(f);
     know(f, "B1@0 alive, C1@0 alive");
@@ -48,7 +48,7 @@ static void hooks_sign_our_data_and_refuse_that_of_others(void **state) {
 }
 
 /* Rules: P18.27 */
-static void with_hooks_answers_begin_with_different_data(void **state) {
+ENGINE_TEST(with_hooks_answers_begin_with_different_data) {
     struct fixture *f = *state;
     unsigned first = 0;
     with_data(f);
@@ -69,7 +69,7 @@ static void with_hooks_answers_begin_with_different_data(void **state) {
 }
 
 /* Rules: P18.28 */
-static void a_hook_refuses_updates(void **state) {
+ENGINE_TEST(a_hook_refuses_updates) {
     struct fixture *f = *state;
     with_data(f);
     set_hooks(f);
@@ -79,7 +79,7 @@ static void a_hook_refuses_updates(void **state) {
 
 /* Each answer would draw the same notice again, as fast as the network allows. */
 /* Rules: P18.28 */
-static void a_notice_that_a_hook_refuses_is_not_answered(void **state) {
+ENGINE_TEST(a_notice_that_a_hook_refuses_is_not_answered) {
     struct fixture *f = *state;
     f->config.refutable_down = true;
     with_data(f);
@@ -88,14 +88,4 @@ static void a_notice_that_a_hook_refuses_is_not_answered(void **state) {
     hear(f, "gossip from B1@0 (A2@0 alive)");
     hear(f, "gossip from C1@0 (A2@0 alive)");
     assert_int_equal(count_lines(f, "> "), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(hooks_sign_our_data_and_refuse_that_of_others),
-        test_of_one(with_hooks_answers_begin_with_different_data),
-        test_of_one(a_hook_refuses_updates),
-        test_of_one(a_notice_that_a_hook_refuses_is_not_answered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,7 +5,7 @@
 #include "engine/view.h"
 
 /* Rules: P18.30 */
-static void without_periodic_gossip_probe_cycles_send_changes_and_requests(void **state) {
+ENGINE_TEST(without_periodic_gossip_probe_cycles_send_changes_and_requests) {
     struct fixture *f = *state;
     f->config.repair = true;
     restart(f);
@@ -25,7 +25,7 @@ static void without_periodic_gossip_probe_cycles_send_changes_and_requests(void 
 }
 
 /* Rules: P18.30 */
-static void with_periodic_gossip_probe_cycles_send_no_data(void **state) {
+ENGINE_TEST(with_periodic_gossip_probe_cycles_send_no_data) {
     struct fixture *f = *state;
     with_data(f);
     know(f, "B1@0 alive");
@@ -71,7 +71,7 @@ static void find_owners_in_one_list(const struct fixture *f, char *first, char *
 }
 
 /* Rules: P18.27 */
-static void each_item_of_a_list_can_be_the_first_of_a_response(void **state) {
+ENGINE_TEST(each_item_of_a_list_can_be_the_first_of_a_response) {
     struct fixture *f = *state;
     char first[] = "C1", second[] = "D1";
     with_data(f);
@@ -86,7 +86,7 @@ static void each_item_of_a_list_can_be_the_first_of_a_response(void **state) {
 }
 
 /* Rules: P18.27 */
-static void small_items_use_the_space_that_a_large_one_leaves(void **state) {
+ENGINE_TEST(small_items_use_the_space_that_a_large_one_leaves) {
     struct fixture *f = *state;
     enum { LARGE = 900, SMALL = 5 };
     char large[LARGE + 1] = "", response[TEXT_MAX] = "";
@@ -103,14 +103,4 @@ static void small_items_use_the_space_that_a_large_one_leaves(void **state) {
         assert_int_equal(count_lines(f, response), 1);
         assert_int_equal(sent_fields(f)[ANSWER - 1], 1); /* the flag `more` */
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(without_periodic_gossip_probe_cycles_send_changes_and_requests),
-        test_of_one(with_periodic_gossip_probe_cycles_send_no_data),
-        test_of_one(each_item_of_a_list_can_be_the_first_of_a_response),
-        test_of_one(small_items_use_the_space_that_a_large_one_leaves),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

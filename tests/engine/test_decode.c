@@ -30,7 +30,7 @@ static int decode_update(const struct selkie_codec *codec, struct selkie_reader 
     return packed.decode_member(codec, reader, member, identity, accuser);
 }
 
-static void a_custom_codec_gets_cleared_identities(void **state) {
+ENGINE_TEST(a_custom_codec_gets_cleared_identities) {
     struct fixture *f = *state;
     packed = f->codec;
     f->codec.decode_header = decode_header;
@@ -45,11 +45,4 @@ static void a_custom_codec_gets_cleared_identities(void **state) {
     assert_int_equal(hear_fields(f, "B1", &changes), SELKIE_OK);
     assert_int_equal(headers, 3);
     assert_true(members >= 5);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_custom_codec_gets_cleared_identities),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void have_all_timers(struct fixture *f) {
 }
 
 /* Rules: P19.1, P10.9 */
-static void stale_timers_succeed_and_do_nothing(void **state) {
+ENGINE_TEST(stale_timers_succeed_and_do_nothing) {
     struct fixture *f = *state;
     have_all_timers(f);
     did(f, selkie_change_identity(f->engine, "A2"));
@@ -39,7 +39,7 @@ static void stale_timers_succeed_and_do_nothing(void **state) {
 }
 
 /* Rules: P19.1, P9.6 */
-static void remove_down_is_never_stale(void **state) {
+ENGINE_TEST(remove_down_is_never_stale) {
     struct fixture *f = *state;
     have_all_timers(f);
     did(f, selkie_change_identity(f->engine, "A2"));
@@ -72,7 +72,7 @@ static void disconnect(struct fixture *f, enum selkie_connection connection) {
 }
 
 /* Rules: P19.2 */
-static void a_probe_timer_of_now_while_not_connected_is_an_error(void **state) {
+ENGINE_TEST(a_probe_timer_of_now_while_not_connected_is_an_error) {
     struct fixture *f = *state;
     static const enum selkie_connection connections[] = {SELKIE_DISCONNECTED, SELKIE_UNDEAD};
     for (size_t i = 0; i < 2; i++) {
@@ -84,7 +84,7 @@ static void a_probe_timer_of_now_while_not_connected_is_an_error(void **state) {
 }
 
 /* Rules: P19.3 */
-static void current_timers_do_nothing_while_not_connected(void **state) {
+ENGINE_TEST(current_timers_do_nothing_while_not_connected) {
     struct fixture *f = *state;
     static const enum selkie_connection connections[] = {SELKIE_DISCONNECTED, SELKIE_UNDEAD};
     for (size_t i = 0; i < 2; i++) {
@@ -98,7 +98,7 @@ static void current_timers_do_nothing_while_not_connected(void **state) {
 }
 
 /* Rules: P19.4 */
-static void a_suspicion_that_is_due_while_not_connected_takes_effect(void **state) {
+ENGINE_TEST(a_suspicion_that_is_due_while_not_connected_takes_effect) {
     struct fixture *f = *state;
     disconnect(f, SELKIE_UNDEAD);
     assert_int_equal(fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN), SELKIE_OK);
@@ -110,7 +110,7 @@ static void a_suspicion_that_is_due_while_not_connected_takes_effect(void **stat
 }
 
 /* Rules: P9.6 */
-static void remove_down_acts_in_every_state(void **state) {
+ENGINE_TEST(remove_down_acts_in_every_state) {
     struct fixture *f = *state;
     disconnect(f, SELKIE_UNDEAD);
     fire(f, TIMER_REMOVE_DOWN);
@@ -118,7 +118,7 @@ static void remove_down_acts_in_every_state(void **state) {
     expect_members(f, "B1@0 suspect, D1@0 alive");
 }
 
-static void a_timer_that_comes_twice_does_no_harm(void **state) {
+ENGINE_TEST(a_timer_that_comes_twice_does_no_harm) {
     struct fixture *f = *state;
     have_all_timers(f);
     struct selkie_timer removal = take_timer(f, TIMER_REMOVE_DOWN);
@@ -130,17 +130,4 @@ static void a_timer_that_comes_twice_does_no_harm(void **state) {
     give_timer(f, &suspicion);
     expect_nothing(f);
     assert_int_equal(selkie_active_count(f->engine), 3);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(stale_timers_succeed_and_do_nothing),
-        test_of_one(remove_down_is_never_stale),
-        test_of_one(a_probe_timer_of_now_while_not_connected_is_an_error),
-        test_of_one(current_timers_do_nothing_while_not_connected),
-        test_of_one(a_suspicion_that_is_due_while_not_connected_takes_effect),
-        test_of_one(remove_down_acts_in_every_state),
-        test_of_one(a_timer_that_comes_twice_does_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,7 @@ static bool ends(struct fixture *f) {
 /* ---- the time ---- */
 
 /* Rules: P7.31 */
-static void a_confirmed_suspicion_of_a_silent_member_ends_early(void **state) {
+ENGINE_TEST(a_confirmed_suspicion_of_a_silent_member_ends_early) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, "B1@0 suspect by C1");
@@ -56,7 +56,7 @@ static void a_confirmed_suspicion_of_a_silent_member_ends_early(void **state) {
 }
 
 /* Rules: P7.31 */
-static void the_time_is_at_least_two_round_trips_and_less_than_usual(void **state) {
+ENGINE_TEST(the_time_is_at_least_two_round_trips_and_less_than_usual) {
     struct fixture *f = *state;
     f->config.confirmed_down_after_us = 1;
     setup_cluster(f);
@@ -71,7 +71,7 @@ static void the_time_is_at_least_two_round_trips_and_less_than_usual(void **stat
 }
 
 /* Rules: P7.32 */
-static void a_suspicion_that_lacks_confirmations_is_told_again(void **state) {
+ENGINE_TEST(a_suspicion_that_lacks_confirmations_is_told_again) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, "B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1");
@@ -87,7 +87,7 @@ static void a_suspicion_that_lacks_confirmations_is_told_again(void **state) {
 /* ---- life signs ---- */
 
 /* Rules: P7.29 */
-static void a_packet_from_a_suspect_is_told_to_the_others(void **state) {
+ENGINE_TEST(a_packet_from_a_suspect_is_told_to_the_others) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, "B1@0 suspect by C1");
@@ -102,7 +102,7 @@ static void a_packet_from_a_suspect_is_told_to_the_others(void **state) {
 }
 
 /* Rules: P7.29 */
-static void a_suspect_that_is_heard_is_told_of_the_suspicion(void **state) {
+ENGINE_TEST(a_suspect_that_is_heard_is_told_of_the_suspicion) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     setup_cluster(f);
@@ -115,7 +115,7 @@ static void a_suspect_that_is_heard_is_told_of_the_suspicion(void **state) {
 }
 
 /* Rules: P7.35 */
-static void a_member_that_missed_a_refutation_is_told_of_it(void **state) {
+ENGINE_TEST(a_member_that_missed_a_refutation_is_told_of_it) {
     struct fixture *f = *state;
     setup_cluster(f);
     know(f, "B1@1 alive");
@@ -126,7 +126,7 @@ static void a_member_that_missed_a_refutation_is_told_of_it(void **state) {
 }
 
 /* Rules: P7.29, P7.31, P7.10 */
-static void a_suspicion_with_a_life_sign_does_not_end_early(void **state) {
+ENGINE_TEST(a_suspicion_with_a_life_sign_does_not_end_early) {
     struct fixture *f = *state;
     static const char *const signs[] = {"gossip from B1@0", "gossip from H1@0 (B1@0 suspect by B1)"};
     for (size_t i = 0; i < 2; i++) {
@@ -139,7 +139,7 @@ static void a_suspicion_with_a_life_sign_does_not_end_early(void **state) {
 }
 
 /* Rules: P7.32 */
-static void a_life_sign_in_the_last_call_stops_the_early_end(void **state) {
+ENGINE_TEST(a_life_sign_in_the_last_call_stops_the_early_end) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, ACCUSED_BY_FOUR);
@@ -155,7 +155,7 @@ static void a_life_sign_in_the_last_call_stops_the_early_end(void **state) {
 /* ---- doubt ---- */
 
 /* Rules: P7.33 */
-static void nobody_is_down_early_while_many_fail(void **state) {
+ENGINE_TEST(nobody_is_down_early_while_many_fail) {
     struct fixture *f = *state;
     setup_cluster(f);
     f->config.confirmed_most_percent = 12; /* one of eight members and ourselves */
@@ -171,7 +171,7 @@ static void nobody_is_down_early_while_many_fail(void **state) {
 }
 
 /* Rules: P7.33 */
-static void a_member_that_refuted_lately_is_not_down_early(void **state) {
+ENGINE_TEST(a_member_that_refuted_lately_is_not_down_early) {
     struct fixture *f = *state;
     setup_cluster(f);
     know(f, "B1@1 alive"); /* it refuted a suspicion of which we never heard */
@@ -188,7 +188,7 @@ static void a_member_that_refuted_lately_is_not_down_early(void **state) {
 }
 
 /* Rules: P7.33 */
-static void nobody_is_down_early_where_suspicions_are_refuted_all_the_time(void **state) {
+ENGINE_TEST(nobody_is_down_early_where_suspicions_are_refuted_all_the_time) {
     struct fixture *f = *state;
     setup_cluster(f);
     know(f, "C1@1 alive, C1@2 alive, C1@3 alive, C1@4 alive, C1@5 alive, C1@6 alive, C1@7 alive, C1@8 alive");
@@ -202,7 +202,7 @@ static void nobody_is_down_early_where_suspicions_are_refuted_all_the_time(void 
 }
 
 /* Rules: P7.33 */
-static void a_member_in_bad_health_declares_nobody_down_early(void **state) {
+ENGINE_TEST(a_member_in_bad_health_declares_nobody_down_early) {
     struct fixture *f = *state;
     setup_cluster(f);
     hear(f, "gossip from C1@0 (A1@0 suspect by C1)"); /* we had to refute */
@@ -214,7 +214,7 @@ static void a_member_in_bad_health_declares_nobody_down_early(void **state) {
 /* ---- witnesses and reports ---- */
 
 /* Rules: P7.30, P10.6 */
-static void a_helper_confirms_a_suspicion_if_it_could_not_reach_the_member_either(void **state) {
+ENGINE_TEST(a_helper_confirms_a_suspicion_if_it_could_not_reach_the_member_either) {
     struct fixture *f = *state;
     setup_cluster(f);
     hear(f, "ping-req 7 for B1 from C1@0");
@@ -232,7 +232,7 @@ static void a_helper_confirms_a_suspicion_if_it_could_not_reach_the_member_eithe
 }
 
 /* Rules: P20.13 */
-static void the_accuser_of_a_new_suspicion_is_notified_before_the_one_that_confirms_it(void **state) {
+ENGINE_TEST(the_accuser_of_a_new_suspicion_is_notified_before_the_one_that_confirms_it) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_MEMBER_SUSPECT | SELKIE_OBSERVE_MEMBER_ACCUSED;
     setup_cluster(f);
@@ -245,7 +245,7 @@ static void the_accuser_of_a_new_suspicion_is_notified_before_the_one_that_confi
 }
 
 /* Rules: P7.30 */
-static void a_helper_that_got_an_answer_or_heard_the_member_since_confirms_nothing(void **state) {
+ENGINE_TEST(a_helper_that_got_an_answer_or_heard_the_member_since_confirms_nothing) {
     struct fixture *f = *state;
     static const char *const packets[] = {"indirect-ack 7 for C1 from B1@0", "gossip from B1@0"};
     for (size_t i = 0; i < 2; i++) {
@@ -264,7 +264,7 @@ static void a_helper_that_got_an_answer_or_heard_the_member_since_confirms_nothi
 }
 
 /* Rules: P7.30 */
-static void a_helper_forgets_that_there_was_no_answer_after_three_cycles(void **state) {
+ENGINE_TEST(a_helper_forgets_that_there_was_no_answer_after_three_cycles) {
     struct fixture *f = *state;
     for (unsigned cycles = 2; cycles <= 3; cycles++) {
         setup_cluster(f);
@@ -279,7 +279,7 @@ static void a_helper_forgets_that_there_was_no_answer_after_three_cycles(void **
 }
 
 /* Rules: P7.14 */
-static void an_accuser_names_itself(void **state) {
+ENGINE_TEST(an_accuser_names_itself) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, "B1@0 suspect by A1, B1@0 suspect by C1");
@@ -291,7 +291,7 @@ static void an_accuser_names_itself(void **state) {
 }
 
 /* Rules: P7.16 */
-static void a_report_of_failure_ends_no_suspicion_before_our_own_time(void **state) {
+ENGINE_TEST(a_report_of_failure_ends_no_suspicion_before_our_own_time) {
     struct fixture *f = *state;
     static const char *const known[] = {ACCUSED_BY_FOUR, "B1@0 suspect by C1", "B1@0 alive"};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
@@ -305,7 +305,7 @@ static void a_report_of_failure_ends_no_suspicion_before_our_own_time(void **sta
 }
 
 /* Rules: P7.16 */
-static void a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion(void **state) {
+ENGINE_TEST(a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion) {
     struct fixture *f = *state;
     setup_cluster(f);
     learn(f, "B2@0 down");
@@ -319,7 +319,7 @@ static void a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion(v
 /* ---- news ---- */
 
 /* Rules: P15.5 */
-static void news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip(void **state) {
+ENGINE_TEST(news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip) {
     struct fixture *f = *state;
     f->config.periodic_gossip = (struct selkie_periodic){.every_us = SELKIE_MS(200), .members = 2};
     setup_cluster(f);
@@ -332,30 +332,4 @@ static void news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip(vo
     assert_int_equal(count_lines(f, "> gossip"), 2);
     fire(f, TIMER_PERIODIC_GOSSIP);
     assert_int_equal(count_lines(f, "> gossip"), 4);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_confirmed_suspicion_of_a_silent_member_ends_early),
-        test_of_one(the_time_is_at_least_two_round_trips_and_less_than_usual),
-        test_of_one(a_suspicion_that_lacks_confirmations_is_told_again),
-        test_of_one(a_packet_from_a_suspect_is_told_to_the_others),
-        test_of_one(a_suspect_that_is_heard_is_told_of_the_suspicion),
-        test_of_one(a_member_that_missed_a_refutation_is_told_of_it),
-        test_of_one(a_suspicion_with_a_life_sign_does_not_end_early),
-        test_of_one(a_life_sign_in_the_last_call_stops_the_early_end),
-        test_of_one(nobody_is_down_early_while_many_fail),
-        test_of_one(a_member_that_refuted_lately_is_not_down_early),
-        test_of_one(nobody_is_down_early_where_suspicions_are_refuted_all_the_time),
-        test_of_one(a_member_in_bad_health_declares_nobody_down_early),
-        test_of_one(a_helper_confirms_a_suspicion_if_it_could_not_reach_the_member_either),
-        test_of_one(the_accuser_of_a_new_suspicion_is_notified_before_the_one_that_confirms_it),
-        test_of_one(a_helper_that_got_an_answer_or_heard_the_member_since_confirms_nothing),
-        test_of_one(a_helper_forgets_that_there_was_no_answer_after_three_cycles),
-        test_of_one(an_accuser_names_itself),
-        test_of_one(a_report_of_failure_ends_no_suspicion_before_our_own_time),
-        test_of_one(a_report_of_failure_after_a_missed_restart_only_begins_a_suspicion),
-        test_of_one(news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 /* ---- announcing ---- */
 
 /* Rules: P21.1 */
-static void announcing_sends_one_packet_in_every_state_and_changes_nothing(void **state) {
+ENGINE_TEST(announcing_sends_one_packet_in_every_state_and_changes_nothing) {
     struct fixture *f = *state;
     restart_in_place(f, 4);
     assert_int_equal(selkie_announce(f->engine, "B7"), SELKIE_OK);
@@ -26,7 +26,7 @@ static void announcing_sends_one_packet_in_every_state_and_changes_nothing(void 
 /* ---- broadcasts ---- */
 
 /* Rules: P14.1, P14.2 */
-static void offering_a_broadcast_asks_the_handler_and_sends_nothing(void **state) {
+ENGINE_TEST(offering_a_broadcast_asks_the_handler_and_sends_nothing) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -39,7 +39,7 @@ static void offering_a_broadcast_asks_the_handler_and_sends_nothing(void **state
 }
 
 /* Rules: P14.2, P23.2 */
-static void a_broadcast_that_cannot_be_is_not_offered(void **state) {
+ENGINE_TEST(a_broadcast_that_cannot_be_is_not_offered) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart_in_place(f, 4);
@@ -54,7 +54,7 @@ static void a_broadcast_that_cannot_be_is_not_offered(void **state) {
 }
 
 /* Rules: P25.4 */
-static void a_full_queue_refuses_before_the_handler_is_asked(void **state) {
+ENGINE_TEST(a_full_queue_refuses_before_the_handler_is_asked) {
     struct fixture *f = *state;
     struct selkie_stats stats;
     f->with_broadcasts = true;
@@ -76,7 +76,7 @@ static void a_full_queue_refuses_before_the_handler_is_asked(void **state) {
 }
 
 /* Rules: P25.4 */
-static void bytes_have_a_bound_of_their_own(void **state) {
+ENGINE_TEST(bytes_have_a_bound_of_their_own) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->options.max_broadcast_bytes = 6;
@@ -90,7 +90,7 @@ static void bytes_have_a_bound_of_their_own(void **state) {
 /* ---- batches ---- */
 
 /* Rules: P21.11, P23.2 */
-static void a_batch_with_anything_invalid_has_no_effect(void **state) {
+ENGINE_TEST(a_batch_with_anything_invalid_has_no_effect) {
     struct fixture *f = *state;
     struct selkie_member members[2];
     restart_in_place(f, 4);
@@ -106,7 +106,7 @@ static void a_batch_with_anything_invalid_has_no_effect(void **state) {
 }
 
 /* Rules: P21.11, P21.4 */
-static void a_flag_that_does_not_go_with_its_state_is_left_out(void **state) {
+ENGINE_TEST(a_flag_that_does_not_go_with_its_state_is_left_out) {
     struct fixture *f = *state;
     struct selkie_member members[2];
     assert_int_equal(text_to_members("B1@0 alive, C1@0 down", members, 2), 2);
@@ -117,7 +117,7 @@ static void a_flag_that_does_not_go_with_its_state_is_left_out(void **state) {
 }
 
 /* Rules: P21.11 */
-static void the_members_of_one_engine_give_another_the_same_table(void **state) {
+ENGINE_TEST(the_members_of_one_engine_give_another_the_same_table) {
     struct fixture *f = *state;
     struct selkie_member members[8];
     struct selkie_cursor cursor = {0};
@@ -137,7 +137,7 @@ static void the_members_of_one_engine_give_another_the_same_table(void **state) 
 }
 
 /* Rules: P22.5, P23.2 */
-static void a_member_that_no_packet_has_room_for_is_refused_with_its_whole_batch(void **state) {
+ENGINE_TEST(a_member_that_no_packet_has_room_for_is_refused_with_its_whole_batch) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     know(f, "B1@0 alive");
@@ -163,7 +163,7 @@ static bool encode_long_d(const struct selkie_codec *codec, struct selkie_writer
 }
 
 /* Rules: P22.5 */
-static void a_broadcast_is_checked_at_the_size_at_which_it_is_offered(void **state) {
+ENGINE_TEST(a_broadcast_is_checked_at_the_size_at_which_it_is_offered) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_long_d;
     restart(f);
@@ -176,7 +176,7 @@ static void a_broadcast_is_checked_at_the_size_at_which_it_is_offered(void **sta
 /* ---- eviction ---- */
 
 /* Rules: P21.12, P24.1 */
-static void a_member_can_be_declared_down_by_decision(void **state) {
+ENGINE_TEST(a_member_can_be_declared_down_by_decision) {
     struct fixture *f = *state;
     for (int notify = 0; notify <= 1; notify++) {
         f->config.notify_down_members = notify == 1;
@@ -195,7 +195,7 @@ static void a_member_can_be_declared_down_by_decision(void **state) {
 }
 
 /* Rules: P21.12, P5.2 */
-static void evicting_the_last_member_makes_us_idle_before_it_is_told(void **state) {
+ENGINE_TEST(evicting_the_last_member_makes_us_idle_before_it_is_told) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     restart(f);
@@ -205,7 +205,7 @@ static void evicting_the_last_member_makes_us_idle_before_it_is_told(void **stat
 }
 
 /* Rules: P21.12, P23.2 */
-static void only_an_active_member_can_be_evicted(void **state) {
+ENGINE_TEST(only_an_active_member_can_be_evicted) {
     struct fixture *f = *state;
     static const char *const nobodies[] = {"X1", "C1", "B2", "B0", "A1"};
     restart_in_place(f, 8);
@@ -220,7 +220,7 @@ static void only_an_active_member_can_be_evicted(void **state) {
 }
 
 /* Rules: P21.21 */
-static void only_a_down_member_can_be_forgotten(void **state) {
+ENGINE_TEST(only_a_down_member_can_be_forgotten) {
     struct fixture *f = *state;
     static const char *const others[] = {"X1", "B1", "C2", "A1"};
     know(f, "B1@0 alive, C1@0 down");
@@ -235,7 +235,7 @@ static void only_a_down_member_can_be_forgotten(void **state) {
 }
 
 /* Rules: P21.12 */
-static void an_identity_to_evict_may_be_the_one_that_the_table_gave(void **state) {
+ENGINE_TEST(an_identity_to_evict_may_be_the_one_that_the_table_gave) {
     struct fixture *f = *state;
     struct selkie_member member = {.struct_size = sizeof member};
     know(f, "B1@0 alive");
@@ -246,12 +246,11 @@ static void an_identity_to_evict_may_be_the_one_that_the_table_gave(void **state
 
 /* ---- life ---- */
 
-static void freeing_nothing_is_fine(void **state) {
-    (void)state;
+TEST(freeing_nothing_is_fine) {
     assert_int_equal(selkie_free(NULL), SELKIE_OK);
 }
 
-static void an_allocator_that_is_none_is_refused(void **state) {
+ENGINE_TEST(an_allocator_that_is_none_is_refused) {
     struct fixture *f = *state;
     selkie *engine = NULL;
     struct selkie_allocator allocator = f->engine_allocator;
@@ -265,7 +264,7 @@ static void an_allocator_that_is_none_is_refused(void **state) {
 }
 
 /* Rules: P25.7 */
-static void the_seed_decides_every_choice(void **state) {
+ENGINE_TEST(the_seed_decides_every_choice) {
     struct fixture *f = *state;
     static char first[TEXT_MAX], again[TEXT_MAX], other[TEXT_MAX];
     char *traces[] = {first, again, other};
@@ -282,28 +281,4 @@ static void the_seed_decides_every_choice(void **state) {
     }
     assert_string_equal(first, again);
     assert_string_not_equal(first, other);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(announcing_sends_one_packet_in_every_state_and_changes_nothing),
-        test_of_one(offering_a_broadcast_asks_the_handler_and_sends_nothing),
-        test_of_one(a_broadcast_that_cannot_be_is_not_offered),
-        test_of_one(a_full_queue_refuses_before_the_handler_is_asked),
-        test_of_one(bytes_have_a_bound_of_their_own),
-        test_of_one(a_batch_with_anything_invalid_has_no_effect),
-        test_of_one(a_flag_that_does_not_go_with_its_state_is_left_out),
-        test_of_one(the_members_of_one_engine_give_another_the_same_table),
-        test_of_one(a_member_that_no_packet_has_room_for_is_refused_with_its_whole_batch),
-        test_of_one(a_broadcast_is_checked_at_the_size_at_which_it_is_offered),
-        test_of_one(a_member_can_be_declared_down_by_decision),
-        test_of_one(evicting_the_last_member_makes_us_idle_before_it_is_told),
-        test_of_one(only_an_active_member_can_be_evicted),
-        test_of_one(only_a_down_member_can_be_forgotten),
-        test_of_one(an_identity_to_evict_may_be_the_one_that_the_table_gave),
-        cmocka_unit_test(freeing_nothing_is_fine),
-        test_of_one(an_allocator_that_is_none_is_refused),
-        test_of_one(the_seed_decides_every_choice),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,8 +24,7 @@ static struct filter fill(unsigned char *bytes, uint32_t size, uint32_t salt) {
 }
 
 /* Rules: P17.8 */
-static void members_that_were_added_are_found_at_any_size_and_salt(void **state) {
-    (void)state;
+TEST(members_that_were_added_are_found_at_any_size_and_salt) {
     static const uint32_t sizes[] = {1, 7, 1008, FILTER_MAX};
     unsigned char bytes[FILTER_MAX];
     for (uint32_t i = 0; i < 4; i++) {
@@ -37,8 +36,7 @@ static void members_that_were_added_are_found_at_any_size_and_salt(void **state)
 }
 
 /* Rules: P17.8 */
-static void one_in_forty_other_members_seems_to_be_there(void **state) {
-    (void)state;
+TEST(one_in_forty_other_members_seems_to_be_there) {
     unsigned char bytes[MEMBERS + 8];
     struct filter filter = fill(bytes, sizeof bytes, 5);
     unsigned found = 0;
@@ -50,8 +48,7 @@ static void one_in_forty_other_members_seems_to_be_there(void **state) {
 
 /* Otherwise a member that one request misses would be missed by all. */
 /* Rules: P17.8 */
-static void another_salt_errs_about_others(void **state) {
-    (void)state;
+TEST(another_salt_errs_about_others) {
     unsigned char bytes[2][MEMBERS + 8];
     struct filter first = fill(bytes[0], sizeof bytes[0], 5), second = fill(bytes[1], sizeof bytes[1], 6);
     unsigned both = 0;
@@ -63,22 +60,11 @@ static void another_salt_errs_about_others(void **state) {
 
 /* Members of different machines read each other's filters: the bits are part of the protocol. */
 /* Rules: P17.8 */
-static void the_bits_are_the_same_everywhere(void **state) {
-    (void)state;
+TEST(the_bits_are_the_same_everywhere) {
     unsigned char bytes[16] = {0};
     struct filter filter = {bytes, sizeof bytes, 0x01020304};
     filter_add(&filter, UINT64_C(0x0123456789abcdef));
     static const unsigned char expected[16] = {0x00, 0x00, 0x00, 0x00, 0x10, 0x00, 0x80, 0x00,
                                                0x00, 0x00, 0x00, 0x00, 0x30, 0x00, 0x00, 0x00};
     assert_memory_equal(bytes, expected, sizeof bytes);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_that_were_added_are_found_at_any_size_and_salt),
-        cmocka_unit_test(one_in_forty_other_members_seems_to_be_there),
-        cmocka_unit_test(another_salt_errs_about_others),
-        cmocka_unit_test(the_bits_are_the_same_everywhere),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,7 @@ static void *resize_within_budget(void *ctx, void *memory, size_t old_size, size
 }
 
 /* The engine first reserves memory as if each member of a batch were new. */
-static void a_failed_needless_growth_does_not_fail_later_calls(void **state) {
+ENGINE_TEST(a_failed_needless_growth_does_not_fail_later_calls) {
     enum { BATCH = 1000, EXTRA_BYTES_MAX = 64 * 1024, STEP = 512 };
     static struct selkie_member batch[BATCH];
     struct fixture *f = *state;
@@ -34,11 +34,4 @@ static void a_failed_needless_growth_does_not_fail_later_calls(void **state) {
         assert_int_equal(selkie_apply_many(f->engine, batch, BATCH, false), SELKIE_OK);
         assert_int_equal(hear(f, "ping 1 from C1@0"), SELKIE_OK);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_failed_needless_growth_does_not_fail_later_calls),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

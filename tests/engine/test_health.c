@@ -27,7 +27,7 @@ static void set_awareness(struct fixture *f, unsigned to) {
 /* ---- the score ---- */
 
 /* Rules: P10.1 */
-static void the_score_stays_between_zero_and_its_most(void **state) {
+ENGINE_TEST(the_score_stays_between_zero_and_its_most) {
     struct fixture *f = *state;
     doubt(f, 3);
     assert_int_equal(score(f), 0);
@@ -44,7 +44,7 @@ static void the_score_stays_between_zero_and_its_most(void **state) {
 }
 
 /* Rules: P10.1, P22.4 */
-static void the_score_stays_below_a_most_that_changes(void **state) {
+ENGINE_TEST(the_score_stays_below_a_most_that_changes) {
     struct fixture *f = *state;
     doubt(f, 8);
     set_awareness(f, 7);
@@ -58,7 +58,7 @@ static void the_score_stays_below_a_most_that_changes(void **state) {
 }
 
 /* Rules: P10.1 */
-static void a_healthy_member_has_a_score_of_zero(void **state) {
+ENGINE_TEST(a_healthy_member_has_a_score_of_zero) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_paused(f->engine, SELKIE_S(1000)), SELKIE_OK);
@@ -70,8 +70,7 @@ static void a_healthy_member_has_a_score_of_zero(void **state) {
     assert_int_equal(count_lines(f, "timer indirect in 500 ms"), 2);
 }
 
-static void a_stretched_time_does_not_overflow(void **state) {
-    (void)state;
+TEST(a_stretched_time_does_not_overflow) {
     assert_true(health_scale(7, 0) == 7);
     assert_true(health_scale(7, 8) == 63);
     assert_true(health_scale(UINT64_MAX / 9, 8) == UINT64_MAX / 9 * 9);
@@ -82,7 +81,7 @@ static void a_stretched_time_does_not_overflow(void **state) {
 /* ---- probes ---- */
 
 /* Rules: P10.2 */
-static void the_first_answer_makes_it_better_at_once_and_no_other_does(void **state) {
+ENGINE_TEST(the_first_answer_makes_it_better_at_once_and_no_other_does) {
     struct fixture *f = *state;
     static const struct {
         const char *answers[3];
@@ -105,7 +104,7 @@ static void the_first_answer_makes_it_better_at_once_and_no_other_does(void **st
 }
 
 /* Rules: P10.3, P10.4 */
-static void a_probe_that_fails_makes_it_worse_and_the_next_cycle_is_longer(void **state) {
+ENGINE_TEST(a_probe_that_fails_makes_it_worse_and_the_next_cycle_is_longer) {
     struct fixture *f = *state;
     doubt(f, 8);
     know(f, "B1@0 alive");
@@ -124,7 +123,7 @@ static void a_probe_that_fails_makes_it_worse_and_the_next_cycle_is_longer(void 
 }
 
 /* Rules: P10.4, P5.5 */
-static void every_probe_timer_follows_the_score(void **state) {
+ENGINE_TEST(every_probe_timer_follows_the_score) {
     struct fixture *f = *state;
     doubt(f, 8);
     set_awareness(f, 2);
@@ -136,7 +135,7 @@ static void every_probe_timer_follows_the_score(void **state) {
 }
 
 /* Rules: P10.3, P8.2 */
-static void refuting_makes_it_worse(void **state) {
+ENGINE_TEST(refuting_makes_it_worse) {
     struct fixture *f = *state;
     doubt(f, 8);
     know(f, "B1@0 alive");
@@ -151,7 +150,7 @@ static void refuting_makes_it_worse(void **state) {
 }
 
 /* Rules: P21.18 */
-static void a_pause_makes_it_worse_by_one_for_each_whole_period(void **state) {
+ENGINE_TEST(a_pause_makes_it_worse_by_one_for_each_whole_period) {
     struct fixture *f = *state;
     static const struct {
         uint64_t pause_us;
@@ -168,7 +167,7 @@ static void a_pause_makes_it_worse_by_one_for_each_whole_period(void **state) {
 }
 
 /* Rules: P21.18, P6.2, P20.8 */
-static void a_pause_ends_the_probe_without_a_suspicion(void **state) {
+ENGINE_TEST(a_pause_ends_the_probe_without_a_suspicion) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_PROBE_FAILED;
     doubt(f, 8);
@@ -204,7 +203,7 @@ static void probe(struct fixture *f, uint8_t most) {
 }
 
 /* Rules: P10.5 */
-static void a_nack_is_wanted_if_awareness_is_on_and_the_codec_has_nacks(void **state) {
+ENGINE_TEST(a_nack_is_wanted_if_awareness_is_on_and_the_codec_has_nacks) {
     struct fixture *f = *state;
     static const struct {
         uint8_t most;
@@ -224,7 +223,7 @@ static void a_nack_is_wanted_if_awareness_is_on_and_the_codec_has_nacks(void **s
 }
 
 /* Rules: P10.5 */
-static void a_nack_is_wanted_only_if_it_can_be_back_before_the_cycle_ends(void **state) {
+ENGINE_TEST(a_nack_is_wanted_only_if_it_can_be_back_before_the_cycle_ends) {
     struct fixture *f = *state;
     static const struct {
         uint64_t rtt_us, period_us;
@@ -251,7 +250,7 @@ static void a_nack_is_wanted_only_if_it_can_be_back_before_the_cycle_ends(void *
 }
 
 /* Rules: P10.11, P10.3, P10.10 */
-static void helpers_that_keep_silent_make_it_worse_once(void **state) {
+ENGINE_TEST(helpers_that_keep_silent_make_it_worse_once) {
     struct fixture *f = *state;
     static const struct {
         const char *heard[3];
@@ -284,7 +283,7 @@ static void helpers_that_keep_silent_make_it_worse_once(void **state) {
 }
 
 /* Rules: P10.11, P6.2 */
-static void a_probe_without_its_second_stage_says_nothing_about_helpers(void **state) {
+ENGINE_TEST(a_probe_without_its_second_stage_says_nothing_about_helpers) {
     struct fixture *f = *state;
     probe(f, 8);
     fire(f, TIMER_SEND_INDIRECT_PROBE);
@@ -304,7 +303,7 @@ static bool encode_nothing_to_c(const struct selkie_codec *codec, struct selkie_
 }
 
 /* Rules: P10.11 */
-static void a_helper_that_could_not_be_asked_owes_no_nack(void **state) {
+ENGINE_TEST(a_helper_that_could_not_be_asked_owes_no_nack) {
     struct fixture *f = *state;
     f->codec.encode_header = encode_nothing_to_c;
     probe(f, 8);
@@ -315,7 +314,7 @@ static void a_helper_that_could_not_be_asked_owes_no_nack(void **state) {
 }
 
 /* Rules: P10.10, P4.5 */
-static void a_nack_about_ourselves_is_an_error(void **state) {
+ENGINE_TEST(a_nack_about_ourselves_is_an_error) {
     struct fixture *f = *state;
     probe(f, 8);
     fire(f, TIMER_SEND_INDIRECT_PROBE);
@@ -328,7 +327,7 @@ static void a_nack_about_ourselves_is_an_error(void **state) {
 }
 
 /* Rules: P10.12, P11.2 */
-static void a_codec_without_nacks_gets_none(void **state) {
+ENGINE_TEST(a_codec_without_nacks_gets_none) {
     struct fixture *f = *state;
     f->codec.can = SELKIE_CAN_LEFT;
     doubt(f, 8);
@@ -337,27 +336,4 @@ static void a_codec_without_nacks_gets_none(void **state) {
     assert_int_equal(hear(f, "ping-req 1 or nack for C1 from B1@0"), SELKIE_E_DECODE);
     expect(f, "= DECODE", "= DECODE");
     assert_int_equal(hear(f, "ping-req 1 for C1 from B1@0"), SELKIE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(the_score_stays_between_zero_and_its_most),
-        test_of_one(the_score_stays_below_a_most_that_changes),
-        test_of_one(a_healthy_member_has_a_score_of_zero),
-        cmocka_unit_test(a_stretched_time_does_not_overflow),
-        test_of_one(the_first_answer_makes_it_better_at_once_and_no_other_does),
-        test_of_one(a_probe_that_fails_makes_it_worse_and_the_next_cycle_is_longer),
-        test_of_one(every_probe_timer_follows_the_score),
-        test_of_one(refuting_makes_it_worse),
-        test_of_one(a_pause_makes_it_worse_by_one_for_each_whole_period),
-        test_of_one(a_pause_ends_the_probe_without_a_suspicion),
-        test_of_one(a_nack_is_wanted_if_awareness_is_on_and_the_codec_has_nacks),
-        test_of_one(a_nack_is_wanted_only_if_it_can_be_back_before_the_cycle_ends),
-        test_of_one(helpers_that_keep_silent_make_it_worse_once),
-        test_of_one(a_probe_without_its_second_stage_says_nothing_about_helpers),
-        test_of_one(a_helper_that_could_not_be_asked_owes_no_nack),
-        test_of_one(a_nack_about_ourselves_is_an_error),
-        test_of_one(a_codec_without_nacks_gets_none),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

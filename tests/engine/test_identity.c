@@ -12,8 +12,7 @@ static struct selkie_identity_type plain_type(uint16_t size, uint16_t addr_size)
 }
 
 /* Rules: P1.1 */
-static void identities_are_the_same_if_all_bytes_are_and_addresses_if_the_first_are(void **state) {
-    (void)state;
+TEST(identities_are_the_same_if_all_bytes_are_and_addresses_if_the_first_are) {
     struct selkie_identity_type type = plain_type(6, 4);
     assert_true(identity_equal(&type, "abcdef", "abcdefX"));
     for (int i = 0; i < 6; i++) {
@@ -25,7 +24,7 @@ static void identities_are_the_same_if_all_bytes_are_and_addresses_if_the_first_
 }
 
 /* Rules: P1.1 */
-static void an_identity_may_be_an_address_and_nothing_else(void **state) {
+ENGINE_TEST(an_identity_may_be_an_address_and_nothing_else) {
     struct fixture *f = *state;
     struct selkie_identity_type type = plain_type(2, 2);
     f->type = type;
@@ -35,8 +34,7 @@ static void an_identity_may_be_an_address_and_nothing_else(void **state) {
 }
 
 /* Rules: P1.3 */
-static void the_default_wins_compares_the_tail_as_a_big_endian_number(void **state) {
-    (void)state;
+TEST(the_default_wins_compares_the_tail_as_a_big_endian_number) {
     struct selkie_identity_type type = plain_type(4, 2);
     assert_true(identity_wins(&type, "ab\x01\x00", "ab\x00\xff"));
     assert_false(identity_wins(&type, "ab\x00\xff", "ab\x01\x00"));
@@ -75,7 +73,7 @@ static void ask(struct fixture *f, bool answer) {
 }
 
 /* Rules: P1.2 */
-static void wins_is_asked_whether_the_known_one_is_kept_and_only_in_a_conflict(void **state) {
+ENGINE_TEST(wins_is_asked_whether_the_known_one_is_kept_and_only_in_a_conflict) {
     struct fixture *f = *state;
     ask(f, true);
     know(f, "C1@0 alive, D1@0 alive, B1@0 alive");
@@ -90,7 +88,7 @@ static void wins_is_asked_whether_the_known_one_is_kept_and_only_in_a_conflict(v
 }
 
 /* Rules: P1.5, P2.6 */
-static void the_latest_identity_is_kept_if_neither_wins(void **state) {
+ENGINE_TEST(the_latest_identity_is_kept_if_neither_wins) {
     struct fixture *f = *state;
     ask(f, false);
     know(f, "B2@0 alive");
@@ -101,7 +99,7 @@ static void the_latest_identity_is_kept_if_neither_wins(void **state) {
 }
 
 /* Rules: P1.2, P1.5 */
-static void two_identities_that_both_win_are_as_two_of_which_neither_does(void **state) {
+ENGINE_TEST(two_identities_that_both_win_are_as_two_of_which_neither_does) {
     struct fixture *f = *state;
     f->type.wins = always_wins;
     restart(f);
@@ -111,7 +109,7 @@ static void two_identities_that_both_win_are_as_two_of_which_neither_does(void *
 }
 
 /* Rules: P8.6 */
-static void a_renewed_identity_must_win_against_ours(void **state) {
+ENGINE_TEST(a_renewed_identity_must_win_against_ours) {
     struct fixture *f = *state;
     ask(f, false);
     know(f, "B1@0 alive");
@@ -121,8 +119,7 @@ static void a_renewed_identity_must_win_against_ours(void **state) {
     assert_memory_equal(asked.b, "A1", 2);
 }
 
-static void renewing_by_one_counts_up_with_carry_to_the_end(void **state) {
-    (void)state;
+TEST(renewing_by_one_counts_up_with_carry_to_the_end) {
     struct selkie_identity_type type = plain_type(4, 2);
     unsigned char identity[] = {'a', 'b', 0x00, 0xfe};
     assert_true(selkie_renew_by_one(&type, identity));
@@ -134,15 +131,14 @@ static void renewing_by_one_counts_up_with_carry_to_the_end(void **state) {
     assert_memory_equal(identity, "ab\xff\xff", 4);
 }
 
-static void renewing_by_one_never_touches_the_address(void **state) {
-    (void)state;
+TEST(renewing_by_one_never_touches_the_address) {
     struct selkie_identity_type type = plain_type(2, 2);
     unsigned char identity[] = {'a', 'b'};
     assert_false(selkie_renew_by_one(&type, identity));
     assert_memory_equal(identity, "ab", 2);
 }
 
-static void the_engine_gives_renew_by_one_the_type_that_it_needs(void **state) {
+ENGINE_TEST(the_engine_gives_renew_by_one_the_type_that_it_needs) {
     struct fixture *f = *state;
     f->type.renew = selkie_renew_by_one;
     f->type.ctx = NULL;
@@ -165,7 +161,7 @@ static void forbid_z(struct fixture *f) {
 }
 
 /* Rules: P1.7 */
-static void an_engine_never_gets_an_invalid_address(void **state) {
+ENGINE_TEST(an_engine_never_gets_an_invalid_address) {
     struct fixture *f = *state;
     forbid_z(f);
     selkie *engine = NULL;
@@ -181,7 +177,7 @@ static void an_engine_never_gets_an_invalid_address(void **state) {
 }
 
 /* Rules: P1.7 */
-static void an_invalid_address_gets_no_announce(void **state) {
+ENGINE_TEST(an_invalid_address_gets_no_announce) {
     struct fixture *f = *state;
     forbid_z(f);
     assert_int_equal(selkie_announce(f->engine, "Z1"), SELKIE_E_INVALID_CONFIG);
@@ -189,7 +185,7 @@ static void an_invalid_address_gets_no_announce(void **state) {
 }
 
 /* Rules: P1.7, P11.2 */
-static void a_packet_from_or_about_an_invalid_address_does_not_decode(void **state) {
+ENGINE_TEST(a_packet_from_or_about_an_invalid_address_does_not_decode) {
     struct fixture *f = *state;
     forbid_z(f);
     const char *packets[] = {"ping 1 from Z1@0", "announce from Z1@0", "gossip from Z1@0 (C1@0 alive)",
@@ -202,7 +198,7 @@ static void a_packet_from_or_about_an_invalid_address_does_not_decode(void **sta
 }
 
 /* Rules: P1.7 */
-static void updates_with_an_invalid_address_are_passed_over(void **state) {
+ENGINE_TEST(updates_with_an_invalid_address_are_passed_over) {
     struct fixture *f = *state;
     forbid_z(f);
     assert_int_equal(hear(f, "gossip from B1@0 (Z1@0 alive, C1@0 alive, Z2@0 down, D1@0 alive)"), SELKIE_OK);
@@ -213,32 +209,11 @@ static void updates_with_an_invalid_address_are_passed_over(void **state) {
 
 /* The origin would otherwise suspect us in each of its probes. */
 /* Rules: P11.2 */
-static void an_indirect_ping_for_an_invalid_address_is_answered_to_the_helper(void **state) {
+ENGINE_TEST(an_indirect_ping_for_an_invalid_address_is_answered_to_the_helper) {
     struct fixture *f = *state;
     forbid_z(f);
     know(f, "B1@0 alive");
     assert_int_equal(hear(f, "indirect-ping 7 for Z1 from B1@0"), SELKIE_OK);
     expect(f, "> indirect-ack 7 for Z1 from A1@0 to B1 ()");
     expect_members(f, "B1@0 alive");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(identities_are_the_same_if_all_bytes_are_and_addresses_if_the_first_are),
-        test_of_one(an_identity_may_be_an_address_and_nothing_else),
-        cmocka_unit_test(the_default_wins_compares_the_tail_as_a_big_endian_number),
-        test_of_one(wins_is_asked_whether_the_known_one_is_kept_and_only_in_a_conflict),
-        test_of_one(the_latest_identity_is_kept_if_neither_wins),
-        test_of_one(two_identities_that_both_win_are_as_two_of_which_neither_does),
-        test_of_one(a_renewed_identity_must_win_against_ours),
-        cmocka_unit_test(renewing_by_one_counts_up_with_carry_to_the_end),
-        cmocka_unit_test(renewing_by_one_never_touches_the_address),
-        test_of_one(the_engine_gives_renew_by_one_the_type_that_it_needs),
-        test_of_one(an_engine_never_gets_an_invalid_address),
-        test_of_one(an_invalid_address_gets_no_announce),
-        test_of_one(a_packet_from_or_about_an_invalid_address_does_not_decode),
-        test_of_one(updates_with_an_invalid_address_are_passed_over),
-        test_of_one(an_indirect_ping_for_an_invalid_address_is_answered_to_the_helper),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,8 +74,7 @@ static void toggle(struct world *world, uint32_t item) {
     world->in[item] = !world->in[item];
 }
 
-static void an_empty_index_finds_nothing(void **state) {
-    (void)state;
+TEST(an_empty_index_finds_nothing) {
     for (const struct shape *shape = shapes; shape < shapes + SHAPES; shape++) {
         struct world world;
         begin(&world, shape, 0);
@@ -96,8 +95,7 @@ static void toggle_at_random(const struct shape *shape, uint32_t capacity) {
     end(&world);
 }
 
-static void the_index_finds_what_a_list_would_at_every_size(void **state) {
-    (void)state;
+TEST(the_index_finds_what_a_list_would_at_every_size) {
     static const uint32_t capacities[] = {1, 2, 3, 4, 5, 7, 8, 15, 16, 17, 63, 64, 65, 256, ITEMS};
     for (size_t i = 0; i < sizeof capacities / sizeof *capacities; i++) {
         for (const struct shape *shape = shapes; shape < shapes + SHAPES; shape++) {
@@ -106,8 +104,7 @@ static void the_index_finds_what_a_list_would_at_every_size(void **state) {
     }
 }
 
-static void a_full_index_can_be_emptied_in_any_order(void **state) {
-    (void)state;
+TEST(a_full_index_can_be_emptied_in_any_order) {
     for (uint32_t round = 0; round < 20; round++) {
         struct world world;
         begin(&world, &shapes[round % SHAPES], 64);
@@ -126,8 +123,7 @@ static void a_full_index_can_be_emptied_in_any_order(void **state) {
     }
 }
 
-static void growing_keeps_all_that_was_entered(void **state) {
-    (void)state;
+TEST(growing_keeps_all_that_was_entered) {
     for (const struct shape *shape = shapes; shape < shapes + SHAPES; shape++) {
         struct world world;
         begin(&world, shape, 1);
@@ -148,8 +144,7 @@ static void growing_keeps_all_that_was_entered(void **state) {
 }
 
 /* How many items a search reads: one, and on the average not one more, however many there are. */
-static void a_search_reads_few_items_at_any_size(void **state) {
-    (void)state;
+TEST(a_search_reads_few_items_at_any_size) {
     struct world world;
     begin(&world, &shapes[2], ITEMS);
     for (uint32_t i = 0; i < ITEMS; i++) {
@@ -170,8 +165,7 @@ static void a_search_reads_few_items_at_any_size(void **state) {
 }
 
 /* Without the key one cannot know which items collide. */
-static void the_place_of_an_item_depends_on_the_key(void **state) {
-    (void)state;
+TEST(the_place_of_an_item_depends_on_the_key) {
     for (const struct shape *shape = shapes; shape < shapes + SHAPES; shape++) {
         struct world a, b;
         uint32_t same = 0;
@@ -192,8 +186,7 @@ static void the_place_of_an_item_depends_on_the_key(void **state) {
     }
 }
 
-static void an_arena_of_the_stated_size_is_enough(void **state) {
-    (void)state;
+TEST(an_arena_of_the_stated_size_is_enough) {
     static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[8192];
     struct world world;
     begin(&world, &shapes[2], 0);
@@ -216,14 +209,5 @@ static void an_arena_of_the_stated_size_is_enough(void **state) {
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_index_finds_nothing),
-        cmocka_unit_test(the_index_finds_what_a_list_would_at_every_size),
-        cmocka_unit_test(a_full_index_can_be_emptied_in_any_order),
-        cmocka_unit_test(growing_keeps_all_that_was_entered),
-        cmocka_unit_test(a_search_reads_few_items_at_any_size),
-        cmocka_unit_test(the_place_of_an_item_depends_on_the_key),
-        cmocka_unit_test(an_arena_of_the_stated_size_is_enough),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -13,7 +13,7 @@ static struct selkie_member find(const struct fixture *f, const char *address) {
 }
 
 /* Rules: P21.15 */
-static void find_goes_by_the_address_alone(void **state) {
+ENGINE_TEST(find_goes_by_the_address_alone) {
     struct fixture *f = *state;
     know(f, "B3@7 suspect, C1@0 down left");
     struct selkie_member member = find(f, "B");
@@ -29,7 +29,7 @@ static void find_goes_by_the_address_alone(void **state) {
 }
 
 /* Rules: P21.15 */
-static void finding_an_unknown_member_changes_no_output(void **state) {
+ENGINE_TEST(finding_an_unknown_member_changes_no_output) {
     struct fixture *f = *state;
     struct selkie_member member, before;
     memset(&member, 0xa5, sizeof member);
@@ -42,7 +42,7 @@ static void finding_an_unknown_member_changes_no_output(void **state) {
 }
 
 /* Rules: P21.15, P25.5 */
-static void a_member_that_stays_is_seen_once_although_the_table_changes(void **state) {
+ENGINE_TEST(a_member_that_stays_is_seen_once_although_the_table_changes) {
     struct fixture *f = *state;
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -63,7 +63,7 @@ static void a_member_that_stays_is_seen_once_although_the_table_changes(void **s
 }
 
 /* Rules: P25.5 */
-static void slots_are_used_again_and_stay_below_the_most_members_ever(void **state) {
+ENGINE_TEST(slots_are_used_again_and_stay_below_the_most_members_ever) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 down, D1@0 alive");
     fire(f, TIMER_REMOVE_DOWN);
@@ -75,7 +75,7 @@ static void slots_are_used_again_and_stay_below_the_most_members_ever(void **sta
 }
 
 /* Rules: P21.16 */
-static void everything_can_be_read(void **state) {
+ENGINE_TEST(everything_can_be_read) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -103,7 +103,7 @@ static uint64_t digest_of(struct fixture *f, const void *identity, const char *m
 }
 
 /* Rules: P21.16 */
-static void engines_that_know_the_same_active_members_have_the_same_digest(void **state) {
+ENGINE_TEST(engines_that_know_the_same_active_members_have_the_same_digest) {
     struct fixture *f = *state;
     assert_false(f->config.repair);
     uint64_t digest = digest_of(f, "A1", "B1@0 alive, C1@0 suspect, D1@0 down");
@@ -116,7 +116,7 @@ static void engines_that_know_the_same_active_members_have_the_same_digest(void 
 }
 
 /* Rules: P14.2, P14.17, P21.16 */
-static void a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_not(void **state) {
+ENGINE_TEST(a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_not) {
     struct fixture *f = *state;
     static char bytes[1400];
     memset(bytes, 'x', sizeof bytes);
@@ -133,17 +133,4 @@ static void a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_
     assert_int_equal(count_lines(f, "> broadcast from A1@0 to B1 \"xxx"), 1);
     fire(f, TIMER_PROBE_RANDOM_MEMBER); /* and without being asked for, too */
     assert_int_equal(count_lines(f, "> ping 1 from A1@0 to B1 () \"xxx"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(find_goes_by_the_address_alone),
-        test_of_one(finding_an_unknown_member_changes_no_output),
-        test_of_one(a_member_that_stays_is_seen_once_although_the_table_changes),
-        test_of_one(slots_are_used_again_and_stay_below_the_most_members_ever),
-        test_of_one(everything_can_be_read),
-        test_of_one(engines_that_know_the_same_active_members_have_the_same_digest),
-        test_of_one(a_broadcast_of_the_limit_is_taken_and_goes_out_and_one_byte_more_is_not),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

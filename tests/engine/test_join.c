@@ -22,7 +22,7 @@ static uint64_t pause_ms(const struct fixture *f) {
 }
 
 /* Rules: P16.1, P16.2 */
-static void seeds_get_an_announce_at_once_and_we_do_not(void **state) {
+ENGINE_TEST(seeds_get_an_announce_at_once_and_we_do_not) {
     struct fixture *f = *state;
     char seeds[] = "A1B1C1";
     assert_int_equal(join(f, seeds), SELKIE_OK);
@@ -39,14 +39,14 @@ static void seeds_get_an_announce_at_once_and_we_do_not(void **state) {
 }
 
 /* Rules: P16.1 */
-static void a_member_whose_only_seed_is_itself_waits_for_others(void **state) {
+ENGINE_TEST(a_member_whose_only_seed_is_itself_waits_for_others) {
     struct fixture *f = *state;
     assert_int_equal(join(f, "A9"), SELKIE_OK);
     expect_nothing(f);
 }
 
 /* Rules: P16.2 */
-static void the_pause_doubles_up_to_a_bound_that_is_lower_while_we_are_alone(void **state) {
+ENGINE_TEST(the_pause_doubles_up_to_a_bound_that_is_lower_while_we_are_alone) {
     struct fixture *f = *state;
     static const uint64_t alone[] = {250, 500, 1000, 2000, 4000, 4000}, connected[] = {4000, 8000, 16000, 30000, 30000};
     assert_int_equal(join(f, "B1"), SELKIE_OK);
@@ -61,7 +61,7 @@ static void the_pause_doubles_up_to_a_bound_that_is_lower_while_we_are_alone(voi
 }
 
 /* Rules: P16.2 */
-static void a_member_that_a_seed_answered_gives_it_a_second(void **state) {
+ENGINE_TEST(a_member_that_a_seed_answered_gives_it_a_second) {
     struct fixture *f = *state;
     assert_int_equal(join(f, "B1C1"), SELKIE_OK);
     know(f, "B1@0 alive");
@@ -75,7 +75,7 @@ static void a_member_that_a_seed_answered_gives_it_a_second(void **state) {
 }
 
 /* Rules: P16.3 */
-static void seeds_that_are_active_here_get_no_more_announces(void **state) {
+ENGINE_TEST(seeds_that_are_active_here_get_no_more_announces) {
     struct fixture *f = *state;
     assert_int_equal(join(f, "B1C1"), SELKIE_OK);
     know(f, "B7@0 alive");
@@ -90,7 +90,7 @@ static void seeds_that_are_active_here_get_no_more_announces(void **state) {
 }
 
 /* Rules: P16.3 */
-static void a_member_with_repair_announces_until_its_view_agrees_with_another(void **state) {
+ENGINE_TEST(a_member_with_repair_announces_until_its_view_agrees_with_another) {
     struct fixture *f = *state;
     f->config.repair = true;
     restart(f);
@@ -106,7 +106,7 @@ static void a_member_with_repair_announces_until_its_view_agrees_with_another(vo
 }
 
 /* Rules: P16.4 */
-static void a_seed_that_goes_down_is_looked_for_again(void **state) {
+ENGINE_TEST(a_seed_that_goes_down_is_looked_for_again) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive, D1@0 alive");
     assert_int_equal(join(f, "B1"), SELKIE_OK);
@@ -121,7 +121,7 @@ static void a_seed_that_goes_down_is_looked_for_again(void **state) {
 }
 
 /* Rules: P16.4 */
-static void a_member_that_is_alone_or_renamed_joins_again(void **state) {
+ENGINE_TEST(a_member_that_is_alone_or_renamed_joins_again) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     assert_int_equal(join(f, "B1"), SELKIE_OK);
@@ -138,7 +138,7 @@ static void a_member_that_is_alone_or_renamed_joins_again(void **state) {
 }
 
 /* Rules: P16.1 */
-static void a_new_list_takes_the_place_of_the_former_and_an_empty_one_ends_joining(void **state) {
+ENGINE_TEST(a_new_list_takes_the_place_of_the_former_and_an_empty_one_ends_joining) {
     struct fixture *f = *state;
     assert_int_equal(join(f, "B1C1"), SELKIE_OK);
     assert_int_equal(join(f, "D1"), SELKIE_OK);
@@ -159,7 +159,7 @@ static bool is_letter(void *ctx, const void *identity) {
 }
 
 /* Rules: P16.5 */
-static void a_list_that_is_refused_changes_nothing(void **state) {
+ENGINE_TEST(a_list_that_is_refused_changes_nothing) {
     struct fixture *f = *state;
     static const char many[] = "B1C1D1E1F1G1H1I1J1K1L1M1N1O1P1Q1R1";
     f->type.is_valid_address = is_letter;
@@ -179,7 +179,7 @@ static void a_list_that_is_refused_changes_nothing(void **state) {
 }
 
 /* Rules: P16.4, P21.14 */
-static void timers_that_were_lost_are_submitted_again_by_revive(void **state) {
+ENGINE_TEST(timers_that_were_lost_are_submitted_again_by_revive) {
     struct fixture *f = *state;
     f->refused_kind = TIMER_JOIN;
     assert_int_equal(join(f, "B1"), SELKIE_E_TIMER_LOST);
@@ -191,7 +191,7 @@ static void timers_that_were_lost_are_submitted_again_by_revive(void **state) {
 }
 
 /* Rules: P19.7 */
-static void no_more_than_two_timers_are_in_flight(void **state) {
+ENGINE_TEST(no_more_than_two_timers_are_in_flight) {
     struct fixture *f = *state;
     char seed[] = "B?@0 alive, B?@0 down";
     know(f, "C1@0 alive");
@@ -204,22 +204,4 @@ static void no_more_than_two_timers_are_in_flight(void **state) {
         know(f, seed);
         assert_in_range(in_flight(f, TIMER_JOIN), 1, JOIN_TIMERS_MAX);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(seeds_get_an_announce_at_once_and_we_do_not),
-        test_of_one(a_member_whose_only_seed_is_itself_waits_for_others),
-        test_of_one(the_pause_doubles_up_to_a_bound_that_is_lower_while_we_are_alone),
-        test_of_one(a_member_that_a_seed_answered_gives_it_a_second),
-        test_of_one(seeds_that_are_active_here_get_no_more_announces),
-        test_of_one(a_member_with_repair_announces_until_its_view_agrees_with_another),
-        test_of_one(a_seed_that_goes_down_is_looked_for_again),
-        test_of_one(a_member_that_is_alone_or_renamed_joins_again),
-        test_of_one(a_new_list_takes_the_place_of_the_former_and_an_empty_one_ends_joining),
-        test_of_one(a_list_that_is_refused_changes_nothing),
-        test_of_one(timers_that_were_lost_are_submitted_again_by_revive),
-        test_of_one(no_more_than_two_timers_are_in_flight),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

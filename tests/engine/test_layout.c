@@ -88,7 +88,7 @@ static bool is_zero(const void *bytes, size_t size) {
     return size <= sizeof zero && memcmp(bytes, zero, size) == 0;
 }
 
-static void reserved_fields_are_zero(void **state) {
+ENGINE_TEST(reserved_fields_are_zero) {
     struct fixture *f = *state;
     struct selkie_member member;
     struct selkie_stats stats;
@@ -101,9 +101,4 @@ static void reserved_fields_are_zero(void **state) {
     assert_true(is_zero(member.reserved_numbers, sizeof member.reserved_numbers));
     assert_true(is_zero(stats.reserved_for_messages, sizeof stats.reserved_for_messages));
     assert_true(is_zero(stats.reserved_for_errors, sizeof stats.reserved_for_errors));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {test_of_one(reserved_fields_are_zero)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -150,9 +150,8 @@ static void expect_member(const struct many *many, uint32_t number, uint8_t stat
 
 /* ---- tests ---- */
 
-static void all_members_that_were_applied_are_known(void **state) {
+TEST(all_members_that_were_applied_are_known) {
     struct many many;
-    (void)state;
     make(&many, false);
     assert_int_equal(selkie_active_count(many.engine), MANY);
     for (uint32_t number = 1; number <= MANY; number++) {
@@ -164,7 +163,7 @@ static void all_members_that_were_applied_are_known(void **state) {
     assert_int_equal(selkie_free(many.engine), SELKIE_OK);
 }
 
-static void updates_that_follow_each_other_closely_build_on_each_other(void **state) {
+TEST(updates_that_follow_each_other_closely_build_on_each_other) {
     static const struct update updates[] = {
         {5, SELKIE_SUSPECT, 0},    {5, SELKIE_ALIVE, 1},     {5, SELKIE_SUSPECT, 1}, {80001, SELKIE_ALIVE, 4},
         {80001, SELKIE_DOWN, 4},   {0, SELKIE_SUSPECT, 0},   {7, SELKIE_DOWN, 0},    {80002, SELKIE_ALIVE, 2},
@@ -172,7 +171,6 @@ static void updates_that_follow_each_other_closely_build_on_each_other(void **st
         {80003, SELKIE_SUSPECT, 1}};
     static const char *const news[] = {"up 80001", "down 80001", "down 7", "up 80002", "down 9", "up 80003"};
     struct many many;
-    (void)state;
     make(&many, false);
     hear(&many, updates, sizeof updates / sizeof *updates);
     expect_member(&many, 5, SELKIE_SUSPECT, 1);
@@ -189,11 +187,10 @@ static void updates_that_follow_each_other_closely_build_on_each_other(void **st
 }
 
 /* It took them all a moment before: that is how it is seen to have changed its mind. */
-static void updates_that_a_codec_decoded_before_it_failed_are_applied(void **state) {
+TEST(updates_that_a_codec_decoded_before_it_failed_are_applied) {
     enum { COUNT = 24 };
     struct update updates[COUNT];
     struct many many;
-    (void)state;
     make(&many, true);
     for (unsigned good = 0; good <= COUNT; good++) {
         for (uint32_t i = 0; i < COUNT; i++) {
@@ -210,14 +207,13 @@ static void updates_that_a_codec_decoded_before_it_failed_are_applied(void **sta
 }
 
 /* Rules: P3.5 */
-static void a_packet_tells_of_65535_members_at_most(void **state) {
+TEST(a_packet_tells_of_65535_members_at_most) {
     unsigned char bytes[PACKET];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct name source = name_of(1), us = name_of(0);
     struct selkie_header header = {.struct_size = sizeof header, .message = SELKIE_ANNOUNCE};
     struct selkie_config config;
     struct many many;
-    (void)state;
     make(&many, false);
     selkie_get_config(many.engine, &config);
     config.max_packet_size = 1 << 20;
@@ -229,14 +225,4 @@ static void a_packet_tells_of_65535_members_at_most(void **state) {
     assert_int_equal(many.sent[1], SELKIE_FEED);
     assert_int_equal(many.sent[sizeof many.sent - 2] << 8 | many.sent[sizeof many.sent - 1], 65535);
     assert_int_equal(selkie_free(many.engine), SELKIE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_that_were_applied_are_known),
-        cmocka_unit_test(updates_that_follow_each_other_closely_build_on_each_other),
-        cmocka_unit_test(updates_that_a_codec_decoded_before_it_failed_are_applied),
-        cmocka_unit_test(a_packet_tells_of_65535_members_at_most),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

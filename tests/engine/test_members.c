@@ -162,8 +162,7 @@ static void expect_same(const struct world *world) {
 }
 
 /* Rules: P1.4, P2.8, P2.4, P2.5, P2.6, P25.5 */
-static void the_table_is_what_an_array_would_be(void **state) {
-    (void)state;
+TEST(the_table_is_what_an_array_would_be) {
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     for (int step = 0; step < 20000; step++) {
@@ -184,8 +183,7 @@ static void the_table_is_what_an_array_would_be(void **state) {
 /* Random changes happen in the middle of a round. Each member that is active during the whole round is probed once in
  * it. */
 /* Rules: P6.7, P6.9, P6.10 */
-static void each_member_that_is_active_throughout_a_round_is_probed_once_in_it(void **state) {
-    (void)state;
+TEST(each_member_that_is_active_throughout_a_round_is_probed_once_in_it) {
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     for (int i = 0; i < 200; i++) {
@@ -228,8 +226,7 @@ static void be_all_active(struct world *world, uint32_t count) {
 
 /* Each of six members is at each of six places of the order in a sixth of the rounds: 1,000 of 6,000, deviation 29. */
 /* Rules: P6.8 */
-static void every_order_of_a_round_is_as_likely_as_any_other(void **state) {
-    (void)state;
+TEST(every_order_of_a_round_is_as_likely_as_any_other) {
     enum { COUNT = 6, ROUNDS = 6000 };
     struct world world;
     uint32_t at[COUNT][COUNT] = {{0}};
@@ -250,8 +247,7 @@ static void every_order_of_a_round_is_as_likely_as_any_other(void **state) {
 /* A newcomer in the middle of a round of nine, of which four were probed, is at each of the six places to come as
  * often: 1,000 of 6,000. */
 /* Rules: P6.9 */
-static void a_newcomer_gets_a_random_place_among_those_to_come(void **state) {
-    (void)state;
+TEST(a_newcomer_gets_a_random_place_among_those_to_come) {
     uint32_t at[6] = {0};
     for (int round = 0; round < 6000; round++) {
         struct world world;
@@ -277,8 +273,7 @@ static void a_newcomer_gets_a_random_place_among_those_to_come(void **state) {
  * were probed; then all restart, some after having been Down, and the rest of the round is the five that were to
  * come. */
 /* Rules: P6.7, P6.9 */
-static void a_member_that_restarts_keeps_its_place_in_the_round(void **state) {
-    (void)state;
+TEST(a_member_that_restarts_keeps_its_place_in_the_round) {
     enum { COUNT = 9, PROBED = 4 };
     for (int round = 0; round < 500; round++) {
         struct world world;
@@ -303,8 +298,7 @@ static void a_member_that_restarts_keeps_its_place_in_the_round(void **state) {
 
 /* It was probed in the last round, was Down when this one began, and comes back before its end. */
 /* Rules: P6.9 */
-static void a_member_that_restarts_in_a_later_round_is_still_to_come_in_it(void **state) {
-    (void)state;
+TEST(a_member_that_restarts_in_a_later_round_is_still_to_come_in_it) {
     enum { COUNT = 4 };
     for (int round = 0; round < 100; round++) {
         struct world world;
@@ -340,8 +334,7 @@ static void expect_sample(struct world *world, bool active) {
 }
 
 /* Rules: P13.13 */
-static void a_sample_that_is_drawn_to_its_end_has_each_member_once(void **state) {
-    (void)state;
+TEST(a_sample_that_is_drawn_to_its_end_has_each_member_once) {
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     for (int step = 0; step < 3000; step++) {
@@ -359,8 +352,7 @@ static void a_sample_that_is_drawn_to_its_end_has_each_member_once(void **state)
 
 /* Pairs from seven, in the middle of a round: each ordered pair 1 in 42, 500 of 21,000, deviation 22. */
 /* Rules: P13.13 */
-static void samples_are_uniform_in_the_middle_of_a_round_too(void **state) {
-    (void)state;
+TEST(samples_are_uniform_in_the_middle_of_a_round_too) {
     enum { COUNT = 7, DRAWS = 21000 };
     struct world world;
     uint32_t pairs[COUNT][COUNT] = {{0}};
@@ -381,8 +373,7 @@ static void samples_are_uniform_in_the_middle_of_a_round_too(void **state) {
     end(&world);
 }
 
-static void a_random_down_member_is_down_and_any(void **state) {
-    (void)state;
+TEST(a_random_down_member_is_down_and_any) {
     struct world world;
     uint32_t counts[8] = {0};
     be_all_active(&world, 4);
@@ -401,8 +392,7 @@ static void a_random_down_member_is_down_and_any(void **state) {
 
 /* ---- as bytes ---- */
 
-static void only_the_bytes_of_an_alive_member_are_recognised(void **state) {
-    (void)state;
+TEST(only_the_bytes_of_an_alive_member_are_recognised) {
     struct world world;
     be_all_active(&world, 3);
     apply(&world, 1, 0, 9, SELKIE_SUSPECT);
@@ -424,8 +414,7 @@ static void only_the_bytes_of_an_alive_member_are_recognised(void **state) {
 
 /* ---- bounds, timers ---- */
 
-static void the_timer_mark_stays_with_the_slot(void **state) {
-    (void)state;
+TEST(the_timer_mark_stays_with_the_slot) {
     struct world world;
     be_all_active(&world, 2);
     assert_false(members_has_timer(&world.members, 0, MEMBERS_REMOVE_TIMER));
@@ -446,18 +435,5 @@ static void the_timer_mark_stays_with_the_slot(void **state) {
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_is_what_an_array_would_be),
-        cmocka_unit_test(each_member_that_is_active_throughout_a_round_is_probed_once_in_it),
-        cmocka_unit_test(every_order_of_a_round_is_as_likely_as_any_other),
-        cmocka_unit_test(a_newcomer_gets_a_random_place_among_those_to_come),
-        cmocka_unit_test(a_member_that_restarts_keeps_its_place_in_the_round),
-        cmocka_unit_test(a_member_that_restarts_in_a_later_round_is_still_to_come_in_it),
-        cmocka_unit_test(a_sample_that_is_drawn_to_its_end_has_each_member_once),
-        cmocka_unit_test(samples_are_uniform_in_the_middle_of_a_round_too),
-        cmocka_unit_test(a_random_down_member_is_down_and_any),
-        cmocka_unit_test(only_the_bytes_of_an_alive_member_are_recognised),
-        cmocka_unit_test(the_timer_mark_stays_with_the_slot),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

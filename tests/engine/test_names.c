@@ -22,8 +22,7 @@ static const struct error errors[] = {
 enum { ERRORS = sizeof errors / sizeof *errors };
 
 /* Rules: P23.1 */
-static void every_error_has_its_own_number_name_and_text(void **state) {
-    (void)state;
+TEST(every_error_has_its_own_number_name_and_text) {
     for (size_t i = 0; i < ERRORS; i++) {
         assert_true(errors[i].value < 0);
         assert_string_equal(selkie_error_name(errors[i].value), errors[i].name);
@@ -43,8 +42,7 @@ static bool is_one_of(int error, const int *list) {
 }
 
 /* Rules: P23.1 */
-static void every_error_has_one_class(void **state) {
-    (void)state;
+TEST(every_error_has_one_class) {
     static const int peers[] = {SELKIE_E_DATA_TOO_BIG,     SELKIE_E_DECODE,
                                 SELKIE_E_MALFORMED_PACKET, SELKIE_E_DATA_FROM_OURSELVES,
                                 SELKIE_E_CUSTOM_BROADCAST, SELKIE_E_INDIRECT_FOR_OURSELVES,
@@ -69,8 +67,7 @@ static void every_error_has_one_class(void **state) {
     assert_int_equal(selkie_error_class(-1000), SELKIE_CLASS_NONE);
 }
 
-static void numbers_that_name_nothing_have_a_text_too(void **state) {
-    (void)state;
+TEST(numbers_that_name_nothing_have_a_text_too) {
     assert_string_equal(selkie_error_name(SELKIE_OK), "OK");
     assert_string_equal(selkie_strerror(SELKIE_OK), "success");
     assert_string_equal(selkie_strerror(7), "unknown error");
@@ -82,8 +79,7 @@ static void numbers_that_name_nothing_have_a_text_too(void **state) {
 }
 
 /* Rules: P4.1 */
-static void messages_have_their_numbers_and_names(void **state) {
-    (void)state;
+TEST(messages_have_their_numbers_and_names) {
     static const char *const names[] = {"ping",          "ack",      "ping-req", "indirect-ping", "indirect-ack",
                                         "forwarded-ack", "announce", "feed",     "gossip",        "broadcast",
                                         "turn-undead",   "nack",     "sync",     "share",         "member-data"};
@@ -98,8 +94,7 @@ static void messages_have_their_numbers_and_names(void **state) {
     assert_false(selkie_message_has_number(-1) || selkie_message_has_peer(-1));
 }
 
-static void notifications_have_names_of_their_own(void **state) {
-    (void)state;
+TEST(notifications_have_names_of_their_own) {
     for (int a = 0; a < SELKIE_NOTIFICATION_COUNT; a++) {
         assert_string_not_equal(selkie_notification_name((enum selkie_notification_kind)a), "unknown notification");
         for (int b = 0; b < a; b++) {
@@ -109,31 +104,16 @@ static void notifications_have_names_of_their_own(void **state) {
     }
 }
 
-static void the_version_is_the_headers(void **state) {
-    (void)state;
+TEST(the_version_is_the_headers) {
     char expected[32] = "";
     snprintf(expected, sizeof expected, "%d.%d.%d", SELKIE_VERSION_MAJOR, SELKIE_VERSION_MINOR, SELKIE_VERSION_PATCH);
     assert_string_equal(selkie_version(), expected);
 }
 
-static void init_clears_a_struct_and_writes_its_size(void **state) {
-    (void)state;
+TEST(init_clears_a_struct_and_writes_its_size) {
     struct selkie_stats stats;
     memset(&stats, 0xa5, sizeof stats);
     SELKIE_INIT(&stats);
     assert_int_equal(stats.struct_size, sizeof stats);
     assert_int_equal(stats.members_refused | stats.updates_untold, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_error_has_its_own_number_name_and_text),
-        cmocka_unit_test(every_error_has_one_class),
-        cmocka_unit_test(numbers_that_name_nothing_have_a_text_too),
-        cmocka_unit_test(messages_have_their_numbers_and_names),
-        cmocka_unit_test(notifications_have_names_of_their_own),
-        cmocka_unit_test(the_version_is_the_headers),
-        cmocka_unit_test(init_clears_a_struct_and_writes_its_size),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void keep_notifications(struct fixture *f) {
 }
 
 /* Rules: P20.12, P25.5 */
-static void notifications_about_a_member_carry_its_slot(void **state) {
+ENGINE_TEST(notifications_about_a_member_carry_its_slot) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     keep_notifications(f);
@@ -41,7 +41,7 @@ static void notifications_about_a_member_carry_its_slot(void **state) {
     assert_int_equal(last.member.struct_size, sizeof last.member);
 }
 
-static void notifications_about_ourselves_have_no_slot(void **state) {
+ENGINE_TEST(notifications_about_ourselves_have_no_slot) {
     struct fixture *f = *state;
     keep_notifications(f);
     learn(f, "A1@3 suspect, B1@0 alive");
@@ -57,7 +57,7 @@ static void notifications_about_ourselves_have_no_slot(void **state) {
 }
 
 /* Rules: P20.8, P20.12 */
-static void a_failed_probe_reports_the_slot_only_of_the_same_identity(void **state) {
+ENGINE_TEST(a_failed_probe_reports_the_slot_only_of_the_same_identity) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_PROBE_FAILED;
     restart(f);
@@ -89,7 +89,7 @@ static void keep_header(void *ctx, const struct selkie_notification *notificatio
 }
 
 /* Rules: P20.5, P20.6 */
-static void data_received_and_data_sent_carry_the_whole_header(void **state) {
+ENGINE_TEST(data_received_and_data_sent_carry_the_whole_header) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_DATA_RECEIVED;
     restart(f);
@@ -109,7 +109,7 @@ static void data_received_and_data_sent_carry_the_whole_header(void **state) {
 }
 
 /* Rules: P20.7, P20.5 */
-static void data_sent_comes_right_after_each_packet_if_asked_for(void **state) {
+ENGINE_TEST(data_sent_comes_right_after_each_packet_if_asked_for) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_announce(f->engine, "B1"), SELKIE_OK);
@@ -122,7 +122,7 @@ static void data_sent_comes_right_after_each_packet_if_asked_for(void **state) {
 }
 
 /* Rules: P20.7 */
-static void a_packet_that_could_not_be_written_is_not_notified_as_sent(void **state) {
+ENGINE_TEST(a_packet_that_could_not_be_written_is_not_notified_as_sent) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_DATA_SENT;
     restart(f);
@@ -131,7 +131,7 @@ static void a_packet_that_could_not_be_written_is_not_notified_as_sent(void **st
     expect_nothing(f);
 }
 
-static void a_runtime_without_ears_misses_notifications_and_nothing_else(void **state) {
+ENGINE_TEST(a_runtime_without_ears_misses_notifications_and_nothing_else) {
     struct fixture *f = *state;
     f->runtime.notify = NULL;
     f->config.observe = SELKIE_OBSERVE_DATA_SENT | SELKIE_OBSERVE_DATA_RECEIVED | SELKIE_OBSERVE_PROBE_FAILED;
@@ -141,17 +141,4 @@ static void a_runtime_without_ears_misses_notifications_and_nothing_else(void **
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
     fire(f, TIMER_SEND_INDIRECT_PROBE);
     assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(notifications_about_a_member_carry_its_slot),
-        test_of_one(notifications_about_ourselves_have_no_slot),
-        test_of_one(a_failed_probe_reports_the_slot_only_of_the_same_identity),
-        test_of_one(data_received_and_data_sent_carry_the_whole_header),
-        test_of_one(data_sent_comes_right_after_each_packet_if_asked_for),
-        test_of_one(a_packet_that_could_not_be_written_is_not_notified_as_sent),
-        test_of_one(a_runtime_without_ears_misses_notifications_and_nothing_else),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 /* ---- suspicion ---- */
 
 /* Rules: P8.2, P1.6 */
-static void suspicion_is_refuted_with_a_higher_incarnation(void **state) {
+ENGINE_TEST(suspicion_is_refuted_with_a_higher_incarnation) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@0 suspect");
@@ -19,7 +19,7 @@ static void suspicion_is_refuted_with_a_higher_incarnation(void **state) {
 }
 
 /* Rules: P8.2 */
-static void old_suspicion_raises_nothing_but_is_answered(void **state) {
+ENGINE_TEST(old_suspicion_raises_nothing_but_is_answered) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@7 suspect");
@@ -33,7 +33,7 @@ static void old_suspicion_raises_nothing_but_is_answered(void **state) {
 }
 
 /* Rules: P8.2, P13.13 */
-static void a_refutation_goes_to_as_many_as_helpers_are_asked(void **state) {
+ENGINE_TEST(a_refutation_goes_to_as_many_as_helpers_are_asked) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 suspect, D1@0 alive, E1@0 alive, F1@0 alive, G1@0 down");
     learn(f, "A1@0 suspect");
@@ -42,7 +42,7 @@ static void a_refutation_goes_to_as_many_as_helpers_are_asked(void **state) {
 }
 
 /* Rules: P8.4, P1.6 */
-static void the_last_incarnation_can_be_used_and_not_refuted(void **state) {
+ENGINE_TEST(the_last_incarnation_can_be_used_and_not_refuted) {
     struct fixture *f = *state;
     f->type.renew = NULL;
     restart(f);
@@ -56,7 +56,7 @@ static void the_last_incarnation_can_be_used_and_not_refuted(void **state) {
 }
 
 /* Rules: P8.4, P8.7 */
-static void suspicion_at_the_last_incarnation_is_as_good_as_down(void **state) {
+ENGINE_TEST(suspicion_at_the_last_incarnation_is_as_good_as_down) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@65535 suspect");
@@ -64,7 +64,7 @@ static void suspicion_at_the_last_incarnation_is_as_good_as_down(void **state) {
 }
 
 /* Rules: P8.2 */
-static void a_suspicion_is_refuted_even_while_no_member_is_known(void **state) {
+ENGINE_TEST(a_suspicion_is_refuted_even_while_no_member_is_known) {
     struct fixture *f = *state;
     learn(f, "A1@2 suspect");
     expect_nothing(f);
@@ -72,7 +72,7 @@ static void a_suspicion_is_refuted_even_while_no_member_is_known(void **state) {
 }
 
 /* Rules: P8.8, P5.9 */
-static void a_defunct_member_refutes_nothing_and_repeats_its_leave_update(void **state) {
+ENGINE_TEST(a_defunct_member_refutes_nothing_and_repeats_its_leave_update) {
     struct fixture *f = *state;
     f->config.max_transmissions = 2;
     restart(f);
@@ -91,7 +91,7 @@ static void a_defunct_member_refutes_nothing_and_repeats_its_leave_update(void *
 /* ---- down ---- */
 
 /* Rules: P8.5, P8.7, P24.4, P5.10 */
-static void a_member_that_is_declared_down_takes_a_renewed_identity(void **state) {
+ENGINE_TEST(a_member_that_is_declared_down_takes_a_renewed_identity) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "gossip from B1@0 (A1@40 down)");
@@ -118,7 +118,7 @@ static bool renew_to_a_loser(void *ctx, void *identity) {
 }
 
 /* Rules: P8.6, P8.5, P5.7 */
-static void a_member_without_a_better_identity_does_not_rejoin(void **state) {
+ENGINE_TEST(a_member_without_a_better_identity_does_not_rejoin) {
     struct fixture *f = *state;
     bool (*const renews[])(void *, void *) = {NULL, renew_nothing, renew_refuses, renew_to_a_loser};
     for (size_t i = 0; i < sizeof renews / sizeof *renews; i++) {
@@ -134,7 +134,7 @@ static void a_member_without_a_better_identity_does_not_rejoin(void **state) {
 }
 
 /* Rules: P8.12, P8.1 */
-static void a_defunct_member_can_rejoin_too(void **state) {
+ENGINE_TEST(a_defunct_member_can_rejoin_too) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -148,7 +148,7 @@ static void a_defunct_member_can_rejoin_too(void **state) {
 /* ---- leaving ---- */
 
 /* Rules: P24.5, P21.3, P21.5, P21.13, P21.4, P5.7 */
-static void leaving_tells_the_others_and_then_the_user(void **state) {
+ENGINE_TEST(leaving_tells_the_others_and_then_the_user) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@4 suspect");
@@ -161,7 +161,7 @@ static void leaving_tells_the_others_and_then_the_user(void **state) {
 }
 
 /* Rules: P21.3 */
-static void a_member_may_leave_alone_and_twice(void **state) {
+ENGINE_TEST(a_member_may_leave_alone_and_twice) {
     struct fixture *f = *state;
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
     expect(f, "defunct");
@@ -177,7 +177,7 @@ static void a_member_may_leave_alone_and_twice(void **state) {
 /* ---- another identity ---- */
 
 /* Rules: P21.6, P21.8, P24.4 */
-static void changing_identity_starts_anew_and_tells_the_former_one_down(void **state) {
+ENGINE_TEST(changing_identity_starts_anew_and_tells_the_former_one_down) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@4 suspect");
@@ -191,7 +191,7 @@ static void changing_identity_starts_anew_and_tells_the_former_one_down(void **s
 }
 
 /* Rules: P21.6, P21.8 */
-static void another_address_and_an_older_generation_are_identities_too(void **state) {
+ENGINE_TEST(another_address_and_an_older_generation_are_identities_too) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     did(f, selkie_change_identity(f->engine, "X1"));
@@ -200,7 +200,7 @@ static void another_address_and_an_older_generation_are_identities_too(void **st
 }
 
 /* Rules: P21.7, P23.2 */
-static void changing_to_our_present_identity_is_refused(void **state) {
+ENGINE_TEST(changing_to_our_present_identity_is_refused) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     know(f, "B1@0 alive");
@@ -211,7 +211,7 @@ static void changing_to_our_present_identity_is_refused(void **state) {
 }
 
 /* Rules: P21.8 */
-static void a_defunct_member_does_not_repeat_that_its_former_identity_is_down(void **state) {
+ENGINE_TEST(a_defunct_member_does_not_repeat_that_its_former_identity_is_down) {
     struct fixture *f = *state;
     f->type.renew = NULL;
     restart(f);
@@ -225,7 +225,7 @@ static void a_defunct_member_does_not_repeat_that_its_former_identity_is_down(vo
 }
 
 /* Rules: P21.9 */
-static void going_on_under_the_down_identity_is_silent(void **state) {
+ENGINE_TEST(going_on_under_the_down_identity_is_silent) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@4 suspect");
@@ -242,7 +242,7 @@ static void going_on_under_the_down_identity_is_silent(void **state) {
 }
 
 /* Rules: P21.10, P23.2 */
-static void a_member_that_is_not_down_cannot_reuse_its_identity(void **state) {
+ENGINE_TEST(a_member_that_is_not_down_cannot_reuse_its_identity) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     assert_int_equal(selkie_reuse_down_identity(f->engine), SELKIE_E_NOT_UNDEAD);
@@ -254,7 +254,7 @@ static void a_member_that_is_not_down_cannot_reuse_its_identity(void **state) {
 }
 
 /* Rules: P13.10 */
-static void no_change_of_ours_empties_the_queues(void **state) {
+ENGINE_TEST(no_change_of_ours_empties_the_queues) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->type.renew = NULL;
@@ -276,36 +276,10 @@ static void no_change_of_ours_empties_the_queues(void **state) {
 }
 
 /* Rules: P13.11 */
-static void we_never_queue_that_we_are_alive(void **state) {
+ENGINE_TEST(we_never_queue_that_we_are_alive) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn_and_tell(f, "A1@3 suspect, A1@9 alive");
     expect(f, "> gossip from A1@4 to B1 ()");
     assert_int_equal(selkie_updates_backlog(f->engine), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(suspicion_is_refuted_with_a_higher_incarnation),
-        test_of_one(old_suspicion_raises_nothing_but_is_answered),
-        test_of_one(a_refutation_goes_to_as_many_as_helpers_are_asked),
-        test_of_one(the_last_incarnation_can_be_used_and_not_refuted),
-        test_of_one(suspicion_at_the_last_incarnation_is_as_good_as_down),
-        test_of_one(a_suspicion_is_refuted_even_while_no_member_is_known),
-        test_of_one(a_defunct_member_refutes_nothing_and_repeats_its_leave_update),
-        test_of_one(a_member_that_is_declared_down_takes_a_renewed_identity),
-        test_of_one(a_member_without_a_better_identity_does_not_rejoin),
-        test_of_one(a_defunct_member_can_rejoin_too),
-        test_of_one(leaving_tells_the_others_and_then_the_user),
-        test_of_one(a_member_may_leave_alone_and_twice),
-        test_of_one(changing_identity_starts_anew_and_tells_the_former_one_down),
-        test_of_one(another_address_and_an_older_generation_are_identities_too),
-        test_of_one(changing_to_our_present_identity_is_refused),
-        test_of_one(a_defunct_member_does_not_repeat_that_its_former_identity_is_down),
-        test_of_one(going_on_under_the_down_identity_is_silent),
-        test_of_one(a_member_that_is_not_down_cannot_reuse_its_identity),
-        test_of_one(no_change_of_ours_empties_the_queues),
-        test_of_one(we_never_queue_that_we_are_alive),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@ enum { HEADER = 8, COUNT = 2, MEMBER = 5 }; /* bytes */
 /* ---- what each message carries ---- */
 
 /* Rules: P3.1 */
-static void each_header_has_our_current_identity(void **state) {
+ENGINE_TEST(each_header_has_our_current_identity) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
@@ -23,7 +23,7 @@ static void each_header_has_our_current_identity(void **state) {
 }
 
 /* Rules: P3.2, P14.10 */
-static void announce_and_turn_undead_carry_nothing_and_do_not_ask_the_handler(void **state) {
+ENGINE_TEST(announce_and_turn_undead_carry_nothing_and_do_not_ask_the_handler) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->trace_wants = true;
@@ -39,7 +39,7 @@ static void announce_and_turn_undead_carry_nothing_and_do_not_ask_the_handler(vo
 }
 
 /* Rules: P3.3 */
-static void broadcast_carries_broadcasts_and_no_count(void **state) {
+ENGINE_TEST(broadcast_carries_broadcasts_and_no_count) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -52,7 +52,7 @@ static void broadcast_carries_broadcasts_and_no_count(void **state) {
 }
 
 /* Rules: P3.4 */
-static void the_count_needs_three_bytes(void **state) {
+ENGINE_TEST(the_count_needs_three_bytes) {
     struct fixture *f = *state;
     for (uint32_t left = 0; left <= 3; left++) {
         f->with_broadcasts = true;
@@ -65,7 +65,7 @@ static void the_count_needs_three_bytes(void **state) {
 }
 
 /* Rules: P3.5, P3.8, P13.5 */
-static void updates_go_as_far_as_they_fit(void **state) {
+ENGINE_TEST(updates_go_as_far_as_they_fit) {
     struct fixture *f = *state;
     static const struct {
         uint32_t left;
@@ -86,7 +86,7 @@ static void updates_go_as_far_as_they_fit(void **state) {
 }
 
 /* Rules: P3.6, P14.9 */
-static void broadcasts_fill_what_the_updates_leave(void **state) {
+ENGINE_TEST(broadcasts_fill_what_the_updates_leave) {
     struct fixture *f = *state;
     static const struct {
         uint32_t left;
@@ -111,7 +111,7 @@ static void broadcasts_fill_what_the_updates_leave(void **state) {
 }
 
 /* Rules: P14.10 */
-static void wants_is_asked_for_each_packet_with_a_byte_left_even_if_nothing_is_queued(void **state) {
+ENGINE_TEST(wants_is_asked_for_each_packet_with_a_byte_left_even_if_nothing_is_queued) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->trace_wants = true;
@@ -132,7 +132,7 @@ static void wants_is_asked_for_each_packet_with_a_byte_left_even_if_nothing_is_q
 }
 
 /* Rules: P14.10 */
-static void a_member_that_wants_no_broadcasts_gets_none(void **state) {
+ENGINE_TEST(a_member_that_wants_no_broadcasts_gets_none) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->unwilling = 'B';
@@ -148,7 +148,7 @@ static void a_member_that_wants_no_broadcasts_gets_none(void **state) {
 /* ---- feeds ---- */
 
 /* Rules: P4.7 */
-static void a_feed_carries_no_queued_updates_and_uses_no_transmissions(void **state) {
+ENGINE_TEST(a_feed_carries_no_queued_updates_and_uses_no_transmissions) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.max_transmissions = 1;
@@ -164,7 +164,7 @@ static void a_feed_carries_no_queued_updates_and_uses_no_transmissions(void **st
 }
 
 /* Rules: P4.6 */
-static void a_feed_leaves_out_only_the_identity_of_its_receiver(void **state) {
+ENGINE_TEST(a_feed_leaves_out_only_the_identity_of_its_receiver) {
     struct fixture *f = *state;
     know(f, "B2@0 alive");
     assert_int_equal(selkie_announce(f->engine, "B1"), SELKIE_OK);
@@ -176,7 +176,7 @@ static void a_feed_leaves_out_only_the_identity_of_its_receiver(void **state) {
 /* ---- updates ---- */
 
 /* Rules: P13.2, P13.3 */
-static void an_update_of_an_address_replaces_the_queued_one_with_all_transmissions(void **state) {
+ENGINE_TEST(an_update_of_an_address_replaces_the_queued_one_with_all_transmissions) {
     struct fixture *f = *state;
     f->config.max_transmissions = 2;
     restart(f);
@@ -196,7 +196,7 @@ static void an_update_of_an_address_replaces_the_queued_one_with_all_transmissio
 }
 
 /* Rules: P13.3, P22.4 */
-static void an_update_is_sent_as_often_as_was_configured_when_it_was_queued(void **state) {
+ENGINE_TEST(an_update_is_sent_as_often_as_was_configured_when_it_was_queued) {
     struct fixture *f = *state;
     f->config.max_transmissions = 3;
     restart(f);
@@ -214,7 +214,7 @@ static void an_update_is_sent_as_often_as_was_configured_when_it_was_queued(void
 }
 
 /* Rules: P13.4 */
-static void the_update_that_was_sent_least_goes_first(void **state) {
+ENGINE_TEST(the_update_that_was_sent_least_goes_first) {
     struct fixture *f = *state;
     f->config.max_packet_size = HEADER + COUNT + 2 * MEMBER;
     restart(f);
@@ -253,7 +253,7 @@ static bool encode_by_size(const struct selkie_codec *codec, struct selkie_write
 }
 
 /* Rules: P13.4, P13.5 */
-static void among_equals_the_larger_goes_first_and_what_does_not_fit_is_passed_over(void **state) {
+ENGINE_TEST(among_equals_the_larger_goes_first_and_what_does_not_fit_is_passed_over) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_by_size;
     restart(f);
@@ -285,7 +285,7 @@ static bool encode_what_was_promised(const struct selkie_codec *codec, struct se
     return packed.encode_member(&packed, writer, member);
 }
 
-static void a_codec_is_given_an_aligned_identity_and_the_size_of_the_member(void **state) {
+ENGINE_TEST(a_codec_is_given_an_aligned_identity_and_the_size_of_the_member) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_what_was_promised;
     restart(f);
@@ -296,7 +296,7 @@ static void a_codec_is_given_an_aligned_identity_and_the_size_of_the_member(void
     assert_true(encoded >= 3 + 2 + 4);
 }
 
-static void members_of_one_size_need_not_be_encoded_to_be_queued(void **state) {
+ENGINE_TEST(members_of_one_size_need_not_be_encoded_to_be_queued) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_what_was_promised;
     f->codec.member_max = f->codec.member_min;
@@ -311,7 +311,7 @@ static void members_of_one_size_need_not_be_encoded_to_be_queued(void **state) {
 }
 
 /* Rules: P13.7 */
-static void an_update_of_the_receiver_is_not_left_out(void **state) {
+ENGINE_TEST(an_update_of_the_receiver_is_not_left_out) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn_and_tell(f, "B1@0 suspect");
@@ -321,7 +321,7 @@ static void an_update_of_the_receiver_is_not_left_out(void **state) {
 }
 
 /* Rules: P13.8 */
-static void an_update_is_sent_as_the_table_holds_the_member_by_then(void **state) {
+ENGINE_TEST(an_update_is_sent_as_the_table_holds_the_member_by_then) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn_and_tell(f, "D1@0 down, C1@0 down");
@@ -334,7 +334,7 @@ static void an_update_is_sent_as_the_table_holds_the_member_by_then(void **state
 }
 
 /* Rules: P13.9 */
-static void a_leave_update_is_sent_as_it_was_queued(void **state) {
+ENGINE_TEST(a_leave_update_is_sent_as_it_was_queued) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -352,7 +352,7 @@ static void a_leave_update_is_sent_as_it_was_queued(void **state) {
 }
 
 /* Rules: P13.12 */
-static void a_flag_that_the_codec_cannot_carry_is_left_out(void **state) {
+ENGINE_TEST(a_flag_that_the_codec_cannot_carry_is_left_out) {
     struct fixture *f = *state;
     f->codec.can = 0;
     restart(f);
@@ -364,7 +364,7 @@ static void a_flag_that_the_codec_cannot_carry_is_left_out(void **state) {
 /* ---- what does not fit at all ---- */
 
 /* Rules: P23.3, P6.16 */
-static void a_ping_that_cannot_be_written_does_not_stop_the_probing(void **state) {
+ENGINE_TEST(a_ping_that_cannot_be_written_does_not_stop_the_probing) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     set_packet_size(f, HEADER); /* one byte less than a Ping's header */
@@ -378,7 +378,7 @@ static void a_ping_that_cannot_be_written_does_not_stop_the_probing(void **state
 }
 
 /* Rules: P23.3 */
-static void a_packet_that_cannot_be_written_is_skipped_and_the_rest_is_done(void **state) {
+ENGINE_TEST(a_packet_that_cannot_be_written_is_skipped_and_the_rest_is_done) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     set_packet_size(f, HEADER);
@@ -398,7 +398,7 @@ static bool encode_nothing_to_c(const struct selkie_codec *codec, struct selkie_
 }
 
 /* Rules: P23.3, P8.2 */
-static void a_refutation_that_cannot_be_written_does_not_end_the_batch(void **state) {
+ENGINE_TEST(a_refutation_that_cannot_be_written_does_not_end_the_batch) {
     struct fixture *f = *state;
     f->codec.encode_header = encode_nothing_to_c;
     restart(f);
@@ -409,7 +409,7 @@ static void a_refutation_that_cannot_be_written_does_not_end_the_batch(void **st
 }
 
 /* Rules: P23.3 */
-static void a_packet_that_cannot_be_written_does_not_end_a_fan_out(void **state) {
+ENGINE_TEST(a_packet_that_cannot_be_written_does_not_end_a_fan_out) {
     struct fixture *f = *state;
     f->codec.encode_header = encode_nothing_to_c;
     restart(f);
@@ -429,7 +429,7 @@ static bool encode_no_member_c(const struct selkie_codec *codec, struct selkie_w
 }
 
 /* Rules: P23.3 */
-static void an_update_that_the_codec_cannot_write_is_not_queued_and_the_rest_is_done(void **state) {
+ENGINE_TEST(an_update_that_the_codec_cannot_write_is_not_queued_and_the_rest_is_done) {
     struct fixture *f = *state;
     f->codec.encode_member = encode_no_member_c;
     restart(f);
@@ -440,7 +440,7 @@ static void an_update_that_the_codec_cannot_write_is_not_queued_and_the_rest_is_
 }
 
 /* Rules: P23.6 */
-static void a_lost_timer_is_reported_before_an_encoding_error_and_that_before_others(void **state) {
+ENGINE_TEST(a_lost_timer_is_reported_before_an_encoding_error_and_that_before_others) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     set_packet_size(f, HEADER);
@@ -451,7 +451,7 @@ static void a_lost_timer_is_reported_before_an_encoding_error_and_that_before_ot
 }
 
 /* Rules: P23.4 */
-static void a_lost_timer_leaves_the_rest_of_the_call_standing(void **state) {
+ENGINE_TEST(a_lost_timer_leaves_the_rest_of_the_call_standing) {
     struct fixture *f = *state;
     f->refuse_timers = true;
     assert_int_equal(hear(f, "ping 1 from B1@0 (C1@0 down)"), SELKIE_E_TIMER_LOST);
@@ -469,7 +469,7 @@ static void a_lost_timer_leaves_the_rest_of_the_call_standing(void **state) {
 /* ---- packets to members that have probably failed ---- */
 
 /* Rules: P13.15 */
-static void a_probe_of_a_member_that_has_probably_failed_carries_no_updates(void **state) {
+ENGINE_TEST(a_probe_of_a_member_that_has_probably_failed_carries_no_updates) {
     struct fixture *f = *state;
     f->config.refutable_down = true;
     restart(f);
@@ -488,38 +488,4 @@ static void a_probe_of_a_member_that_has_probably_failed_carries_no_updates(void
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     hear(f, "ping-req 7 for B1 from C1@0");
     expect(f, "> indirect-ping 7 for C1 from A1@0 to B1 (B1@0 suspect)");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_probe_of_a_member_that_has_probably_failed_carries_no_updates),
-        test_of_one(each_header_has_our_current_identity),
-        test_of_one(announce_and_turn_undead_carry_nothing_and_do_not_ask_the_handler),
-        test_of_one(broadcast_carries_broadcasts_and_no_count),
-        test_of_one(the_count_needs_three_bytes),
-        test_of_one(updates_go_as_far_as_they_fit),
-        test_of_one(broadcasts_fill_what_the_updates_leave),
-        test_of_one(wants_is_asked_for_each_packet_with_a_byte_left_even_if_nothing_is_queued),
-        test_of_one(a_member_that_wants_no_broadcasts_gets_none),
-        test_of_one(a_feed_carries_no_queued_updates_and_uses_no_transmissions),
-        test_of_one(a_feed_leaves_out_only_the_identity_of_its_receiver),
-        test_of_one(an_update_of_an_address_replaces_the_queued_one_with_all_transmissions),
-        test_of_one(an_update_is_sent_as_often_as_was_configured_when_it_was_queued),
-        test_of_one(the_update_that_was_sent_least_goes_first),
-        test_of_one(among_equals_the_larger_goes_first_and_what_does_not_fit_is_passed_over),
-        test_of_one(a_codec_is_given_an_aligned_identity_and_the_size_of_the_member),
-        test_of_one(members_of_one_size_need_not_be_encoded_to_be_queued),
-        test_of_one(an_update_of_the_receiver_is_not_left_out),
-        test_of_one(an_update_is_sent_as_the_table_holds_the_member_by_then),
-        test_of_one(a_leave_update_is_sent_as_it_was_queued),
-        test_of_one(a_flag_that_the_codec_cannot_carry_is_left_out),
-        test_of_one(a_ping_that_cannot_be_written_does_not_stop_the_probing),
-        test_of_one(a_packet_that_cannot_be_written_is_skipped_and_the_rest_is_done),
-        test_of_one(a_refutation_that_cannot_be_written_does_not_end_the_batch),
-        test_of_one(a_packet_that_cannot_be_written_does_not_end_a_fan_out),
-        test_of_one(an_update_that_the_codec_cannot_write_is_not_queued_and_the_rest_is_done),
-        test_of_one(a_lost_timer_is_reported_before_an_encoding_error_and_that_before_others),
-        test_of_one(a_lost_timer_leaves_the_rest_of_the_call_standing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void setup_tasks(struct fixture *f) {
 }
 
 /* Rules: P15.1, P15.2, P24.8, P3.2 */
-static void announcing_asks_active_members(void **state) {
+ENGINE_TEST(announcing_asks_active_members) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive, C1@0 down");
@@ -36,7 +36,7 @@ static void announcing_asks_active_members(void **state) {
 }
 
 /* Rules: P15.1, P15.3, P24.8, P3.2 */
-static void a_down_member_gets_periodic_announces(void **state) {
+ENGINE_TEST(a_down_member_gets_periodic_announces) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive, C1@0 down");
@@ -49,7 +49,7 @@ static void a_down_member_gets_periodic_announces(void **state) {
 }
 
 /* Rules: P15.1, P15.4, P24.8 */
-static void gossip_goes_out_if_there_is_anything_to_tell(void **state) {
+ENGINE_TEST(gossip_goes_out_if_there_is_anything_to_tell) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive");
@@ -62,7 +62,7 @@ static void gossip_goes_out_if_there_is_anything_to_tell(void **state) {
 }
 
 /* Rules: P15.4 */
-static void a_broadcast_is_something_to_tell(void **state) {
+ENGINE_TEST(a_broadcast_is_something_to_tell) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive");
@@ -73,7 +73,7 @@ static void a_broadcast_is_something_to_tell(void **state) {
 }
 
 /* Rules: P15.4 */
-static void gossip_looks_once_and_goes_to_all_that_were_chosen(void **state) {
+ENGINE_TEST(gossip_looks_once_and_goes_to_all_that_were_chosen) {
     struct fixture *f = *state;
     f->config.max_transmissions = 1;
     setup_tasks(f);
@@ -87,7 +87,7 @@ static void gossip_looks_once_and_goes_to_all_that_were_chosen(void **state) {
 }
 
 /* Rules: P15.1, P22.4 */
-static void a_task_that_was_turned_off_ends_with_its_timer(void **state) {
+ENGINE_TEST(a_task_that_was_turned_off_ends_with_its_timer) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive, C1@0 down");
@@ -101,7 +101,7 @@ static void a_task_that_was_turned_off_ends_with_its_timer(void **state) {
 }
 
 /* Rules: P15.1, P22.4 */
-static void a_task_that_was_changed_goes_by_what_it_is_now(void **state) {
+ENGINE_TEST(a_task_that_was_changed_goes_by_what_it_is_now) {
     struct fixture *f = *state;
     setup_tasks(f);
     know(f, "B1@0 alive, C1@0 alive");
@@ -110,17 +110,4 @@ static void a_task_that_was_changed_goes_by_what_it_is_now(void **state) {
     fire(f, TIMER_PERIODIC_ANNOUNCE);
     assert_int_equal(count_lines(f, "timer announce in 700 ms"), 1);
     assert_int_equal(count_lines(f, "> announce"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(announcing_asks_active_members),
-        test_of_one(a_down_member_gets_periodic_announces),
-        test_of_one(gossip_goes_out_if_there_is_anything_to_tell),
-        test_of_one(a_broadcast_is_something_to_tell),
-        test_of_one(gossip_looks_once_and_goes_to_all_that_were_chosen),
-        test_of_one(a_task_that_was_turned_off_ends_with_its_timer),
-        test_of_one(a_task_that_was_changed_goes_by_what_it_is_now),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,7 @@ static void fail_probe(struct fixture *f) {
 /* ---- one cycle ---- */
 
 /* Rules: P6.1, P6.5, P6.6, P24.6 */
-static void a_cycle_pings_one_member_and_comes_back(void **state) {
+ENGINE_TEST(a_cycle_pings_one_member_and_comes_back) {
     struct fixture *f = *state;
     know(f, "B1@3 alive");
     assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
@@ -27,7 +27,7 @@ static void a_cycle_pings_one_member_and_comes_back(void **state) {
 }
 
 /* Rules: P6.1 */
-static void probe_numbers_wrap_and_are_never_reset(void **state) {
+ENGINE_TEST(probe_numbers_wrap_and_are_never_reset) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     for (unsigned i = 1; i <= 257; i++) {
@@ -50,7 +50,7 @@ static void probe_numbers_wrap_and_are_never_reset(void **state) {
 }
 
 /* Rules: P6.5, P6.6, P6.10 */
-static void the_probe_cycle_continues_without_a_member_to_probe(void **state) {
+ENGINE_TEST(the_probe_cycle_continues_without_a_member_to_probe) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     f->engine->members.active_count = 0; /* no call leaves it so between two timers: it is to be safe all the same */
@@ -66,7 +66,7 @@ static void the_probe_cycle_continues_without_a_member_to_probe(void **state) {
 /* ---- the second stage ---- */
 
 /* Rules: P6.11, P6.13 */
-static void helpers_are_asked_when_no_ack_has_come(void **state) {
+ENGINE_TEST(helpers_are_asked_when_no_ack_has_come) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -78,7 +78,7 @@ static void helpers_are_asked_when_no_ack_has_come(void **state) {
 }
 
 /* Rules: P6.13, P13.13 */
-static void a_probe_asks_as_many_helpers_as_configured(void **state) {
+ENGINE_TEST(a_probe_asks_as_many_helpers_as_configured) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -89,7 +89,7 @@ static void a_probe_asks_as_many_helpers_as_configured(void **state) {
 }
 
 /* Rules: P6.12 */
-static void helpers_are_not_asked_to_probe_a_member_that_answered(void **state) {
+ENGINE_TEST(helpers_are_not_asked_to_probe_a_member_that_answered) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -100,7 +100,7 @@ static void helpers_are_not_asked_to_probe_a_member_that_answered(void **state) 
 }
 
 /* Rules: P6.12 */
-static void helpers_are_not_asked_to_probe_a_member_that_is_down_or_renamed(void **state) {
+ENGINE_TEST(helpers_are_not_asked_to_probe_a_member_that_is_down_or_renamed) {
     struct fixture *f = *state;
     static const char *const changes[] = {"B1@0 down", "B2@0 alive"};
     for (size_t i = 0; i < 2; i++) {
@@ -115,7 +115,7 @@ static void helpers_are_not_asked_to_probe_a_member_that_is_down_or_renamed(void
 }
 
 /* Rules: P6.11, P6.12, P6.3 */
-static void a_timer_of_the_last_probe_reaches_the_stage_of_this_one(void **state) {
+ENGINE_TEST(a_timer_of_the_last_probe_reaches_the_stage_of_this_one) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -133,7 +133,7 @@ static void a_timer_of_the_last_probe_reaches_the_stage_of_this_one(void **state
 /* ---- answers ---- */
 
 /* Rules: P6.14, P6.3 */
-static void an_ack_counts_from_the_probed_identity_with_the_number_of_now(void **state) {
+ENGINE_TEST(an_ack_counts_from_the_probed_identity_with_the_number_of_now) {
     struct fixture *f = *state;
     static const struct {
         const char *ack;
@@ -155,7 +155,7 @@ static void an_ack_counts_from_the_probed_identity_with_the_number_of_now(void *
 }
 
 /* Rules: P6.14, P6.17 */
-static void an_ack_of_the_renewed_identity_does_not_count(void **state) {
+ENGINE_TEST(an_ack_of_the_renewed_identity_does_not_count) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -183,7 +183,7 @@ static bool fails(struct fixture *f) {
 }
 
 /* Rules: P6.15 */
-static void a_forwarded_ack_counts_from_a_helper_with_the_number_of_now(void **state) {
+ENGINE_TEST(a_forwarded_ack_counts_from_a_helper_with_the_number_of_now) {
     struct fixture *f = *state;
     ask_one_helper(f);
     hear(f, "forwarded-ack 1 for B1 from C1@0");
@@ -200,7 +200,7 @@ static void a_forwarded_ack_counts_from_a_helper_with_the_number_of_now(void **s
 }
 
 /* Rules: P6.15, P6.12 */
-static void a_late_ack_counts_until_the_next_cycle(void **state) {
+ENGINE_TEST(a_late_ack_counts_until_the_next_cycle) {
     struct fixture *f = *state;
     ask_one_helper(f);
     hear(f, "ack 1 from B1@0");
@@ -211,7 +211,7 @@ static void a_late_ack_counts_until_the_next_cycle(void **state) {
 }
 
 /* Rules: P6.15, P6.3 */
-static void helpers_and_answers_of_the_last_probe_do_not_count_in_this_one(void **state) {
+ENGINE_TEST(helpers_and_answers_of_the_last_probe_do_not_count_in_this_one) {
     struct fixture *f = *state;
     ask_one_helper(f);
     hear(f, "forwarded-ack 1 for B1 from C1@0");
@@ -225,7 +225,7 @@ static void helpers_and_answers_of_the_last_probe_do_not_count_in_this_one(void 
 /* ---- failure ---- */
 
 /* Rules: P6.3, P7.25, P20.8, P24.6, P13.1 */
-static void a_probe_without_an_answer_ends_in_suspicion(void **state) {
+ENGINE_TEST(a_probe_without_an_answer_ends_in_suspicion) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_PROBE_FAILED;
     restart(f);
@@ -238,7 +238,7 @@ static void a_probe_without_an_answer_ends_in_suspicion(void **state) {
 }
 
 /* Rules: P20.8, P20.5 */
-static void a_probe_that_was_answered_or_given_up_has_not_failed(void **state) {
+ENGINE_TEST(a_probe_that_was_answered_or_given_up_has_not_failed) {
     struct fixture *f = *state;
     f->config.observe = SELKIE_OBSERVE_PROBE_FAILED;
     restart(f);
@@ -263,7 +263,7 @@ static void a_probe_that_was_answered_or_given_up_has_not_failed(void **state) {
 }
 
 /* Rules: P7.25, P2.7 */
-static void a_suspicion_that_changes_nothing_has_its_timer_all_the_same(void **state) {
+ENGINE_TEST(a_suspicion_that_changes_nothing_has_its_timer_all_the_same) {
     struct fixture *f = *state;
     static const char *const meanwhile[] = {"B1@0 suspect", "B1@1 alive", "B2@0 alive"};
     for (size_t i = 0; i < sizeof meanwhile / sizeof *meanwhile; i++) {
@@ -279,7 +279,7 @@ static void a_suspicion_that_changes_nothing_has_its_timer_all_the_same(void **s
 }
 
 /* Rules: P7.25, P2.7 */
-static void a_target_that_is_down_or_removed_by_then_is_not_suspected(void **state) {
+ENGINE_TEST(a_target_that_is_down_or_removed_by_then_is_not_suspected) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fail_probe(f);
@@ -297,7 +297,7 @@ static void a_target_that_is_down_or_removed_by_then_is_not_suspected(void **sta
 }
 
 /* Rules: P2.7, P2.6 */
-static void a_suspicion_that_wins_against_an_older_identity_replaces_it(void **state) {
+ENGINE_TEST(a_suspicion_that_wins_against_an_older_identity_replaces_it) {
     struct fixture *f = *state;
     know(f, "B2@0 alive");
     fail_probe(f);
@@ -310,7 +310,7 @@ static void a_suspicion_that_wins_against_an_older_identity_replaces_it(void **s
 }
 
 /* Rules: P7.25 */
-static void each_failed_probe_has_a_timer_of_its_own(void **state) {
+ENGINE_TEST(each_failed_probe_has_a_timer_of_its_own) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fail_probe(f);
@@ -321,7 +321,7 @@ static void each_failed_probe_has_a_timer_of_its_own(void **state) {
 }
 
 /* Rules: P6.2, P20.8 */
-static void a_lost_timer_costs_one_probe_and_causes_no_suspicion(void **state) {
+ENGINE_TEST(a_lost_timer_costs_one_probe_and_causes_no_suspicion) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -337,7 +337,7 @@ static void a_lost_timer_costs_one_probe_and_causes_no_suspicion(void **state) {
 }
 
 /* Rules: P6.2 */
-static void even_an_answered_probe_is_incomplete_without_its_timer(void **state) {
+ENGINE_TEST(even_an_answered_probe_is_incomplete_without_its_timer) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -367,7 +367,7 @@ static char probe_once(struct fixture *f, unsigned number) {
 }
 
 /* Rules: P6.7, P6.8, P6.10 */
-static void each_active_member_is_probed_once_in_a_round(void **state) {
+ENGINE_TEST(each_active_member_is_probed_once_in_a_round) {
     struct fixture *f = *state;
     enum { ROUNDS = 40, ACTIVE = 5 };
     char first[ACTIVE + 1] = "";
@@ -385,32 +385,4 @@ static void each_active_member_is_probed_once_in_a_round(void **state) {
         memcpy(first, number == ACTIVE + 1 ? order : first, sizeof first);
     }
     assert_in_range(same_order, 0, 4); /* of 40; one in 120 orders is the first */
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_cycle_pings_one_member_and_comes_back),
-        test_of_one(probe_numbers_wrap_and_are_never_reset),
-        test_of_one(the_probe_cycle_continues_without_a_member_to_probe),
-        test_of_one(helpers_are_asked_when_no_ack_has_come),
-        test_of_one(a_probe_asks_as_many_helpers_as_configured),
-        test_of_one(helpers_are_not_asked_to_probe_a_member_that_answered),
-        test_of_one(helpers_are_not_asked_to_probe_a_member_that_is_down_or_renamed),
-        test_of_one(a_timer_of_the_last_probe_reaches_the_stage_of_this_one),
-        test_of_one(an_ack_counts_from_the_probed_identity_with_the_number_of_now),
-        test_of_one(an_ack_of_the_renewed_identity_does_not_count),
-        test_of_one(a_forwarded_ack_counts_from_a_helper_with_the_number_of_now),
-        test_of_one(a_late_ack_counts_until_the_next_cycle),
-        test_of_one(helpers_and_answers_of_the_last_probe_do_not_count_in_this_one),
-        test_of_one(a_probe_without_an_answer_ends_in_suspicion),
-        test_of_one(a_probe_that_was_answered_or_given_up_has_not_failed),
-        test_of_one(a_suspicion_that_changes_nothing_has_its_timer_all_the_same),
-        test_of_one(a_target_that_is_down_or_removed_by_then_is_not_suspected),
-        test_of_one(a_suspicion_that_wins_against_an_older_identity_replaces_it),
-        test_of_one(each_failed_probe_has_a_timer_of_its_own),
-        test_of_one(a_lost_timer_costs_one_probe_and_causes_no_suspicion),
-        test_of_one(even_an_answered_probe_is_incomplete_without_its_timer),
-        test_of_one(each_active_member_is_probed_once_in_a_round),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 
 /* ---- selkie.h ---- */
 
-static void a_failed_creation_does_not_write_the_engine(void **state) {
+ENGINE_TEST(a_failed_creation_does_not_write_the_engine) {
     struct fixture *f = *state;
     _Alignas(SELKIE_MEMORY_ALIGN) unsigned char too_small[SELKIE_MEMORY_ALIGN];
     selkie *engine = f->engine;
@@ -19,7 +19,7 @@ static void a_failed_creation_does_not_write_the_engine(void **state) {
     assert_ptr_equal(engine, f->engine);
 }
 
-static void without_renew_an_identity_is_never_renewed(void **state) {
+ENGINE_TEST(without_renew_an_identity_is_never_renewed) {
     struct fixture *f = *state;
     static const char *const causes[] = {"turn-undead from B1@0", "gossip from B1@0 (A1@0 down)",
                                          "gossip from B1@0 (A1@65535 suspect)"};
@@ -33,7 +33,7 @@ static void without_renew_an_identity_is_never_renewed(void **state) {
     }
 }
 
-static void a_member_that_left_and_keeps_running_rejoins_without_refutable_down(void **state) {
+ENGINE_TEST(a_member_that_left_and_keeps_running_rejoins_without_refutable_down) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -42,7 +42,7 @@ static void a_member_that_left_and_keeps_running_rejoins_without_refutable_down(
 }
 
 /* Then pointers into the engine stay valid, too. */
-static void read_only_functions_change_nothing(void **state) {
+ENGINE_TEST(read_only_functions_change_nothing) {
     struct fixture *f = *state;
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
@@ -68,7 +68,7 @@ static void read_only_functions_change_nothing(void **state) {
     expect_unchanged(f, before);
 }
 
-static void a_broadcast_message_carries_only_the_latest_broadcast_of_a_key(void **state) {
+ENGINE_TEST(a_broadcast_message_carries_only_the_latest_broadcast_of_a_key) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -80,7 +80,7 @@ static void a_broadcast_message_carries_only_the_latest_broadcast_of_a_key(void 
     expect(f, "> broadcast from A1@0 to B1 \"k new\"");
 }
 
-static void only_the_address_of_a_seed_matters(void **state) {
+ENGINE_TEST(only_the_address_of_a_seed_matters) {
     struct fixture *f = *state;
     assert_int_equal(selkie_join(f->engine, "A7B7C7", 3), SELKIE_OK);
     assert_int_equal(count_lines(f, "> announce"), 2); /* none to our own address */
@@ -93,7 +93,7 @@ static void only_the_address_of_a_seed_matters(void **state) {
     assert_int_equal(count_lines(f, "> announce"), 1);
 }
 
-static void only_the_address_matters_for_member_data(void **state) {
+ENGINE_TEST(only_the_address_matters_for_member_data) {
     struct fixture *f = *state;
     with_data(f);
     know(f, "B1@0 alive");
@@ -136,7 +136,7 @@ static void use_plain_codec(struct fixture *f) {
     restart(f);
 }
 
-static void a_codec_gets_only_the_features_that_it_declares(void **state) {
+ENGINE_TEST(a_codec_gets_only_the_features_that_it_declares) {
     struct fixture *f = *state;
     selkie_config_lan(&f->config, 4);
     use_plain_codec(f);
@@ -152,7 +152,7 @@ static void a_codec_gets_only_the_features_that_it_declares(void **state) {
     assert_int_equal(count_lines(f, "= "), 0);
 }
 
-static void after_an_error_of_the_codec_only_that_packet_is_missing(void **state) {
+ENGINE_TEST(after_an_error_of_the_codec_only_that_packet_is_missing) {
     struct fixture *f = *state;
     use_plain_codec(f);
     learn_and_tell(f, "B1@0 alive, Z1@0 alive, C1@0 alive");
@@ -199,7 +199,7 @@ static bool check_update(void *ctx, const void *identity) {
     return true;
 }
 
-static void hooks_can_call_only_the_read_only_functions(void **state) {
+ENGINE_TEST(hooks_can_call_only_the_read_only_functions) {
     struct fixture *f = *state;
     with_data(f);
     know(f, "B1@0 alive");
@@ -213,7 +213,7 @@ static void hooks_can_call_only_the_read_only_functions(void **state) {
     assert_true(calls.sign > 0 && calls.check > 1 && calls.check_update > 0);
 }
 
-static void a_member_is_declared_down_in_this_engine_only(void **state) {
+ENGINE_TEST(a_member_is_declared_down_in_this_engine_only) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     restart(f);
@@ -226,7 +226,7 @@ static void a_member_is_declared_down_in_this_engine_only(void **state) {
 
 /* ---- deprecated.h ---- */
 
-static void the_shortcuts_of_a_codec_are_never_read(void **state) {
+ENGINE_TEST(the_shortcuts_of_a_codec_are_never_read) {
     struct fixture *f = *state;
     f->codec.shortcuts = (const void *)(uintptr_t) _Alignof(max_align_t); /* no memory is there */
     restart(f);
@@ -234,22 +234,4 @@ static void the_shortcuts_of_a_codec_are_never_read(void **state) {
     hear(f, "announce from E1@0");
     assert_int_equal(selkie_active_count(f->engine), 4);
     assert_int_equal(count_lines(f, "> feed"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_failed_creation_does_not_write_the_engine),
-        test_of_one(without_renew_an_identity_is_never_renewed),
-        test_of_one(a_member_that_left_and_keeps_running_rejoins_without_refutable_down),
-        test_of_one(read_only_functions_change_nothing),
-        test_of_one(a_broadcast_message_carries_only_the_latest_broadcast_of_a_key),
-        test_of_one(only_the_address_of_a_seed_matters),
-        test_of_one(only_the_address_matters_for_member_data),
-        test_of_one(a_codec_gets_only_the_features_that_it_declares),
-        test_of_one(after_an_error_of_the_codec_only_that_packet_is_missing),
-        test_of_one(hooks_can_call_only_the_read_only_functions),
-        test_of_one(a_member_is_declared_down_in_this_engine_only),
-        test_of_one(the_shortcuts_of_a_codec_are_never_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

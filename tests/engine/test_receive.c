@@ -27,7 +27,7 @@ static void expect_text_refused(struct fixture *f, const char *text, int error) 
 }
 
 /* Rules: P11.1, P23.2 */
-static void a_packet_of_the_largest_size_is_taken_and_one_byte_more_is_not(void **state) {
+ENGINE_TEST(a_packet_of_the_largest_size_is_taken_and_one_byte_more_is_not) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     size_t header = text_to_packet("broadcast from B1@0", "A1", bytes), size = 1600 - header - 2;
@@ -44,7 +44,7 @@ static void a_packet_of_the_largest_size_is_taken_and_one_byte_more_is_not(void 
 
 /* Others may be configured otherwise, as the presets are. */
 /* Rules: P11.1 */
-static void size_is_looked_at_before_anything_else_and_1400_bytes_are_always_taken(void **state) {
+ENGINE_TEST(size_is_looked_at_before_anything_else_and_1400_bytes_are_always_taken) {
     struct fixture *f = *state;
     unsigned char bytes[2000] = {0};
     f->config.max_packet_size = 200;
@@ -54,7 +54,7 @@ static void size_is_looked_at_before_anything_else_and_1400_bytes_are_always_tak
 }
 
 /* Rules: P11.2, P23.2 */
-static void a_header_that_is_cut_anywhere_does_not_decode(void **state) {
+ENGINE_TEST(a_header_that_is_cut_anywhere_does_not_decode) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     restart_in_place(f, 8);
@@ -67,7 +67,7 @@ static void a_header_that_is_cut_anywhere_does_not_decode(void **state) {
 }
 
 /* Rules: P11.2, P23.2 */
-static void an_unknown_version_is_not_reported_as_damaged(void **state) {
+ENGINE_TEST(an_unknown_version_is_not_reported_as_damaged) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     restart_in_place(f, 8);
@@ -77,7 +77,7 @@ static void an_unknown_version_is_not_reported_as_damaged(void **state) {
 }
 
 /* Rules: P11.3, P23.2 */
-static void a_packet_from_our_own_address_is_refused(void **state) {
+ENGINE_TEST(a_packet_from_our_own_address_is_refused) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     expect_text_refused(f, "gossip from A1@0", SELKIE_E_DATA_FROM_OURSELVES);
@@ -87,7 +87,7 @@ static void a_packet_from_our_own_address_is_refused(void **state) {
 }
 
 /* Rules: P11.4, P23.2 */
-static void one_byte_after_a_header_is_malformed_and_two_are_a_count(void **state) {
+ENGINE_TEST(one_byte_after_a_header_is_malformed_and_two_are_a_count) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     restart_in_place(f, 8);
@@ -100,7 +100,7 @@ static void one_byte_after_a_header_is_malformed_and_two_are_a_count(void **stat
 }
 
 /* Rules: P11.4, P23.2 */
-static void an_announce_with_anything_behind_it_is_malformed(void **state) {
+ENGINE_TEST(an_announce_with_anything_behind_it_is_malformed) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX] = {0};
     restart_in_place(f, 8);
@@ -113,7 +113,7 @@ static void an_announce_with_anything_behind_it_is_malformed(void **state) {
 }
 
 /* Rules: P11.5 */
-static void a_packet_for_another_member_is_dropped_silently(void **state) {
+ENGINE_TEST(a_packet_for_another_member_is_dropped_silently) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     expect_text_refused(f, "ping 1 from B1@0 to C1 (D1@0 alive)", SELKIE_OK);
@@ -122,14 +122,14 @@ static void a_packet_for_another_member_is_dropped_silently(void **state) {
 }
 
 /* Rules: P11.5 */
-static void an_announce_finds_us_by_our_address_alone(void **state) {
+ENGINE_TEST(an_announce_finds_us_by_our_address_alone) {
     struct fixture *f = *state;
     hear(f, "announce from B1@0 to A7");
     expect(f, "member-up B1@0 alive", "timer probe in 1500 ms", "active", "> feed from A1@0 to B1 ()");
 }
 
 /* Rules: P11.6, P23.2 */
-static void updates_that_are_cut_anywhere_take_the_whole_packet_with_them(void **state) {
+ENGINE_TEST(updates_that_are_cut_anywhere_take_the_whole_packet_with_them) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     restart_in_place(f, 8);
@@ -142,7 +142,7 @@ static void updates_that_are_cut_anywhere_take_the_whole_packet_with_them(void *
 }
 
 /* Rules: P11.6, P23.2 */
-static void an_update_that_does_not_decode_makes_the_whole_packet_invalid(void **state) {
+ENGINE_TEST(an_update_that_does_not_decode_makes_the_whole_packet_invalid) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     restart_in_place(f, 8);
@@ -174,7 +174,7 @@ static int decode_any_header(const struct selkie_codec *codec, struct selkie_rea
 }
 
 /* Rules: P11.2 */
-static void a_codec_that_decodes_nonsense_is_not_believed(void **state) {
+ENGINE_TEST(a_codec_that_decodes_nonsense_is_not_believed) {
     struct fixture *f = *state;
     f->codec.decode_header = decode_any_header;
     restart_in_place(f, 8);
@@ -205,7 +205,7 @@ static int decode_any_member(const struct selkie_codec *codec, struct selkie_rea
 }
 
 /* Rules: P11.6 */
-static void nor_is_one_that_decodes_members_of_no_state(void **state) {
+ENGINE_TEST(nor_is_one_that_decodes_members_of_no_state) {
     struct fixture *f = *state;
     f->codec.decode_member = decode_any_member;
     restart_in_place(f, 8);
@@ -223,7 +223,7 @@ static void nor_is_one_that_decodes_members_of_no_state(void **state) {
 }
 
 /* Rules: P11.7 */
-static void any_message_may_come_as_a_header_alone(void **state) {
+ENGINE_TEST(any_message_may_come_as_a_header_alone) {
     struct fixture *f = *state;
     static const char *const messages[] = {"ping 1",
                                            "ack 1",
@@ -245,7 +245,7 @@ static void any_message_may_come_as_a_header_alone(void **state) {
 }
 
 /* Rules: P11.6, P11.7, P3.3 */
-static void a_broadcast_packet_has_no_count_and_all_others_do(void **state) {
+ENGINE_TEST(a_broadcast_packet_has_no_count_and_all_others_do) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -259,7 +259,7 @@ static void a_broadcast_packet_has_no_count_and_all_others_do(void **state) {
 /* ---- what a packet does ---- */
 
 /* Rules: P11.8, P20.5, P20.6, P24.2 */
-static void a_packet_that_is_for_us_is_notified_first_if_asked_for(void **state) {
+ENGINE_TEST(a_packet_that_is_for_us_is_notified_first_if_asked_for) {
     struct fixture *f = *state;
     hear(f, "gossip from B1@0");
     expect(f, "member-up B1@0 alive", "timer probe in 1500 ms", "active");
@@ -277,7 +277,7 @@ static void a_packet_that_is_for_us_is_notified_first_if_asked_for(void **state)
 }
 
 /* Rules: P11.9 */
-static void the_source_of_a_packet_is_alive_at_its_incarnation_and_that_is_spread(void **state) {
+ENGINE_TEST(the_source_of_a_packet_is_alive_at_its_incarnation_and_that_is_spread) {
     struct fixture *f = *state;
     know(f, "B1@4 suspect");
     hear(f, "gossip from B1@4");
@@ -291,7 +291,7 @@ static void the_source_of_a_packet_is_alive_at_its_incarnation_and_that_is_sprea
 }
 
 /* Rules: P11.10, P5.4, P20.6 */
-static void updates_from_a_down_member_are_ignored(void **state) {
+ENGINE_TEST(updates_from_a_down_member_are_ignored) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -302,7 +302,7 @@ static void updates_from_a_down_member_are_ignored(void **state) {
 }
 
 /* Rules: P11.10, P9.1, P2.5 */
-static void updates_from_a_replaced_identity_are_ignored_and_it_is_told_so(void **state) {
+ENGINE_TEST(updates_from_a_replaced_identity_are_ignored_and_it_is_told_so) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     restart(f);
@@ -313,7 +313,7 @@ static void updates_from_a_replaced_identity_are_ignored_and_it_is_told_so(void 
 }
 
 /* Rules: P11.11, P11.12, P24.2, P14.5 */
-static void effects_come_in_the_order_of_the_packet(void **state) {
+ENGINE_TEST(effects_come_in_the_order_of_the_packet) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.observe = SELKIE_OBSERVE_DATA_RECEIVED;
@@ -327,7 +327,7 @@ static void effects_come_in_the_order_of_the_packet(void **state) {
 }
 
 /* Rules: P11.12, P5.9 */
-static void broadcasts_are_received_in_every_connection_state(void **state) {
+ENGINE_TEST(broadcasts_are_received_in_every_connection_state) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -340,7 +340,7 @@ static void broadcasts_are_received_in_every_connection_state(void **state) {
 }
 
 /* Rules: P11.13, P4.2 */
-static void a_defunct_engine_answers_nothing(void **state) {
+ENGINE_TEST(a_defunct_engine_answers_nothing) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
@@ -356,7 +356,7 @@ static void a_defunct_engine_answers_nothing(void **state) {
 }
 
 /* Rules: P11.14, P14.6, P24.2 */
-static void a_packet_with_a_refused_broadcast_is_still_answered(void **state) {
+ENGINE_TEST(a_packet_with_a_refused_broadcast_is_still_answered) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -366,7 +366,7 @@ static void a_packet_with_a_refused_broadcast_is_still_answered(void **state) {
 }
 
 /* Rules: P11.15 */
-static void the_rest_of_a_packet_after_a_rejoin_is_for_the_new_identity(void **state) {
+ENGINE_TEST(the_rest_of_a_packet_after_a_rejoin_is_for_the_new_identity) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "ping 4 from B1@0 (A1@0 down, A2@5 suspect, A1@0 suspect)");
@@ -377,7 +377,7 @@ static void the_rest_of_a_packet_after_a_rejoin_is_for_the_new_identity(void **s
 }
 
 /* Rules: P11.15, P4.5 */
-static void a_third_party_is_compared_with_the_identity_that_we_have_by_then(void **state) {
+ENGINE_TEST(a_third_party_is_compared_with_the_identity_that_we_have_by_then) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(hear(f, "ping-req 4 for A2 from B1@0 (A1@0 down)"), SELKIE_E_INDIRECT_FOR_OURSELVES);
@@ -389,7 +389,7 @@ static void a_third_party_is_compared_with_the_identity_that_we_have_by_then(voi
 /* ---- messages ---- */
 
 /* Rules: P4.2, P3.1 */
-static void a_ping_is_answered_with_its_number(void **state) {
+ENGINE_TEST(a_ping_is_answered_with_its_number) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     hear(f, "ping 0 from B1@0");
@@ -398,7 +398,7 @@ static void a_ping_is_answered_with_its_number(void **state) {
 }
 
 /* Rules: P4.3, P4.4 */
-static void indirect_messages_are_passed_on_to_members_that_we_do_not_know(void **state) {
+ENGINE_TEST(indirect_messages_are_passed_on_to_members_that_we_do_not_know) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, D1@0 down");
     hear(f, "ping-req 3 for C1 from B1@0");
@@ -413,7 +413,7 @@ static void indirect_messages_are_passed_on_to_members_that_we_do_not_know(void 
 }
 
 /* Rules: P4.5, P23.6 */
-static void an_indirect_probe_of_ourselves_is_not_relayed(void **state) {
+ENGINE_TEST(an_indirect_probe_of_ourselves_is_not_relayed) {
     struct fixture *f = *state;
     static const char *const messages[] = {"ping-req", "indirect-ping", "indirect-ack", "forwarded-ack"};
     f->with_broadcasts = true;
@@ -430,7 +430,7 @@ static void an_indirect_probe_of_ourselves_is_not_relayed(void **state) {
 }
 
 /* Rules: P4.5 */
-static void another_identity_of_our_address_is_a_third_party_like_any_other(void **state) {
+ENGINE_TEST(another_identity_of_our_address_is_a_third_party_like_any_other) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(hear(f, "ping-req 1 for A2 from B1@0"), SELKIE_OK);
@@ -438,7 +438,7 @@ static void another_identity_of_our_address_is_a_third_party_like_any_other(void
 }
 
 /* Rules: P4.2, P4.6 */
-static void a_feed_has_the_active_members_but_the_receiver(void **state) {
+ENGINE_TEST(a_feed_has_the_active_members_but_the_receiver) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 down, D1@7 suspect");
     hear(f, "announce from B1@0");
@@ -446,7 +446,7 @@ static void a_feed_has_the_active_members_but_the_receiver(void **state) {
 }
 
 /* Rules: P4.2 */
-static void messages_that_only_carry_updates_are_not_answered(void **state) {
+ENGINE_TEST(messages_that_only_carry_updates_are_not_answered) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -467,7 +467,7 @@ static void messages_that_only_carry_updates_are_not_answered(void **state) {
 /* ---- broadcasts at a packet's end ---- */
 
 /* Rules: P14.6, P23.5 */
-static void a_tail_that_is_cut_anywhere_is_malformed_from_there_on(void **state) {
+ENGINE_TEST(a_tail_that_is_cut_anywhere_is_malformed_from_there_on) {
     struct fixture *f = *state;
     unsigned char bytes[TEXT_PACKET_MAX];
     f->with_broadcasts = true;
@@ -484,7 +484,7 @@ static void a_tail_that_is_cut_anywhere_is_malformed_from_there_on(void **state)
 }
 
 /* Rules: P14.6 */
-static void a_broadcast_of_no_bytes_is_malformed(void **state) {
+ENGINE_TEST(a_broadcast_of_no_bytes_is_malformed) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -494,7 +494,7 @@ static void a_broadcast_of_no_bytes_is_malformed(void **state) {
 }
 
 /* Rules: P14.7 */
-static void an_engine_without_a_handler_refuses_every_broadcast(void **state) {
+ENGINE_TEST(an_engine_without_a_handler_refuses_every_broadcast) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(hear(f, "ping 1 from B1@0 () \"x\""), SELKIE_E_CUSTOM_BROADCAST);
@@ -522,7 +522,7 @@ static size_t some_packet(unsigned char bytes[TEXT_PACKET_MAX]) {
 }
 
 /* Rules: P11.16 */
-static void damaged_packets_do_no_harm(void **state) {
+ENGINE_TEST(damaged_packets_do_no_harm) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->type.renew = NULL;
@@ -542,7 +542,7 @@ static void damaged_packets_do_no_harm(void **state) {
 }
 
 /* Rules: P11.16 */
-static void updates_of_known_addresses_take_no_memory(void **state) {
+ENGINE_TEST(updates_of_known_addresses_take_no_memory) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -562,43 +562,5 @@ static void updates_of_known_addresses_take_no_memory(void **state) {
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_packet_of_the_largest_size_is_taken_and_one_byte_more_is_not),
-        test_of_one(size_is_looked_at_before_anything_else_and_1400_bytes_are_always_taken),
-        test_of_one(a_header_that_is_cut_anywhere_does_not_decode),
-        test_of_one(an_unknown_version_is_not_reported_as_damaged),
-        test_of_one(a_packet_from_our_own_address_is_refused),
-        test_of_one(one_byte_after_a_header_is_malformed_and_two_are_a_count),
-        test_of_one(an_announce_with_anything_behind_it_is_malformed),
-        test_of_one(a_packet_for_another_member_is_dropped_silently),
-        test_of_one(an_announce_finds_us_by_our_address_alone),
-        test_of_one(updates_that_are_cut_anywhere_take_the_whole_packet_with_them),
-        test_of_one(an_update_that_does_not_decode_makes_the_whole_packet_invalid),
-        test_of_one(a_codec_that_decodes_nonsense_is_not_believed),
-        test_of_one(nor_is_one_that_decodes_members_of_no_state),
-        test_of_one(any_message_may_come_as_a_header_alone),
-        test_of_one(a_broadcast_packet_has_no_count_and_all_others_do),
-        test_of_one(a_packet_that_is_for_us_is_notified_first_if_asked_for),
-        test_of_one(the_source_of_a_packet_is_alive_at_its_incarnation_and_that_is_spread),
-        test_of_one(updates_from_a_down_member_are_ignored),
-        test_of_one(updates_from_a_replaced_identity_are_ignored_and_it_is_told_so),
-        test_of_one(effects_come_in_the_order_of_the_packet),
-        test_of_one(broadcasts_are_received_in_every_connection_state),
-        test_of_one(a_defunct_engine_answers_nothing),
-        test_of_one(a_packet_with_a_refused_broadcast_is_still_answered),
-        test_of_one(the_rest_of_a_packet_after_a_rejoin_is_for_the_new_identity),
-        test_of_one(a_third_party_is_compared_with_the_identity_that_we_have_by_then),
-        test_of_one(a_ping_is_answered_with_its_number),
-        test_of_one(indirect_messages_are_passed_on_to_members_that_we_do_not_know),
-        test_of_one(an_indirect_probe_of_ourselves_is_not_relayed),
-        test_of_one(another_identity_of_our_address_is_a_third_party_like_any_other),
-        test_of_one(a_feed_has_the_active_members_but_the_receiver),
-        test_of_one(messages_that_only_carry_updates_are_not_answered),
-        test_of_one(a_tail_that_is_cut_anywhere_is_malformed_from_there_on),
-        test_of_one(a_broadcast_of_no_bytes_is_malformed),
-        test_of_one(an_engine_without_a_handler_refuses_every_broadcast),
-        test_of_one(damaged_packets_do_no_harm),
-        test_of_one(updates_of_known_addresses_take_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

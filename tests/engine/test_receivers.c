@@ -7,7 +7,7 @@
 #include "text.h"
 
 /* Rules: P21.2 */
-static void gossip_goes_out_in_every_state_even_with_nothing_to_tell(void **state) {
+ENGINE_TEST(gossip_goes_out_in_every_state_even_with_nothing_to_tell) {
     struct fixture *f = *state;
     assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
     expect_nothing(f);
@@ -26,7 +26,7 @@ static void gossip_goes_out_in_every_state_even_with_nothing_to_tell(void **stat
 }
 
 /* Rules: P21.2, P13.13 */
-static void a_fan_out_reaches_as_many_different_active_members_as_configured(void **state) {
+ENGINE_TEST(a_fan_out_reaches_as_many_different_active_members_as_configured) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 suspect, D1@0 alive, E1@0 down, F1@0 alive, G1@0 alive");
     for (int i = 0; i < 100; i++) {
@@ -43,7 +43,7 @@ static void a_fan_out_reaches_as_many_different_active_members_as_configured(voi
 
 /* Each of five is one of three with chance 3/5: 1,800 of 3,000 times, deviation 27. The seed makes it a fact. */
 /* Rules: P13.13 */
-static void each_active_member_is_as_likely_as_any_other(void **state) {
+ENGINE_TEST(each_active_member_is_as_likely_as_any_other) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 suspect, D1@0 alive, E1@0 down, F1@0 alive, G1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER); /* probing and sampling share one array: be in the middle of a round */
@@ -65,7 +65,7 @@ static void each_active_member_is_as_likely_as_any_other(void **state) {
 }
 
 /* Rules: P14.11 */
-static void broadcasting_stops_when_the_queue_runs_dry(void **state) {
+ENGINE_TEST(broadcasting_stops_when_the_queue_runs_dry) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.max_transmissions = 2;
@@ -81,7 +81,7 @@ static void broadcasting_stops_when_the_queue_runs_dry(void **state) {
 }
 
 /* Rules: P14.11 */
-static void the_unwilling_do_not_count_among_those_sent_to(void **state) {
+ENGINE_TEST(the_unwilling_do_not_count_among_those_sent_to) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->unwilling = 'B';
@@ -97,7 +97,7 @@ static void the_unwilling_do_not_count_among_those_sent_to(void **state) {
 }
 
 /* Rules: P14.20 */
-static void a_withdrawn_broadcast_is_not_sent_and_the_others_are(void **state) {
+ENGINE_TEST(a_withdrawn_broadcast_is_not_sent_and_the_others_are) {
     struct fixture *f = *state;
     assert_int_equal(selkie_withdraw_broadcast(f->engine, NULL), SELKIE_OK); /* it has no handler */
     f->with_broadcasts = f->trace_done = true;
@@ -114,16 +114,4 @@ static void a_withdrawn_broadcast_is_not_sent_and_the_others_are(void **state) {
     assert_int_equal(selkie_send_broadcasts(f->engine), SELKIE_OK);
     assert_int_equal(count_lines_with(f, "x-ray"), 0);
     assert_int_equal(count_lines_with(f, "yarn"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(gossip_goes_out_in_every_state_even_with_nothing_to_tell),
-        test_of_one(a_fan_out_reaches_as_many_different_active_members_as_configured),
-        test_of_one(each_active_member_is_as_likely_as_any_other),
-        test_of_one(broadcasting_stops_when_the_queue_runs_dry),
-        test_of_one(the_unwilling_do_not_count_among_those_sent_to),
-        test_of_one(a_withdrawn_broadcast_is_not_sent_and_the_others_are),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

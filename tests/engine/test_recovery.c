@@ -26,7 +26,7 @@ static void refute_and_agree(struct fixture *f) {
 /* ---- precedence ---- */
 
 /* Rules: P2.1 */
-static void the_higher_incarnation_wins_and_then_the_later_state(void **state) {
+ENGINE_TEST(the_higher_incarnation_wins_and_then_the_later_state) {
     struct fixture *f = *state;
     static const char *const states[] = {"alive", "suspect", "down"};
     for (int held = 0; held < 9; held++) {
@@ -43,7 +43,7 @@ static void the_higher_incarnation_wins_and_then_the_later_state(void **state) {
 }
 
 /* Rules: P2.2 */
-static void a_member_that_left_or_was_evicted_returns_only_under_another_identity(void **state) {
+ENGINE_TEST(a_member_that_left_or_was_evicted_returns_only_under_another_identity) {
     struct fixture *f = *state;
     static const char *const leave_updates[] = {"B1@3 down left", "B1@65535 down", "B1@0 down left"};
     for (size_t i = 0; i < 3; i++) {
@@ -59,7 +59,7 @@ static void a_member_that_left_or_was_evicted_returns_only_under_another_identit
 }
 
 /* Rules: P2.2 */
-static void a_member_that_failed_may_turn_out_to_have_left(void **state) {
+ENGINE_TEST(a_member_that_failed_may_turn_out_to_have_left) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 down");
@@ -68,7 +68,7 @@ static void a_member_that_failed_may_turn_out_to_have_left(void **state) {
 }
 
 /* Rules: P21.3, P21.8, P21.12 */
-static void a_leave_update_a_renewal_and_an_eviction_are_final(void **state) {
+ENGINE_TEST(a_leave_update_a_renewal_and_an_eviction_are_final) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive, C1@0 alive");
@@ -86,7 +86,7 @@ static void a_leave_update_a_renewal_and_an_eviction_are_final(void **state) {
 
 /* Otherwise a partition a day after another would make both sides forget each other. */
 /* Rules: P9.7 */
-static void a_member_that_failed_twice_is_remembered_for_the_full_time(void **state) {
+ENGINE_TEST(a_member_that_failed_twice_is_remembered_for_the_full_time) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 down, C1@0 down");
@@ -103,7 +103,7 @@ static void a_member_that_failed_twice_is_remembered_for_the_full_time(void **st
 /* ---- updates from others ---- */
 
 /* Rules: P7.16 */
-static void a_member_that_is_down_for_others_is_a_fully_confirmed_suspect_here(void **state) {
+ENGINE_TEST(a_member_that_is_down_for_others_is_a_fully_confirmed_suspect_here) {
     struct fixture *f = *state;
     refute_and_agree(f);
     learn_and_tell(f, "B1@0 down");
@@ -119,7 +119,7 @@ static void a_member_that_is_down_for_others_is_a_fully_confirmed_suspect_here(v
 }
 
 /* Rules: P7.16 */
-static void a_suspicion_that_only_we_had_is_the_shorter_for_it(void **state) {
+ENGINE_TEST(a_suspicion_that_only_we_had_is_the_shorter_for_it) {
     struct fixture *f = *state;
     refute_and_agree(f);
     know(f, "B1@0 suspect by C1");
@@ -130,7 +130,7 @@ static void a_suspicion_that_only_we_had_is_the_shorter_for_it(void **state) {
 }
 
 /* Rules: P7.16 */
-static void an_update_that_is_final_or_known_or_of_an_unknown_member_is_applied_unchanged(void **state) {
+ENGINE_TEST(an_update_that_is_final_or_known_or_of_an_unknown_member_is_applied_unchanged) {
     struct fixture *f = *state;
     refute_and_agree(f);
     know(f, "B1@0 down left, C1@65535 down, D2@65535 down, H1@0 down");
@@ -146,7 +146,7 @@ static void an_update_that_is_final_or_known_or_of_an_unknown_member_is_applied_
 /* ---- notices ---- */
 
 /* Rules: P4.8, P9.1 */
-static void a_down_member_that_sends_a_packet_gets_a_notice(void **state) {
+ENGINE_TEST(a_down_member_that_sends_a_packet_gets_a_notice) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@3 down, C2@5 alive, D1@0 down left, E1@0 alive, E1@0 suspect");
@@ -165,7 +165,7 @@ static void a_down_member_that_sends_a_packet_gets_a_notice(void **state) {
 }
 
 /* Rules: P9.12 */
-static void a_ping_of_a_replaced_identity_also_gets_a_turn_undead(void **state) {
+ENGINE_TEST(a_ping_of_a_replaced_identity_also_gets_a_turn_undead) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B2@5 alive");
@@ -181,7 +181,7 @@ static void a_ping_of_a_replaced_identity_also_gets_a_turn_undead(void **state) 
 }
 
 /* Rules: P4.8 */
-static void an_evicted_member_is_told_unless_notify_down_members_is_off(void **state) {
+ENGINE_TEST(an_evicted_member_is_told_unless_notify_down_members_is_off) {
     struct fixture *f = *state;
     for (int notify = 1; notify >= 0; notify--) {
         refute(f);
@@ -198,7 +198,7 @@ static void an_evicted_member_is_told_unless_notify_down_members_is_off(void **s
 
 /* A member of an earlier version that left rejoins when an update says that it is down. It ignores a TurnUndead. */
 /* Rules: P4.8, P9.1, P9.4, P13.7 */
-static void a_member_that_left_gets_no_update_about_itself(void **state) {
+ENGINE_TEST(a_member_that_left_gets_no_update_about_itself) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive, C1@0 alive");
@@ -219,7 +219,7 @@ static void a_member_that_left_gets_no_update_about_itself(void **state) {
 
 /* A node that leaves repeats its leave update until it gets such notices. */
 /* Rules: P9.10 */
-static void a_member_that_repeats_its_leave_update_gets_a_notice(void **state) {
+ENGINE_TEST(a_member_that_repeats_its_leave_update_gets_a_notice) {
     struct fixture *f = *state;
     for (int notify = 1; notify >= 0; notify--) {
         refute(f);
@@ -236,7 +236,7 @@ static void a_member_that_repeats_its_leave_update_gets_a_notice(void **state) {
 }
 
 /* Rules: P9.2, P8.3 */
-static void two_that_hold_each_other_for_down_agree_after_a_notice(void **state) {
+ENGINE_TEST(two_that_hold_each_other_for_down_agree_after_a_notice) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@3 down");
@@ -254,7 +254,7 @@ static void two_that_hold_each_other_for_down_agree_after_a_notice(void **state)
 }
 
 /* Rules: P9.3 */
-static void a_notice_of_an_active_member_is_answered_with_our_header(void **state) {
+ENGINE_TEST(a_notice_of_an_active_member_is_answered_with_our_header) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -277,7 +277,7 @@ static void a_notice_of_an_active_member_is_answered_with_our_header(void **stat
 }
 
 /* Rules: P8.3 */
-static void being_called_down_is_refuted_unless_it_is_final(void **state) {
+ENGINE_TEST(being_called_down_is_refuted_unless_it_is_final) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -295,7 +295,7 @@ static void being_called_down_is_refuted_unless_it_is_final(void **state) {
 
 /* Programs wait for REJOIN, and then for ACTIVE, after others held their member for down. */
 /* Rules: P8.3 */
-static void each_failure_that_we_refute_is_told_once(void **state) {
+ENGINE_TEST(each_failure_that_we_refute_is_told_once) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive, C1@0 alive");
@@ -310,7 +310,7 @@ static void each_failure_that_we_refute_is_told_once(void **state) {
 }
 
 /* Rules: P8.9 */
-static void a_member_that_left_does_not_rejoin_when_told_that_it_is_down(void **state) {
+ENGINE_TEST(a_member_that_left_does_not_rejoin_when_told_that_it_is_down) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -324,7 +324,7 @@ static void a_member_that_left_does_not_rejoin_when_told_that_it_is_down(void **
 }
 
 /* Rules: P8.10 */
-static void a_member_with_an_old_generation_learns_which_one_to_exceed(void **state) {
+ENGINE_TEST(a_member_with_an_old_generation_learns_which_one_to_exceed) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -342,7 +342,7 @@ static void a_member_with_an_old_generation_learns_which_one_to_exceed(void **st
 }
 
 /* Rules: P9.4 */
-static void a_packet_to_our_former_identity_is_answered_with_the_current_one(void **state) {
+ENGINE_TEST(a_packet_to_our_former_identity_is_answered_with_the_current_one) {
     struct fixture *f = *state;
     refute(f);
     hear(f, "ping 1 from B1@0 to A0 (C1@0 alive)");
@@ -375,7 +375,7 @@ static void expect_last_call(struct fixture *f) {
 }
 
 /* Rules: P7.7 */
-static void a_suspect_gets_eight_notices_in_the_last_moments(void **state) {
+ENGINE_TEST(a_suspect_gets_eight_notices_in_the_last_moments) {
     struct fixture *f = *state;
     refute_and_agree(f);
     learn(f, "B1@0 suspect, B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1");
@@ -385,7 +385,7 @@ static void a_suspect_gets_eight_notices_in_the_last_moments(void **state) {
 }
 
 /* Rules: P7.7 */
-static void the_last_call_is_part_of_the_suspicion_also_without_confirmations(void **state) {
+ENGINE_TEST(the_last_call_is_part_of_the_suspicion_also_without_confirmations) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -400,7 +400,7 @@ static void the_last_call_is_part_of_the_suspicion_also_without_confirmations(vo
 }
 
 /* Rules: P7.7 */
-static void an_accusation_that_comes_late_begins_the_last_call(void **state) {
+ENGINE_TEST(an_accusation_that_comes_late_begins_the_last_call) {
     struct fixture *f = *state;
     refute_and_agree(f);
     know(f, "B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1");
@@ -412,7 +412,7 @@ static void an_accusation_that_comes_late_begins_the_last_call(void **state) {
 }
 
 /* Rules: P7.7 */
-static void a_member_that_refutes_in_the_last_call_stays(void **state) {
+ENGINE_TEST(a_member_that_refutes_in_the_last_call_stays) {
     struct fixture *f = *state;
     refute_and_agree(f);
     know(f, "B1@0 down");
@@ -426,7 +426,7 @@ static void a_member_that_refutes_in_the_last_call_stays(void **state) {
 }
 
 /* Rules: P7.7 */
-static void a_suspicion_no_longer_than_a_probe_has_no_last_call(void **state) {
+ENGINE_TEST(a_suspicion_no_longer_than_a_probe_has_no_last_call) {
     struct fixture *f = *state;
     f->config.suspect_to_down_after_us = f->config.probe_rtt_us;
     f->config.suspicion_max_factor = 6;
@@ -448,7 +448,7 @@ static void be_split(struct fixture *f) {
 }
 
 /* Rules: P9.5 */
-static void a_member_that_returns_makes_us_notify_all_other_failed_members(void **state) {
+ENGINE_TEST(a_member_that_returns_makes_us_notify_all_other_failed_members) {
     struct fixture *f = *state;
     be_split(f);
     fire(f, TIMER_PERIODIC_GOSSIP);
@@ -468,7 +468,7 @@ static void a_member_that_returns_makes_us_notify_all_other_failed_members(void 
 }
 
 /* Rules: P9.5 */
-static void after_a_return_sixteen_failed_members_are_told(void **state) {
+ENGINE_TEST(after_a_return_sixteen_failed_members_are_told) {
     struct fixture *f = *state;
     unsigned told = 0;
     be_split(f);
@@ -488,7 +488,7 @@ static void after_a_return_sixteen_failed_members_are_told(void **state) {
 }
 
 /* Rules: P9.5 */
-static void a_member_that_had_to_refute_notifies_failed_members_and_suspects(void **state) {
+ENGINE_TEST(a_member_that_had_to_refute_notifies_failed_members_and_suspects) {
     struct fixture *f = *state;
     f->config.suspicion_max_factor = 6;
     f->config.suspicion_confirmations = 3;
@@ -507,7 +507,7 @@ static void a_member_that_had_to_refute_notifies_failed_members_and_suspects(voi
 }
 
 /* Rules: P6.4 */
-static void a_failed_member_gets_an_announce_before_the_next_probe(void **state) {
+ENGINE_TEST(a_failed_member_gets_an_announce_before_the_next_probe) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive, C1@0 down, D1@0 down left");
@@ -527,7 +527,7 @@ static void a_failed_member_gets_an_announce_before_the_next_probe(void **state)
 }
 
 /* Rules: P15.3 */
-static void a_member_that_left_gets_no_periodic_announce(void **state) {
+ENGINE_TEST(a_member_that_left_gets_no_periodic_announce) {
     struct fixture *f = *state;
     f->config.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(65), 9};
     refute(f);
@@ -539,7 +539,7 @@ static void a_member_that_left_gets_no_periodic_announce(void **state) {
 /* ---- which members are told ---- */
 
 /* Rules: P13.14 */
-static void suspects_get_gossip_only_where_others_do_not_suffice(void **state) {
+ENGINE_TEST(suspects_get_gossip_only_where_others_do_not_suffice) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive, C1@0 suspect, D1@0 suspect, E1@0 alive, F1@0 alive");
@@ -556,7 +556,7 @@ static void suspects_get_gossip_only_where_others_do_not_suffice(void **state) {
 }
 
 /* Rules: P13.14 */
-static void twelve_suspects_are_passed_over_at_most(void **state) {
+ENGINE_TEST(twelve_suspects_are_passed_over_at_most) {
     struct fixture *f = *state;
     refute(f);
     know(f, "B1@0 alive");
@@ -573,7 +573,7 @@ static void twelve_suspects_are_passed_over_at_most(void **state) {
 }
 
 /* Rules: P13.14, P10.5 */
-static void helpers_are_no_suspects_and_owe_no_nack(void **state) {
+ENGINE_TEST(helpers_are_no_suspects_and_owe_no_nack) {
     struct fixture *f = *state;
     f->config.awareness_max = 8;
     f->config.num_indirect_probes = 1;
@@ -586,7 +586,7 @@ static void helpers_are_no_suspects_and_owe_no_nack(void **state) {
 }
 
 /* Rules: P13.3 */
-static void a_leave_update_is_sent_three_times_as_often(void **state) {
+ENGINE_TEST(a_leave_update_is_sent_three_times_as_often) {
     struct fixture *f = *state;
     static const uint8_t configured[] = {2, 84, 85, 86, 255};
     static const unsigned sent[] = {6, 252, 255, 255, 255};
@@ -615,7 +615,7 @@ static void fail_a_probe(struct fixture *f, const char *packet) {
 }
 
 /* Rules: P10.3 */
-static void a_failed_probe_lowers_our_health_only_if_no_packet_arrived(void **state) {
+ENGINE_TEST(a_failed_probe_lowers_our_health_only_if_no_packet_arrived) {
     struct fixture *f = *state;
     f->config.awareness_max = 8;
     refute(f);
@@ -629,7 +629,7 @@ static void a_failed_probe_lowers_our_health_only_if_no_packet_arrived(void **st
 }
 
 /* Rules: P10.3 */
-static void an_answer_that_comes_late_lowers_our_health(void **state) {
+ENGINE_TEST(an_answer_that_comes_late_lowers_our_health) {
     struct fixture *f = *state;
     f->config.awareness_max = 8;
     refute(f);
@@ -645,7 +645,7 @@ static void an_answer_that_comes_late_lowers_our_health(void **state) {
 
 /* ---- when it is off ---- */
 
-static void down_states_are_final_without_a_codec_that_has_sync(void **state) {
+ENGINE_TEST(down_states_are_final_without_a_codec_that_has_sync) {
     struct fixture *f = *state;
     f->codec.can &= ~(uint32_t)SELKIE_CAN_SYNC;
     refute(f);
@@ -653,47 +653,4 @@ static void down_states_are_final_without_a_codec_that_has_sync(void **state) {
     expect_members(f, "B1@0 down");
     hear(f, "ping 1 from B1@5");
     expect(f, "> turn-undead from A1@0 to B1");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(the_higher_incarnation_wins_and_then_the_later_state),
-        test_of_one(a_member_that_left_or_was_evicted_returns_only_under_another_identity),
-        test_of_one(a_member_that_failed_may_turn_out_to_have_left),
-        test_of_one(a_leave_update_a_renewal_and_an_eviction_are_final),
-        test_of_one(a_member_that_failed_twice_is_remembered_for_the_full_time),
-        test_of_one(a_member_that_is_down_for_others_is_a_fully_confirmed_suspect_here),
-        test_of_one(a_suspicion_that_only_we_had_is_the_shorter_for_it),
-        test_of_one(an_update_that_is_final_or_known_or_of_an_unknown_member_is_applied_unchanged),
-        test_of_one(a_down_member_that_sends_a_packet_gets_a_notice),
-        test_of_one(a_ping_of_a_replaced_identity_also_gets_a_turn_undead),
-        test_of_one(an_evicted_member_is_told_unless_notify_down_members_is_off),
-        test_of_one(a_member_that_left_gets_no_update_about_itself),
-        test_of_one(a_member_that_repeats_its_leave_update_gets_a_notice),
-        test_of_one(two_that_hold_each_other_for_down_agree_after_a_notice),
-        test_of_one(a_notice_of_an_active_member_is_answered_with_our_header),
-        test_of_one(being_called_down_is_refuted_unless_it_is_final),
-        test_of_one(each_failure_that_we_refute_is_told_once),
-        test_of_one(a_member_that_left_does_not_rejoin_when_told_that_it_is_down),
-        test_of_one(a_member_with_an_old_generation_learns_which_one_to_exceed),
-        test_of_one(a_packet_to_our_former_identity_is_answered_with_the_current_one),
-        test_of_one(a_suspect_gets_eight_notices_in_the_last_moments),
-        test_of_one(the_last_call_is_part_of_the_suspicion_also_without_confirmations),
-        test_of_one(an_accusation_that_comes_late_begins_the_last_call),
-        test_of_one(a_member_that_refutes_in_the_last_call_stays),
-        test_of_one(a_suspicion_no_longer_than_a_probe_has_no_last_call),
-        test_of_one(a_member_that_returns_makes_us_notify_all_other_failed_members),
-        test_of_one(after_a_return_sixteen_failed_members_are_told),
-        test_of_one(a_member_that_had_to_refute_notifies_failed_members_and_suspects),
-        test_of_one(a_failed_member_gets_an_announce_before_the_next_probe),
-        test_of_one(a_member_that_left_gets_no_periodic_announce),
-        test_of_one(suspects_get_gossip_only_where_others_do_not_suffice),
-        test_of_one(twelve_suspects_are_passed_over_at_most),
-        test_of_one(helpers_are_no_suspects_and_owe_no_nack),
-        test_of_one(a_leave_update_is_sent_three_times_as_often),
-        test_of_one(a_failed_probe_lowers_our_health_only_if_no_packet_arrived),
-        test_of_one(an_answer_that_comes_late_lowers_our_health),
-        test_of_one(down_states_are_final_without_a_codec_that_has_sync),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

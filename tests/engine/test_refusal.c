@@ -12,7 +12,7 @@ static void setup_cluster(struct fixture *f) {
 }
 
 /* Rules: P6.18 */
-static void a_refused_packet_counts_as_a_failed_probe(void **state) {
+ENGINE_TEST(a_refused_packet_counts_as_a_failed_probe) {
     struct fixture *f = *state;
     setup_cluster(f);
     assert_int_equal(selkie_unreachable(f->engine, "C1"), SELKIE_OK);
@@ -21,7 +21,7 @@ static void a_refused_packet_counts_as_a_failed_probe(void **state) {
 }
 
 /* Rules: P6.18 */
-static void a_refusal_for_a_member_that_is_not_active_does_nothing(void **state) {
+ENGINE_TEST(a_refusal_for_a_member_that_is_not_active_does_nothing) {
     struct fixture *f = *state;
     setup_cluster(f);
     know(f, "D1@0 down left");
@@ -64,7 +64,7 @@ static void refuse(struct fixture *f, const char *identity) {
 #define CONFIRMED "B1@0 suspect by C1, B1@0 suspect by D1, B1@0 suspect by E1"
 
 /* Rules: P6.20 */
-static void a_second_refusal_within_a_second_is_no_proof(void **state) {
+ENGINE_TEST(a_second_refusal_within_a_second_is_no_proof) {
     struct fixture *f = *state;
     setup_quick(f);
     refuse(f, "B1");
@@ -81,7 +81,7 @@ static void a_second_refusal_within_a_second_is_no_proof(void **state) {
 }
 
 /* Rules: P6.20 */
-static void proof_needs_all_confirmations(void **state) {
+ENGINE_TEST(proof_needs_all_confirmations) {
     struct fixture *f = *state;
     setup_quick(f);
     refuse(f, "B1");
@@ -96,7 +96,7 @@ static void proof_needs_all_confirmations(void **state) {
 }
 
 /* Rules: P6.20 */
-static void refusals_prove_nothing_about_a_suspect_that_was_heard(void **state) {
+ENGINE_TEST(refusals_prove_nothing_about_a_suspect_that_was_heard) {
     struct fixture *f = *state;
     setup_quick(f);
     refuse(f, "B1");
@@ -110,7 +110,7 @@ static void refusals_prove_nothing_about_a_suspect_that_was_heard(void **state) 
 }
 
 /* Rules: P6.20 */
-static void a_report_of_failure_shortens_the_restart_time_by_one_gossip(void **state) {
+ENGINE_TEST(a_report_of_failure_shortens_the_restart_time_by_one_gossip) {
     struct fixture *f = *state;
     setup_quick(f);
     hear(f, "gossip from C1@0 (B1@0 down)");
@@ -126,7 +126,7 @@ static void a_report_of_failure_shortens_the_restart_time_by_one_gossip(void **s
 /* ---- checks ---- */
 
 /* Rules: P6.22, P7.16 */
-static void a_reported_suspect_that_was_refused_is_checked_when_that_is_proof(void **state) {
+ENGINE_TEST(a_reported_suspect_that_was_refused_is_checked_when_that_is_proof) {
     struct fixture *f = *state;
     setup_quick(f);
     refuse(f, "B1");
@@ -140,7 +140,7 @@ static void a_reported_suspect_that_was_refused_is_checked_when_that_is_proof(vo
 }
 
 /* Rules: P6.21 */
-static void a_suspect_of_others_is_checked_at_once(void **state) {
+ENGINE_TEST(a_suspect_of_others_is_checked_at_once) {
     struct fixture *f = *state;
     setup_quick(f);
     learn(f, "B1@0 suspect by C1");
@@ -153,7 +153,7 @@ static void a_suspect_of_others_is_checked_at_once(void **state) {
 }
 
 /* Rules: P6.22 */
-static void a_suspect_that_refused_is_checked_each_second(void **state) {
+ENGINE_TEST(a_suspect_that_refused_is_checked_each_second) {
     struct fixture *f = *state;
     setup_quick(f);
     refuse(f, "B1");
@@ -169,27 +169,11 @@ static void a_suspect_that_refused_is_checked_each_second(void **state) {
 }
 
 /* Rules: P6.22 */
-static void a_suspect_of_others_is_checked_once_more_later(void **state) {
+ENGINE_TEST(a_suspect_of_others_is_checked_once_more_later) {
     struct fixture *f = *state;
     setup_quick(f);
     learn(f, "B1@0 suspect by C1");
     assert_int_equal(checks_during(f, 6), 0);
     assert_int_equal(checks_during(f, 1), 1);
     assert_int_equal(checks_during(f, 10), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_refused_packet_counts_as_a_failed_probe),
-        test_of_one(a_refusal_for_a_member_that_is_not_active_does_nothing),
-        test_of_one(a_second_refusal_within_a_second_is_no_proof),
-        test_of_one(proof_needs_all_confirmations),
-        test_of_one(refusals_prove_nothing_about_a_suspect_that_was_heard),
-        test_of_one(a_report_of_failure_shortens_the_restart_time_by_one_gossip),
-        test_of_one(a_reported_suspect_that_was_refused_is_checked_when_that_is_proof),
-        test_of_one(a_suspect_of_others_is_checked_at_once),
-        test_of_one(a_suspect_that_refused_is_checked_each_second),
-        test_of_one(a_suspect_of_others_is_checked_once_more_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

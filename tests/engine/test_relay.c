@@ -8,7 +8,7 @@
 #include "text.h"
 
 /* Rules: P10.6, P10.9 */
-static void a_helper_reports_after_a_while_that_there_is_no_answer(void **state) {
+ENGINE_TEST(a_helper_reports_after_a_while_that_there_is_no_answer) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(hear(f, "ping-req 7 or nack for C1 from B1@0"), SELKIE_OK);
@@ -18,7 +18,7 @@ static void a_helper_reports_after_a_while_that_there_is_no_answer(void **state)
 }
 
 /* Rules: P10.6 */
-static void a_helper_that_was_not_asked_for_a_nack_sends_none(void **state) {
+ENGINE_TEST(a_helper_that_was_not_asked_for_a_nack_sends_none) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "ping-req 7 for C1 from B1@0");
@@ -28,7 +28,7 @@ static void a_helper_that_was_not_asked_for_a_nack_sends_none(void **state) {
 }
 
 /* Rules: P10.6 */
-static void the_time_is_four_fifths_of_our_own_round_trip_whatever_our_health(void **state) {
+ENGINE_TEST(the_time_is_four_fifths_of_our_own_round_trip_whatever_our_health) {
     struct fixture *f = *state;
     static const uint64_t round_trips[][2] = {{1, 0}, {2, 1}, {4, 3},  {5, 4},
                                               {6, 4}, {9, 7}, {10, 8}, {500000, 400000}};
@@ -46,7 +46,7 @@ static void the_time_is_four_fifths_of_our_own_round_trip_whatever_our_health(vo
 }
 
 /* Rules: P10.8 */
-static void the_answer_takes_the_nack_back(void **state) {
+ENGINE_TEST(the_answer_takes_the_nack_back) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     hear(f, "ping-req 7 or nack for C1 from B1@0");
@@ -58,7 +58,7 @@ static void the_answer_takes_the_nack_back(void **state) {
 }
 
 /* Rules: P10.8 */
-static void the_answer_takes_all_nacks_back_that_are_owed_for_it(void **state) {
+ENGINE_TEST(the_answer_takes_all_nacks_back_that_are_owed_for_it) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     hear(f, "ping-req 7 or nack for C1 from B1@0");
@@ -71,7 +71,7 @@ static void the_answer_takes_all_nacks_back_that_are_owed_for_it(void **state) {
 }
 
 /* Rules: P10.8 */
-static void another_answer_takes_nothing_back(void **state) {
+ENGINE_TEST(another_answer_takes_nothing_back) {
     struct fixture *f = *state;
     static const char *const answers[] = {"indirect-ack 8 for B1 from C1@0",
                                           "indirect-ack 7 for D1 from C1@0",
@@ -91,7 +91,7 @@ static void another_answer_takes_nothing_back(void **state) {
 }
 
 /* Rules: P10.9, P3.4, P3.6 */
-static void a_nack_is_laid_out_as_a_ping_is(void **state) {
+ENGINE_TEST(a_nack_is_laid_out_as_a_ping_is) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     restart(f);
@@ -105,7 +105,7 @@ static void a_nack_is_laid_out_as_a_ping_is(void **state) {
 }
 
 /* Rules: P10.9, P19.1 */
-static void a_stale_nack_is_not_sent_and_leaves_its_place(void **state) {
+ENGINE_TEST(a_stale_nack_is_not_sent_and_leaves_its_place) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     for (int i = 0; i < RELAYS_MAX; i++) {
@@ -122,7 +122,7 @@ static void a_stale_nack_is_not_sent_and_leaves_its_place(void **state) {
 }
 
 /* Rules: P10.7 */
-static void no_more_than_sixteen_are_owed_at_a_time_and_all_are_passed_on(void **state) {
+ENGINE_TEST(no_more_than_sixteen_are_owed_at_a_time_and_all_are_passed_on) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     for (int i = 0; i < 20; i++) {
@@ -139,7 +139,7 @@ static void no_more_than_sixteen_are_owed_at_a_time_and_all_are_passed_on(void *
 }
 
 /* Rules: P10.7, P23.4 */
-static void a_place_whose_timer_was_refused_is_free(void **state) {
+ENGINE_TEST(a_place_whose_timer_was_refused_is_free) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     f->refused_kind = TIMER_SEND_NACK;
@@ -152,7 +152,7 @@ static void a_place_whose_timer_was_refused_is_free(void **state) {
 }
 
 /* Rules: P10.7, P21.14 */
-static void revive_takes_all_for_lost(void **state) {
+ENGINE_TEST(revive_takes_all_for_lost) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     for (int i = 0; i < RELAYS_MAX; i++) {
@@ -171,7 +171,7 @@ static void revive_takes_all_for_lost(void **state) {
     expect(f, "> nack 8 for D1 from A1@0 to B1 ()");
 }
 
-static void a_nacks_timer_that_comes_twice_sends_one(void **state) {
+ENGINE_TEST(a_nacks_timer_that_comes_twice_sends_one) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "ping-req 7 or nack for C1 from B1@0");
@@ -184,22 +184,4 @@ static void a_nacks_timer_that_comes_twice_sends_one(void **state) {
     forget(f);
     give_timer(f, &timer);
     expect_nothing(f);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_helper_reports_after_a_while_that_there_is_no_answer),
-        test_of_one(a_helper_that_was_not_asked_for_a_nack_sends_none),
-        test_of_one(the_time_is_four_fifths_of_our_own_round_trip_whatever_our_health),
-        test_of_one(the_answer_takes_the_nack_back),
-        test_of_one(the_answer_takes_all_nacks_back_that_are_owed_for_it),
-        test_of_one(another_answer_takes_nothing_back),
-        test_of_one(a_nack_is_laid_out_as_a_ping_is),
-        test_of_one(a_stale_nack_is_not_sent_and_leaves_its_place),
-        test_of_one(no_more_than_sixteen_are_owed_at_a_time_and_all_are_passed_on),
-        test_of_one(a_place_whose_timer_was_refused_is_free),
-        test_of_one(revive_takes_all_for_lost),
-        test_of_one(a_nacks_timer_that_comes_twice_sends_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,8 +67,7 @@ static void ask_crowd(const struct crowd *crowd) {
 }
 
 /* Rules: P17.18, P17.11 */
-static void a_large_table_is_looked_through_in_parts_for_one_asker_at_a_time(void **state) {
-    (void)state;
+TEST(a_large_table_is_looked_through_in_parts_for_one_asker_at_a_time) {
     struct crowd crowd = {0};
     gather(&crowd);
     ask_crowd(&crowd);
@@ -82,11 +81,4 @@ static void a_large_table_is_looked_through_in_parts_for_one_asker_at_a_time(voi
     assert_int_equal(crowd.parts, 2);
     assert_int_equal(crowd.shares, 1);
     assert_int_equal(selkie_free(crowd.engine), SELKIE_OK);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_large_table_is_looked_through_in_parts_for_one_asker_at_a_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@ static void have_all_tasks(struct fixture *f) {
 }
 
 /* Rules: P5.5 */
-static void becoming_connected_submits_each_timer_after_its_period(void **state) {
+ENGINE_TEST(becoming_connected_submits_each_timer_after_its_period) {
     struct fixture *f = *state;
     have_all_tasks(f);
     learn(f, "B1@0 alive");
@@ -24,7 +24,7 @@ static void becoming_connected_submits_each_timer_after_its_period(void **state)
 }
 
 /* Rules: P5.5 */
-static void tasks_that_are_off_submit_nothing(void **state) {
+ENGINE_TEST(tasks_that_are_off_submit_nothing) {
     struct fixture *f = *state;
     f->config.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_MS(65000), 2};
     restart(f);
@@ -41,7 +41,7 @@ static void flap(struct fixture *f, int generation) {
 }
 
 /* Rules: P19.7 */
-static void a_bounded_engine_never_has_more_than_eight_of_a_kind_in_flight(void **state) {
+ENGINE_TEST(a_bounded_engine_never_has_more_than_eight_of_a_kind_in_flight) {
     struct fixture *f = *state;
     restart_in_place(f, 4);
     for (int i = 1; i <= REPEATS_MAX; i++) {
@@ -58,7 +58,7 @@ static void a_bounded_engine_never_has_more_than_eight_of_a_kind_in_flight(void 
 }
 
 /* Rules: P19.7 */
-static void timers_stay_within_their_limit_whatever_other_members_send(void **state) {
+ENGINE_TEST(timers_stay_within_their_limit_whatever_other_members_send) {
     struct fixture *f = *state;
     have_all_tasks(f);
     restart_in_place(f, 3);
@@ -70,7 +70,7 @@ static void timers_stay_within_their_limit_whatever_other_members_send(void **st
     }
 }
 
-static void a_stale_timer_that_comes_twice_does_not_upset_the_count(void **state) {
+ENGINE_TEST(a_stale_timer_that_comes_twice_does_not_upset_the_count) {
     struct fixture *f = *state;
     restart_in_place(f, 4);
     flap(f, 1);
@@ -82,7 +82,7 @@ static void a_stale_timer_that_comes_twice_does_not_upset_the_count(void **state
     expect(f, "member-up C1@0 alive", "timer probe in 1500 ms", "active");
 }
 
-static void an_unbounded_engine_starts_its_timers_at_once(void **state) {
+ENGINE_TEST(an_unbounded_engine_starts_its_timers_at_once) {
     struct fixture *f = *state;
     for (int i = 1; i <= REPEATS_MAX + 3; i++) {
         flap(f, i);
@@ -90,7 +90,7 @@ static void an_unbounded_engine_starts_its_timers_at_once(void **state) {
     assert_int_equal(in_flight(f, TIMER_PROBE_RANDOM_MEMBER), REPEATS_MAX + 3);
 }
 
-static void a_timer_that_waits_is_given_up_when_we_are_not_connected_any_more(void **state) {
+ENGINE_TEST(a_timer_that_waits_is_given_up_when_we_are_not_connected_any_more) {
     struct fixture *f = *state;
     restart_in_place(f, 4);
     for (int i = 1; i <= REPEATS_MAX + 1; i++) {
@@ -102,7 +102,7 @@ static void a_timer_that_waits_is_given_up_when_we_are_not_connected_any_more(vo
 }
 
 /* Rules: P21.14, P23.4 */
-static void restarting_timers_starts_all_timers_without_a_notification(void **state) {
+ENGINE_TEST(restarting_timers_starts_all_timers_without_a_notification) {
     struct fixture *f = *state;
     have_all_tasks(f);
     know(f, "B1@0 alive");
@@ -121,7 +121,7 @@ static void restarting_timers_starts_all_timers_without_a_notification(void **st
 }
 
 /* Rules: P21.14 */
-static void restarting_timers_while_disconnected_starts_nothing(void **state) {
+ENGINE_TEST(restarting_timers_while_disconnected_starts_nothing) {
     struct fixture *f = *state;
     have_all_tasks(f);
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
@@ -137,7 +137,7 @@ static void turn_on_idle_announcing(struct fixture *f) {
 }
 
 /* Rules: P5.11 */
-static void a_member_that_lost_all_others_keeps_announcing_to_them(void **state) {
+ENGINE_TEST(a_member_that_lost_all_others_keeps_announcing_to_them) {
     struct fixture *f = *state;
     turn_on_idle_announcing(f);
     know(f, "B1@0 alive");
@@ -152,7 +152,7 @@ static void a_member_that_lost_all_others_keeps_announcing_to_them(void **state)
 }
 
 /* Rules: P5.11, P21.6, P21.9 */
-static void a_member_with_another_identity_keeps_announcing_too(void **state) {
+ENGINE_TEST(a_member_with_another_identity_keeps_announcing_too) {
     struct fixture *f = *state;
     turn_on_idle_announcing(f);
     know(f, "B1@0 alive");
@@ -167,7 +167,7 @@ static void a_member_with_another_identity_keeps_announcing_too(void **state) {
 }
 
 /* Rules: P5.11 */
-static void a_member_that_reconnects_in_the_same_call_starts_no_idle_announcing(void **state) {
+ENGINE_TEST(a_member_that_reconnects_in_the_same_call_starts_no_idle_announcing) {
     struct fixture *f = *state;
     f->config.reconnect_at_once = true;
     turn_on_idle_announcing(f);
@@ -178,7 +178,7 @@ static void a_member_that_reconnects_in_the_same_call_starts_no_idle_announcing(
 }
 
 /* Rules: P5.12, P5.5 */
-static void becoming_connected_does_not_submit_it_a_second_time(void **state) {
+ENGINE_TEST(becoming_connected_does_not_submit_it_a_second_time) {
     struct fixture *f = *state;
     turn_on_idle_announcing(f);
     know(f, "B1@0 alive");
@@ -198,7 +198,7 @@ static void becoming_connected_does_not_submit_it_a_second_time(void **state) {
 }
 
 /* Rules: P5.11, P15.1 */
-static void turned_off_it_ends_with_its_timer(void **state) {
+ENGINE_TEST(turned_off_it_ends_with_its_timer) {
     struct fixture *f = *state;
     for (int which = 0; which <= 1; which++) {
         turn_on_idle_announcing(f);
@@ -219,7 +219,7 @@ static void turned_off_it_ends_with_its_timer(void **state) {
 }
 
 /* Rules: P5.11 */
-static void a_member_without_announce_while_idle_or_its_task_does_not_announce_while_disconnected(void **state) {
+ENGINE_TEST(a_member_without_announce_while_idle_or_its_task_does_not_announce_while_disconnected) {
     struct fixture *f = *state;
     for (int which = 0; which <= 1; which++) {
         f->config.announce_while_idle = which == 0;
@@ -233,7 +233,7 @@ static void a_member_without_announce_while_idle_or_its_task_does_not_announce_w
 }
 
 /* Rules: P5.13, P21.14 */
-static void revive_submits_it_anew_if_it_was_out(void **state) {
+ENGINE_TEST(revive_submits_it_anew_if_it_was_out) {
     struct fixture *f = *state;
     turn_on_idle_announcing(f);
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
@@ -250,26 +250,4 @@ static void revive_submits_it_anew_if_it_was_out(void **state) {
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     assert_int_equal(selkie_restart_timers(f->engine), SELKIE_OK);
     expect(f, "timer remove in 86400000 ms");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(becoming_connected_submits_each_timer_after_its_period),
-        test_of_one(tasks_that_are_off_submit_nothing),
-        test_of_one(a_bounded_engine_never_has_more_than_eight_of_a_kind_in_flight),
-        test_of_one(timers_stay_within_their_limit_whatever_other_members_send),
-        test_of_one(a_stale_timer_that_comes_twice_does_not_upset_the_count),
-        test_of_one(an_unbounded_engine_starts_its_timers_at_once),
-        test_of_one(a_timer_that_waits_is_given_up_when_we_are_not_connected_any_more),
-        test_of_one(restarting_timers_starts_all_timers_without_a_notification),
-        test_of_one(restarting_timers_while_disconnected_starts_nothing),
-        test_of_one(a_member_that_lost_all_others_keeps_announcing_to_them),
-        test_of_one(a_member_with_another_identity_keeps_announcing_too),
-        test_of_one(a_member_that_reconnects_in_the_same_call_starts_no_idle_announcing),
-        test_of_one(becoming_connected_does_not_submit_it_a_second_time),
-        test_of_one(turned_off_it_ends_with_its_timer),
-        test_of_one(a_member_without_announce_while_idle_or_its_task_does_not_announce_while_disconnected),
-        test_of_one(revive_submits_it_anew_if_it_was_out),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

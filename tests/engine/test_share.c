@@ -21,7 +21,7 @@ static void warn_suspects(struct fixture *f) {
 }
 
 /* Rules: P7.18 */
-static void a_ping_to_a_suspect_has_the_suspicion_although_nothing_is_queued(void **state) {
+ENGINE_TEST(a_ping_to_a_suspect_has_the_suspicion_although_nothing_is_queued) {
     struct fixture *f = *state;
     f->config.suspects_hear_first = true;
     restart(f);
@@ -36,7 +36,7 @@ static void a_ping_to_a_suspect_has_the_suspicion_although_nothing_is_queued(voi
 }
 
 /* Rules: P7.18 */
-static void so_does_an_indirect_ping_and_nothing_else(void **state) {
+ENGINE_TEST(so_does_an_indirect_ping_and_nothing_else) {
     struct fixture *f = *state;
     warn_suspects(f);
     hear(f, "ping-req 7 for B1 from C1@0");
@@ -55,7 +55,7 @@ static void so_does_an_indirect_ping_and_nothing_else(void **state) {
 }
 
 /* Rules: P7.18, P13.3, P13.6 */
-static void the_suspicion_goes_before_all_updates_and_uses_no_transmission(void **state) {
+ENGINE_TEST(the_suspicion_goes_before_all_updates_and_uses_no_transmission) {
     struct fixture *f = *state;
     f->config.suspects_hear_first = true;
     f->config.max_transmissions = 2;
@@ -84,7 +84,7 @@ static void the_suspicion_goes_before_all_updates_and_uses_no_transmission(void 
 }
 
 /* Rules: P7.18 */
-static void a_suspicion_that_does_not_fit_is_left_out(void **state) {
+ENGINE_TEST(a_suspicion_that_does_not_fit_is_left_out) {
     struct fixture *f = *state;
     warn_suspects(f);
     for (uint32_t left = MEMBER - 1; left <= MEMBER; left++) {
@@ -129,7 +129,7 @@ static void pass_a_probe_on(struct fixture *f) {
 }
 
 /* Rules: P14.13 */
-static void a_part_of_each_packet_with_updates_is_kept_for_broadcasts(void **state) {
+ENGINE_TEST(a_part_of_each_packet_with_updates_is_kept_for_broadcasts) {
     struct fixture *f = *state;
     share(f, 25, 40);                              /* 10 bytes are kept of 40; 30 are left behind the count */
     assert_int_equal(broadcast(f, "aaaaaaaa"), 1); /* takes 10 */
@@ -145,7 +145,7 @@ static void a_part_of_each_packet_with_updates_is_kept_for_broadcasts(void **sta
 }
 
 /* Rules: P14.13, P14.9 */
-static void the_share_is_filled_with_broadcasts_and_its_rest_with_updates(void **state) {
+ENGINE_TEST(the_share_is_filled_with_broadcasts_and_its_rest_with_updates) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaaaaaaaaaaaaa"), 1); /* first, but no IndirectPing has room for it */
@@ -160,7 +160,7 @@ static void the_share_is_filled_with_broadcasts_and_its_rest_with_updates(void *
 }
 
 /* Rules: P14.13, P3.6 */
-static void the_room_that_updates_leave_goes_to_broadcasts_again(void **state) {
+ENGINE_TEST(the_room_that_updates_leave_goes_to_broadcasts_again) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.broadcast_share_percent = 25;
@@ -177,7 +177,7 @@ static void the_room_that_updates_leave_goes_to_broadcasts_again(void **state) {
 }
 
 /* Rules: P14.13 */
-static void no_more_is_kept_than_there_is_behind_the_count(void **state) {
+ENGINE_TEST(no_more_is_kept_than_there_is_behind_the_count) {
     struct fixture *f = *state;
     share(f, 100, HEADER + COUNT + MEMBER + 3);
     assert_int_equal(broadcast(f, "aaaaa"), 1); /* 7 of 8 bytes */
@@ -190,7 +190,7 @@ static void no_more_is_kept_than_there_is_behind_the_count(void **state) {
 }
 
 /* Rules: P14.14, P14.10, P4.6 */
-static void the_handler_is_asked_once_and_a_member_without_broadcasts_gets_more_updates(void **state) {
+ENGINE_TEST(the_handler_is_asked_once_and_a_member_without_broadcasts_gets_more_updates) {
     struct fixture *f = *state;
     f->trace_wants = true;
     share(f, 25, 40);
@@ -215,7 +215,7 @@ static void the_handler_is_asked_once_and_a_member_without_broadcasts_gets_more_
 }
 
 /* Rules: P14.15 */
-static void the_shares_of_packets_that_kept_them_in_vain_add_up(void **state) {
+ENGINE_TEST(the_shares_of_packets_that_kept_them_in_vain_add_up) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaaaaaaaaaaa"), 1); /* takes 27: what three packets keep */
@@ -231,7 +231,7 @@ static void the_shares_of_packets_that_kept_them_in_vain_add_up(void **state) {
 }
 
 /* Rules: P14.15 */
-static void a_smaller_broadcast_does_not_go_before_the_first_into_the_share(void **state) {
+ENGINE_TEST(a_smaller_broadcast_does_not_go_before_the_first_into_the_share) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaa"), 1); /* takes 18: what two packets keep */
@@ -246,7 +246,7 @@ static void a_smaller_broadcast_does_not_go_before_the_first_into_the_share(void
 }
 
 /* Rules: P14.16 */
-static void a_broadcast_that_never_fits_into_this_kind_of_packet_saves_no_share(void **state) {
+ENGINE_TEST(a_broadcast_that_never_fits_into_this_kind_of_packet_saves_no_share) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaaaaaaaaaaaaa"), 1);
@@ -262,7 +262,7 @@ static void a_broadcast_that_never_fits_into_this_kind_of_packet_saves_no_share(
 }
 
 /* Rules: P14.15 */
-static void a_saved_share_ends_with_the_last_broadcast(void **state) {
+ENGINE_TEST(a_saved_share_ends_with_the_last_broadcast) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaaaaaaaaaaa"), 1);
@@ -280,7 +280,7 @@ static void a_saved_share_ends_with_the_last_broadcast(void **state) {
 }
 
 /* Rules: P14.13, P3.3 */
-static void a_packet_without_updates_has_no_share(void **state) {
+ENGINE_TEST(a_packet_without_updates_has_no_share) {
     struct fixture *f = *state;
     share(f, 25, 40);
     assert_int_equal(broadcast(f, "aaaaaaaaaaaaaaaaaaaaaaaaa"), 1);
@@ -301,7 +301,7 @@ static void follow_broadcasts(struct fixture *f) {
 }
 
 /* Rules: P14.12, P20.7 */
-static void the_end_of_a_broadcast_is_reported_after_its_packet_and_before_data_sent(void **state) {
+ENGINE_TEST(the_end_of_a_broadcast_is_reported_after_its_packet_and_before_data_sent) {
     struct fixture *f = *state;
     follow_broadcasts(f);
     assert_int_equal(broadcast(f, "x"), 1);
@@ -322,7 +322,7 @@ static void look(selkie *engine) {
 }
 
 /* Rules: P14.12, P14.3, P21.17 */
-static void a_replaced_broadcast_is_reported_before_the_new_one_is_queued(void **state) {
+ENGINE_TEST(a_replaced_broadcast_is_reported_before_the_new_one_is_queued) {
     struct fixture *f = *state;
     follow_broadcasts(f);
     assert_int_equal(broadcast(f, "x1"), 1);
@@ -344,7 +344,7 @@ static bool needless(void *ctx, const void *newer, const void *queued) {
 }
 
 /* Rules: P14.12 */
-static void each_replaced_broadcast_is_reported(void **state) {
+ENGINE_TEST(each_replaced_broadcast_is_reported) {
     struct fixture *f = *state;
     f->broadcasts.invalidates = needless;
     follow_broadcasts(f);
@@ -359,7 +359,7 @@ static void each_replaced_broadcast_is_reported(void **state) {
 /* ---- those that are too large ---- */
 
 /* Rules: P14.19, P22.4 */
-static void a_broadcast_that_smaller_packets_have_no_room_for_leaves_the_queue(void **state) {
+ENGINE_TEST(a_broadcast_that_smaller_packets_have_no_room_for_leaves_the_queue) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->trace_done = true;
@@ -378,7 +378,7 @@ static void a_broadcast_that_smaller_packets_have_no_room_for_leaves_the_queue(v
 }
 
 /* Rules: P14.19 */
-static void a_received_broadcast_that_is_too_large_to_relay_is_not_queued(void **state) {
+ENGINE_TEST(a_received_broadcast_that_is_too_large_to_relay_is_not_queued) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
     f->config.max_packet_size = 9 + 2 + 2 + 10;
@@ -387,29 +387,4 @@ static void a_received_broadcast_that_is_too_large_to_relay_is_not_queued(void *
     assert_int_equal(count_lines(f, "heard"), 2);
     assert_int_equal(selkie_broadcasts_backlog(f->engine), 1);
     assert_int_equal(counted(f, broadcasts_not_relayed), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_ping_to_a_suspect_has_the_suspicion_although_nothing_is_queued),
-        test_of_one(so_does_an_indirect_ping_and_nothing_else),
-        test_of_one(the_suspicion_goes_before_all_updates_and_uses_no_transmission),
-        test_of_one(a_suspicion_that_does_not_fit_is_left_out),
-        test_of_one(a_part_of_each_packet_with_updates_is_kept_for_broadcasts),
-        test_of_one(the_share_is_filled_with_broadcasts_and_its_rest_with_updates),
-        test_of_one(the_room_that_updates_leave_goes_to_broadcasts_again),
-        test_of_one(no_more_is_kept_than_there_is_behind_the_count),
-        test_of_one(the_handler_is_asked_once_and_a_member_without_broadcasts_gets_more_updates),
-        test_of_one(the_shares_of_packets_that_kept_them_in_vain_add_up),
-        test_of_one(a_smaller_broadcast_does_not_go_before_the_first_into_the_share),
-        test_of_one(a_broadcast_that_never_fits_into_this_kind_of_packet_saves_no_share),
-        test_of_one(a_saved_share_ends_with_the_last_broadcast),
-        test_of_one(a_packet_without_updates_has_no_share),
-        test_of_one(the_end_of_a_broadcast_is_reported_after_its_packet_and_before_data_sent),
-        test_of_one(a_replaced_broadcast_is_reported_before_the_new_one_is_queued),
-        test_of_one(each_replaced_broadcast_is_reported),
-        test_of_one(a_broadcast_that_smaller_packets_have_no_room_for_leaves_the_queue),
-        test_of_one(a_received_broadcast_that_is_too_large_to_relay_is_not_queued),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static void suspect(struct fixture *f) {
 }
 
 /* Rules: P7.19, P24.7, P7.20 */
-static void a_suspect_that_does_not_refute_is_declared_down_and_told_so(void **state) {
+ENGINE_TEST(a_suspect_that_does_not_refute_is_declared_down_and_told_so) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     suspect(f);
@@ -32,7 +32,7 @@ static void a_suspect_that_does_not_refute_is_declared_down_and_told_so(void **s
 }
 
 /* Rules: P24.7, P7.19 */
-static void the_connection_is_adjusted_before_turn_undead_is_sent(void **state) {
+ENGINE_TEST(the_connection_is_adjusted_before_turn_undead_is_sent) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     suspect(f);
@@ -42,7 +42,7 @@ static void the_connection_is_adjusted_before_turn_undead_is_sent(void **state) 
 }
 
 /* Rules: P7.19, P7.20, P7.6 */
-static void a_suspect_that_refuted_in_time_stays_and_is_told_nothing(void **state) {
+ENGINE_TEST(a_suspect_that_refuted_in_time_stays_and_is_told_nothing) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     suspect(f);
@@ -55,7 +55,7 @@ static void a_suspect_that_refuted_in_time_stays_and_is_told_nothing(void **stat
 }
 
 /* Rules: P7.19 */
-static void the_record_must_have_exactly_that_incarnation(void **state) {
+ENGINE_TEST(the_record_must_have_exactly_that_incarnation) {
     struct fixture *f = *state;
     suspect(f);
     know(f, "B1@4 suspect");
@@ -65,7 +65,7 @@ static void the_record_must_have_exactly_that_incarnation(void **state) {
 }
 
 /* Rules: P7.28 */
-static void a_suspicion_ends_at_its_incarnation_whatever_state_the_record_has(void **state) {
+ENGINE_TEST(a_suspicion_ends_at_its_incarnation_whatever_state_the_record_has) {
     struct fixture *f = *state;
     suspect(f);
     know(f, "B1@3 down");
@@ -76,7 +76,7 @@ static void a_suspicion_ends_at_its_incarnation_whatever_state_the_record_has(vo
 }
 
 /* Rules: P19.5, P7.19, P7.20 */
-static void a_newer_identity_is_not_harmed(void **state) {
+ENGINE_TEST(a_newer_identity_is_not_harmed) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     suspect(f);
@@ -87,7 +87,7 @@ static void a_newer_identity_is_not_harmed(void **state) {
 }
 
 /* Rules: P7.19, P5.3 */
-static void the_connection_is_adjusted_for_a_known_address_whatever_else_happened(void **state) {
+ENGINE_TEST(the_connection_is_adjusted_for_a_known_address_whatever_else_happened) {
     struct fixture *f = *state;
     static const char *const records[] = {"B1@4 alive", "B2@0 alive", "B1@3 down"};
     for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
@@ -100,7 +100,7 @@ static void the_connection_is_adjusted_for_a_known_address_whatever_else_happene
 }
 
 /* Rules: P7.19 */
-static void the_connection_is_not_adjusted_for_an_address_that_was_removed(void **state) {
+ENGINE_TEST(the_connection_is_not_adjusted_for_an_address_that_was_removed) {
     struct fixture *f = *state;
     suspect(f);
     know(f, "B1@3 down");
@@ -113,7 +113,7 @@ static void the_connection_is_not_adjusted_for_an_address_that_was_removed(void 
 }
 
 /* Rules: P7.20, P2.6 */
-static void replacing_an_older_identity_by_the_suspect_counts_as_making_it_down(void **state) {
+ENGINE_TEST(replacing_an_older_identity_by_the_suspect_counts_as_making_it_down) {
     struct fixture *f = *state;
     f->config.notify_down_members = true;
     restart(f);
@@ -131,7 +131,7 @@ static void replacing_an_older_identity_by_the_suspect_counts_as_making_it_down(
 
 /* ---- the table ---- */
 
-static void a_timer_ends_its_own_suspicion_and_no_later_one_in_its_place(void **state) {
+ENGINE_TEST(a_timer_ends_its_own_suspicion_and_no_later_one_in_its_place) {
     struct fixture *f = *state;
     know(f, "B1@7 alive, C1@8 alive");
     suspicion_start_without_accusers(f->engine, "B1", 7);
@@ -147,7 +147,7 @@ static void a_timer_ends_its_own_suspicion_and_no_later_one_in_its_place(void **
     expect_members(f, "B1@7 down, C1@8 down");
 }
 
-static void a_stale_timer_gives_its_place_back(void **state) {
+ENGINE_TEST(a_stale_timer_gives_its_place_back) {
     struct fixture *f = *state;
     restart_in_place(f, 1);
     for (int i = 0; i < 3; i++) {
@@ -160,7 +160,7 @@ static void a_stale_timer_gives_its_place_back(void **state) {
     assert_int_equal(counted(f, suspicions_untracked), 0);
 }
 
-static void a_refused_timer_gives_its_place_back(void **state) {
+ENGINE_TEST(a_refused_timer_gives_its_place_back) {
     struct fixture *f = *state;
     restart_in_place(f, 1);
     know(f, "B1@0 alive");
@@ -172,7 +172,7 @@ static void a_refused_timer_gives_its_place_back(void **state) {
 }
 
 /* Rules: P7.21 */
-static void a_bounded_engine_has_a_bounded_number_of_suspicions(void **state) {
+ENGINE_TEST(a_bounded_engine_has_a_bounded_number_of_suspicions) {
     struct fixture *f = *state;
     assert_int_equal(suspicion_limit(1, 0), 1);
     assert_int_equal(suspicion_limit(63, 0), 63);
@@ -192,7 +192,7 @@ static void a_bounded_engine_has_a_bounded_number_of_suspicions(void **state) {
 }
 
 /* Rules: P7.23 */
-static void a_suspicion_without_a_place_has_a_timer_for_the_slot_and_is_counted(void **state) {
+ENGINE_TEST(a_suspicion_without_a_place_has_a_timer_for_the_slot_and_is_counted) {
     struct fixture *f = *state;
     f->options.max_members = 1;
     restart(f);
@@ -207,7 +207,7 @@ static void a_suspicion_without_a_place_has_a_timer_for_the_slot_and_is_counted(
 
 /* Most of so many have really failed. Other members tell those that we do not. */
 /* Rules: P9.11 */
-static void of_many_suspects_only_some_get_a_notice(void **state) {
+ENGINE_TEST(of_many_suspects_only_some_get_a_notice) {
     struct fixture *f = *state;
     f->config.suspicion_max_factor = 6;
     f->config.suspicion_confirmations = 3;
@@ -232,25 +232,4 @@ static void of_many_suspects_only_some_get_a_notice(void **state) {
     forget(f);
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     assert_int_equal(count_lines(f, "> gossip from A1@0 to G1 (G1@0 suspect)"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(a_suspect_that_does_not_refute_is_declared_down_and_told_so),
-        test_of_one(the_connection_is_adjusted_before_turn_undead_is_sent),
-        test_of_one(a_suspect_that_refuted_in_time_stays_and_is_told_nothing),
-        test_of_one(the_record_must_have_exactly_that_incarnation),
-        test_of_one(a_suspicion_ends_at_its_incarnation_whatever_state_the_record_has),
-        test_of_one(a_newer_identity_is_not_harmed),
-        test_of_one(the_connection_is_adjusted_for_a_known_address_whatever_else_happened),
-        test_of_one(the_connection_is_not_adjusted_for_an_address_that_was_removed),
-        test_of_one(replacing_an_older_identity_by_the_suspect_counts_as_making_it_down),
-        test_of_one(a_timer_ends_its_own_suspicion_and_no_later_one_in_its_place),
-        test_of_one(a_stale_timer_gives_its_place_back),
-        test_of_one(a_refused_timer_gives_its_place_back),
-        test_of_one(a_bounded_engine_has_a_bounded_number_of_suspicions),
-        test_of_one(a_suspicion_without_a_place_has_a_timer_for_the_slot_and_is_counted),
-        test_of_one(of_many_suspects_only_some_get_a_notice),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,8 +19,7 @@ static void table_of(struct suspicion_table *table, uint32_t limit, uint32_t acc
     suspicion_table_init(table, &type, &allocator, &key, limit, accusers);
 }
 
-static void a_new_suspicion_runs_and_knows_nothing_yet(void **state) {
-    (void)state;
+TEST(a_new_suspicion_runs_and_knows_nothing_yet) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t number = suspicion_table_add(&table, "B1", 7);
@@ -38,8 +37,7 @@ static void a_new_suspicion_runs_and_knows_nothing_yet(void **state) {
     suspicion_table_free(&table);
 }
 
-static void a_suspicion_is_found_by_its_exact_identity_and_incarnation(void **state) {
-    (void)state;
+TEST(a_suspicion_is_found_by_its_exact_identity_and_incarnation) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t number = suspicion_table_add(&table, "B1", 7), other = suspicion_table_add(&table, "C1", 7);
@@ -54,8 +52,7 @@ static void a_suspicion_is_found_by_its_exact_identity_and_incarnation(void **st
     suspicion_table_free(&table);
 }
 
-static void the_latest_suspicion_of_an_address_is_found_and_older_ones_still_run(void **state) {
-    (void)state;
+TEST(the_latest_suspicion_of_an_address_is_found_and_older_ones_still_run) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t former = suspicion_table_add(&table, "B1", 7), latest = suspicion_table_add(&table, "B1", 8);
@@ -70,8 +67,7 @@ static void the_latest_suspicion_of_an_address_is_found_and_older_ones_still_run
     suspicion_table_free(&table);
 }
 
-static void a_timer_does_not_name_a_later_suspicion_in_the_same_place(void **state) {
-    (void)state;
+TEST(a_timer_does_not_name_a_later_suspicion_in_the_same_place) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t number = suspicion_table_add(&table, "B1", 7), serial = suspicion_table_at(&table, number)->serial;
@@ -86,8 +82,7 @@ static void a_timer_does_not_name_a_later_suspicion_in_the_same_place(void **sta
 }
 
 /* Rules: P7.21 */
-static void a_table_at_its_limit_adds_none_and_hides_the_former_one_of_the_address(void **state) {
-    (void)state;
+TEST(a_table_at_its_limit_adds_none_and_hides_the_former_one_of_the_address) {
     enum { LIMIT = 300 }; /* more than a page */
     struct suspicion_table table;
     table_of(&table, LIMIT, ACCUSERS);
@@ -102,8 +97,7 @@ static void a_table_at_its_limit_adds_none_and_hides_the_former_one_of_the_addre
     suspicion_table_free(&table);
 }
 
-static void a_stale_suspicion_keeps_its_place_until_its_timer_is_back(void **state) {
-    (void)state;
+TEST(a_stale_suspicion_keeps_its_place_until_its_timer_is_back) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     uint32_t stale = suspicion_table_add(&table, "B1", 7), serial = suspicion_table_at(&table, stale)->serial;
@@ -118,8 +112,7 @@ static void a_stale_suspicion_keeps_its_place_until_its_timer_is_back(void **sta
     suspicion_table_free(&table);
 }
 
-static void serials_may_wrap(void **state) {
-    (void)state;
+TEST(serials_may_wrap) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, ACCUSERS);
     table.next_serial = table.oldest_serial = UINT32_MAX - 1;
@@ -136,8 +129,7 @@ static void serials_may_wrap(void **state) {
     suspicion_table_free(&table);
 }
 
-static void clearing_gives_all_places_back(void **state) {
-    (void)state;
+TEST(clearing_gives_all_places_back) {
     struct suspicion_table table;
     table_of(&table, 3, ACCUSERS);
     for (int round = 0; round < 3; round++) {
@@ -152,8 +144,7 @@ static void clearing_gives_all_places_back(void **state) {
     suspicion_table_free(&table);
 }
 
-static void a_table_without_accusers_finds_suspicions_only_by_their_timers(void **state) {
-    (void)state;
+TEST(a_table_without_accusers_finds_suspicions_only_by_their_timers) {
     struct suspicion_table table;
     table_of(&table, UINT32_MAX, 0);
     uint32_t first = suspicion_table_add(&table, "B1", 7), second = suspicion_table_add(&table, "B1", 7);
@@ -163,8 +154,7 @@ static void a_table_without_accusers_finds_suspicions_only_by_their_timers(void 
     suspicion_table_free(&table);
 }
 
-static void each_suspicion_has_room_for_the_hashes_of_all_accusers(void **state) {
-    (void)state;
+TEST(each_suspicion_has_room_for_the_hashes_of_all_accusers) {
     struct suspicion_table table;
     table_of(&table, 600, 16);
     for (uint16_t i = 0; i < 600; i++) {
@@ -182,8 +172,7 @@ static void each_suspicion_has_room_for_the_hashes_of_all_accusers(void **state)
     suspicion_table_free(&table);
 }
 
-static void an_identity_of_any_size_keeps_its_bytes(void **state) {
-    (void)state;
+TEST(an_identity_of_any_size_keeps_its_bytes) {
     static const struct hash_key key = {{1, 2}};
     unsigned char identity[SELKIE_IDENTITY_MAX];
     memset(identity, 0xa5, sizeof identity);
@@ -197,21 +186,4 @@ static void an_identity_of_any_size_keeps_its_bytes(void **state) {
         assert_int_equal(suspicion_table_at(&table, number)->incarnation, 7);
         suspicion_table_free(&table);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_suspicion_runs_and_knows_nothing_yet),
-        cmocka_unit_test(a_suspicion_is_found_by_its_exact_identity_and_incarnation),
-        cmocka_unit_test(the_latest_suspicion_of_an_address_is_found_and_older_ones_still_run),
-        cmocka_unit_test(a_timer_does_not_name_a_later_suspicion_in_the_same_place),
-        cmocka_unit_test(a_table_at_its_limit_adds_none_and_hides_the_former_one_of_the_address),
-        cmocka_unit_test(a_stale_suspicion_keeps_its_place_until_its_timer_is_back),
-        cmocka_unit_test(serials_may_wrap),
-        cmocka_unit_test(clearing_gives_all_places_back),
-        cmocka_unit_test(a_table_without_accusers_finds_suspicions_only_by_their_timers),
-        cmocka_unit_test(each_suspicion_has_room_for_the_hashes_of_all_accusers),
-        cmocka_unit_test(an_identity_of_any_size_keeps_its_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

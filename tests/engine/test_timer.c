@@ -32,7 +32,7 @@ static void collect(struct fixture *f, struct selkie_timer timers[KINDS]) {
 }
 
 /* Rules: P19.6 */
-static void timers_of_different_kinds_have_the_order_of_their_kinds(void **state) {
+ENGINE_TEST(timers_of_different_kinds_have_the_order_of_their_kinds) {
     struct fixture *f = *state;
     struct selkie_timer timers[KINDS];
     collect(f, timers);
@@ -46,7 +46,7 @@ static void timers_of_different_kinds_have_the_order_of_their_kinds(void **state
 }
 
 /* Rules: P19.6 */
-static void timers_of_the_same_kind_have_no_order(void **state) {
+ENGINE_TEST(timers_of_the_same_kind_have_no_order) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 down, D1@0 down");
     struct selkie_timer first = take_timer(f, TIMER_REMOVE_DOWN), second = take_timer(f, TIMER_REMOVE_DOWN);
@@ -55,7 +55,7 @@ static void timers_of_the_same_kind_have_no_order(void **state) {
     assert_int_equal(selkie_timer_compare(&second, &first), 0);
 }
 
-static void a_timer_is_read_as_it_was_submitted(void **state) {
+ENGINE_TEST(a_timer_is_read_as_it_was_submitted) {
     struct fixture *f = *state;
     struct timer timer = {TIMER_REMOVE_DOWN, 0, UINT32_MAX - 1, UINT32_MAX - 2, {UINT64_MAX - 3}}, read;
     f->engine->timer_epoch = UINT32_MAX - 4;
@@ -72,7 +72,7 @@ static void a_timer_is_read_as_it_was_submitted(void **state) {
 
 /* Rules: P23.2 */
 /* Rules: P19.8 */
-static void a_delay_can_be_added_to_the_time_of_any_clock(void **state) {
+ENGINE_TEST(a_delay_can_be_added_to_the_time_of_any_clock) {
     struct fixture *f = *state;
     f->config.remove_down_after_us = UINT64_MAX;
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
@@ -80,7 +80,7 @@ static void a_delay_can_be_added_to_the_time_of_any_clock(void **state) {
     assert_int_equal(count_lines(f, "timer remove in 9223372036854775807 us"), 1); /* half of UINT64_MAX */
 }
 
-static void a_timer_of_no_kind_is_refused(void **state) {
+ENGINE_TEST(a_timer_of_no_kind_is_refused) {
     struct fixture *f = *state;
     restart_in_place(f, 8);
     know(f, "B1@0 alive");
@@ -91,23 +91,11 @@ static void a_timer_of_no_kind_is_refused(void **state) {
     expect_unchanged(f, before);
 }
 
-static void a_refused_timer_is_noted_for_the_result(void **state) {
+ENGINE_TEST(a_refused_timer_is_noted_for_the_result) {
     struct fixture *f = *state;
     struct timer timer = {TIMER_REMOVE_DOWN, 0, 0, 0, {0}};
     f->refuse_timers = true;
     assert_false(f->engine->timer_lost);
     assert_false(timer_submit(f->engine, timer, SELKIE_MS(1)));
     assert_true(f->engine->timer_lost);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(timers_of_different_kinds_have_the_order_of_their_kinds),
-        test_of_one(timers_of_the_same_kind_have_no_order),
-        test_of_one(a_timer_is_read_as_it_was_submitted),
-        test_of_one(a_delay_can_be_added_to_the_time_of_any_clock),
-        test_of_one(a_timer_of_no_kind_is_refused),
-        test_of_one(a_refused_timer_is_noted_for_the_result),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static void expect_after(struct fixture *f, const char *known, const char *news,
 /* ---- precedence ---- */
 
 /* Rules: P2.8 */
-static void an_update_of_an_alive_member_is_applied(void **state) {
+ENGINE_TEST(an_update_of_an_alive_member_is_applied) {
     struct fixture *f = *state;
     expect_after(f, "B1@5 alive", "B1@4 alive", "B1@5 alive");
     expect_after(f, "B1@5 alive", "B1@5 alive", "B1@5 alive");
@@ -33,7 +33,7 @@ static void an_update_of_an_alive_member_is_applied(void **state) {
 }
 
 /* Rules: P2.8 */
-static void an_update_of_a_suspect_is_applied(void **state) {
+ENGINE_TEST(an_update_of_a_suspect_is_applied) {
     struct fixture *f = *state;
     expect_after(f, "B1@5 suspect", "B1@4 alive", "B1@5 suspect");
     expect_after(f, "B1@5 suspect", "B1@5 alive", "B1@5 suspect");
@@ -49,7 +49,7 @@ static void an_update_of_a_suspect_is_applied(void **state) {
 }
 
 /* Rules: P2.8 */
-static void an_update_of_a_down_member_changes_nothing(void **state) {
+ENGINE_TEST(an_update_of_a_down_member_changes_nothing) {
     struct fixture *f = *state;
     expect_after(f, "B1@5 down", "B1@6 alive", "B1@5 down");
     expect_after(f, "B1@5 down", "B1@65535 suspect", "B1@5 down");
@@ -57,7 +57,7 @@ static void an_update_of_a_down_member_changes_nothing(void **state) {
 }
 
 /* Rules: P1.6, P2.8 */
-static void the_largest_incarnation_is_one_like_any_other(void **state) {
+ENGINE_TEST(the_largest_incarnation_is_one_like_any_other) {
     struct fixture *f = *state;
     expect_after(f, "B1@65534 alive", "B1@65535 alive", "B1@65535 alive");
     expect_after(f, "B1@65535 alive", "B1@65535 suspect", "B1@65535 suspect");
@@ -65,7 +65,7 @@ static void the_largest_incarnation_is_one_like_any_other(void **state) {
 }
 
 /* Rules: P2.3 */
-static void a_change_takes_state_incarnation_and_flags(void **state) {
+ENGINE_TEST(a_change_takes_state_incarnation_and_flags) {
     struct fixture *f = *state;
     expect_after(f, "B1@5 alive", "B1@2 down left", "B1@2 down left");
     expect_after(f, "B1@5 suspect", "B1@7 down", "B1@7 down");
@@ -73,14 +73,14 @@ static void a_change_takes_state_incarnation_and_flags(void **state) {
 }
 
 /* Rules: P2.4 */
-static void an_unknown_address_is_taken_in_as_it_is(void **state) {
+ENGINE_TEST(an_unknown_address_is_taken_in_as_it_is) {
     struct fixture *f = *state;
     assert_int_equal(learn(f, "B1@5 alive, C1@6 suspect, D1@7 down, E1@8 down left"), SELKIE_OK);
     expect_members(f, "B1@5 alive, C1@6 suspect, D1@7 down, E1@8 down left");
 }
 
 /* Rules: P2.5, P1.3 */
-static void an_identity_that_loses_changes_nothing(void **state) {
+ENGINE_TEST(an_identity_that_loses_changes_nothing) {
     struct fixture *f = *state;
     expect_after(f, "B2@0 alive", "B1@9 alive", "B2@0 alive");
     expect_after(f, "B2@0 suspect", "B1@9 down", "B2@0 suspect");
@@ -88,7 +88,7 @@ static void an_identity_that_loses_changes_nothing(void **state) {
 }
 
 /* Rules: P2.6, P1.3, P1.4 */
-static void an_identity_that_wins_replaces_the_whole_record(void **state) {
+ENGINE_TEST(an_identity_that_wins_replaces_the_whole_record) {
     struct fixture *f = *state;
     expect_after(f, "B1@9 alive", "B2@0 alive", "B2@0 alive");
     expect_after(f, "B1@9 suspect", "B2@0 alive", "B2@0 alive");
@@ -99,7 +99,7 @@ static void an_identity_that_wins_replaces_the_whole_record(void **state) {
 /* ---- what follows from a change ---- */
 
 /* Rules: P24.1, P20.1, P20.2, P20.4 */
-static void the_effects_of_a_change_come_in_order(void **state) {
+ENGINE_TEST(the_effects_of_a_change_come_in_order) {
     struct fixture *f = *state;
     know(f, "Z1@0 alive");
     learn(f, "B1@0 alive");
@@ -124,7 +124,7 @@ static void look(selkie *engine) {
 }
 
 /* Rules: P24.1, P21.17 */
-static void the_record_and_the_queue_change_before_any_callback(void **state) {
+ENGINE_TEST(the_record_and_the_queue_change_before_any_callback) {
     struct fixture *f = *state;
     f->inside = look;
     learn_and_tell(f, "B1@0 down");
@@ -134,7 +134,7 @@ static void the_record_and_the_queue_change_before_any_callback(void **state) {
 }
 
 /* Rules: P13.1 */
-static void only_a_change_is_spread(void **state) {
+ENGINE_TEST(only_a_change_is_spread) {
     struct fixture *f = *state;
     know(f, "B1@5 alive, C2@0 alive, D1@0 down");
     learn_and_tell(f, "B1@5 alive, B1@4 suspect, C1@9 down, D1@1 down");
@@ -144,7 +144,7 @@ static void only_a_change_is_spread(void **state) {
 }
 
 /* Rules: P7.27 */
-static void a_suspicion_that_we_heard_starts_no_timer(void **state) {
+ENGINE_TEST(a_suspicion_that_we_heard_starts_no_timer) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     hear(f, "gossip from B1@0 (C1@0 suspect)");
@@ -157,7 +157,7 @@ static void a_suspicion_that_we_heard_starts_no_timer(void **state) {
 /* ---- batches ---- */
 
 /* Rules: P12.1, P8.1, P8.2 */
-static void an_update_of_our_exact_identity_is_about_us(void **state) {
+ENGINE_TEST(an_update_of_our_exact_identity_is_about_us) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@7 alive");
@@ -169,7 +169,7 @@ static void an_update_of_our_exact_identity_is_about_us(void **state) {
 }
 
 /* Rules: P8.11, P21.13 */
-static void our_address_under_another_identity_is_a_former_self_that_is_down(void **state) {
+ENGINE_TEST(our_address_under_another_identity_is_a_former_self_that_is_down) {
     struct fixture *f = *state;
     static const char *const heard[] = {"A2@9 alive", "A2@9 suspect", "A2@9 down left"};
     for (size_t i = 0; i < sizeof heard / sizeof *heard; i++) {
@@ -183,14 +183,14 @@ static void our_address_under_another_identity_is_a_former_self_that_is_down(voi
 }
 
 /* Rules: P12.2 */
-static void updates_of_other_members_are_applied(void **state) {
+ENGINE_TEST(updates_of_other_members_are_applied) {
     struct fixture *f = *state;
     hear(f, "gossip from B1@0 (C1@1 alive, D1@2 suspect, E1@3 down)");
     expect_members(f, "B1@0 alive, C1@1 alive, D1@2 suspect, E1@3 down");
 }
 
 /* Rules: P12.3, P5.3, P5.8 */
-static void the_connection_is_adjusted_once_after_the_last_update(void **state) {
+ENGINE_TEST(the_connection_is_adjusted_once_after_the_last_update) {
     struct fixture *f = *state;
     learn(f, "B1@0 alive, C1@0 alive");
     expect(f, "member-up B1@0 alive", "member-up C1@0 alive", "timer probe in 1500 ms", "active");
@@ -204,7 +204,7 @@ static void the_connection_is_adjusted_once_after_the_last_update(void **state) 
 }
 
 /* Rules: P5.3 */
-static void an_empty_batch_adjusts_the_connection_too(void **state) {
+ENGINE_TEST(an_empty_batch_adjusts_the_connection_too) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     did(f, selkie_change_identity(f->engine, "A2"));
@@ -214,7 +214,7 @@ static void an_empty_batch_adjusts_the_connection_too(void **state) {
 }
 
 /* Rules: P12.4 */
-static void a_batch_that_is_not_to_be_spread_queues_nothing(void **state) {
+ENGINE_TEST(a_batch_that_is_not_to_be_spread_queues_nothing) {
     struct fixture *f = *state;
     f->type.renew = NULL;
     restart(f);
@@ -229,7 +229,7 @@ static void a_batch_that_is_not_to_be_spread_queues_nothing(void **state) {
 }
 
 /* Rules: P12.4, P8.5, P21.8 */
-static void an_update_about_us_has_its_effects_whether_or_not_it_is_spread(void **state) {
+ENGINE_TEST(an_update_about_us_has_its_effects_whether_or_not_it_is_spread) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     learn(f, "A1@0 down");
@@ -238,36 +238,10 @@ static void an_update_about_us_has_its_effects_whether_or_not_it_is_spread(void 
 }
 
 /* Rules: P20.3 */
-static void member_down_distinguishes_members_that_left_and_failed(void **state) {
+ENGINE_TEST(member_down_distinguishes_members_that_left_and_failed) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive, D1@0 alive");
     learn(f, "B1@0 down left, C1@0 down");
     expect(f, "timer remove in 86400000 ms", "member-down B1@0 down left", "timer remove in 86400000 ms",
            "member-down C1@0 down");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(an_update_of_an_alive_member_is_applied),
-        test_of_one(an_update_of_a_suspect_is_applied),
-        test_of_one(an_update_of_a_down_member_changes_nothing),
-        test_of_one(the_largest_incarnation_is_one_like_any_other),
-        test_of_one(a_change_takes_state_incarnation_and_flags),
-        test_of_one(an_unknown_address_is_taken_in_as_it_is),
-        test_of_one(an_identity_that_loses_changes_nothing),
-        test_of_one(an_identity_that_wins_replaces_the_whole_record),
-        test_of_one(the_effects_of_a_change_come_in_order),
-        test_of_one(the_record_and_the_queue_change_before_any_callback),
-        test_of_one(only_a_change_is_spread),
-        test_of_one(a_suspicion_that_we_heard_starts_no_timer),
-        test_of_one(an_update_of_our_exact_identity_is_about_us),
-        test_of_one(our_address_under_another_identity_is_a_former_self_that_is_down),
-        test_of_one(updates_of_other_members_are_applied),
-        test_of_one(the_connection_is_adjusted_once_after_the_last_update),
-        test_of_one(an_empty_batch_adjusts_the_connection_too),
-        test_of_one(a_batch_that_is_not_to_be_spread_queues_nothing),
-        test_of_one(an_update_about_us_has_its_effects_whether_or_not_it_is_spread),
-        test_of_one(member_down_distinguishes_members_that_left_and_failed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -135,8 +135,7 @@ static void expect_count(const struct world *world) {
 }
 
 /* Rules: P13.2, P13.3, P13.6, P13.8, P13.9 */
-static void the_queue_is_what_a_list_would_be(void **state) {
-    (void)state;
+TEST(the_queue_is_what_a_list_would_be) {
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     for (int step = 0; step < 20000; step++) {
@@ -156,8 +155,7 @@ static void the_queue_is_what_a_list_would_be(void **state) {
 }
 
 /* Rules: P13.9 */
-static void the_oldest_leave_update_in_a_bounded_queue_makes_room(void **state) {
-    (void)state;
+TEST(the_oldest_leave_update_in_a_bounded_queue_makes_room) {
     struct world world;
     begin(&world, 4);
     for (uint32_t address = 0; address < UPDATE_QUEUE_LEAVE_UPDATES; address++) {
@@ -175,8 +173,7 @@ static void the_oldest_leave_update_in_a_bounded_queue_makes_room(void **state) 
     end(&world);
 }
 
-static void a_leave_update_and_an_update_of_the_same_address_replace_each_other(void **state) {
-    (void)state;
+TEST(a_leave_update_and_an_update_of_the_same_address_replace_each_other) {
     struct world world;
     begin(&world, MEMBERS_NO_LIMIT);
     tell(&world, 3, 5);
@@ -192,10 +189,5 @@ static void a_leave_update_and_an_update_of_the_same_address_replace_each_other(
 
 int main(int argc, char **argv) {
     seed = seed_take(argc, argv);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_queue_is_what_a_list_would_be),
-        cmocka_unit_test(the_oldest_leave_update_in_a_bounded_queue_makes_room),
-        cmocka_unit_test(a_leave_update_and_an_update_of_the_same_address_replace_each_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -48,7 +48,7 @@ static bool is_not_z(void *ctx, const void *identity) {
 }
 
 /* Rules: P1.7, P17.15 */
-static void an_invalid_address_is_not_verified(void **state) {
+ENGINE_TEST(an_invalid_address_is_not_verified) {
     struct fixture *f = *state;
     f->type.is_valid_address = is_not_z;
     start_repair(f);
@@ -58,7 +58,7 @@ static void an_invalid_address_is_not_verified(void **state) {
 }
 
 /* Rules: P17.15, P25.1 */
-static void a_verified_member_replaces_a_down_member_in_a_full_table(void **state) {
+ENGINE_TEST(a_verified_member_replaces_a_down_member_in_a_full_table) {
     struct fixture *f = *state;
     f->options.max_members = 2;
     start_repair(f);
@@ -74,7 +74,7 @@ static void a_verified_member_replaces_a_down_member_in_a_full_table(void **stat
 }
 
 /* Rules: P17.13 */
-static void a_member_that_never_replies_does_not_prevent_the_backoff(void **state) {
+ENGINE_TEST(a_member_that_never_replies_does_not_prevent_the_backoff) {
     struct fixture *f = *state;
     start_repair(f);
     for (int request = 1; request <= 10; request++) {
@@ -97,7 +97,7 @@ static void hear_request_for_empty_slice(struct fixture *f, uint8_t attempts) {
 
 /* Two members would otherwise reset each other's backoff for ever. */
 /* Rules: P17.6 */
-static void a_failing_repair_with_an_equal_slice_draws_no_request(void **state) {
+ENGINE_TEST(a_failing_repair_with_an_equal_slice_draws_no_request) {
     struct fixture *f = *state;
     start_repair(f);
     hear_digest(f, "sync from B1@0 ()", view_digest(f->engine));
@@ -120,7 +120,7 @@ static void verify_many(struct fixture *f, const char *before_member, const char
 }
 
 /* Rules: P17.13 */
-static void repair_does_not_back_off_while_verifications_succeed(void **state) {
+ENGINE_TEST(repair_does_not_back_off_while_verifications_succeed) {
     verify_many(*state, "ack 128 from ", "@0");
     verify_many(*state, "forwarded-ack 128 for ", " from B1@0");
 }
@@ -128,7 +128,7 @@ static void repair_does_not_back_off_while_verifications_succeed(void **state) {
 /* B1 accuses C1 itself, and D1 has no accuser, as in small packets. Both may be long dead, and match our filter by
  * chance. The Share may be late or a duplicate, so our own count of requests does not rule that out. */
 /* Rules: P17.12, P17.16 */
-static void a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspect(void **state) {
+ENGINE_TEST(a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspect) {
     struct fixture *f = *state;
     f->config.repair = true;
     restart(f);
@@ -139,7 +139,7 @@ static void a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspec
 
 /* Without the real suspects, our digest would differ until their suspicions end. */
 /* Rules: P17.16 */
-static void a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties(void **state) {
+ENGINE_TEST(a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties) {
     struct fixture *f = *state;
     f->config.repair = true;
     restart(f);
@@ -147,17 +147,4 @@ static void a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties(vo
     hear(f, "feed from B1@0 (C1@0 suspect by B1)");
     hear_digest(f, "share from B1@0 (D1@0 suspect by E1)", 1);
     assert_int_equal(selkie_active_count(f->engine), 3);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        test_of_one(an_invalid_address_is_not_verified),
-        test_of_one(a_verified_member_replaces_a_down_member_in_a_full_table),
-        test_of_one(a_member_that_never_replies_does_not_prevent_the_backoff),
-        test_of_one(a_failing_repair_with_an_equal_slice_draws_no_request),
-        test_of_one(repair_does_not_back_off_while_verifications_succeed),
-        test_of_one(a_newcomer_does_not_add_a_failed_member_that_a_share_lists_as_suspect),
-        test_of_one(a_newcomer_adds_the_suspects_of_a_feed_and_those_of_third_parties),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,23 +61,19 @@ static void assert_is_told(const char *from, const char *to) {
     close(fd);
 }
 
-static void a_sender_is_told_which_address_refused_its_packet(void **state) {
-    (void)state;
+TEST(a_sender_is_told_which_address_refused_its_packet) {
     assert_is_told("127.0.0.1:0", "127.0.0.1:0");
 }
 
-static void a_sender_is_told_over_ipv6(void **state) {
-    (void)state;
+TEST(a_sender_is_told_over_ipv6) {
     assert_is_told("[::1]:0", "[::1]:0");
 }
 
-static void a_dual_stack_socket_is_told_over_ipv4(void **state) {
-    (void)state;
+TEST(a_dual_stack_socket_is_told_over_ipv4) {
     assert_is_told("[::]:0", "127.0.0.1:0");
 }
 
-static void a_refusal_does_not_fail_the_next_packet(void **state) {
-    (void)state;
+TEST(a_refusal_does_not_fail_the_next_packet) {
     struct selkie_inet self, other, nobody = closed("127.0.0.1:0");
     int fd = hearing(&self, "127.0.0.1:0"), other_fd = opened(&other, "127.0.0.1:0");
     char bytes[8];
@@ -90,8 +86,7 @@ static void a_refusal_does_not_fail_the_next_packet(void **state) {
     close(other_fd);
 }
 
-static void a_refusal_does_not_hide_a_packet_that_came(void **state) {
-    (void)state;
+TEST(a_refusal_does_not_hide_a_packet_that_came) {
     struct selkie_inet self, other, nobody = closed("127.0.0.1:0");
     int fd = hearing(&self, "127.0.0.1:0"), other_fd = opened(&other, "127.0.0.1:0");
     char bytes[8];
@@ -103,24 +98,11 @@ static void a_refusal_does_not_hide_a_packet_that_came(void **state) {
     close(other_fd);
 }
 
-static void a_socket_that_did_not_ask_is_not_told(void **state) {
-    (void)state;
+TEST(a_socket_that_did_not_ask_is_not_told) {
     struct selkie_inet self, by, nobody = closed("127.0.0.1:0");
     int fd = opened(&self, "127.0.0.1:0");
     assert_true(selkie_inet_send(fd, &nobody, "x", 1));
     assert_false(selkie_inet_next_icmp_error(fd, &by));
     assert_quiet(fd);
     close(fd);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sender_is_told_which_address_refused_its_packet),
-        cmocka_unit_test(a_sender_is_told_over_ipv6),
-        cmocka_unit_test(a_dual_stack_socket_is_told_over_ipv4),
-        cmocka_unit_test(a_refusal_does_not_fail_the_next_packet),
-        cmocka_unit_test(a_refusal_does_not_hide_a_packet_that_came),
-        cmocka_unit_test(a_socket_that_did_not_ask_is_not_told),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

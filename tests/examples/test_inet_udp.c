@@ -40,8 +40,7 @@ static void assert_delivers(int from, const struct selkie_inet *source, int to, 
     assert_memory_equal(&heard, source, sizeof heard);
 }
 
-static void port_0_takes_a_free_one_and_tells_which(void **state) {
-    (void)state;
+TEST(port_0_takes_a_free_one_and_tells_which) {
     struct selkie_inet at = parsed("127.0.0.1:0"), other = at;
     selkie_inet_set_generation(&at, 7);
     int fd = opened(&at), other_fd = opened(&other);
@@ -52,8 +51,7 @@ static void port_0_takes_a_free_one_and_tells_which(void **state) {
     close(other_fd);
 }
 
-static void a_port_in_use_is_refused(void **state) {
-    (void)state;
+TEST(a_port_in_use_is_refused) {
     struct selkie_inet at = parsed("127.0.0.1:0");
     int fd = opened(&at);
     struct selkie_inet before = at;
@@ -63,8 +61,7 @@ static void a_port_in_use_is_refused(void **state) {
     close(fd);
 }
 
-static void the_socket_does_not_block_and_is_not_inherited(void **state) {
-    (void)state;
+TEST(the_socket_does_not_block_and_is_not_inherited) {
     struct selkie_inet at = parsed("127.0.0.1:0");
     int fd = opened(&at);
     assert_true(fcntl(fd, F_GETFL) & O_NONBLOCK);
@@ -72,8 +69,7 @@ static void the_socket_does_not_block_and_is_not_inherited(void **state) {
     close(fd);
 }
 
-static void packets_go_both_ways_over_ipv4(void **state) {
-    (void)state;
+TEST(packets_go_both_ways_over_ipv4) {
     struct selkie_inet a = parsed("127.0.0.1:0"), b = a;
     int a_fd = opened(&a), b_fd = opened(&b);
     assert_delivers(a_fd, &a, b_fd, &b);
@@ -82,8 +78,7 @@ static void packets_go_both_ways_over_ipv4(void **state) {
     close(b_fd);
 }
 
-static void a_dual_stack_socket_speaks_with_both(void **state) {
-    (void)state;
+TEST(a_dual_stack_socket_speaks_with_both) {
     struct selkie_inet dual = parsed("[::]:0"), v4 = parsed("127.0.0.1:0"), v6 = parsed("[::1]:0");
     int dual_fd = opened(&dual), v4_fd = opened(&v4), v6_fd = opened(&v6);
     struct selkie_inet dual_v4 = parsed("127.0.0.1:0"), dual_v6 = parsed("[::1]:0");
@@ -98,8 +93,7 @@ static void a_dual_stack_socket_speaks_with_both(void **state) {
     close(v6_fd);
 }
 
-static void an_ipv4_socket_does_not_send_to_ipv6(void **state) {
-    (void)state;
+TEST(an_ipv4_socket_does_not_send_to_ipv6) {
     struct selkie_inet v4 = parsed("127.0.0.1:0"), v6 = parsed("[::1]:9");
     int fd = opened(&v4);
     assert_false(selkie_inet_send(fd, &v6, "x", 1));
@@ -107,8 +101,7 @@ static void an_ipv4_socket_does_not_send_to_ipv6(void **state) {
     close(fd);
 }
 
-static void a_socket_without_a_packet_receives_nothing(void **state) {
-    (void)state;
+TEST(a_socket_without_a_packet_receives_nothing) {
     struct selkie_inet at = parsed("127.0.0.1:0"), from, untouched;
     memset(&untouched, 0xaa, sizeof untouched);
     from = untouched;
@@ -119,8 +112,7 @@ static void a_socket_without_a_packet_receives_nothing(void **state) {
     close(fd);
 }
 
-static void the_source_address_is_optional(void **state) {
-    (void)state;
+TEST(the_source_address_is_optional) {
     struct selkie_inet at = parsed("127.0.0.1:0");
     char bytes[8];
     int fd = opened(&at);
@@ -129,18 +121,4 @@ static void the_source_address_is_optional(void **state) {
     assert_int_equal(selkie_inet_receive(fd, bytes, sizeof bytes, NULL), sizeof bytes);
     assert_memory_equal(bytes, "01234567", sizeof bytes);
     close(fd);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(port_0_takes_a_free_one_and_tells_which),
-        cmocka_unit_test(a_port_in_use_is_refused),
-        cmocka_unit_test(the_socket_does_not_block_and_is_not_inherited),
-        cmocka_unit_test(packets_go_both_ways_over_ipv4),
-        cmocka_unit_test(a_dual_stack_socket_speaks_with_both),
-        cmocka_unit_test(an_ipv4_socket_does_not_send_to_ipv6),
-        cmocka_unit_test(a_socket_without_a_packet_receives_nothing),
-        cmocka_unit_test(the_source_address_is_optional),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

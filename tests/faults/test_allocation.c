@@ -146,19 +146,16 @@ static void deny_each(bool by_equal_keys) {
 }
 
 /* Rules: P23.5 */
-static void a_call_that_had_no_memory_did_nothing_and_can_be_repeated(void **state) {
-    (void)state;
+TEST(a_call_that_had_no_memory_did_nothing_and_can_be_repeated) {
     deny_each(true);
 }
 
-static void broadcasts_that_are_compared_one_by_one_behave_the_same_without_memory(void **state) {
-    (void)state;
+TEST(broadcasts_that_are_compared_one_by_one_behave_the_same_without_memory) {
     deny_each(false);
 }
 
 /* Rules: P23.5 */
-static void an_engine_without_memory_keeps_what_it_has_and_recovers(void **state) {
-    (void)state;
+TEST(an_engine_without_memory_keeps_what_it_has_and_recovers) {
     struct reference reference = undisturbed(true);
     for (uint32_t from = reference.asked_by_start + 1; from <= reference.asked; from++) {
         struct world world;
@@ -174,8 +171,7 @@ static void an_engine_without_memory_keeps_what_it_has_and_recovers(void **state
     }
 }
 
-static void an_engine_that_cannot_be_made_leaves_nothing(void **state) {
-    (void)state;
+TEST(an_engine_that_cannot_be_made_leaves_nothing) {
     for (uint32_t from = 1;; from++) {
         struct world world;
         world_init(&world, true);
@@ -192,8 +188,7 @@ static void an_engine_that_cannot_be_made_leaves_nothing(void **state) {
 }
 
 /* Rules: P23.5 */
-static void memory_that_is_there_by_chance_is_enough(void **state) {
-    (void)state;
+TEST(memory_that_is_there_by_chance_is_enough) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct world world;
         world_init(&world, seed % 2 == 0);
@@ -234,8 +229,7 @@ static void learn_of_some(struct world *world, uint32_t first, uint32_t end, boo
 
 /* Wherever the queue ends: being declared down needs room for what is told of our former self, or nothing happens. */
 /* Rules: P23.5 */
-static void an_identity_is_not_renewed_without_memory_to_tell_of_it(void **state) {
-    (void)state;
+TEST(an_identity_is_not_renewed_without_memory_to_tell_of_it) {
     uint32_t denied = 0;
     for (uint32_t members = 245; members < 265; members++) {
         struct world world;
@@ -259,8 +253,7 @@ static void an_identity_is_not_renewed_without_memory_to_tell_of_it(void **state
 
 /* A packet needs no memory for members that are known already, however full the table is; for others it does. */
 /* Rules: P23.5 */
-static void known_updates_are_accepted_without_memory(void **state) {
-    (void)state;
+TEST(known_updates_are_accepted_without_memory) {
     enum { TOLD = PART_OF_PAGE };
     uint32_t denied = 0, refused = 0;
     for (uint32_t members = 200; members < 250; members++) {
@@ -302,8 +295,7 @@ static void one_round(struct world *world, uint16_t round, uint64_t pause_us) {
 }
 
 /* Rules: P25.6 */
-static void an_engine_that_does_not_grow_asks_for_nothing(void **state) {
-    (void)state;
+TEST(an_engine_that_does_not_grow_asks_for_nothing) {
     struct world world;
     world_init(&world, true);
     start(&world);
@@ -330,15 +322,5 @@ static void an_engine_that_does_not_grow_asks_for_nothing(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_call_that_had_no_memory_did_nothing_and_can_be_repeated),
-        cmocka_unit_test(broadcasts_that_are_compared_one_by_one_behave_the_same_without_memory),
-        cmocka_unit_test(an_engine_without_memory_keeps_what_it_has_and_recovers),
-        cmocka_unit_test(an_engine_that_cannot_be_made_leaves_nothing),
-        cmocka_unit_test(memory_that_is_there_by_chance_is_enough),
-        cmocka_unit_test(an_identity_is_not_renewed_without_memory_to_tell_of_it),
-        cmocka_unit_test(known_updates_are_accepted_without_memory),
-        cmocka_unit_test(an_engine_that_does_not_grow_asks_for_nothing),
-    };
-    return world_run_tests(tests, sizeof tests / sizeof *tests);
+    return world_run_tests();
 }

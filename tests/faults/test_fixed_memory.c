@@ -379,8 +379,7 @@ static void describe_kind(struct box *box, uint32_t kind) {
 }
 
 /* Rules: P25.6 */
-static void the_stated_size_is_enough_and_one_byte_less_is_not(void **state) {
-    (void)state;
+TEST(the_stated_size_is_enough_and_one_byte_less_is_not) {
     for (uint32_t kind = 0; kind < KINDS; kind++) {
         struct box box;
         describe_kind(&box, kind);
@@ -400,8 +399,7 @@ static void the_stated_size_is_enough_and_one_byte_less_is_not(void **state) {
     }
 }
 
-static void an_engine_without_all_its_bounds_has_no_size(void **state) {
-    (void)state;
+TEST(an_engine_without_all_its_bounds_has_no_size) {
     struct box box;
     selkie *engine = NULL;
     static _Alignas(16) unsigned char memory[1 << 16];
@@ -419,8 +417,7 @@ static void an_engine_without_all_its_bounds_has_no_size(void **state) {
 }
 
 /* Rules: P19.7, P25.5, P25.6 */
-static void no_storm_makes_an_engine_outgrow_its_memory(void **state) {
-    (void)state;
+TEST(no_storm_makes_an_engine_outgrow_its_memory) {
     for (uint32_t kind = 0; kind < KINDS; kind++) {
         struct box box;
         describe_kind(&box, kind);
@@ -448,8 +445,7 @@ static void hear_from(struct box *box, uint32_t number, uint16_t generation, boo
 }
 
 /* Rules: P19.7 */
-static void flapping_does_not_pile_up_timers(void **state) {
-    (void)state;
+TEST(flapping_does_not_pile_up_timers) {
     struct box box;
     describe(&box, 1, 8);
     start(&box);
@@ -466,8 +462,7 @@ static void flapping_does_not_pile_up_timers(void **state) {
 }
 
 /* Rules: P19.7 */
-static void flapping_for_hours_does_not_either(void **state) {
-    (void)state;
+TEST(flapping_for_hours_does_not_either) {
     for (uint32_t gap_ms = 3; gap_ms < 3000; gap_ms = gap_ms * 3 + 1) {
         struct box box;
         describe(&box, 2, 8);
@@ -483,8 +478,7 @@ static void flapping_for_hours_does_not_either(void **state) {
 }
 
 /* Rules: P19.7 */
-static void being_declared_down_for_ever_does_not_pile_up_timers(void **state) {
-    (void)state;
+TEST(being_declared_down_for_ever_does_not_pile_up_timers) {
     struct box box;
     describe(&box, 4, 8);
     start(&box);
@@ -504,8 +498,7 @@ static void being_declared_down_for_ever_does_not_pile_up_timers(void **state) {
 
 /* Each time an identity of the same address goes Down before the last one is forgotten. */
 /* Rules: P9.7, P19.7 */
-static void identities_that_are_renewed_for_ever_do_not_pile_up_timers(void **state) {
-    (void)state;
+TEST(identities_that_are_renewed_for_ever_do_not_pile_up_timers) {
     struct box box;
     describe(&box, 6, 8);
     start(&box);
@@ -544,8 +537,7 @@ static void call_all_tracked(struct box *box, uint32_t members, uint16_t incarna
 /* Every slot waits for its RemoveDown and has a suspicion that found no place, all places for suspicions and nacks are
  * taken, and the connection flaps while a seed is missing: all that can be in flight is. */
 /* Rules: P19.7, P10.7, P7.21, P7.7 */
-static void the_stated_number_of_timers_can_be_reached(void **state) {
-    (void)state;
+TEST(the_stated_number_of_timers_can_be_reached) {
     enum { MEMBERS = 300, NACKS = 16 };
     _Alignas(16) unsigned char identity[SELKIE_IDENTITY_MAX];
     struct box box;
@@ -594,8 +586,7 @@ static void the_stated_number_of_timers_can_be_reached(void **state) {
 
 /* What the header and docs/protocol/engine.md say of it. */
 /* Rules: P7.22 */
-static void a_tracked_suspicion_takes_so_many_bytes(void **state) {
-    (void)state;
+TEST(a_tracked_suspicion_takes_so_many_bytes) {
     enum { MORE = 256, BYTES = 55, PAGE = 64 };
     struct box box;
     describe(&box, 4096, 8);
@@ -608,8 +599,7 @@ static void a_tracked_suspicion_takes_so_many_bytes(void **state) {
 
 /* A connection that flapped works when it lasts: its timers wait for stale ones, and not for ever. */
 /* Rules: P19.7 */
-static void a_connection_works_after_flapping(void **state) {
-    (void)state;
+TEST(a_connection_works_after_flapping) {
     struct box box;
     describe(&box, 3, 8);
     box.config.observe = SELKIE_OBSERVE_PROBE_FAILED;
@@ -628,19 +618,7 @@ static void a_connection_works_after_flapping(void **state) {
 }
 
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_stated_size_is_enough_and_one_byte_less_is_not),
-        cmocka_unit_test(an_engine_without_all_its_bounds_has_no_size),
-        cmocka_unit_test(no_storm_makes_an_engine_outgrow_its_memory),
-        cmocka_unit_test(flapping_does_not_pile_up_timers),
-        cmocka_unit_test(flapping_for_hours_does_not_either),
-        cmocka_unit_test(being_declared_down_for_ever_does_not_pile_up_timers),
-        cmocka_unit_test(identities_that_are_renewed_for_ever_do_not_pile_up_timers),
-        cmocka_unit_test(the_stated_number_of_timers_can_be_reached),
-        cmocka_unit_test(a_tracked_suspicion_takes_so_many_bytes),
-        cmocka_unit_test(a_connection_works_after_flapping),
-    };
     seed = argc > 1 ? strtoull(argv[1], NULL, 0) : seed;
     print_message("seed %" PRIu64 "\n", seed);
-    return world_run_tests(tests, sizeof tests / sizeof *tests);
+    return world_run_tests();
 }

@@ -176,8 +176,7 @@ static bool takes_engine(const char *parameters, const char *end) {
     return false;
 }
 
-static void a_call_that_is_new_is_tested_here_too(void **state) {
-    (void)state;
+TEST(a_call_that_is_new_is_tested_here_too) {
     char *text = text_of_header();
     size_t found = 0;
     for (char *at = text; (at = strstr(at, "SELKIE_API ")); at++) {
@@ -302,20 +301,17 @@ static void compare(bool by_equal_keys, uint32_t scale) {
 }
 
 /* Rules: P21.16, P21.17 */
-static void calls_from_inside_change_nothing_and_see_a_whole_engine(void **state) {
-    (void)state;
+TEST(calls_from_inside_change_nothing_and_see_a_whole_engine) {
     compare(false, SCENARIO_SMALL);
 }
 
 /* Rules: P21.17 */
-static void calls_from_inside_change_nothing_while_the_tables_grow(void **state) {
-    (void)state;
+TEST(calls_from_inside_change_nothing_while_the_tables_grow) {
     compare(true, SCENARIO_LARGE);
 }
 
 /* Rules: P21.17 */
-static void the_engine_can_be_called_again_after_the_call(void **state) {
-    (void)state;
+TEST(the_engine_can_be_called_again_after_the_call) {
     struct world world;
     world_init(&world, true);
     assert_int_equal(world_start(&world), 0);
@@ -330,8 +326,7 @@ static void the_engine_can_be_called_again_after_the_call(void **state) {
 }
 
 /* Rules: P21.17 */
-static void a_call_from_inside_does_not_hide_the_result_of_the_outer_one(void **state) {
-    (void)state;
+TEST(a_call_from_inside_does_not_hide_the_result_of_the_outer_one) {
     struct world world;
     world_init(&world, true);
     assert_int_equal(world_start(&world), 0);
@@ -344,12 +339,5 @@ static void a_call_from_inside_does_not_hide_the_result_of_the_outer_one(void **
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_call_that_is_new_is_tested_here_too),
-        cmocka_unit_test(calls_from_inside_change_nothing_and_see_a_whole_engine),
-        cmocka_unit_test(calls_from_inside_change_nothing_while_the_tables_grow),
-        cmocka_unit_test(a_call_from_inside_does_not_hide_the_result_of_the_outer_one),
-        cmocka_unit_test(the_engine_can_be_called_again_after_the_call),
-    };
-    return world_run_tests(tests, sizeof tests / sizeof *tests);
+    return world_run_tests();
 }

@@ -113,14 +113,12 @@ static void refuse_each(bool from_there) {
 }
 
 /* Rules: P21.14, P23.4 */
-static void a_call_whose_timer_is_refused_does_all_else_and_revive_repairs_it(void **state) {
-    (void)state;
+TEST(a_call_whose_timer_is_refused_does_all_else_and_revive_repairs_it) {
     refuse_each(false);
 }
 
 /* Rules: P21.14, P23.4 */
-static void a_call_whose_timers_are_all_refused_does_everything_else_too(void **state) {
-    (void)state;
+TEST(a_call_whose_timers_are_all_refused_does_everything_else_too) {
     refuse_each(true);
 }
 
@@ -148,8 +146,7 @@ static void check_suspicions_end(struct world *world) {
 /* The timer of a suspicion that others share, too, which ends it sooner: what the call does goes by what it knows of
  * the suspicion. */
 /* Rules: P7.13, P21.14, P23.4 */
-static void revive_lets_the_time_of_all_suspects_run_again(void **state) {
-    (void)state;
+TEST(revive_lets_the_time_of_all_suspects_run_again) {
     bool refused = true;
     for (uint32_t which = 1; refused; which += 3) {
         struct world world;
@@ -169,8 +166,7 @@ static void revive_lets_the_time_of_all_suspects_run_again(void **state) {
 
 /* There is room for one suspicion only, and its timer was refused: the next one must find that room again. */
 /* Rules: P23.4 */
-static void a_suspicion_without_a_timer_takes_no_room(void **state) {
-    (void)state;
+TEST(a_suspicion_without_a_timer_takes_no_room) {
     struct world world;
     world_init(&world, true);
     world.options.max_members = 1;
@@ -186,8 +182,7 @@ static void a_suspicion_without_a_timer_takes_no_room(void **state) {
 }
 
 /* Rules: P23.6 */
-static void a_lost_timer_is_reported_before_other_errors(void **state) {
-    (void)state;
+TEST(a_lost_timer_is_reported_before_other_errors) {
     struct world world;
     world_init(&world, true);
     assert_int_equal(world_start(&world), 0);
@@ -203,12 +198,5 @@ static void a_lost_timer_is_reported_before_other_errors(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_call_whose_timer_is_refused_does_all_else_and_revive_repairs_it),
-        cmocka_unit_test(a_call_whose_timers_are_all_refused_does_everything_else_too),
-        cmocka_unit_test(revive_lets_the_time_of_all_suspects_run_again),
-        cmocka_unit_test(a_suspicion_without_a_timer_takes_no_room),
-        cmocka_unit_test(a_lost_timer_is_reported_before_other_errors),
-    };
-    return world_run_tests(tests, sizeof tests / sizeof *tests);
+    return world_run_tests();
 }

@@ -11,11 +11,13 @@ bool world_converges(void) {
     return converges;
 }
 
-int world_run_tests(const struct CMUnitTest *tests, size_t count) {
+int world_run_tests(void) {
+    print_message("Down is final, nothing is repaired\n");
     converges = false;
-    int failed = _cmocka_run_group_tests("Down is final, nothing is repaired", tests, count, NULL, NULL);
+    const int failed = tests_run(NULL, NULL);
+    print_message("Down can be refuted, views are repaired\n");
     converges = true;
-    return failed + _cmocka_run_group_tests("Down can be refuted, views are repaired", tests, count, NULL, NULL);
+    return failed + tests_run(NULL, NULL);
 }
 
 uint64_t hash_more(uint64_t hash, const void *bytes, size_t size) {

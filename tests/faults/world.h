@@ -67,8 +67,7 @@ struct world {
 };
 
 /* Run the tests twice: with refutable_down and repair off, and on. */
-struct CMUnitTest;
-int world_run_tests(const struct CMUnitTest *tests, size_t count);
+int world_run_tests(void);
 bool world_converges(void); /* are they on now? */
 
 /* Everything but the engine. by_equal_keys: the handler has no `invalidates`. */

@@ -18,11 +18,10 @@ static void expect_error(const char *flags, const char *message) {
 }
 
 /* The beginning names the flag, and the end says what is wrong. */
-static void a_long_value_does_not_hide_the_error(void **state) {
+TEST(a_long_value_does_not_hide_the_error) {
     char flags[1000] = "--members 5x";
     struct sim_options options;
     struct error error = {0};
-    (void)state;
     memset(flags + strlen(flags), 'x', sizeof flags - strlen(flags) - 1);
     assert_false(read_flags(&options, flags, &error));
     assert_memory_equal(error.text, "--members 5xxxx", 15);
@@ -31,8 +30,7 @@ static void a_long_value_does_not_hide_the_error(void **state) {
     sim_options_free(&options);
 }
 
-static void an_unknown_name_is_refused_with_a_suggestion(void **state) {
-    (void)state;
+TEST(an_unknown_name_is_refused_with_a_suggestion) {
     expect_error("--crsh 1@2s", "unknown flag \"--crsh\": did you mean --crash?");
     expect_error("--xyzzy", "unknown flag \"--xyzzy\": see `selkie help sim`");
     expect_error("-x", "unknown flag \"-x\": see `selkie help sim`");
@@ -51,8 +49,7 @@ static void an_unknown_name_is_refused_with_a_suggestion(void **state) {
     expect_error("--about crash,", "--about crash,: \"\" is not an event: write for example crash or pause");
 }
 
-static void a_value_that_is_missing_or_wrong_is_named(void **state) {
-    (void)state;
+TEST(a_value_that_is_missing_or_wrong_is_named) {
     expect_error("--members", "--members needs a value: N");
     expect_error("--html --json", "--html needs a value: FILE, not --json");
     expect_error("--members 5k", "--members 5k: \"5k\" is not a whole number from 1 to 65535");
@@ -64,8 +61,7 @@ static void a_value_that_is_missing_or_wrong_is_named(void **state) {
     expect_error("--heal 1@2s", "--heal 1@2s: \"1\": a heal is about no member in particular: @TIME is expected");
 }
 
-static void a_scenario_that_makes_no_sense_is_explained(void **state) {
-    (void)state;
+TEST(a_scenario_that_makes_no_sense_is_explained) {
     expect_error("--crash 1@70s", "crash 1@70s: the run ends after 60s, before this happens");
     expect_error("--pause 1@2s,gap=3s",
                  "pause 1@2s,gap=3s: gap=TIME needs for=TIME: only an event that ends can repeat");
@@ -91,8 +87,7 @@ static void a_scenario_that_makes_no_sense_is_explained(void **state) {
                                        "(latency_high_us)");
 }
 
-static void an_error_in_a_sweep_names_the_value(void **state) {
-    (void)state;
+TEST(an_error_in_a_sweep_names_the_value) {
     expect_error("--sweep probe_rtt=100ms,2s",
                  "probe_rtt=2s: the configuration: probe_rtt_us is not below probe_period_us");
     expect_error("--sweep crash.who=1,2", "--sweep crash.who=1: there is no crash in this scenario");
@@ -118,11 +113,10 @@ static void an_error_in_a_sweep_names_the_value(void **state) {
         "name members as in m0-2");
 }
 
-static void the_points_of_a_sweep_are_all_combinations(void **state) {
+TEST(the_points_of_a_sweep_are_all_combinations) {
     struct sim_options options;
     struct scenario scenario;
     struct error error = {0};
-    (void)state;
     assert_true(
         read_flags(&options, "--crash 3@2s --sweep members=10,20 --sweep crash.who=1,2,3 --seeds 4..6", &error));
     assert_true(sweep_has_many_runs(&options.sweep));
@@ -136,7 +130,7 @@ static void the_points_of_a_sweep_are_all_combinations(void **state) {
     sim_options_free(&options);
 }
 
-static void each_named_value_can_be_varied(void **state) {
+TEST(each_named_value_can_be_varied) {
     static const char *const names[] = {
         "members=2,3",         "duration=9s,10s", "preset=lan,wan",        "latency=1ms,2ms..3ms",
         "loss=1%,2%",          "duplicate=0,1%",  "reorder=1%:2ms,2%:3ms", "join=aligned,sequential@1s",
@@ -144,7 +138,6 @@ static void each_named_value_can_be_varied(void **state) {
         "pause.for=1s,2s",     "pause.gap=1s,2s", "pause.until=5s,6s",     "pause.who=1,all",
         "pause.at=1s,2s",      "slow.by=1ms,2ms", "lossy.by=1%,2%",        "lossy.side=send,both",
         "pause.stagger=1s,2s", "cut.with=m1,m0",  "pause.wake=yes,no",     "periodic_gossip.members=1,2"};
-    (void)state;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         char flags[300];
         struct sim_options options;
@@ -200,10 +193,9 @@ static void expect_round_trip(const struct event *event, const struct member_gro
     assert_string_equal(event_format(twice, &again, groups), once);
 }
 
-static void junk_is_refused_with_an_error_or_makes_a_scenario(void **state) {
+TEST(junk_is_refused_with_an_error_or_makes_a_scenario) {
     uint64_t random = 7;
     unsigned accepted = 0;
-    (void)state;
     for (unsigned i = 0; i < 200000; i++) {
         struct sim_options options = {.jobs = 0};
         struct error error = {0};
@@ -227,16 +219,4 @@ static void junk_is_refused_with_an_error_or_makes_a_scenario(void **state) {
         sim_options_free(&options);
     }
     assert_in_range(accepted, 2000, 150000); /* or this tries nothing */
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_long_value_does_not_hide_the_error),
-                                       cmocka_unit_test(an_unknown_name_is_refused_with_a_suggestion),
-                                       cmocka_unit_test(a_value_that_is_missing_or_wrong_is_named),
-                                       cmocka_unit_test(a_scenario_that_makes_no_sense_is_explained),
-                                       cmocka_unit_test(an_error_in_a_sweep_names_the_value),
-                                       cmocka_unit_test(the_points_of_a_sweep_are_all_combinations),
-                                       cmocka_unit_test(each_named_value_can_be_varied),
-                                       cmocka_unit_test(junk_is_refused_with_an_error_or_makes_a_scenario)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,8 +59,7 @@ static unsigned survive(unsigned fail_from, unsigned fail_to) {
     return asked;
 }
 
-static void each_allocation_may_fail(void **state) {
-    (void)state;
+NETWORK_TEST(each_allocation_may_fail) {
     unsigned count = survive(0, 0);
     assert_true(count > 50);
     for (unsigned i = 1; i <= count; i++) {
@@ -68,15 +67,13 @@ static void each_allocation_may_fail(void **state) {
     }
 }
 
-static void several_allocations_may_fail(void **state) {
-    (void)state;
+NETWORK_TEST(several_allocations_may_fail) {
     for (unsigned i = 1, count = survive(0, 0); i <= count; i += 7) {
         survive(i, i + 20);
     }
 }
 
-static void a_node_recovers_from_lost_timers(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_recovers_from_lost_timers) {
     form_cluster(2, 6);
     network_refuses_timers = true;
     network_run(&network, SELKIE_S(10));
@@ -88,8 +85,7 @@ static void a_node_recovers_from_lost_timers(void **state) {
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
 }
 
-static void a_failed_member_is_remembered_for_as_long_as_configured(void **state) {
-    (void)state;
+NETWORK_TEST(a_failed_member_is_remembered_for_as_long_as_configured) {
     struct selkie_config config;
     selkie_config_lan(&config, 2);
     config.remove_down_after_us = UINT64_MAX;
@@ -110,8 +106,7 @@ static void free_node(struct member *member, enum selkie_node_change change) {
     member->node = NULL;
 }
 
-static void a_node_can_be_freed_in_a_callback(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_can_be_freed_in_a_callback) {
     network_init(&network, 3, 2);
     network_start_all(&network, "10.0.0.1");
     network.on_change = free_node;
@@ -120,8 +115,7 @@ static void a_node_can_be_freed_in_a_callback(void **state) {
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1); /* and no callback came after that */
 }
 
-static void a_lone_node_can_be_freed_when_it_left(void **state) {
-    (void)state;
+NETWORK_TEST(a_lone_node_can_be_freed_when_it_left) {
     network_init(&network, 1, 3);
     network_start(&network, 0, "");
     network.on_change = free_node;
@@ -129,8 +123,7 @@ static void a_lone_node_can_be_freed_when_it_left(void **state) {
     assert_null(network.members[0].node);
 }
 
-static void a_node_can_be_freed_while_it_resolves_names(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_can_be_freed_while_it_resolves_names) {
     network_init(&network, 1, 5);
     network_start(&network, 0, "a,b,10.0.0.2,c");
     unsigned lookups = network.lookups;
@@ -160,8 +153,7 @@ static void call(struct member *member, enum selkie_node_change change) {
     }
 }
 
-static void everything_can_be_called_in_a_callback(void **state) {
-    (void)state;
+NETWORK_TEST(everything_can_be_called_in_a_callback) {
     network_init(&network, 4, 4);
     network.on_change = call;
     network_start_all(&network, "10.0.0.1");
@@ -169,18 +161,4 @@ static void everything_can_be_called_in_a_callback(void **state) {
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
     assert_true(network.members[0].left || network.members[1].left || network.members[2].left);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(each_allocation_may_fail),
-        NETWORK_TEST(several_allocations_may_fail),
-        NETWORK_TEST(a_node_recovers_from_lost_timers),
-        NETWORK_TEST(a_failed_member_is_remembered_for_as_long_as_configured),
-        NETWORK_TEST(a_node_can_be_freed_in_a_callback),
-        NETWORK_TEST(a_lone_node_can_be_freed_when_it_left),
-        NETWORK_TEST(a_node_can_be_freed_while_it_resolves_names),
-        NETWORK_TEST(everything_can_be_called_in_a_callback),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

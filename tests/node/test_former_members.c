@@ -103,8 +103,7 @@ static void expect_even_draws(void) {
     }
 }
 
-static void each_active_member_is_drawn_equally_often(void **state) {
-    (void)state;
+NETWORK_TEST(each_active_member_is_drawn_equally_often) {
     form_around_failed_members();
     expect_even_draws();
 
@@ -132,8 +131,7 @@ static bool count_whos_of_first(struct network *where, struct datagram *datagram
 }
 
 /* Rules: P33.9 */
-static void questions_about_absent_members_go_evenly_to_active_members(void **state) {
-    (void)state;
+NETWORK_TEST(questions_about_absent_members_go_evenly_to_active_members) {
     enum { ABSENT = 200 };
     network_init(&network, PERMANENT, 1);
     start(0, "");
@@ -164,8 +162,7 @@ static void questions_about_absent_members_go_evenly_to_active_members(void **st
 }
 
 /* Rules: P33.5 */
-static void a_restarted_member_first_asks_those_that_were_alive(void **state) {
-    (void)state;
+NETWORK_TEST(a_restarted_member_first_asks_those_that_were_alive) {
     enum { MEMBERS = 9, SURVIVOR = MEMBERS - 1 };
     network_init(&network, MEMBERS, 1);
     start(0, "");
@@ -199,8 +196,7 @@ static void join_with_tags(unsigned member) {
 }
 
 /* Rules: P33.8 */
-static void old_failures_displace_neither_live_members_nor_recent_failures_from_the_snapshot(void **state) {
-    (void)state;
+NETWORK_TEST(old_failures_displace_neither_live_members_nor_recent_failures_from_the_snapshot) {
     network_init(&network, SERVERS + WORKERS, 1);
     start(0, "");
     for (unsigned i = SERVERS; i < SERVERS + WORKERS; i++) {
@@ -221,8 +217,7 @@ static void old_failures_displace_neither_live_members_nor_recent_failures_from_
 }
 
 /* Rules: P33.8 */
-static void members_that_left_displace_no_live_member_from_the_snapshot(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot) {
     enum { LEFT = 7500 }; /* 256 KiB do not hold them, even without names */
     struct selkie_inet identity = network_address("10.9.0.1:1");
     network_init(&network, 2, 1);
@@ -242,8 +237,7 @@ static void members_that_left_displace_no_live_member_from_the_snapshot(void **s
 }
 
 /* Rules: P33.5 */
-static void the_last_member_does_not_wait_for_one_that_has_left(void **state) {
-    (void)state;
+NETWORK_TEST(the_last_member_does_not_wait_for_one_that_has_left) {
     for (unsigned is_forced = 0; is_forced <= 1; is_forced++) {
         network_init(&network, 2, 1);
         network.options.kv_size = 1 << 20;
@@ -272,8 +266,7 @@ static void the_last_member_does_not_wait_for_one_that_has_left(void **state) {
 /* ---- Costs ---- */
 
 /* Rules: P33.8 */
-static void the_snapshot_keeps_only_the_name_of_a_member_that_has_left(void **state) {
-    (void)state;
+NETWORK_TEST(the_snapshot_keeps_only_the_name_of_a_member_that_has_left) {
     network_init(&network, 2, 1);
     start(0, "");
     join_with_tags(1);
@@ -299,16 +292,14 @@ static unsigned count_stores_under_events(void) {
 }
 
 /* Rules: P33.6 */
-static void events_store_the_snapshot_of_a_lone_member_every_ten_seconds(void **state) {
-    (void)state;
+NETWORK_TEST(events_store_the_snapshot_of_a_lone_member_every_ten_seconds) {
     network_init(&network, 1, 1);
     start(0, "");
     assert_in_range(count_stores_under_events(), 29, 31);
 }
 
 /* Rules: P33.6 */
-static void events_store_a_snapshot_with_many_former_members_rarely_unless_they_are_replayed(void **state) {
-    (void)state;
+NETWORK_TEST(events_store_a_snapshot_with_many_former_members_rarely_unless_they_are_replayed) {
     for (unsigned replays = 0; replays <= 1; replays++) {
         network_init(&network, 2, 1);
         network.options.replay_events = replays;
@@ -323,8 +314,7 @@ static void events_store_a_snapshot_with_many_former_members_rarely_unless_they_
 }
 
 /* Rules: P33.9 */
-static void a_restart_asks_about_few_of_the_old_failures(void **state) {
-    (void)state;
+NETWORK_TEST(a_restart_asks_about_few_of_the_old_failures) {
     enum { FAILED = 1000, ASKED_MAX = 256 };
     network_init(&network, 3, 1);
     start(0, "");
@@ -373,8 +363,7 @@ static void ask(unsigned member, const char *name) {
 }
 
 /* Rules: P32.29 */
-static void queries_of_askers_that_are_gone_give_way(void **state) {
-    (void)state;
+NETWORK_TEST(queries_of_askers_that_are_gone_give_way) {
     enum { ASKER = 1, WORKER = 2 };
     for (unsigned is_answered = 0; is_answered <= 1; is_answered++) {
         network_init(&network, 3, 1);
@@ -405,8 +394,7 @@ static void queries_of_askers_that_are_gone_give_way(void **state) {
 }
 
 /* Rules: P32.29 */
-static void queries_of_an_asker_that_has_restarted_give_way(void **state) {
-    (void)state;
+NETWORK_TEST(queries_of_an_asker_that_has_restarted_give_way) {
     enum { ASKER = 1, WORKER = 2, ELSEWHERE = 3 };
     for (unsigned address = WORKER; address <= ELSEWHERE; address++) {
         network_init(&network, 4, 1);
@@ -435,8 +423,7 @@ static void queries_of_an_asker_that_has_restarted_give_way(void **state) {
 }
 
 /* Rules: P32.29 */
-static void new_queries_of_an_unknown_asker_keep_their_place(void **state) {
-    (void)state;
+NETWORK_TEST(new_queries_of_an_unknown_asker_keep_their_place) {
     const struct selkie_inet asker = network_address("10.9.0.1:7946");
     network_init(&network, 1, 1);
     start(0, "");
@@ -453,8 +440,7 @@ static bool drop_from_first(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P42.12 */
-static void restricted_queries_of_askers_that_are_gone_give_way(void **state) {
-    (void)state;
+NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way) {
     enum { ASKER = 1, WORKER = 2 };
     signers_init(3, 1, false);
     signers_issue(ASKER, 0, "none");
@@ -490,8 +476,7 @@ static bool note_sends_of_first(struct network *where, struct datagram *datagram
 }
 
 /* Rules: P42.2 */
-static void a_revocation_goes_to_old_addresses_last_and_slowly(void **state) {
-    (void)state;
+NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly) {
     enum { FAILED = 500, RECENT = 2, RECONNECTS_MAX = 10 };
     signers_init(3, 1, false);
     network_start(&network, 0, "");
@@ -531,8 +516,7 @@ static void fail_and_start_as(const char *name) {
     network_run(&network, SELKIE_S(5));
 }
 
-static void another_machine_at_the_address_of_a_failed_member_is_no_flap(void **state) {
-    (void)state;
+NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap) {
     network_init(&network, 2, 1);
     start(0, "");
     join(1);
@@ -548,8 +532,7 @@ static void another_machine_at_the_address_of_a_failed_member_is_no_flap(void **
     RUN_UNTIL(has_metric("selkie_members_flapped_total 2\n"), SELKIE_S(60));
 }
 
-static void with_credentials_only_the_same_name_flaps_too(void **state) {
-    (void)state;
+NETWORK_TEST(with_credentials_only_the_same_name_flaps_too) {
     signers_init(2, 1, false);
     signers_start();
     snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
@@ -561,8 +544,7 @@ static void with_credentials_only_the_same_name_flaps_too(void **state) {
     assert_int_equal(selkie_node_flap_count(node_of(0)), 1);
 }
 
-static void the_return_of_a_member_that_was_forced_to_leave_is_no_flap(void **state) {
-    (void)state;
+NETWORK_TEST(the_return_of_a_member_that_was_forced_to_leave_is_no_flap) {
     for (unsigned forcer = 0; forcer <= 2; forcer += 2) {
         network_init(&network, 3, 1);
         start(0, "");
@@ -595,8 +577,7 @@ static void count_silent(struct member *member, const struct selkie_node_reply *
     }
 }
 
-static void a_reachability_test_pings_few_of_the_old_failures_and_lists_all(void **state) {
-    (void)state;
+NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all) {
     enum { FAILED = 500, PINGED = 16, PINGS = 5 };
     network_init(&network, 1, 1);
     network.on_reply = count_silent;
@@ -616,8 +597,7 @@ static bool pass_only_pings(struct network *where, struct datagram *datagram) {
     return kind == PAYLOAD_WHO || kind == PAYLOAD_ME;
 }
 
-static void a_reachability_test_pings_the_latest_of_the_old_failures(void **state) {
-    (void)state;
+NETWORK_TEST(a_reachability_test_pings_the_latest_of_the_old_failures) {
     enum { FAILED = 100 };
     network_init(&network, 2, 1);
     network.on_reply = count_silent;
@@ -633,30 +613,4 @@ static void a_reachability_test_pings_the_latest_of_the_old_failures(void **stat
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_FAILED);
     assert_int_equal(silent_count, FAILED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(each_active_member_is_drawn_equally_often),
-        NETWORK_TEST(questions_about_absent_members_go_evenly_to_active_members),
-        NETWORK_TEST(a_restarted_member_first_asks_those_that_were_alive),
-        NETWORK_TEST(old_failures_displace_neither_live_members_nor_recent_failures_from_the_snapshot),
-        NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot),
-        NETWORK_TEST(the_last_member_does_not_wait_for_one_that_has_left),
-        NETWORK_TEST(the_snapshot_keeps_only_the_name_of_a_member_that_has_left),
-        NETWORK_TEST(events_store_the_snapshot_of_a_lone_member_every_ten_seconds),
-        NETWORK_TEST(events_store_a_snapshot_with_many_former_members_rarely_unless_they_are_replayed),
-        NETWORK_TEST(a_restart_asks_about_few_of_the_old_failures),
-        NETWORK_TEST(queries_of_askers_that_are_gone_give_way),
-        NETWORK_TEST(queries_of_an_asker_that_has_restarted_give_way),
-        NETWORK_TEST(new_queries_of_an_unknown_asker_keep_their_place),
-        NETWORK_TEST(restricted_queries_of_askers_that_are_gone_give_way),
-        NETWORK_TEST(a_revocation_goes_to_old_addresses_last_and_slowly),
-        NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap),
-        NETWORK_TEST(with_credentials_only_the_same_name_flaps_too),
-        NETWORK_TEST(the_return_of_a_member_that_was_forced_to_leave_is_no_flap),
-        NETWORK_TEST(a_reachability_test_pings_few_of_the_old_failures_and_lists_all),
-        NETWORK_TEST(a_reachability_test_pings_the_latest_of_the_old_failures),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

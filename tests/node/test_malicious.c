@@ -77,8 +77,7 @@ static void begin(uint64_t seed) {
 
 /* ---- Members ---- */
 
-static void a_member_that_is_declared_left_returns(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_declared_left_returns) {
     struct lie lie;
     begin(1);
     begin_packet(&lie, SELKIE_GOSSIP, 1, 0, 1);
@@ -90,8 +89,7 @@ static void a_member_that_is_declared_left_returns(void **state) {
 }
 
 /* Other members consider it restarted, until it takes a higher generation. */
-static void a_member_takes_its_address_back(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_takes_its_address_back) {
     struct lie lie;
     struct selkie_node_member seen;
     begin(10);
@@ -109,8 +107,7 @@ static void a_member_takes_its_address_back(void **state) {
 }
 
 /* It says so in its log, and returns at another address. */
-static void the_highest_generation_keeps_a_member_out(void **state) {
-    (void)state;
+NETWORK_TEST(the_highest_generation_keeps_a_member_out) {
     struct lie lie;
     struct selkie_inet highest;
     begin(2);
@@ -141,8 +138,7 @@ static void tell_data(unsigned to, const struct selkie_inet *about, uint32_t ver
     tell(&lie, to);
 }
 
-static void a_member_takes_its_tags_back(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_takes_its_tags_back) {
     static const char lie[] = "\1db-1\0role=db\0";
     struct selkie_node_member seen;
     begin(5);
@@ -160,8 +156,7 @@ static void a_member_takes_its_tags_back(void **state) {
 }
 
 /* Everything that one member can make another store: members with data, and events. */
-static void lies_do_not_fill_the_memory(void **state) {
-    (void)state;
+NETWORK_TEST(lies_do_not_fill_the_memory) {
     enum { INVENTED = 20000, AT_ONCE = 50 };
     static struct memory memory;
     static const unsigned char data[SELKIE_DATA_MAX] = "event";
@@ -212,8 +207,7 @@ static void hear_forged(struct member *member, const struct selkie_node_event *e
     told++;
 }
 
-static void an_event_can_name_another_sender(void **state) {
-    (void)state;
+NETWORK_TEST(an_event_can_name_another_sender) {
     struct lie lie;
     told = 0;
     begin(3);
@@ -240,8 +234,7 @@ static void expect_lie(struct member *member, const struct selkie_node_reply *re
 }
 
 /* The first answer in a member's name counts, and the forged one arrives first. */
-static void an_answer_can_name_another_member(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_can_name_another_member) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
     struct lie lie;
     uint64_t number;
@@ -273,8 +266,7 @@ static void tell_clock(unsigned to, uint64_t clock) {
 }
 
 /* Rules: P32.16 */
-static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
-    (void)state;
+NETWORK_TEST(a_clock_that_was_moved_forward_stops_no_events) {
     begin(8);
     for (unsigned i = 1; i <= 5; i++) {
         tell_clock(VICTIM, (uint64_t)i << 47);
@@ -290,8 +282,7 @@ static void a_clock_that_was_moved_forward_stops_no_events(void **state) {
 
 /* Events end with the clock. */
 /* Rules: P32.16 */
-static void nobody_can_move_a_clock_to_its_end(void **state) {
-    (void)state;
+NETWORK_TEST(nobody_can_move_a_clock_to_its_end) {
     begin(9);
     network.delay_us = 0; /* they arrive in order */
     for (uint64_t i = 1; i < 100000; i++) {
@@ -312,8 +303,7 @@ static bool count_drawn(struct network *all, struct datagram *datagram) {
 
 /* Members retransmit an answer until it is acknowledged, but not to a non-member. */
 /* Rules: P32.32 */
-static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state) {
-    (void)state;
+NETWORK_TEST(a_query_draws_one_answer_from_each_member_to_a_stranger) {
     struct lie lie;
     struct selkie_inet stranger = network_address("10.0.8.8:53");
     static const char text[] = "who\0" /* number */ "12345678" /* an hour in ms */ "\x80\xee\x36\0" /* all */ "\0";
@@ -326,20 +316,4 @@ static void a_query_draws_one_answer_from_each_member_to_a_stranger(void **state
     tell(&lie, 0);
     network_run(&network, SELKIE_S(600));
     assert_int_equal(drawn, MEMBERS);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_that_is_declared_left_returns),
-        NETWORK_TEST(a_member_takes_its_address_back),
-        NETWORK_TEST(the_highest_generation_keeps_a_member_out),
-        NETWORK_TEST(a_member_takes_its_tags_back),
-        NETWORK_TEST(lies_do_not_fill_the_memory),
-        NETWORK_TEST(an_event_can_name_another_sender),
-        NETWORK_TEST(an_answer_can_name_another_member),
-        NETWORK_TEST(a_clock_that_was_moved_forward_stops_no_events),
-        NETWORK_TEST(nobody_can_move_a_clock_to_its_end),
-        NETWORK_TEST(a_query_draws_one_answer_from_each_member_to_a_stranger),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

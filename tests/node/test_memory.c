@@ -242,8 +242,7 @@ static uint32_t live(uint32_t denied, bool from_there) {
     return asked;
 }
 
-static void each_allocation_may_fail_in_the_life_of_a_node(void **state) {
-    (void)state;
+TEST(each_allocation_may_fail_in_the_life_of_a_node) {
     uint32_t count = live(0, false);
     assert_true(count > 100);
     for (uint32_t i = 1; i <= count; i++) {
@@ -252,8 +251,7 @@ static void each_allocation_may_fail_in_the_life_of_a_node(void **state) {
     print_message("%u requests denied, one after the other\n", count);
 }
 
-static void a_node_recovers_when_there_is_memory_again(void **state) {
-    (void)state;
+TEST(a_node_recovers_when_there_is_memory_again) {
     uint32_t count = live(0, false);
     for (uint32_t i = 1; i <= count; i++) {
         (void)live(i, true);
@@ -275,8 +273,7 @@ static void hear_of(unsigned count) {
     assert_int_equal(selkie_apply_many(tested()->engine, members, count, true), 0);
 }
 
-static void a_move_without_memory_keeps_the_old_address(void **state) {
-    (void)state;
+TEST(a_move_without_memory_keeps_the_old_address) {
     unsigned denied = 0;
     for (unsigned count = 1; count < 300; count++) {
         struct selkie_allocator allocator = memory_allocator(&memory);
@@ -304,9 +301,8 @@ static void a_move_without_memory_keeps_the_old_address(void **state) {
 }
 
 /* Programs do not look at the result of selkie_node_leave: they wait for host.left. */
-static void a_leave_without_memory_is_announced_later(void **state) {
+TEST(a_leave_without_memory_is_announced_later) {
     struct selkie_allocator allocator = memory_allocator(&memory);
-    (void)state;
     memory = (struct memory){0};
     network_init(&network, MEMBERS, 1);
     network.options.allocator = &allocator;
@@ -320,14 +316,4 @@ static void a_leave_without_memory_is_announced_later(void **state) {
     network_run(&network, SELKIE_MS(100));
     assert_true(network.members[TESTED].left && network.members[TESTED].heard);
     network_free(&network);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_allocation_may_fail_in_the_life_of_a_node),
-        cmocka_unit_test(a_node_recovers_when_there_is_memory_again),
-        cmocka_unit_test(a_move_without_memory_keeps_the_old_address),
-        cmocka_unit_test(a_leave_without_memory_is_announced_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

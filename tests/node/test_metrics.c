@@ -18,8 +18,7 @@ static long value_of(const char *text, const char *name) {
     return value;
 }
 
-static void metrics_have_all_counters(void **state) {
-    (void)state;
+NETWORK_TEST(metrics_have_all_counters) {
     static char text[65536], part[1000];
     form_cluster(4, 3);
     network_run(&network, SELKIE_S(10));
@@ -44,8 +43,7 @@ static void metrics_have_all_counters(void **state) {
 }
 
 /* Prometheus refuses the whole text otherwise. */
-static void no_metric_appears_twice(void **state) {
-    (void)state;
+NETWORK_TEST(no_metric_appears_twice) {
     static char text[65536];
     form_cluster(2, 1);
     selkie_node_metrics(network.members[0].node, text, sizeof text);
@@ -59,8 +57,7 @@ static void no_metric_appears_twice(void **state) {
     assert_true(metrics > 100);
 }
 
-static void times_are_in_seconds(void **state) {
-    (void)state;
+NETWORK_TEST(times_are_in_seconds) {
     static char text[65536];
     form_cluster(3, 2);
     network.delay_us = SELKIE_MS(20); /* 20 to 40 ms each way */
@@ -71,13 +68,4 @@ static void times_are_in_seconds(void **state) {
     assert_non_null(line);
     assert_int_equal(sscanf(line, " selkie_probes_time_seconds_total %lf", &seconds), 1);
     assert_true(seconds > 60 * 0.04 && seconds < 60 * 0.08);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(metrics_have_all_counters),
-        NETWORK_TEST(no_metric_appears_twice),
-        NETWORK_TEST(times_are_in_seconds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

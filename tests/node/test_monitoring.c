@@ -7,8 +7,7 @@
 
 #include "common/test.h"
 
-static void round_trips_are_timed(void **state) {
-    (void)state;
+NETWORK_TEST(round_trips_are_timed) {
     form_cluster(3, 1);
     network.delay_us = SELKIE_MS(20); /* 20 to 40 ms each way */
     network_run(&network, SELKIE_S(60));
@@ -29,8 +28,7 @@ static uint64_t age_of(unsigned other, enum selkie_member_status status) {
     return selkie_node_now(network.members[0].node) - member.since_us;
 }
 
-static void members_have_their_status_since_a_known_time(void **state) {
-    (void)state;
+NETWORK_TEST(members_have_their_status_since_a_known_time) {
     form_cluster(3, 5);
     network_run(&network, SELKIE_S(60));
     assert_in_range(age_of(0, SELKIE_MEMBER_ALIVE), SELKIE_S(60), SELKIE_S(65));
@@ -57,8 +55,7 @@ static void send_junk(unsigned from, unsigned count, uint64_t pause_us) {
     }
 }
 
-static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
-    (void)state;
+NETWORK_TEST(a_bad_datagram_is_counted_and_logged_with_backoff) {
     struct selkie_node_stats stats;
     form_cluster(2, 2);
     struct member *member = &network.members[0];
@@ -84,8 +81,7 @@ static void a_bad_datagram_is_counted_and_logged_with_backoff(void **state) {
     assert_int_equal(member->log_count, 2);
 }
 
-static void a_pause_is_not_blamed_on_others(void **state) {
-    (void)state;
+NETWORK_TEST(a_pause_is_not_blamed_on_others) {
     form_cluster(10, 4);
     network_run(&network, SELKIE_S(30));
     network.members[4].paused_until = network.now + SELKIE_S(60);
@@ -117,8 +113,7 @@ static void keep_line(void *log, enum selkie_log_level level, const char *line) 
     lines_logged++;
 }
 
-static void a_node_on_loopback_says_why_it_does_not_reach_others(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_on_loopback_says_why_it_does_not_reach_others) {
     char log[200] = "";
     clock_us = SELKIE_S(1);
     struct selkie_host host = {sizeof host, log, .now = time_of_clock, .send = refuse_to_send, .log = keep_line};
@@ -139,15 +134,4 @@ static void a_node_on_loopback_says_why_it_does_not_reach_others(void **state) {
     }
     assert_in_range(lines_logged, 10, 14);
     selkie_node_free(node);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(round_trips_are_timed),
-        NETWORK_TEST(members_have_their_status_since_a_known_time),
-        NETWORK_TEST(a_bad_datagram_is_counted_and_logged_with_backoff),
-        NETWORK_TEST(a_pause_is_not_blamed_on_others),
-        NETWORK_TEST(a_node_on_loopback_says_why_it_does_not_reach_others),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,8 +44,7 @@ static void expect(int error, const char *complaint) {
     (void)set_up(NULL);
 }
 
-static void the_error_names_the_missing_or_invalid_option(void **state) {
-    (void)state;
+TEST_WITH(the_error_names_the_missing_or_invalid_option, set_up, NULL) {
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_config config;
     expect(0, NULL);
@@ -88,8 +87,7 @@ static void the_error_names_the_missing_or_invalid_option(void **state) {
     expect(SELKIE_NODE_E_INVALID, "probe_period");
 }
 
-static void failed_after_has_limits(void **state) {
-    (void)state;
+TEST_WITH(failed_after_has_limits, set_up, NULL) {
     static const char complaint[] = "failed_after_us: expected probe_period_us (1 s by default) to an hour";
     options.failed_after_us = SELKIE_S(1);
     expect(0, NULL);
@@ -101,8 +99,7 @@ static void failed_after_has_limits(void **state) {
     expect(SELKIE_NODE_E_INVALID, complaint);
 }
 
-static void failed_after_configures_the_engine(void **state) {
-    (void)state;
+TEST_WITH(failed_after_configures_the_engine, set_up, NULL) {
     static struct selkie_config config;
     selkie_node *node;
     selkie_config_lan(&config, 10);
@@ -118,8 +115,7 @@ static void failed_after_configures_the_engine(void **state) {
     }
 }
 
-static void only_safe_options_let_others_reach_the_node(void **state) {
-    (void)state;
+TEST_WITH(only_safe_options_let_others_reach_the_node, set_up, NULL) {
     static const char *const reachable[] = {"10.0.0.1:7946", "[2001:db8::1]:7946", "[::2]:7946", "128.0.0.1:7946"};
     static const char *const loopback[] = {"127.0.0.1:7946", "127.9.9.9:1", "[::1]:7946"};
     unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -170,8 +166,7 @@ struct newer {
     } allocator;
 };
 
-static void a_newer_program_can_only_set_what_the_library_knows(void **state) {
-    (void)state;
+TEST_WITH(a_newer_program_can_only_set_what_the_library_knows, set_up, NULL) {
     struct newer newer = {{options, 0}, {host, 0}, {.more = 0}, {{.resize = resize}, 0}};
     selkie_config_lan(&newer.config.known, 10);
     newer.options.known.struct_size = sizeof newer.options;
@@ -207,8 +202,7 @@ static void a_newer_program_can_only_set_what_the_library_knows(void **state) {
     selkie_node_free(node);
 }
 
-static void an_older_program_leaves_out_what_it_does_not_know(void **state) {
-    (void)state;
+TEST_WITH(an_older_program_leaves_out_what_it_does_not_know, set_up, NULL) {
     options.struct_size = offsetof(struct selkie_node_options, max_datagram_size);
     options.max_datagram_size = 1; /* it has something else there */
     expect(0, NULL);
@@ -219,8 +213,7 @@ static void an_older_program_leaves_out_what_it_does_not_know(void **state) {
     expect(SELKIE_NODE_E_INVALID, "struct_size");
 }
 
-static void an_older_program_gets_only_what_it_knows(void **state) {
-    (void)state;
+TEST_WITH(an_older_program_gets_only_what_it_knows, set_up, NULL) {
     selkie_node *node;
     struct selkie_node_member whole, part;
     assert_int_equal(selkie_node_new(&node, &options), 0);
@@ -234,8 +227,7 @@ static void an_older_program_gets_only_what_it_knows(void **state) {
     selkie_node_free(node);
 }
 
-static void every_enum_value_has_a_name(void **state) {
-    (void)state;
+TEST(every_enum_value_has_a_name) {
     assert_string_equal(selkie_node_error_name(SELKIE_NODE_E_BAD_SEED), "BAD_SEED");
     assert_string_equal(selkie_node_error_name(0), "OK");
     assert_string_equal(selkie_node_error_name(-1000), "UNKNOWN");
@@ -248,23 +240,7 @@ static void every_enum_value_has_a_name(void **state) {
 }
 
 /* This file includes no other header of selkie. */
-static void the_recommended_clock_comes_with_the_header(void **state) {
-    (void)state;
+TEST(the_recommended_clock_comes_with_the_header) {
     uint64_t before_us = selkie_clock_us();
     assert_true(selkie_clock_us() >= before_us);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_error_names_the_missing_or_invalid_option, set_up),
-        cmocka_unit_test_setup(failed_after_has_limits, set_up),
-        cmocka_unit_test_setup(failed_after_configures_the_engine, set_up),
-        cmocka_unit_test_setup(only_safe_options_let_others_reach_the_node, set_up),
-        cmocka_unit_test_setup(a_newer_program_can_only_set_what_the_library_knows, set_up),
-        cmocka_unit_test_setup(an_older_program_leaves_out_what_it_does_not_know, set_up),
-        cmocka_unit_test_setup(an_older_program_gets_only_what_it_knows, set_up),
-        cmocka_unit_test(every_enum_value_has_a_name),
-        cmocka_unit_test(the_recommended_clock_comes_with_the_header),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

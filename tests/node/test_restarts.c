@@ -128,20 +128,10 @@ static void end_in_each_callback(enum program_ending ending) {
     }
 }
 
-static void a_node_can_be_freed_in_each_callback_and_start_again(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_can_be_freed_in_each_callback_and_start_again) {
     end_in_each_callback(PROGRAM_STOPS);
 }
 
-static void a_node_can_leave_in_each_callback_and_start_again(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_can_leave_in_each_callback_and_start_again) {
     end_in_each_callback(PROGRAM_LEAVES);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_node_can_be_freed_in_each_callback_and_start_again),
-        NETWORK_TEST(a_node_can_leave_in_each_callback_and_start_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,8 +13,7 @@ void selkie_panic(const char *what) {
     panicked_with = what;
 }
 
-static void a_seed_is_never_the_same_twice(void **state) {
-    (void)state;
+TEST(a_seed_is_never_the_same_twice) {
     uint8_t zero[16] = {0}, one[16] = {0}, other[16] = {0};
     assert_true(selkie_seed(one));
     assert_true(selkie_seed(other));
@@ -22,8 +21,7 @@ static void a_seed_is_never_the_same_twice(void **state) {
     assert_memory_not_equal(one, other, sizeof one);
 }
 
-static void the_clock_does_not_go_back(void **state) {
-    (void)state;
+TEST(the_clock_does_not_go_back) {
     uint64_t last = selkie_clock_us();
     for (int i = 0; i < 1000; i++) {
         uint64_t now = selkie_clock_us();
@@ -33,18 +31,8 @@ static void the_clock_does_not_go_back(void **state) {
     assert_true(selkie_clock_with_sleep_us(NULL) >= last);
 }
 
-static void a_program_can_have_a_panic_of_its_own(void **state) {
-    (void)state;
+TEST(a_program_can_have_a_panic_of_its_own) {
     void (*volatile panic)(const char *) = selkie_panic;
     panic("a test");
     assert_string_equal(panicked_with, "a test");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_seed_is_never_the_same_twice),
-        cmocka_unit_test(the_clock_does_not_go_back),
-        cmocka_unit_test(a_program_can_have_a_panic_of_its_own),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

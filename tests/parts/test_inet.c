@@ -18,8 +18,7 @@ static struct selkie_inet parsed(const char *text) {
     return inet;
 }
 
-static void an_identity_is_26_bytes_of_which_the_first_18_are_the_address(void **state) {
-    (void)state;
+TEST(an_identity_is_26_bytes_of_which_the_first_18_are_the_address) {
     const struct selkie_identity_type *type = selkie_inet_type();
     assert_int_equal(type->struct_size, offsetof(struct selkie_identity_type, reserved_pointers));
     assert_int_equal(type->size, 26);
@@ -31,8 +30,7 @@ static void an_identity_is_26_bytes_of_which_the_first_18_are_the_address(void *
     assert_memory_equal(&inet, expected, sizeof expected);
 }
 
-static void fields_read_back_as_written(void **state) {
-    (void)state;
+TEST(fields_read_back_as_written) {
     struct selkie_inet inet = {0};
     selkie_inet_set_port(&inet, 0xfedc);
     selkie_inet_set_generation(&inet, 0xfedcba9876543210);
@@ -40,8 +38,7 @@ static void fields_read_back_as_written(void **state) {
     assert_true(selkie_inet_generation(&inet) == 0xfedcba9876543210);
 }
 
-static void renewal_adds_one_and_keeps_the_address(void **state) {
-    (void)state;
+TEST(renewal_adds_one_and_keeps_the_address) {
     const struct selkie_identity_type *type = selkie_inet_type();
     struct selkie_inet inet = parsed("[::1]:1");
     struct selkie_inet before = inet;
@@ -51,8 +48,7 @@ static void renewal_adds_one_and_keeps_the_address(void **state) {
     assert_true(selkie_inet_same_address(&inet, &before));
 }
 
-static void the_last_generation_cannot_be_renewed(void **state) {
-    (void)state;
+TEST(the_last_generation_cannot_be_renewed) {
     const struct selkie_identity_type *type = selkie_inet_type();
     struct selkie_inet inet = parsed("[::1]:1");
     selkie_inet_set_generation(&inet, UINT64_MAX);
@@ -61,16 +57,14 @@ static void the_last_generation_cannot_be_renewed(void **state) {
     assert_memory_equal(&inet, &before, sizeof inet);
 }
 
-static void the_first_generation_is_milliseconds_since_1970(void **state) {
-    (void)state;
+TEST(the_first_generation_is_milliseconds_since_1970) {
     uint64_t now = selkie_inet_generation_now();
     assert_true(now > UINT64_C(1577836800000)); /* 2020 */
     assert_true(now < UINT64_C(7258118400000)); /* 2200 */
     assert_true(selkie_inet_generation_now() >= now);
 }
 
-static void addresses_are_the_same_whatever_the_generation(void **state) {
-    (void)state;
+TEST(addresses_are_the_same_whatever_the_generation) {
     struct selkie_inet a = parsed("1.2.3.4:5"), b = a;
     struct selkie_inet other_ip = parsed("1.2.3.5:5"), other_port = parsed("1.2.3.4:6");
     selkie_inet_set_generation(&b, 7);
@@ -79,8 +73,7 @@ static void addresses_are_the_same_whatever_the_generation(void **state) {
     assert_false(selkie_inet_same_address(&a, &other_port));
 }
 
-static void unspecified_addresses_are_recognised_in_both_families(void **state) {
-    (void)state;
+TEST(unspecified_addresses_are_recognised_in_both_families) {
     const char *unspecified[] = {"0.0.0.0:1", "[::]:1", "[::ffff:0.0.0.0]:1"};
     const char *specified[] = {"0.0.0.1:0", "[::1]:0", "[1::]:0", "127.0.0.1:0"};
     for (size_t i = 0; i < sizeof unspecified / sizeof unspecified[0]; i++) {
@@ -93,8 +86,7 @@ static void unspecified_addresses_are_recognised_in_both_families(void **state) 
     }
 }
 
-static void loopback_addresses_are_recognised_in_both_families(void **state) {
-    (void)state;
+TEST(loopback_addresses_are_recognised_in_both_families) {
     const char *loopback[] = {"127.0.0.1:1", "127.255.0.9:1", "[::1]:1", "[::ffff:127.0.0.1]:1"};
     const char *others[] = {"128.0.0.1:1", "0.0.0.1:1", "[::]:1", "[::2]:1", "[1::1]:1"};
     for (size_t i = 0; i < sizeof loopback / sizeof loopback[0]; i++) {
@@ -107,8 +99,7 @@ static void loopback_addresses_are_recognised_in_both_families(void **state) {
     }
 }
 
-static void a_member_has_an_address_of_its_own_that_others_can_send_to(void **state) {
-    (void)state;
+TEST(a_member_has_an_address_of_its_own_that_others_can_send_to) {
     static const struct {
         const char *text;
         const char *complaint; /* begins so; NULL: there is none */
@@ -155,8 +146,7 @@ static struct sockaddr_in6 v6_sockaddr(const char *ip) {
     return v6;
 }
 
-static void an_ipv4_socket_address_goes_there_and_back(void **state) {
-    (void)state;
+TEST(an_ipv4_socket_address_goes_there_and_back) {
     struct sockaddr_in v4 = v4_sockaddr();
     struct selkie_inet inet, expected = parsed("1.2.3.4:7946");
     memset(&inet, 0xaa, sizeof inet);
@@ -170,8 +160,7 @@ static void an_ipv4_socket_address_goes_there_and_back(void **state) {
     assert_memory_equal(&back, &v4, sizeof v4);
 }
 
-static void an_ipv6_socket_address_goes_there_and_back(void **state) {
-    (void)state;
+TEST(an_ipv6_socket_address_goes_there_and_back) {
     struct sockaddr_in6 v6 = v6_sockaddr("2001:db8::1");
     struct selkie_inet inet, expected = parsed("[2001:db8::1]:7946");
     assert_true(selkie_inet_from_sockaddr(&inet, (struct sockaddr *)&v6, sizeof v6));
@@ -184,8 +173,7 @@ static void an_ipv6_socket_address_goes_there_and_back(void **state) {
     assert_memory_equal(&back, &v6, sizeof v6);
 }
 
-static void an_ipv4_address_from_a_dual_stack_socket_is_ipv4(void **state) {
-    (void)state;
+TEST(an_ipv4_address_from_a_dual_stack_socket_is_ipv4) {
     struct sockaddr_in v4 = v4_sockaddr();
     struct sockaddr_in6 mapped = v6_sockaddr("::ffff:1.2.3.4");
     struct selkie_inet one, other;
@@ -197,8 +185,7 @@ static void an_ipv4_address_from_a_dual_stack_socket_is_ipv4(void **state) {
     assert_memory_equal(&back, &mapped, sizeof mapped);
 }
 
-static void an_ipv4_socket_cannot_reach_an_ipv6_address(void **state) {
-    (void)state;
+TEST(an_ipv4_socket_cannot_reach_an_ipv6_address) {
     struct selkie_inet inet = parsed("[::1]:1");
     struct sockaddr_storage to, untouched;
     memset(&untouched, 0xaa, sizeof untouched);
@@ -208,8 +195,7 @@ static void an_ipv4_socket_cannot_reach_an_ipv6_address(void **state) {
     assert_memory_equal(&to, &untouched, sizeof to);
 }
 
-static void scope_and_flow_label_are_left_out(void **state) {
-    (void)state;
+TEST(scope_and_flow_label_are_left_out) {
     struct sockaddr_in6 plain = v6_sockaddr("fe80::1"), scoped = plain;
     scoped.sin6_scope_id = 3;
     scoped.sin6_flowinfo = 9;
@@ -219,8 +205,7 @@ static void scope_and_flow_label_are_left_out(void **state) {
     assert_memory_equal(&one, &other, sizeof one);
 }
 
-static void other_families_and_cut_off_addresses_are_refused(void **state) {
-    (void)state;
+TEST(other_families_and_cut_off_addresses_are_refused) {
     struct sockaddr_in v4 = v4_sockaddr();
     struct sockaddr_in6 v6 = v6_sockaddr("::1");
     struct sockaddr_un local = {.sun_family = AF_UNIX};
@@ -237,8 +222,7 @@ static void other_families_and_cut_off_addresses_are_refused(void **state) {
 
 /* ---- Text ---- */
 
-static void text_goes_there_and_back(void **state) {
-    (void)state;
+TEST(text_goes_there_and_back) {
     const char *texts[] = {"1.2.3.4:7946", "0.0.0.0:0",  "255.255.255.255:65535",
                            "[::1]:7946",   "[::]:65535", "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
@@ -250,8 +234,7 @@ static void text_goes_there_and_back(void **state) {
     }
 }
 
-static void each_address_has_one_text(void **state) {
-    (void)state;
+TEST(each_address_has_one_text) {
     const char *texts[][2] = {{"[::ffff:1.2.3.4]:80", "1.2.3.4:80"},
                               {"[0:0:0:0:0:0:0:1]:80", "[::1]:80"},
                               {"[2001:DB8::A]:00080", "[2001:db8::a]:80"}};
@@ -262,8 +245,7 @@ static void each_address_has_one_text(void **state) {
     }
 }
 
-static void every_address_fits_its_text(void **state) {
-    (void)state;
+TEST(every_address_fits_its_text) {
     struct selkie_inet inet;
     for (unsigned byte = 0; byte < 256; byte++) {
         memset(&inet, (int)byte, sizeof inet);
@@ -273,8 +255,7 @@ static void every_address_fits_its_text(void **state) {
     }
 }
 
-static void bad_text_is_refused_with_a_reason(void **state) {
-    (void)state;
+TEST(bad_text_is_refused_with_a_reason) {
     static const struct {
         const char *text;
         const char *complaint; /* begins so */
@@ -322,8 +303,7 @@ static void bad_text_is_refused_with_a_reason(void **state) {
     assert_null(selkie_inet_validate("1.2.3.4:80"));
 }
 
-static void a_member_without_an_address_has_one_that_stands_for_none(void **state) {
-    (void)state;
+TEST(a_member_without_an_address_has_one_that_stands_for_none) {
     struct selkie_inet placeholder = selkie_inet_placeholder(7946), other = parsed("192.0.0.8:1");
     char text[SELKIE_INET_TEXT_SIZE];
     assert_string_equal(selkie_inet_format(&placeholder, text), "192.0.0.8:7946");
@@ -331,30 +311,4 @@ static void a_member_without_an_address_has_one_that_stands_for_none(void **stat
     assert_true(selkie_inet_is_placeholder(&placeholder) && selkie_inet_is_placeholder(&other));
     other = parsed("192.0.0.9:7946");
     assert_false(selkie_inet_is_placeholder(&other));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_identity_is_26_bytes_of_which_the_first_18_are_the_address),
-        cmocka_unit_test(fields_read_back_as_written),
-        cmocka_unit_test(renewal_adds_one_and_keeps_the_address),
-        cmocka_unit_test(the_last_generation_cannot_be_renewed),
-        cmocka_unit_test(the_first_generation_is_milliseconds_since_1970),
-        cmocka_unit_test(addresses_are_the_same_whatever_the_generation),
-        cmocka_unit_test(unspecified_addresses_are_recognised_in_both_families),
-        cmocka_unit_test(loopback_addresses_are_recognised_in_both_families),
-        cmocka_unit_test(a_member_has_an_address_of_its_own_that_others_can_send_to),
-        cmocka_unit_test(a_member_without_an_address_has_one_that_stands_for_none),
-        cmocka_unit_test(an_ipv4_socket_address_goes_there_and_back),
-        cmocka_unit_test(an_ipv6_socket_address_goes_there_and_back),
-        cmocka_unit_test(an_ipv4_address_from_a_dual_stack_socket_is_ipv4),
-        cmocka_unit_test(an_ipv4_socket_cannot_reach_an_ipv6_address),
-        cmocka_unit_test(scope_and_flow_label_are_left_out),
-        cmocka_unit_test(other_families_and_cut_off_addresses_are_refused),
-        cmocka_unit_test(text_goes_there_and_back),
-        cmocka_unit_test(each_address_has_one_text),
-        cmocka_unit_test(every_address_fits_its_text),
-        cmocka_unit_test(bad_text_is_refused_with_a_reason),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,8 +62,7 @@ static void assert_nothing_lost(struct selkie_queue *queue) {
 
 /* ---- Order and copies ---- */
 
-static void items_come_out_in_the_order_they_went_in(void **state) {
-    (void)state;
+TEST(items_come_out_in_the_order_they_went_in) {
     struct selkie_queue *queue = new_queue(0);
     struct selkie_notification notification = up("member0");
     assert_null(selkie_queue_next(queue));
@@ -87,8 +86,7 @@ static void items_come_out_in_the_order_they_went_in(void **state) {
     selkie_queue_free(queue);
 }
 
-static void a_notification_is_copied_with_all_that_it_points_to(void **state) {
-    (void)state;
+TEST(a_notification_is_copied_with_all_that_it_points_to) {
     char identities[6][IDENTITY_SIZE + 1] = {"member0", "accuser", "oldself", "source0", "destin0", "peer000"};
     struct selkie_header header = {.struct_size = sizeof header, .message = SELKIE_PING_REQ, .probe_number = 9};
     header.source = identities[3];
@@ -116,8 +114,7 @@ static void a_notification_is_copied_with_all_that_it_points_to(void **state) {
     selkie_queue_free(queue);
 }
 
-static void pointers_that_are_null_are_null_in_the_copy(void **state) {
-    (void)state;
+TEST(pointers_that_are_null_are_null_in_the_copy) {
     struct selkie_queue *queue = new_queue(0);
     struct selkie_notification notification = up("member0");
     notify(queue, &notification);
@@ -128,8 +125,7 @@ static void pointers_that_are_null_are_null_in_the_copy(void **state) {
     selkie_queue_free(queue);
 }
 
-static void identities_are_aligned_for_any_type(void **state) {
-    (void)state;
+TEST(identities_are_aligned_for_any_type) {
     struct selkie_queue *queue = new_queue(0);
     struct selkie_notification notification = up("member0");
     notification.old_identity = "oldself";
@@ -147,8 +143,7 @@ static void identities_are_aligned_for_any_type(void **state) {
 }
 
 /* The queue grows into another block, so that an item in the old one would be lost, and the sanitizer would tell. */
-static void an_item_stays_where_it_is_while_more_is_queued(void **state) {
-    (void)state;
+TEST(an_item_stays_where_it_is_while_more_is_queued) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_queue *queue;
@@ -171,8 +166,7 @@ static void an_item_stays_where_it_is_while_more_is_queued(void **state) {
 /* ---- With an engine ---- */
 
 /* The queue was told too little, the right size, and too much. */
-static void an_engine_corrects_the_size_of_identities(void **state) {
-    (void)state;
+TEST(an_engine_corrects_the_size_of_identities) {
     static const size_t sizes[] = {1, IDENTITY_SIZE, SELKIE_IDENTITY_MAX};
     struct selkie_identity_type type = {.struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = IDENTITY_SIZE};
     struct selkie_options options = {.struct_size = sizeof options, .type = &type, .seed = {1}};
@@ -205,8 +199,7 @@ static void burst(struct selkie_queue *queue, struct selkie_notification *notifi
     }
 }
 
-static void once_grown_it_allocates_nothing_any_more(void **state) {
-    (void)state;
+TEST(once_grown_it_allocates_nothing_any_more) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_notification notification = up("member0");
@@ -226,8 +219,7 @@ static void once_grown_it_allocates_nothing_any_more(void **state) {
 }
 
 /* 60 items a burst: one allocation for each would be 60000. */
-static void allocations_are_counted_by_growth_and_not_by_items(void **state) {
-    (void)state;
+TEST(allocations_are_counted_by_growth_and_not_by_items) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_notification notification = up("member0");
@@ -283,8 +275,7 @@ static bool run_with_failure_at(unsigned fail_at) {
     return memory.asked < fail_at;
 }
 
-static void every_allocation_may_fail(void **state) {
-    (void)state;
+TEST(every_allocation_may_fail) {
     unsigned fail_at = 1;
     while (!run_with_failure_at(fail_at)) {
         fail_at++;
@@ -294,8 +285,7 @@ static void every_allocation_may_fail(void **state) {
 
 /* ---- Limits and losses ---- */
 
-static void a_full_queue_refuses_and_counts_packets_and_notifications(void **state) {
-    (void)state;
+TEST(a_full_queue_refuses_and_counts_packets_and_notifications) {
     struct selkie_queue *queue = new_queue(3000);
     struct selkie_notification notification = up("member0");
     uint64_t sends = 0, notifications = 0;
@@ -314,8 +304,7 @@ static void a_full_queue_refuses_and_counts_packets_and_notifications(void **sta
     selkie_queue_free(queue);
 }
 
-static void a_loss_is_counted_until_it_is_read(void **state) {
-    (void)state;
+TEST(a_loss_is_counted_until_it_is_read) {
     struct selkie_queue *queue = new_queue(1);
     send_to(queue, "member1", "bytes", 5);
     assert_null(selkie_queue_next(queue));
@@ -327,8 +316,7 @@ static void a_loss_is_counted_until_it_is_read(void **state) {
     selkie_queue_free(queue);
 }
 
-static void a_drained_queue_takes_as_much_as_a_new_one(void **state) {
-    (void)state;
+TEST(a_drained_queue_takes_as_much_as_a_new_one) {
     struct selkie_queue *queue = new_queue(2000);
     for (int i = 0; i < 100; i++) {
         for (int k = 0; k < 5; k++) {
@@ -342,8 +330,7 @@ static void a_drained_queue_takes_as_much_as_a_new_one(void **state) {
     selkie_queue_free(queue);
 }
 
-static void timers_are_kept_beyond_the_limit(void **state) {
-    (void)state;
+TEST(timers_are_kept_beyond_the_limit) {
     struct selkie_queue *queue = new_queue(1);
     for (uint64_t i = 0; i < 1000; i++) {
         assert_true(submit(queue, &pool[i % TIMERS], i));
@@ -355,8 +342,7 @@ static void timers_are_kept_beyond_the_limit(void **state) {
     selkie_queue_free(queue);
 }
 
-static void a_timer_that_cannot_be_kept_is_refused(void **state) {
-    (void)state;
+TEST(a_timer_that_cannot_be_kept_is_refused) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_queue *queue;
@@ -367,8 +353,7 @@ static void a_timer_that_cannot_be_kept_is_refused(void **state) {
     selkie_queue_free(queue);
 }
 
-static void a_size_that_no_memory_has_is_a_loss_and_no_overflow(void **state) {
-    (void)state;
+TEST(a_size_that_no_memory_has_is_a_loss_and_no_overflow) {
     struct selkie_queue *queue = new_queue(0);
     send_to(queue, "member1", "", SIZE_MAX);
     send_to(queue, "member1", "", SIZE_MAX - 200);
@@ -376,7 +361,7 @@ static void a_size_that_no_memory_has_is_a_loss_and_no_overflow(void **state) {
     selkie_queue_free(queue);
 }
 
-static void an_identity_size_that_cannot_be_is_refused(void **state) {
+TEST(an_identity_size_that_cannot_be_is_refused) {
     struct selkie_queue *const untouched = (void *)state, *queue = untouched;
     assert_int_equal(selkie_queue_new(&queue, NULL, 0, 0), SELKIE_E_INVALID_CONFIG);
     assert_int_equal(selkie_queue_new(&queue, NULL, SELKIE_IDENTITY_MAX + 1, 0), SELKIE_E_INVALID_CONFIG);
@@ -388,8 +373,7 @@ static void an_identity_size_that_cannot_be_is_refused(void **state) {
 
 /* ---- Timers until they are due ---- */
 
-static void next_due_keeps_timers_until_they_are_due(void **state) {
-    (void)state;
+TEST(next_due_keeps_timers_until_they_are_due) {
     struct selkie_queue *queue = new_queue(0);
     assert_true(submit(queue, &pool[0], 100));
     send_to(queue, "member1", "bytes", 5);
@@ -406,8 +390,7 @@ static void next_due_keeps_timers_until_they_are_due(void **state) {
     selkie_queue_free(queue);
 }
 
-static void a_delay_past_the_end_of_time_does_not_come_at_once(void **state) {
-    (void)state;
+TEST(a_delay_past_the_end_of_time_does_not_come_at_once) {
     struct selkie_queue *queue = new_queue(0);
     assert_true(submit(queue, &pool[0], UINT64_MAX));
     assert_null(selkie_queue_next_due(queue, 1000));
@@ -434,8 +417,7 @@ static uint64_t number_of(const struct selkie_queue_item *item) {
     return number;
 }
 
-static void random_use_loses_duplicates_and_reorders_nothing(void **state) {
-    (void)state;
+TEST(random_use_loses_duplicates_and_reorders_nothing) {
     struct selkie_queue *queue = new_queue(0);
     struct selkie_notification notification = up("member0");
     uint64_t random = seed, in = 0, out = 0;
@@ -469,26 +451,5 @@ int main(int argc, char **argv) {
     }
     printf("seed %" PRIu64 " (--seed N)\n", seed);
     timers_collect(pool);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(items_come_out_in_the_order_they_went_in),
-        cmocka_unit_test(a_notification_is_copied_with_all_that_it_points_to),
-        cmocka_unit_test(pointers_that_are_null_are_null_in_the_copy),
-        cmocka_unit_test(identities_are_aligned_for_any_type),
-        cmocka_unit_test(an_item_stays_where_it_is_while_more_is_queued),
-        cmocka_unit_test(an_engine_corrects_the_size_of_identities),
-        cmocka_unit_test(once_grown_it_allocates_nothing_any_more),
-        cmocka_unit_test(allocations_are_counted_by_growth_and_not_by_items),
-        cmocka_unit_test(every_allocation_may_fail),
-        cmocka_unit_test(a_full_queue_refuses_and_counts_packets_and_notifications),
-        cmocka_unit_test(a_loss_is_counted_until_it_is_read),
-        cmocka_unit_test(a_drained_queue_takes_as_much_as_a_new_one),
-        cmocka_unit_test(timers_are_kept_beyond_the_limit),
-        cmocka_unit_test(a_timer_that_cannot_be_kept_is_refused),
-        cmocka_unit_test(a_size_that_no_memory_has_is_a_loss_and_no_overflow),
-        cmocka_unit_test(an_identity_size_that_cannot_be_is_refused),
-        cmocka_unit_test(next_due_keeps_timers_until_they_are_due),
-        cmocka_unit_test(a_delay_past_the_end_of_time_does_not_come_at_once),
-        cmocka_unit_test(random_use_loses_duplicates_and_reorders_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -48,8 +48,7 @@ static void find_pair(bool tied, const struct selkie_timer **first, const struct
     fail_msg("the pool of timers has no such pair");
 }
 
-static void a_timer_comes_back_when_it_is_due_and_not_before(void **state) {
-    (void)state;
+TEST(a_timer_comes_back_when_it_is_due_and_not_before) {
     struct selkie_schedule *schedule = new_schedule(0);
     assert_true(selkie_schedule_push(schedule, &pool[0], 1000));
     assert_pops_nothing(schedule, 999);
@@ -60,8 +59,7 @@ static void a_timer_comes_back_when_it_is_due_and_not_before(void **state) {
     selkie_schedule_free(schedule);
 }
 
-static void the_earlier_timer_goes_first_whatever_its_kind(void **state) {
-    (void)state;
+TEST(the_earlier_timer_goes_first_whatever_its_kind) {
     const struct selkie_timer *first, *second;
     find_pair(false, &first, &second);
     struct selkie_schedule *schedule = new_schedule(0);
@@ -72,8 +70,7 @@ static void the_earlier_timer_goes_first_whatever_its_kind(void **state) {
     selkie_schedule_free(schedule);
 }
 
-static void timers_due_at_the_same_time_have_the_order_of_their_kinds(void **state) {
-    (void)state;
+TEST(timers_due_at_the_same_time_have_the_order_of_their_kinds) {
     const struct selkie_timer *first, *second;
     find_pair(false, &first, &second);
     struct selkie_schedule *schedule = new_schedule(0);
@@ -84,8 +81,7 @@ static void timers_due_at_the_same_time_have_the_order_of_their_kinds(void **sta
     selkie_schedule_free(schedule);
 }
 
-static void equal_timers_come_out_in_the_order_in_which_they_were_pushed(void **state) {
-    (void)state;
+TEST(equal_timers_come_out_in_the_order_in_which_they_were_pushed) {
     const struct selkie_timer *one, *other;
     find_pair(true, &one, &other);
     struct selkie_schedule *schedule = new_schedule(0);
@@ -98,16 +94,14 @@ static void equal_timers_come_out_in_the_order_in_which_they_were_pushed(void **
     selkie_schedule_free(schedule);
 }
 
-static void an_empty_schedule_has_nothing_to_wait_for(void **state) {
-    (void)state;
+TEST(an_empty_schedule_has_nothing_to_wait_for) {
     struct selkie_schedule *schedule = new_schedule(0);
     assert_true(selkie_schedule_next_due(schedule) == UINT64_MAX);
     assert_int_equal(selkie_schedule_wait_ms(schedule, 0), -1);
     selkie_schedule_free(schedule);
 }
 
-static void a_sleep_ends_when_the_timer_is_due_and_never_before(void **state) {
-    (void)state;
+TEST(a_sleep_ends_when_the_timer_is_due_and_never_before) {
     struct selkie_schedule *schedule = new_schedule(0);
     assert_true(selkie_schedule_push(schedule, &pool[0], 10000));
     assert_true(selkie_schedule_next_due(schedule) == 10000);
@@ -120,16 +114,14 @@ static void a_sleep_ends_when_the_timer_is_due_and_never_before(void **state) {
     selkie_schedule_free(schedule);
 }
 
-static void a_sleep_is_never_longer_than_poll_can_take(void **state) {
-    (void)state;
+TEST(a_sleep_is_never_longer_than_poll_can_take) {
     struct selkie_schedule *schedule = new_schedule(0);
     assert_true(selkie_schedule_push(schedule, &pool[0], UINT64_MAX));
     assert_int_equal(selkie_schedule_wait_ms(schedule, 0), INT_MAX);
     selkie_schedule_free(schedule);
 }
 
-static void fixed_memory_has_room_for_exactly_the_stated_timers(void **state) {
-    (void)state;
+TEST(fixed_memory_has_room_for_exactly_the_stated_timers) {
     size_t size = selkie_schedule_memory_size(5);
     void *memory = malloc(size);
     struct selkie_schedule *schedule;
@@ -150,8 +142,7 @@ static void fixed_memory_has_room_for_exactly_the_stated_timers(void **state) {
 }
 
 /* Of the last level of the heap there is any part, from one timer to all. */
-static void fixed_memory_of_any_size_is_filled_and_emptied(void **state) {
-    (void)state;
+TEST(fixed_memory_of_any_size_is_filled_and_emptied) {
     for (uint32_t timers = 0; timers < 70; timers++) {
         size_t size = selkie_schedule_memory_size(timers);
         void *memory = malloc(size);
@@ -169,8 +160,7 @@ static void fixed_memory_of_any_size_is_filled_and_emptied(void **state) {
     }
 }
 
-static void misaligned_memory_is_refused(void **state) {
-    (void)state;
+TEST(misaligned_memory_is_refused) {
     size_t size = selkie_schedule_memory_size(1) + SELKIE_MEMORY_ALIGN;
     unsigned char *memory = malloc(size);
     struct selkie_schedule *schedule;
@@ -179,8 +169,7 @@ static void misaligned_memory_is_refused(void **state) {
     free(memory);
 }
 
-static void reserved_room_needs_no_memory_any_more(void **state) {
-    (void)state;
+TEST(reserved_room_needs_no_memory_any_more) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_schedule *schedule;
@@ -220,8 +209,7 @@ static bool run_with_failure_at(unsigned fail_at) {
     return memory.asked < fail_at;
 }
 
-static void every_allocation_may_fail(void **state) {
-    (void)state;
+TEST(every_allocation_may_fail) {
     unsigned fail_at = 1;
     while (!run_with_failure_at(fail_at)) {
         fail_at++;
@@ -232,8 +220,7 @@ static void every_allocation_may_fail(void **state) {
 /* ---- Growth ---- */
 
 /* If what is in a block went to a larger one, that call would take long. */
-static void a_schedule_that_grows_moves_nothing(void **state) {
-    (void)state;
+TEST(a_schedule_that_grows_moves_nothing) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_schedule *schedule;
@@ -249,8 +236,7 @@ static void a_schedule_that_grows_moves_nothing(void **state) {
 }
 
 /* Of a reserve that needs several blocks the second fails. */
-static void a_refused_reserve_leaves_everything_as_it_was(void **state) {
-    (void)state;
+TEST(a_refused_reserve_leaves_everything_as_it_was) {
     struct memory memory = {0};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_schedule *schedule;
@@ -273,8 +259,7 @@ static void a_refused_reserve_leaves_everything_as_it_was(void **state) {
     selkie_schedule_free(schedule);
 }
 
-static void more_than_there_can_be_is_refused(void **state) {
-    (void)state;
+TEST(more_than_there_can_be_is_refused) {
     struct memory memory = {.chance = 100};
     struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_schedule *const untouched = (void *)&memory, *schedule = untouched;
@@ -326,8 +311,7 @@ static uint64_t draw(uint64_t *random, uint64_t below) {
     return (*random >> 33) % below;
 }
 
-static void a_long_random_run_goes_as_with_a_sorted_list(void **state) {
-    (void)state;
+TEST(a_long_random_run_goes_as_with_a_sorted_list) {
     struct list *list = calloc(1, sizeof *list);
     struct selkie_schedule *schedule = new_schedule(0);
     uint64_t random = seed, now_us = 0;
@@ -352,8 +336,7 @@ static void a_long_random_run_goes_as_with_a_sorted_list(void **state) {
 }
 
 /* A hundred are due at each moment, so that the kind and the order of pushing decide as often as the time does. */
-static void a_million_timers_come_out_in_order(void **state) {
-    (void)state;
+TEST(a_million_timers_come_out_in_order) {
     enum { MANY = 1000000 };
     struct selkie_schedule *schedule = new_schedule(0);
     uint64_t random = seed, *due_us = malloc(MANY * sizeof *due_us);
@@ -386,24 +369,5 @@ int main(int argc, char **argv) {
     }
     printf("seed %" PRIu64 " (--seed N)\n", seed);
     timers_collect(pool);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_timer_comes_back_when_it_is_due_and_not_before),
-        cmocka_unit_test(the_earlier_timer_goes_first_whatever_its_kind),
-        cmocka_unit_test(timers_due_at_the_same_time_have_the_order_of_their_kinds),
-        cmocka_unit_test(equal_timers_come_out_in_the_order_in_which_they_were_pushed),
-        cmocka_unit_test(an_empty_schedule_has_nothing_to_wait_for),
-        cmocka_unit_test(a_sleep_ends_when_the_timer_is_due_and_never_before),
-        cmocka_unit_test(a_sleep_is_never_longer_than_poll_can_take),
-        cmocka_unit_test(fixed_memory_has_room_for_exactly_the_stated_timers),
-        cmocka_unit_test(fixed_memory_of_any_size_is_filled_and_emptied),
-        cmocka_unit_test(misaligned_memory_is_refused),
-        cmocka_unit_test(reserved_room_needs_no_memory_any_more),
-        cmocka_unit_test(every_allocation_may_fail),
-        cmocka_unit_test(a_schedule_that_grows_moves_nothing),
-        cmocka_unit_test(a_refused_reserve_leaves_everything_as_it_was),
-        cmocka_unit_test(more_than_there_can_be_is_refused),
-        cmocka_unit_test(a_long_random_run_goes_as_with_a_sorted_list),
-        cmocka_unit_test(a_million_timers_come_out_in_order),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

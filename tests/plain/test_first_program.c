@@ -32,9 +32,8 @@ static void expect_one_cluster(void) {
     }
 }
 
-static void members_return_after_a_restart_and_after_outages(void **state) {
+TEST(members_return_after_a_restart_and_after_outages) {
     static const uint64_t outages_us[] = {SELKIE_S(10), SELKIE_S(600)};
-    (void)state;
     assert_int_equal(run_example(), 0);
     expect_one_cluster();
     for (size_t outage = 0; outage < sizeof outages_us / sizeof *outages_us; outage++) {
@@ -47,9 +46,4 @@ static void members_return_after_a_restart_and_after_outages(void **state) {
             expect_one_cluster();
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(members_return_after_a_restart_and_after_outages)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,8 +56,7 @@ static void assert_refused(const struct setup *setup, const char *reason) {
 }
 
 /* It goes by bytes, so that it also covers a field that is added later. The reserved fields must be 0 in any build. */
-static void each_field_of_an_extension_is_refused_at_the_start_and_later(void **state) {
-    (void)state;
+TEST(each_field_of_an_extension_is_refused_at_the_start_and_later) {
     const size_t padding = offsetof(struct selkie_config, repair) + 1;
     const size_t after_padding = offsetof(struct selkie_config, confirmed_down_after_us);
     const size_t end = offsetof(struct selkie_config, reserved_bytes);
@@ -76,8 +75,7 @@ static void each_field_of_an_extension_is_refused_at_the_start_and_later(void **
     assert_int_equal(selkie_free(engine), SELKIE_OK);
 }
 
-static void the_presets_lan_and_wan_are_refused(void **state) {
-    (void)state;
+TEST(the_presets_lan_and_wan_are_refused) {
     struct setup setup;
     setup_init(&setup, 8);
     selkie_config_lan(&setup.config, 10);
@@ -86,8 +84,7 @@ static void the_presets_lan_and_wan_are_refused(void **state) {
     assert_refused(&setup, "SELKIE_PLAIN has no extensions");
 }
 
-static void a_cluster_name_is_refused_unless_it_is_empty(void **state) {
-    (void)state;
+TEST(a_cluster_name_is_refused_unless_it_is_empty) {
     struct setup setup;
     setup_init(&setup, 8);
     setup.options.cluster = "";
@@ -96,8 +93,7 @@ static void a_cluster_name_is_refused_unless_it_is_empty(void **state) {
     assert_refused(&setup, "SELKIE_PLAIN has no cluster names");
 }
 
-static void member_data_is_refused(void **state) {
-    (void)state;
+TEST(member_data_is_refused) {
     struct setup setup;
     setup_init(&setup, 8);
     setup.options.max_data_size = 1;
@@ -112,23 +108,11 @@ static void member_data_is_refused(void **state) {
 }
 
 /* This is what happens to a program that was compiled with a higher limit than the library. */
-static void an_identity_above_the_limit_is_refused(void **state) {
-    (void)state;
+TEST(an_identity_above_the_limit_is_refused) {
     struct setup setup;
     setup_init(&setup, SELKIE_IDENTITY_MAX + 1);
     assert_refused(&setup, "SELKIE_IDENTITY_MAX");
 
     const struct selkie_field fields[] = {{SELKIE_FIELD_STRING, SELKIE_IDENTITY_MAX + 1}, {SELKIE_FIELD_END, 0}};
     assert_int_equal(selkie_codec_postcard(&setup.codec, fields), SELKIE_E_INVALID_CONFIG);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_field_of_an_extension_is_refused_at_the_start_and_later),
-        cmocka_unit_test(the_presets_lan_and_wan_are_refused),
-        cmocka_unit_test(a_cluster_name_is_refused_unless_it_is_empty),
-        cmocka_unit_test(member_data_is_refused),
-        cmocka_unit_test(an_identity_above_the_limit_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

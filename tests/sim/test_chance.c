@@ -43,15 +43,13 @@ static void expect_log_normal(uint64_t median, uint64_t high, const uint64_t exp
     }
 }
 
-static void log_normal_draws_are_distributed_as_such(void **state) {
-    (void)state;
+TEST(log_normal_draws_are_distributed_as_such) {
     expect_log_normal(10000, 100000, (const uint64_t[]){470, 2812, 10000, 35554, 100000, 212988});
     expect_log_normal(50, 5000, (const uint64_t[]){0, 4, 50, 632, 5000, 22687});
     expect_log_normal(20000, 30000, (const uint64_t[]){11671, 15996, 20000, 25006, 30000, 34272});
 }
 
-static void the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies(void **state) {
-    (void)state;
+TEST(the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies) {
     struct log_normal of = log_normal_of(1000, 10000);
     uint64_t random = 1, least = UINT64_MAX, most = 0;
     for (uint32_t i = 0; i < 8000000; i++) {
@@ -63,8 +61,7 @@ static void the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies(void
     assert_in_range(least, 7, 11);        /* 7.8 */
 }
 
-static void a_log_normal_draw_is_cut_off_at_the_most(void **state) {
-    (void)state;
+TEST(a_log_normal_draw_is_cut_off_at_the_most) {
     uint64_t random = 1;
     unsigned cut_off = 0, zeros = 0;
     struct log_normal wild = log_normal_of(1, UINT32_MAX), flat = log_normal_of(1234567, 1234567);
@@ -79,8 +76,7 @@ static void a_log_normal_draw_is_cut_off_at_the_most(void **state) {
     assert_in_range(zeros, 44000, 50000);
 }
 
-static void a_chance_comes_true_as_often_as_configured(void **state) {
-    (void)state;
+TEST(a_chance_comes_true_as_often_as_configured) {
     uint64_t random = 1;
     unsigned happened = 0;
     for (uint32_t i = 0; i < 1000000; i++) {
@@ -90,15 +86,13 @@ static void a_chance_comes_true_as_often_as_configured(void **state) {
     assert_in_range(happened, 2350, 2650);
 }
 
-static void a_chance_of_zero_draws_no_number(void **state) {
-    (void)state;
+TEST(a_chance_of_zero_draws_no_number) {
     uint64_t random = 1;
     assert_false(chance_happens(&random, 0));
     assert_int_equal(random, 1);
 }
 
-static void draws_below_a_number_are_even(void **state) {
-    (void)state;
+TEST(draws_below_a_number_are_even) {
     uint64_t random = 1;
     unsigned drawn[7] = {0};
     for (uint32_t i = 0; i < 70000; i++) {
@@ -107,16 +101,4 @@ static void draws_below_a_number_are_even(void **state) {
     for (size_t i = 0; i < 7; i++) {
         assert_in_range(drawn[i], 9600, 10400);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(log_normal_draws_are_distributed_as_such),
-        cmocka_unit_test(the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies),
-        cmocka_unit_test(a_log_normal_draw_is_cut_off_at_the_most),
-        cmocka_unit_test(a_chance_comes_true_as_often_as_configured),
-        cmocka_unit_test(a_chance_of_zero_draws_no_number),
-        cmocka_unit_test(draws_below_a_number_are_even),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -93,8 +93,7 @@ static void play(uint64_t seed) {
     free(list);
 }
 
-static void the_queue_does_as_a_plain_list_would(void **state) {
-    (void)state;
+TEST(the_queue_does_as_a_plain_list_would) {
     for (uint64_t seed = 1; seed <= 100; seed++) {
         play(seed);
     }
@@ -102,8 +101,7 @@ static void the_queue_does_as_a_plain_list_would(void **state) {
 
 /* ---- Ends ---- */
 
-static void events_of_one_moment_are_many_and_stay_in_order(void **state) {
-    (void)state;
+TEST(events_of_one_moment_are_many_and_stay_in_order) {
     struct events events = {0};
     struct event event;
     for (uint32_t i = 0; i < 100000; i++) {
@@ -116,8 +114,7 @@ static void events_of_one_moment_are_many_and_stay_in_order(void **state) {
     sim_events_free(&events);
 }
 
-static void calls_go_before_packets_and_packets_before_timers(void **state) {
-    (void)state;
+TEST(calls_go_before_packets_and_packets_before_timers) {
     static const enum event_kind kinds[] = {EVENT_TIMER, EVENT_CALL, EVENT_JOIN, EVENT_PACKET};
     static const enum event_kind order[] = {EVENT_CALL, EVENT_PACKET, EVENT_TIMER, EVENT_JOIN};
     struct events events = {0};
@@ -132,8 +129,7 @@ static void calls_go_before_packets_and_packets_before_timers(void **state) {
 }
 
 /* What is pushed while a moment is being worked off takes its place among what is left of it. */
-static void an_event_pushed_for_now_still_comes_now(void **state) {
-    (void)state;
+TEST(an_event_pushed_for_now_still_comes_now) {
     struct events events = {0};
     struct event event;
     for (uint32_t i = 0; i < 3; i++) {
@@ -152,8 +148,7 @@ static void an_event_pushed_for_now_still_comes_now(void **state) {
     sim_events_free(&events);
 }
 
-static void the_end_of_time_is_a_moment_like_others(void **state) {
-    (void)state;
+TEST(the_end_of_time_is_a_moment_like_others) {
     struct events events = {0};
     struct event event;
     events_push(&events, &(struct event){.time_us = UINT64_MAX, .member = 1});
@@ -165,8 +160,7 @@ static void the_end_of_time_is_a_moment_like_others(void **state) {
     sim_events_free(&events);
 }
 
-static void events_that_are_over_leave_their_place_to_others(void **state) {
-    (void)state;
+TEST(events_that_are_over_leave_their_place_to_others) {
     struct events events = {0};
     struct event event;
     for (uint32_t i = 0; i < 1000; i++) {
@@ -179,8 +173,7 @@ static void events_that_are_over_leave_their_place_to_others(void **state) {
 }
 
 /* A sanitizer sees what is left behind. */
-static void packets_that_never_arrived_are_freed_with_the_queue(void **state) {
-    (void)state;
+TEST(packets_that_never_arrived_are_freed_with_the_queue) {
     struct events events = {0};
     for (uint64_t time_us = 1; time_us < SELKIE_S(1000); time_us *= 3) {
         struct packet *packet = sim_realloc(NULL, 1, sizeof *packet);
@@ -188,17 +181,4 @@ static void packets_that_never_arrived_are_freed_with_the_queue(void **state) {
     }
     sim_events_free(&events);
     assert_int_equal(events.count, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_queue_does_as_a_plain_list_would),
-        cmocka_unit_test(events_of_one_moment_are_many_and_stay_in_order),
-        cmocka_unit_test(calls_go_before_packets_and_packets_before_timers),
-        cmocka_unit_test(an_event_pushed_for_now_still_comes_now),
-        cmocka_unit_test(the_end_of_time_is_a_moment_like_others),
-        cmocka_unit_test(events_that_are_over_leave_their_place_to_others),
-        cmocka_unit_test(packets_that_never_arrived_are_freed_with_the_queue),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

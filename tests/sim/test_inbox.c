@@ -21,8 +21,7 @@ static void expect_taken(struct inbox *inbox, uint32_t number) {
     event_free(&event);
 }
 
-static void events_are_taken_in_the_order_in_which_they_were_put(void **state) {
-    (void)state;
+TEST(events_are_taken_in_the_order_in_which_they_were_put) {
     struct inbox inbox = {0};
     struct event event;
     uint32_t in = 0, out = 0;
@@ -43,8 +42,7 @@ static void events_are_taken_in_the_order_in_which_they_were_put(void **state) {
     inbox_free(&inbox);
 }
 
-static void timers_can_go_first_and_both_kinds_keep_their_order(void **state) {
-    (void)state;
+TEST(timers_can_go_first_and_both_kinds_keep_their_order) {
     static const uint32_t expected[] = {15, 17, 19, 21, 14, 16, 18, 20};
     struct inbox inbox = {0};
     inbox_sort(&inbox, false);
@@ -62,8 +60,7 @@ static void timers_can_go_first_and_both_kinds_keep_their_order(void **state) {
     inbox_free(&inbox);
 }
 
-static void an_inbox_is_freed_with_all_that_is_in_it(void **state) {
-    (void)state;
+TEST(an_inbox_is_freed_with_all_that_is_in_it) {
     struct inbox inbox = {0};
     for (uint32_t i = 0; i < 20; i++) {
         put(&inbox, EVENT_PACKET, i);
@@ -72,13 +69,4 @@ static void an_inbox_is_freed_with_all_that_is_in_it(void **state) {
     put(&inbox, EVENT_PACKET, 7);
     expect_taken(&inbox, 7);
     inbox_free(&inbox);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(events_are_taken_in_the_order_in_which_they_were_put),
-        cmocka_unit_test(timers_can_go_first_and_both_kinds_keep_their_order),
-        cmocka_unit_test(an_inbox_is_freed_with_all_that_is_in_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

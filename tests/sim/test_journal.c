@@ -18,8 +18,7 @@ static void assert_bytes(const struct journal_entry *entry) {
     }
 }
 
-static void an_empty_journal_has_nothing_to_tell(void **state) {
-    (void)state;
+TEST(an_empty_journal_has_nothing_to_tell) {
     struct journal journal;
     uint64_t position = 0;
     journal_init(&journal, 1);
@@ -27,8 +26,7 @@ static void an_empty_journal_has_nothing_to_tell(void **state) {
     journal_free(&journal);
 }
 
-static void the_latest_entries_are_complete_and_without_gaps(void **state) {
-    (void)state;
+TEST(the_latest_entries_are_complete_and_without_gaps) {
     struct journal journal;
     uint64_t random = 1;
     journal_init(&journal, 8192);
@@ -48,8 +46,7 @@ static void the_latest_entries_are_complete_and_without_gaps(void **state) {
     journal_free(&journal);
 }
 
-static void an_entry_that_takes_most_of_the_room_is_cut_off(void **state) {
-    (void)state;
+TEST(an_entry_that_takes_most_of_the_room_is_cut_off) {
     struct journal journal;
     uint64_t position = 0;
     journal_init(&journal, 4096);
@@ -63,8 +60,7 @@ static void an_entry_that_takes_most_of_the_room_is_cut_off(void **state) {
     journal_free(&journal);
 }
 
-static void a_closed_journal_stays_as_it_is(void **state) {
-    (void)state;
+TEST(a_closed_journal_stays_as_it_is) {
     struct journal journal;
     uint64_t position = 0;
     journal_init(&journal, 4096);
@@ -74,14 +70,4 @@ static void a_closed_journal_stays_as_it_is(void **state) {
     assert_int_equal(journal_next(&journal, &position)->time_us, 1);
     assert_null(journal_next(&journal, &position));
     journal_free(&journal);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_journal_has_nothing_to_tell),
-        cmocka_unit_test(the_latest_entries_are_complete_and_without_gaps),
-        cmocka_unit_test(an_entry_that_takes_most_of_the_room_is_cut_off),
-        cmocka_unit_test(a_closed_journal_stays_as_it_is),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

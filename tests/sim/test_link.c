@@ -3,8 +3,7 @@
 
 #include "common/test.h"
 
-static void each_kind_of_latency_stays_in_its_bounds(void **state) {
-    (void)state;
+TEST(each_kind_of_latency_stays_in_its_bounds) {
     const struct selkie_sim_link *kinds[] = {
         SELKIE_SIM_LINK(.latency_us = 70),
         SELKIE_SIM_LINK(.latency = SELKIE_SIM_UNIFORM, .latency_us = 10, .latency_high_us = 19),
@@ -33,8 +32,7 @@ static void each_kind_of_latency_stays_in_its_bounds(void **state) {
     }
 }
 
-static void a_constant_latency_draws_nothing(void **state) {
-    (void)state;
+TEST(a_constant_latency_draws_nothing) {
     struct links links;
     uint64_t random = 1;
     links_make(&links, 2, SELKIE_SIM_LINK(.latency_us = 5));
@@ -43,8 +41,7 @@ static void a_constant_latency_draws_nothing(void **state) {
     links_free(&links);
 }
 
-static void a_link_that_makes_no_sense_is_refused(void **state) {
-    (void)state;
+TEST(a_link_that_makes_no_sense_is_refused) {
     const struct selkie_sim_link *senseless[] = {
         &(struct selkie_sim_link){.latency_us = 5},
         SELKIE_SIM_LINK(.latency = (enum selkie_sim_latency)3),
@@ -68,13 +65,4 @@ static void a_link_that_makes_no_sense_is_refused(void **state) {
         link_validate(SELKIE_SIM_LINK(.latency = SELKIE_SIM_LOG_NORMAL, .latency_us = 1,
                                       .latency_high_us = SELKIE_S(3600), .loss_ppm = 1000000, .duplicate_ppm = 1000000,
                                       .reorder_ppm = 1000000, .reorder_by_us = SELKIE_S(3600))));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_kind_of_latency_stays_in_its_bounds),
-        cmocka_unit_test(a_constant_latency_draws_nothing),
-        cmocka_unit_test(a_link_that_makes_no_sense_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,8 +42,7 @@ static selkie_sim *make_sim(void) {
     return selkie_sim_new(SELKIE_SIM_OPTIONS(.members = UPDATES));
 }
 
-static void a_packet_is_read_to_its_end(void **state) {
-    (void)state;
+TEST(a_packet_is_read_to_its_end) {
     selkie_sim *sim = make_sim();
     struct example example = make_example(sim);
     struct parsed_packet packet = {0};
@@ -61,8 +60,7 @@ static void a_packet_is_read_to_its_end(void **state) {
     selkie_sim_free(sim);
 }
 
-static void a_packet_that_is_cut_off_is_only_complete_between_its_parts(void **state) {
-    (void)state;
+TEST(a_packet_that_is_cut_off_is_only_complete_between_its_parts) {
     selkie_sim *sim = make_sim();
     struct example example = make_example(sim);
     struct parsed_packet packet = {0};
@@ -76,8 +74,7 @@ static void a_packet_that_is_cut_off_is_only_complete_between_its_parts(void **s
     selkie_sim_free(sim);
 }
 
-static void a_packet_with_a_stray_byte_is_not_complete(void **state) {
-    (void)state;
+TEST(a_packet_with_a_stray_byte_is_not_complete) {
     selkie_sim *sim = make_sim();
     struct example example = make_example(sim);
     struct parsed_packet packet = {0};
@@ -88,8 +85,7 @@ static void a_packet_with_a_stray_byte_is_not_complete(void **state) {
     selkie_sim_free(sim);
 }
 
-static void a_count_takes_no_more_memory_than_its_packet_could_fill(void **state) {
-    (void)state;
+TEST(a_count_takes_no_more_memory_than_its_packet_could_fill) {
     selkie_sim *sim = make_sim();
     struct example example = make_example(sim);
     struct parsed_packet packet = {0};
@@ -100,14 +96,4 @@ static void a_count_takes_no_more_memory_than_its_packet_could_fill(void **state
     assert_int_equal(packet.room, UPDATES);
     parse_free(&packet);
     selkie_sim_free(sim);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_packet_is_read_to_its_end),
-        cmocka_unit_test(a_packet_that_is_cut_off_is_only_complete_between_its_parts),
-        cmocka_unit_test(a_packet_with_a_stray_byte_is_not_complete),
-        cmocka_unit_test(a_count_takes_no_more_memory_than_its_packet_could_fill),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,8 +14,7 @@ static uint32_t refused_at(struct refusals *refusals, uint64_t now_us, uint32_t 
     return refused;
 }
 
-static void a_machine_refuses_fifty_packets_at_once_and_a_thousand_a_second(void **state) {
-    (void)state;
+TEST(a_machine_refuses_fifty_packets_at_once_and_a_thousand_a_second) {
     struct refusals refusals = {0};
     assert_int_equal(refused_at(&refusals, SELKIE_S(1), 0, 100), 50);
     assert_int_equal(refused_at(&refusals, SELKIE_S(1) + 999, 100, 100), 0);
@@ -25,8 +24,7 @@ static void a_machine_refuses_fifty_packets_at_once_and_a_thousand_a_second(void
     refusals_free(&refusals);
 }
 
-static void a_sender_is_refused_six_times_at_once_and_then_once_a_second(void **state) {
-    (void)state;
+TEST(a_sender_is_refused_six_times_at_once_and_then_once_a_second) {
     struct refusals refusals = {0};
     uint32_t refused = 0;
     for (unsigned i = 0; i < 10; i++) {
@@ -38,12 +36,4 @@ static void a_sender_is_refused_six_times_at_once_and_then_once_a_second(void **
     assert_int_equal(refused_at(&refusals, SELKIE_S(2), 7, 1), 1);
     assert_int_equal(refused_at(&refusals, SELKIE_S(2), 7, 1), 0);
     refusals_free(&refusals);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_machine_refuses_fifty_packets_at_once_and_a_thousand_a_second),
-        cmocka_unit_test(a_sender_is_refused_six_times_at_once_and_then_once_a_second),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,7 @@ static uint64_t takes_us(struct uplink *uplink, uint64_t now_us, size_t size) {
     return uplink_take(uplink, now_us, size, &us) ? us : UINT64_MAX;
 }
 
-static void packets_leave_one_after_the_other(void **state) {
-    (void)state;
+TEST(packets_leave_one_after_the_other) {
     struct uplink uplink = {0};
     uplink_limit(&uplink, 500, 1000000, 10000);
     assert_int_equal(takes_us(&uplink, 500, 100), 100);
@@ -20,8 +19,7 @@ static void packets_leave_one_after_the_other(void **state) {
     assert_int_equal(takes_us(&uplink, 10000, 100), 100);
 }
 
-static void a_packet_behind_too_many_bytes_is_lost(void **state) {
-    (void)state;
+TEST(a_packet_behind_too_many_bytes_is_lost) {
     struct uplink uplink = {0};
     uplink_limit(&uplink, 0, 1000000, 150);
     assert_int_equal(takes_us(&uplink, 0, 100), 100);
@@ -30,8 +28,7 @@ static void a_packet_behind_too_many_bytes_is_lost(void **state) {
     assert_int_equal(takes_us(&uplink, 1, 1), 151); /* 150 before it */
 }
 
-static void fractions_of_a_microsecond_add_up(void **state) {
-    (void)state;
+TEST(fractions_of_a_microsecond_add_up) {
     struct uplink uplink = {0};
     uplink_limit(&uplink, 0, 3000000, 100000);
     assert_int_equal(takes_us(&uplink, 0, 1), 1);
@@ -40,8 +37,7 @@ static void fractions_of_a_microsecond_add_up(void **state) {
     }
 }
 
-static void packets_that_wait_follow_a_new_limit(void **state) {
-    (void)state;
+TEST(packets_that_wait_follow_a_new_limit) {
     struct uplink uplink = {0};
     uplink_limit(&uplink, 0, 1000, 100000);
     assert_int_equal(takes_us(&uplink, 0, 1000), 1000000);
@@ -51,8 +47,7 @@ static void packets_that_wait_follow_a_new_limit(void **state) {
     assert_int_equal(takes_us(&uplink, 500000, 1000000), 0);
 }
 
-static void the_largest_numbers_do_no_harm(void **state) {
-    (void)state;
+TEST(the_largest_numbers_do_no_harm) {
     struct uplink uplink = {0};
     uplink_limit(&uplink, 0, UINT64_MAX, UINT32_MAX);
     assert_int_equal(takes_us(&uplink, 0, 65535), 1);
@@ -61,13 +56,4 @@ static void the_largest_numbers_do_no_harm(void **state) {
     for (unsigned i = 0; i < 65000; i++) {
         assert_true(takes_us(&uplink, UINT64_MAX / 2, 65535) > i * UINT64_C(65535000000));
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(packets_leave_one_after_the_other), cmocka_unit_test(a_packet_behind_too_many_bytes_is_lost),
-        cmocka_unit_test(fractions_of_a_microsecond_add_up), cmocka_unit_test(packets_that_wait_follow_a_new_limit),
-        cmocka_unit_test(the_largest_numbers_do_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,39 +3,27 @@
 #include "read_through.h"
 #include "sharded_cache.h"
 
-static void a_sharded_cache_keeps_old_values_only_without_tenures(void **state) {
-    (void)state;
+TEST(a_sharded_cache_keeps_old_values_only_without_tenures) {
     assert_true(sharded_cache_run(CACHE_WITHOUT_TENURES, 1, 3).episodes_with_old_values > 0);
     const struct cache_result result = sharded_cache_run(CACHE_WITH_TENURES, 1, 3);
     assert_int_equal(result.episodes_with_old_values, 0);
     assert_true(result.hit_percent >= 50);
 }
 
-static void a_read_through_cache_keeps_no_old_values(void **state) {
-    (void)state;
+TEST(a_read_through_cache_keeps_no_old_values) {
     const uint64_t first_seed = 11; /* this and the next need the notice to a member that restarts in a partition */
     const struct cache_result result = sharded_cache_run(CACHE_READ_THROUGH, first_seed, 2);
     assert_int_equal(result.episodes_with_old_values, 0);
     assert_true(result.hit_percent >= 90);
 }
 
-static void the_option_costs_little_in_starts_and_restarts(void **state) {
+TEST(the_option_costs_little_in_starts_and_restarts) {
     static const struct scenario scenarios[] = {
         {"rolling restart", SCENARIO_ROLLING_RESTART, .servers = 5, .loss_percent = 1, .seconds = 60},
         {"joint start", SCENARIO_JOINT_START, .servers = 5, .loss_percent = 1, .seconds = 10},
         {"silent seeds", SCENARIO_SILENT_SEEDS, .servers = 1, .seconds = 10},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof scenarios / sizeof *scenarios; i++) {
         read_through_compare(&scenarios[i], 1, 2);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sharded_cache_keeps_old_values_only_without_tenures),
-        cmocka_unit_test(a_read_through_cache_keeps_no_old_values),
-        cmocka_unit_test(the_option_costs_little_in_starts_and_restarts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

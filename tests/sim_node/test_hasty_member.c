@@ -56,8 +56,7 @@ static void expect_failures_only_at_the_hasty_member(selkie_sim *sim) {
 }
 
 /* Rules: P7.16 */
-static void members_that_pause_for_three_seconds_do_not_fail(void **state) {
-    (void)state;
+TEST(members_that_pause_for_three_seconds_do_not_fail) {
     for (enum haste kind = FAST_CLOCK; kind <= SHORT_TIMEOUTS; kind++) {
         selkie_sim *sim = form(kind);
         for (uint32_t member = 0; member < VICTIMS; member++) {
@@ -71,8 +70,7 @@ static void members_that_pause_for_three_seconds_do_not_fail(void **state) {
 }
 
 /* Rules: P6.20 */
-static void members_that_restart_within_half_a_second_do_not_fail(void **state) {
-    (void)state;
+TEST(members_that_restart_within_half_a_second_do_not_fail) {
     selkie_sim *sim = form(FAST_CLOCK); /* the restart time is not a setting */
     for (uint32_t member = 0; member < VICTIMS; member++) {
         selkie_sim_crash(sim, member);
@@ -81,12 +79,4 @@ static void members_that_restart_within_half_a_second_do_not_fail(void **state) 
         selkie_sim_run(sim, SELKIE_MS(10137));
     }
     expect_failures_only_at_the_hasty_member(sim);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_that_pause_for_three_seconds_do_not_fail),
-        cmocka_unit_test(members_that_restart_within_half_a_second_do_not_fail),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

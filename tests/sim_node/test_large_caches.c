@@ -12,9 +12,8 @@
 
 static uint64_t first_seed = 1;
 
-static void a_thousand_episodes_leave_no_old_value(void **state) {
+TEST(a_thousand_episodes_leave_no_old_value) {
     static const enum cache_design designs[] = {CACHE_WITH_TENURES, CACHE_READ_THROUGH};
-    (void)state;
     for (size_t i = 0; i < sizeof designs / sizeof *designs; i++) {
         const struct cache_result result = sharded_cache_run(designs[i], first_seed, 1000 / EPISODES_PER_SEED);
         assert_int_equal(result.episodes_with_old_values, 0);
@@ -48,14 +47,13 @@ static void the_option_costs_little(void **state) {
 }
 
 int main(int argc, char **argv) {
-    struct CMUnitTest tests[1 + SCENARIO_COUNT] = {cmocka_unit_test(a_thousand_episodes_leave_no_old_value)};
     for (size_t i = 0; i < SCENARIO_COUNT; i++) {
-        tests[1 + i] =
-            (struct CMUnitTest)cmocka_unit_test_prestate(the_option_costs_little, (void *)(uintptr_t)&scenarios[i]);
+        void *scenario = (void *)(uintptr_t)&scenarios[i];
+        tests_add((struct CMUnitTest)cmocka_unit_test_prestate(the_option_costs_little, scenario), __LINE__);
     }
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         first_seed = strtoull(argv[2], NULL, 10);
     }
     printf("first seed %" PRIu64 "\n", first_seed);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

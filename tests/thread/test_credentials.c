@@ -102,10 +102,9 @@ static bool starts_revoked(const char *name) {
 
 /* ---- Starting ---- */
 
-static void errors_name_the_file_and_the_line(void **state) {
+TEST(errors_name_the_file_and_the_line) {
     struct selkie_node_options node = {.struct_size = sizeof node, .credential = "x", .revocations = ""};
     struct selkie_thread_options options = options_of("web-1", "all");
-    (void)state;
     append(credential_file, "\0", 1);
     assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "/credential: it has zero bytes");
     write_credential("\nsecret 1\n");
@@ -123,9 +122,8 @@ static void errors_name_the_file_and_the_line(void **state) {
     assert_refused(&options, SELKIE_NODE_E_BAD_CREDENTIAL, "credential: expected a line that begins with");
 }
 
-static void options_must_not_exceed_the_credential(void **state) {
+TEST(options_must_not_exceed_the_credential) {
     struct selkie_thread_options options = options_of("web-1", "tag:zone=*");
-    (void)state;
     options.name = "db-1";
     assert_refused(&options, SELKIE_NODE_E_NOT_ALLOWED, "name: expected the name in the certificate");
     options.name = NULL;
@@ -138,19 +136,17 @@ static void options_must_not_exceed_the_credential(void **state) {
 }
 
 /* No machine has this address, so a start that gets as far as binding fails too. */
-static void only_a_certificate_allows_a_public_address(void **state) {
+TEST(only_a_certificate_allows_a_public_address) {
     struct selkie_thread_options options = options_of("web-1", "all");
-    (void)state;
     options.bind = "192.0.2.1:0";
     assert_refused(&options, SELKIE_NODE_E_SYSTEM, "address not available");
     write_credential(authority_line(1));
     assert_refused(&options, SELKIE_NODE_E_INSECURE, "others can reach");
 }
 
-static void a_member_of_a_group_is_named_after_its_machine(void **state) {
+TEST(a_member_of_a_group_is_named_after_its_machine) {
     char host[256] = "", name[300];
     struct selkie_thread_options options = options_of("*.web", "all");
-    (void)state;
     assert_int_equal(gethostname(host, sizeof host - 1), 0);
     snprintf(name, sizeof name, "%.*s.web", (int)strcspn(host, "."), host);
     selkie_thread *thread = start_with(&options);
@@ -167,13 +163,12 @@ static void *send_event(void *thread) {
     return is_refused && strcmp(selkie_thread_missing_right(), "event:deploy") == 0 ? thread : NULL;
 }
 
-static void each_thread_has_its_own_missing_right(void **state) {
+TEST(each_thread_has_its_own_missing_right) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flag", .value = ""};
     struct selkie_thread_options options = options_of("web-1", "store-read");
     char errmsg[SELKIE_ERRMSG_SIZE];
     pthread_t other;
     void *result;
-    (void)state;
     options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     selkie_thread *thread = start_with(&options);
     assert_int_equal(selkie_thread_kv_set(thread, &entry, errmsg), SELKIE_NODE_E_NOT_ALLOWED);
@@ -195,7 +190,7 @@ static struct selkie_kv_entry *await_entry(selkie_thread *thread, selkie_kv_watc
 }
 
 /* The sender is gone before the names are read, so they must not point into its member data or its session. */
-static void certified_names_outlive_their_sender(void **state) {
+TEST(certified_names_outlive_their_sender) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "flag", .value = ""};
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load"};
     const struct selkie_node_message message = message_with("greeting", "");
@@ -203,7 +198,6 @@ static void certified_names_outlive_their_sender(void **state) {
     char seed[SELKIE_INET_TEXT_SIZE];
     selkie_kv_watch *watch;
     uint64_t number;
-    (void)state;
     options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     selkie_thread *receiver = start_with(&options);
     write_credential(authority_credential(1, "ops-1", "all", 10));
@@ -242,10 +236,9 @@ static void certified_names_outlive_their_sender(void **state) {
 
 /* ---- Revocations ---- */
 
-static void revocations_survive_restarts_and_a_damaged_file(void **state) {
+TEST(revocations_survive_restarts_and_a_damaged_file) {
     static const char damage[] = "\0\0\0revocation db-";
     struct selkie_thread_options options = options_of("ops-1", "all");
-    (void)state;
     options.revocations_path = revocations_file;
     selkie_thread *thread = start_with(&options);
     assert_int_not_equal(access(revocations_file, F_OK), 0);
@@ -280,9 +273,8 @@ static int count_revocations(selkie_node *node, void *ctx) {
     return count;
 }
 
-static void a_new_credential_gets_the_revocations_of_the_file(void **state) {
+TEST(a_new_credential_gets_the_revocations_of_the_file) {
     const char *line = authority_revocation(1, "web-1", 11);
-    (void)state;
     append(revocations_file, line, strlen(line));
     selkie_thread *thread = start_with_shared_key();
     assert_int_equal(selkie_thread_set_credential(thread, authority_credential(1, "ops-1", "all", 10)), 0);
@@ -292,8 +284,7 @@ static void a_new_credential_gets_the_revocations_of_the_file(void **state) {
     assert_int_equal(count, 1);
 }
 
-static void a_new_credential_applies_even_if_the_revocations_cannot_be_read(void **state) {
-    (void)state;
+TEST(a_new_credential_applies_even_if_the_revocations_cannot_be_read) {
     selkie_thread *thread = start_with_shared_key();
     assert_int_equal(mkdir(revocations_file, 0700), 0);
     assert_int_equal(selkie_thread_set_credential(thread, authority_credential(1, "ops-1", "all", 10)), 0);
@@ -302,9 +293,8 @@ static void a_new_credential_applies_even_if_the_revocations_cannot_be_read(void
     selkie_thread_stop(thread, ENOUGH);
 }
 
-static void a_change_during_the_sync_of_the_file_loses_no_revocation(void **state) {
+TEST(a_change_during_the_sync_of_the_file_loses_no_revocation) {
     struct selkie_thread_options options = options_of("ops-1", "all");
-    (void)state;
     options.revocations_path = revocations_file;
     selkie_thread *thread = start_with(&options);
     revoke_name(thread, "web-1");
@@ -318,10 +308,9 @@ static void a_change_during_the_sync_of_the_file_loses_no_revocation(void **stat
     assert_int_equal(unlink(revocations_file), 0);
 }
 
-static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void **state) {
+TEST(a_failed_write_is_repeated_and_each_revocation_is_reported_once) {
     struct selkie_thread_options options = options_of("ops-1", "all");
     struct stat info;
-    (void)state;
     options.revocations_path = revocations_file;
     selkie_thread *thread = start_with(&options);
     assert_int_equal(mkdir(revocations_file, 0700), 0);
@@ -339,9 +328,8 @@ static void a_failed_write_is_repeated_and_each_revocation_is_reported_once(void
 }
 
 /* Nothing stores the revocation, so the node reports it again after a second. No state shows that it has done so. */
-static void without_a_file_each_revocation_is_reported_once(void **state) {
+TEST(without_a_file_each_revocation_is_reported_once) {
     struct selkie_thread_options options = options_of("ops-1", "all");
-    (void)state;
     selkie_thread *thread = start_with(&options);
     revoke_name(thread, "web-1");
     assert_int_equal(poll(NULL, 0, 1500), 0);
@@ -364,19 +352,5 @@ static int remove_directory(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(errors_name_the_file_and_the_line),
-        cmocka_unit_test(options_must_not_exceed_the_credential),
-        cmocka_unit_test(only_a_certificate_allows_a_public_address),
-        cmocka_unit_test(a_member_of_a_group_is_named_after_its_machine),
-        cmocka_unit_test(each_thread_has_its_own_missing_right),
-        cmocka_unit_test(certified_names_outlive_their_sender),
-        cmocka_unit_test(revocations_survive_restarts_and_a_damaged_file),
-        cmocka_unit_test(a_new_credential_gets_the_revocations_of_the_file),
-        cmocka_unit_test(a_new_credential_applies_even_if_the_revocations_cannot_be_read),
-        cmocka_unit_test(a_change_during_the_sync_of_the_file_loses_no_revocation),
-        cmocka_unit_test(a_failed_write_is_repeated_and_each_revocation_is_reported_once),
-        cmocka_unit_test(without_a_file_each_revocation_is_reported_once),
-    };
-    return cmocka_run_group_tests(tests, make_directory, remove_directory);
+    return tests_run(make_directory, remove_directory);
 }

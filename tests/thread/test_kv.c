@@ -7,8 +7,7 @@
 
 #include "thread/notifications.h"
 
-static void copies_outlive_the_node(void **state) {
-    (void)state;
+TEST(copies_outlive_the_node) {
     struct selkie_kv_list *list;
     struct selkie_kv_entry *entry, ephemeral = entry_with("a/2", "mine");
     selkie_thread *thread = start_store(NULL, NULL);
@@ -31,8 +30,7 @@ static void copies_outlive_the_node(void **state) {
     selkie_kv_list_free(list);
 }
 
-static void a_standalone_member_is_synced_without_a_wait_and_can_be_joined(void **state) {
-    (void)state;
+TEST(a_standalone_member_is_synced_without_a_wait_and_can_be_joined) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = store_options(NULL, NULL);
     options.kv_standalone = true;
@@ -46,8 +44,7 @@ static void a_standalone_member_is_synced_without_a_wait_and_can_be_joined(void 
     stop(first);
 }
 
-static void kv_standalone_needs_a_store_and_no_seeds(void **state) {
-    (void)state;
+TEST(kv_standalone_needs_a_store_and_no_seeds) {
     struct selkie_thread_options refused[] = {options_with(NULL), store_options("127.0.0.1:1", NULL)};
     for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
         char message[SELKIE_ERRMSG_SIZE];
@@ -58,15 +55,13 @@ static void kv_standalone_needs_a_store_and_no_seeds(void **state) {
     }
 }
 
-static void a_lone_member_that_waits_for_its_store_names_kv_standalone(void **state) {
-    (void)state;
+TEST(a_lone_member_that_waits_for_its_store_names_kv_standalone) {
     selkie_thread *thread = start_store(NULL, NULL);
     await_log(thread, "kv_standalone");
     stop(thread);
 }
 
-static void errors_say_what_is_wrong(void **state) {
-    (void)state;
+TEST(errors_say_what_is_wrong) {
     static char value[SELKIE_KV_VALUE_MAX + 2];
     char message[SELKIE_ERRMSG_SIZE];
     selkie_kv_watch *watch;
@@ -105,8 +100,7 @@ static void assert_changes(selkie_thread *thread, selkie_kv_watch *watch, const 
     assert_string_equal(text, expected);
 }
 
-static void a_slow_watcher_gets_only_the_latest_state(void **state) {
-    (void)state;
+TEST(a_slow_watcher_gets_only_the_latest_state) {
     char key[20];
     selkie_kv_watch *watch, *forgotten;
     selkie_thread *thread = start_store(NULL, NULL);
@@ -191,8 +185,7 @@ static int merge_file(selkie_node *node, void *ctx) {
 }
 
 /* Rules: P39.4 */
-static void a_watch_gets_the_winner_of_two_writes_with_the_same_time(void **state) {
-    (void)state;
+TEST(a_watch_gets_the_winner_of_two_writes_with_the_same_time) {
     const uint64_t now_us = selkie_inet_generation_now() * 1000;
     struct file files[] = {file_with_flag("on", now_us), file_with_flag("off", now_us)};
     unsigned overtaken = 0;
@@ -216,8 +209,7 @@ static void a_watch_gets_the_winner_of_two_writes_with_the_same_time(void **stat
     assert_int_equal(overtaken, 1);
 }
 
-static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **state) {
-    (void)state;
+TEST(a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait) {
     selkie_kv_watch *watch;
     selkie_thread *thread = start_store(NULL, NULL);
     set(thread, "key", "old");
@@ -237,8 +229,7 @@ static void a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait(void **
     stop(thread);
 }
 
-static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) {
-    (void)state;
+TEST(a_newcomer_is_told_when_it_is_synced_and_what_changes) {
     char seed[SELKIE_INET_TEXT_SIZE];
     selkie_kv_watch *watch;
     struct selkie_kv_entry ephemeral = entry_with("key", "mine");
@@ -257,19 +248,4 @@ static void a_newcomer_is_told_when_it_is_synced_and_what_changes(void **state) 
     assert_changes(second, watch, "key ");
     assert_value(second, "key", "shared");
     stop(second);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copies_outlive_the_node),
-        cmocka_unit_test(a_standalone_member_is_synced_without_a_wait_and_can_be_joined),
-        cmocka_unit_test(kv_standalone_needs_a_store_and_no_seeds),
-        cmocka_unit_test(a_lone_member_that_waits_for_its_store_names_kv_standalone),
-        cmocka_unit_test(errors_say_what_is_wrong),
-        cmocka_unit_test(a_slow_watcher_gets_only_the_latest_state),
-        cmocka_unit_test(a_watch_gets_the_winner_of_two_writes_with_the_same_time),
-        cmocka_unit_test(a_full_queue_loses_neither_changes_nor_the_outcome_of_a_wait),
-        cmocka_unit_test(a_newcomer_is_told_when_it_is_synced_and_what_changes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,8 +171,9 @@ static void await_healing(selkie_thread *thread) {
 
 /* ---- The file ---- */
 
-static void a_confirmed_write_survives_a_power_failure(void **state) {
-    (void)state;
+#define WITH_DIRECTORY(name) TEST_WITH(name, make_directory, remove_directory)
+
+WITH_DIRECTORY(a_confirmed_write_survives_a_power_failure) {
     static char value[SELKIE_KV_VALUE_MAX];
     selkie_thread *thread = start_store(NULL, path);
     for (unsigned i = 0; i < 40; i++) { /* enough for appends and rewrites */
@@ -191,8 +192,7 @@ static void a_confirmed_write_survives_a_power_failure(void **state) {
     stop(thread);
 }
 
-static void closing_without_leaving_writes_the_rest(void **state) {
-    (void)state;
+WITH_DIRECTORY(closing_without_leaving_writes_the_rest) {
     static char value[SELKIE_KV_VALUE_MAX];
     char key[20];
     uv_loop_t loop;
@@ -229,8 +229,7 @@ static struct content make_file(void) {
     return content;
 }
 
-static void writes_after_a_torn_end_are_not_lost(void **state) {
-    (void)state;
+WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost) {
     struct content content = make_file();
     content.size = (size_t)((char *)memmem(content.bytes, content.size, "third", 5) - content.bytes);
     write_file(&content);
@@ -245,8 +244,7 @@ static void writes_after_a_torn_end_are_not_lost(void **state) {
     assert_int_not_equal(access(beside(".damaged"), F_OK), 0);
 }
 
-static void each_damaged_file_is_kept_aside(void **state) {
-    (void)state;
+WITH_DIRECTORY(each_damaged_file_is_kept_aside) {
     static const char *const suffixes[] = {".damaged", ".damaged2"};
     struct content content = make_file();
     *(char *)memmem(content.bytes, content.size, "second", 6) ^= 1;
@@ -263,8 +261,7 @@ static void each_damaged_file_is_kept_aside(void **state) {
     }
 }
 
-static void a_file_whose_last_block_is_damaged_is_kept_aside(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_file_whose_last_block_is_damaged_is_kept_aside) {
     struct content content = make_file();
     *(char *)memmem(content.bytes, content.size, "third", 5) ^= 1;
     write_file(&content);
@@ -275,8 +272,7 @@ static void a_file_whose_last_block_is_damaged_is_kept_aside(void **state) {
     stop(thread);
 }
 
-static void zeros_at_the_start_of_the_file_are_damage(void **state) {
-    (void)state;
+WITH_DIRECTORY(zeros_at_the_start_of_the_file_are_damage) {
     const struct content whole = make_file();
     const struct {
         size_t first_zero, zero_count, size;
@@ -296,8 +292,7 @@ static void zeros_at_the_start_of_the_file_are_damage(void **state) {
     }
 }
 
-static void a_file_that_is_not_ours_stays_as_it_is(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_file_that_is_not_ours_stays_as_it_is) {
     static const struct content foreign = {35, "root:x:0:0:root:/root:/usr/bin/bash"};
     write_file(&foreign);
     assert_int_equal(chmod(path, 0644), 0);
@@ -307,16 +302,14 @@ static void a_file_that_is_not_ours_stays_as_it_is(void **state) {
     assert_int_not_equal(access(beside(".lock"), F_OK), 0);
 }
 
-static void a_file_of_a_later_version_stays_as_it_is(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is) {
     static const struct content later = {28, "selkiekv\0\0\0\377saltsalt\207\231\25\233\62\114\153\313"};
     write_file(&later);
     assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "a later version");
     assert_file_is(path, &later);
 }
 
-static void unusable_paths_are_refused(void **state) {
-    (void)state;
+WITH_DIRECTORY(unusable_paths_are_refused) {
     assert_refused(store_options(NULL, directory), SELKIE_NODE_E_BAD_KV_FILE, "directory");
     assert_refused(store_options(NULL, beside("-missing/kv")), SELKIE_NODE_E_BAD_KV_FILE, "no such file");
     assert_int_equal(mkfifo(beside(".fifo"), 0600), 0);
@@ -328,8 +321,7 @@ static void unusable_paths_are_refused(void **state) {
     assert_refused(options, SELKIE_NODE_E_INVALID, "set kv_size");
 }
 
-static void a_second_node_cannot_use_the_file_under_any_name(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_second_node_cannot_use_the_file_under_any_name) {
     assert_int_equal(symlink("kv", beside(".link")), 0);
     selkie_thread *thread = start_store(NULL, beside(".link"));
     store(thread, "key", "value"); /* replaces the file */
@@ -339,8 +331,7 @@ static void a_second_node_cannot_use_the_file_under_any_name(void **state) {
     assert_stored("key", "value");
 }
 
-static void a_rewrite_takes_a_removed_lock_again(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_rewrite_takes_a_removed_lock_again) {
     selkie_thread *thread = start_store(NULL, path);
     assert_true(unlink(path) == 0 && unlink(beside(".lock")) == 0);
     store(thread, "key", "value");
@@ -350,8 +341,7 @@ static void a_rewrite_takes_a_removed_lock_again(void **state) {
     assert_stored("key", "value");
 }
 
-static void a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock) {
     selkie_thread *first = start_store(NULL, path);
     assert_true(unlink(path) == 0 && unlink(beside(".lock")) == 0);
     selkie_thread *second = start_store(NULL, path);
@@ -364,8 +354,7 @@ static void a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock(void **s
     assert_stored("key", "second");
 }
 
-static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_child_gets_errors_and_does_not_keep_the_lock) {
     int ready[2], release[2], status;
     char byte = 0;
     struct selkie_kv_entry *entry;
@@ -391,9 +380,8 @@ static void a_child_gets_errors_and_does_not_keep_the_lock(void **state) {
 }
 
 /* exit runs the destructors of all libraries, which must not wait for threads that only the parent has. */
-static void a_child_can_exit_after_files_were_written(void **state) {
+WITH_DIRECTORY(a_child_can_exit_after_files_were_written) {
     int status;
-    (void)state;
     struct selkie_thread_options options = store_options(NULL, path);
     options.snapshot_path = beside(".snapshot");
     selkie_thread *thread = start_with(&options);
@@ -411,8 +399,7 @@ static void a_child_can_exit_after_files_were_written(void **state) {
     assert_int_equal(status, 0);
 }
 
-static void a_full_disk_fails_waits_until_it_has_space_again(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again) {
     struct selkie_kv_status status;
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "before", "1");
@@ -431,8 +418,7 @@ static void a_full_disk_fails_waits_until_it_has_space_again(void **state) {
     assert_stored("during", "2");
 }
 
-static void a_run_on_a_full_disk_leaves_the_file_intact(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact) {
     struct content content = make_file();
     write_file(&content);
     disk.is_full = true;
@@ -444,8 +430,7 @@ static void a_run_on_a_full_disk_leaves_the_file_intact(void **state) {
     assert_int_not_equal(access(beside(".new"), F_OK), 0);
 }
 
-static void a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone) {
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "first", "1");
     assert_int_equal(unlink(path), 0);
@@ -473,15 +458,13 @@ static void assert_survives(selkie_thread *thread, atomic_bool *fault) {
     assert_stored("b", "2");
 }
 
-static void a_file_that_is_emptied_during_a_sync_is_written_again(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again) {
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
     assert_survives(thread, &disk.is_emptied_in_sync);
 }
 
-static void a_file_that_is_removed_during_a_sync_is_written_again(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_file_that_is_removed_during_a_sync_is_written_again) {
     selkie_thread *thread = start_store(NULL, path);
     store(thread, "a", "1");
     assert_survives(thread, &disk.is_removed_in_sync);
@@ -494,23 +477,19 @@ static void assert_rewrite_survives(atomic_bool *fault) {
     assert_survives(thread, fault);
 }
 
-static void a_rewrite_that_is_emptied_during_its_sync_is_repeated(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_rewrite_that_is_emptied_during_its_sync_is_repeated) {
     assert_rewrite_survives(&disk.is_emptied_in_sync);
 }
 
-static void a_rewrite_that_is_emptied_after_its_rename_is_repeated(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_rewrite_that_is_emptied_after_its_rename_is_repeated) {
     assert_rewrite_survives(&disk.is_emptied_in_directory_sync);
 }
 
-static void a_rewrite_that_is_removed_after_its_rename_is_repeated(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_rewrite_that_is_removed_after_its_rename_is_repeated) {
     assert_rewrite_survives(&disk.is_removed_in_directory_sync);
 }
 
-static void a_stuck_disk_blocks_only_waits(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_stuck_disk_blocks_only_waits) {
     selkie_thread *thread = start_store(NULL, path);
     disk.is_stuck = true;
     set(thread, "key", "old");
@@ -527,8 +506,7 @@ static int merge_with_the_lock_held(selkie_node *node, void *thread) {
     return selkie_thread_kv_merge(thread, path, NULL);
 }
 
-static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **state) {
-    (void)state;
+WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong) {
     static char large[3 * SELKIE_KV_SIZE_MIN];
     char message[SELKIE_ERRMSG_SIZE];
     selkie_kv_watch *watch;
@@ -553,36 +531,4 @@ static void a_merge_reaches_watches_and_its_errors_say_what_is_wrong(void **stat
     assert_int_equal(selkie_thread_kv_merge(thread, path, message), SELKIE_NODE_E_LEAVING);
     assert_string_equal(message, selkie_node_strerror(SELKIE_NODE_E_LEAVING));
     stop(thread);
-}
-
-#define WITH_DIRECTORY(test) cmocka_unit_test_setup_teardown(test, make_directory, remove_directory)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_DIRECTORY(a_confirmed_write_survives_a_power_failure),
-        WITH_DIRECTORY(closing_without_leaving_writes_the_rest),
-        WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost),
-        WITH_DIRECTORY(each_damaged_file_is_kept_aside),
-        WITH_DIRECTORY(a_file_whose_last_block_is_damaged_is_kept_aside),
-        WITH_DIRECTORY(zeros_at_the_start_of_the_file_are_damage),
-        WITH_DIRECTORY(a_file_that_is_not_ours_stays_as_it_is),
-        WITH_DIRECTORY(a_file_of_a_later_version_stays_as_it_is),
-        WITH_DIRECTORY(unusable_paths_are_refused),
-        WITH_DIRECTORY(a_second_node_cannot_use_the_file_under_any_name),
-        WITH_DIRECTORY(a_rewrite_takes_a_removed_lock_again),
-        WITH_DIRECTORY(a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock),
-        WITH_DIRECTORY(a_child_gets_errors_and_does_not_keep_the_lock),
-        WITH_DIRECTORY(a_child_can_exit_after_files_were_written),
-        WITH_DIRECTORY(a_full_disk_fails_waits_until_it_has_space_again),
-        WITH_DIRECTORY(a_run_on_a_full_disk_leaves_the_file_intact),
-        WITH_DIRECTORY(a_write_is_not_confirmed_if_the_sync_fails_or_the_file_is_gone),
-        WITH_DIRECTORY(a_file_that_is_emptied_during_a_sync_is_written_again),
-        WITH_DIRECTORY(a_file_that_is_removed_during_a_sync_is_written_again),
-        WITH_DIRECTORY(a_rewrite_that_is_emptied_during_its_sync_is_repeated),
-        WITH_DIRECTORY(a_rewrite_that_is_emptied_after_its_rename_is_repeated),
-        WITH_DIRECTORY(a_rewrite_that_is_removed_after_its_rename_is_repeated),
-        WITH_DIRECTORY(a_stuck_disk_blocks_only_waits),
-        WITH_DIRECTORY(a_merge_reaches_watches_and_its_errors_say_what_is_wrong),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

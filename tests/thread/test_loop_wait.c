@@ -50,27 +50,17 @@ static void check_wait(int lowest_descriptor) {
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
-static void the_wait_lasts_until_the_loop_has_an_event(void **state) {
-    (void)state;
+TEST(the_wait_lasts_until_the_loop_has_an_event) {
     check_wait(0);
 }
 
-static void the_wait_works_with_a_descriptor_beyond_an_fd_set(void **state) {
+TEST(the_wait_works_with_a_descriptor_beyond_an_fd_set) {
     enum { DESCRIPTOR = 2 * FD_SETSIZE + 5 };
     struct rlimit limit;
-    (void)state;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
     limit.rlim_cur = DESCRIPTOR + 1;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
         skip_because("the limit of open files is too low");
     }
     check_wait(DESCRIPTOR);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_wait_lasts_until_the_loop_has_an_event),
-        cmocka_unit_test(the_wait_works_with_a_descriptor_beyond_an_fd_set),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,20 +36,10 @@ static uint64_t wait_after_copy(uint64_t duration_us) {
     return wait_us;
 }
 
-static void copies_take_a_tenth_of_the_time(void **state) {
-    (void)state;
+TEST(copies_take_a_tenth_of_the_time) {
     assert_int_equal(wait_after_copy(SELKIE_MS(10)), SELKIE_MS(90));
 }
 
-static void a_pause_during_a_copy_delays_the_next_copy_only_briefly(void **state) {
-    (void)state;
+TEST(a_pause_during_a_copy_delays_the_next_copy_only_briefly) {
     assert_int_equal(wait_after_copy(SELKIE_S(2)), SELKIE_MS(250));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copies_take_a_tenth_of_the_time),
-        cmocka_unit_test(a_pause_during_a_copy_delays_the_next_copy_only_briefly),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

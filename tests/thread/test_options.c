@@ -49,9 +49,8 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
     return has_warned;
 }
 
-static void a_voter_with_a_quorum_warns_if_it_is_on_a_free_port(void **state) {
+TEST(a_voter_with_a_quorum_warns_if_it_is_on_a_free_port) {
     char address[SELKIE_INET_TEXT_SIZE];
-    (void)state;
     assert_true(warns_of_its_port("127.0.0.1:0", 1));
     assert_false(warns_of_its_port("127.0.0.1:0", 0));
 
@@ -63,10 +62,9 @@ static void a_voter_with_a_quorum_warns_if_it_is_on_a_free_port(void **state) {
     (void)selkie_thread_stop(holder, ENOUGH);
 }
 
-static void errors_name_the_option(void **state) {
+TEST(errors_name_the_option) {
     struct selkie_node_options node = {.struct_size = sizeof node, .failed_after_us = 1};
     struct selkie_thread_options options = options_with(NULL);
-    (void)state;
     options.bind = "nowhere";
     assert_complains(&options, "bind: \"nowhere\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:7946 or "
                                "[2001:db8::5]:7946");
@@ -88,12 +86,11 @@ static void errors_name_the_option(void **state) {
     assert_complains(&options, "options: struct_size is not set, or a field that this version does not know is set");
 }
 
-static void errors_in_key_files_name_the_line(void **state) {
+TEST(errors_in_key_files_name_the_line) {
     unsigned char key[SELKIE_KEY_SIZE] = {1};
     struct selkie_node_options node = {.struct_size = sizeof node, .keys = key, .key_count = 1};
     struct selkie_thread_options options = options_with(NULL);
     char text[SELKIE_ERRMSG_SIZE];
-    (void)state;
     options.key_file = path;
     unlink(path);
     snprintf(text, sizeof text, "key_file: %s: no such file or directory", path);
@@ -127,9 +124,8 @@ static void assert_fails(const struct selkie_thread_options *options, int error)
 
 #define OPTIONS(...) (&(struct selkie_thread_options){.struct_size = sizeof(struct selkie_thread_options), __VA_ARGS__})
 
-static void starting_returns_an_error_code(void **state) {
+TEST(starting_returns_an_error_code) {
     char taken[SELKIE_INET_TEXT_SIZE];
-    (void)state;
     selkie_thread *thread = start(NULL);
     assert_fails(OPTIONS(.bind = address_of(thread, taken)), SELKIE_NODE_E_ADDRESS_IN_USE);
     assert_fails(OPTIONS(.bind = "0.0.0.0:0"), SELKIE_NODE_E_INSECURE);
@@ -141,10 +137,9 @@ static void starting_returns_an_error_code(void **state) {
     selkie_thread_stop(thread, ENOUGH);
 }
 
-static void nodes_with_the_same_key_file_meet(void **state) {
+TEST(nodes_with_the_same_key_file_meet) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = options_with(NULL);
-    (void)state;
     write_file(KEY);
     options.key_file = path;
     selkie_thread *first = start_with(&options);
@@ -161,7 +156,7 @@ static void *feed_pipe(void *unused) {
     return NULL;
 }
 
-static void a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change(void **state) {
+TEST(a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change) {
     static const char install[] =
         "{\"do\":\"install\",\"key\":\"1111111111111111111111111111111111111111111111111111111111111111\"}";
     const struct selkie_node_query query = {
@@ -169,7 +164,6 @@ static void a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change(voi
     struct selkie_thread_options options = options_with(NULL);
     pthread_t feeder;
     uint64_t id;
-    (void)state;
     (void)unlink(path);
     assert_int_equal(mkfifo(path, 0600), 0);
     assert_int_equal(pthread_create(&feeder, NULL, feed_pipe, NULL), 0);
@@ -182,8 +176,7 @@ static void a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change(voi
     assert_int_equal(unlink(path), 0);
 }
 
-static void nothing_is_required(void **state) {
-    (void)state;
+TEST(nothing_is_required) {
     selkie_thread_stop(start(NULL), ENOUGH);
     selkie_thread_stop(NULL, 0);
     selkie_thread_notification_free(NULL);
@@ -206,14 +199,5 @@ static int remove_folder(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_voter_with_a_quorum_warns_if_it_is_on_a_free_port),
-        cmocka_unit_test(errors_name_the_option),
-        cmocka_unit_test(errors_in_key_files_name_the_line),
-        cmocka_unit_test(nodes_with_the_same_key_file_meet),
-        cmocka_unit_test(starting_returns_an_error_code),
-        cmocka_unit_test(a_member_that_has_its_key_from_a_named_pipe_refuses_a_key_change),
-        cmocka_unit_test(nothing_is_required),
-    };
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return tests_run(make_folder, remove_folder);
 }

@@ -316,44 +316,34 @@ static void run_on(struct disk model, unsigned runs, unsigned rounds) {
 
 /* ---- Tests ---- */
 
-static void no_power_cut_loses_a_confirmed_write(void **state) {
-    (void)state;
+#define WITH_DIRECTORY(name) TEST_WITH(name, scratch_enter, scratch_leave)
+
+WITH_DIRECTORY(no_power_cut_loses_a_confirmed_write) {
     run_on((struct disk){.failing_percent = 0}, RUNS, ROUNDS);
     assert_int_equal(disk.losses, 0);
     assert_true(disk.renames > RUNS); /* each run begins with a rewrite, and there were others */
 }
 
-static void no_power_cut_loses_a_confirmed_write_if_calls_fail(void **state) {
-    (void)state;
+WITH_DIRECTORY(no_power_cut_loses_a_confirmed_write_if_calls_fail) {
     run_on((struct disk){.failing_percent = 4}, RUNS, ROUNDS);
     assert_int_equal(disk.losses, 0);
     assert_true(disk.faults > 0);
 }
 
-static void the_model_notices_a_file_that_is_not_synced(void **state) {
-    (void)state;
+WITH_DIRECTORY(the_model_notices_a_file_that_is_not_synced) {
     run_on((struct disk){.forgets_file_syncs = true}, 1, 1);
     assert_true(disk.losses > 0);
 }
 
-static void the_model_notices_a_directory_that_is_not_synced(void **state) {
-    (void)state;
+WITH_DIRECTORY(the_model_notices_a_directory_that_is_not_synced) {
     run_on((struct disk){.forgets_directory_syncs = true}, 1, 1);
     assert_true(disk.losses > 0);
 }
 
-#define WITH_DIRECTORY(test) cmocka_unit_test_setup_teardown(test, scratch_enter, scratch_leave)
-
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {
-        WITH_DIRECTORY(no_power_cut_loses_a_confirmed_write),
-        WITH_DIRECTORY(no_power_cut_loses_a_confirmed_write_if_calls_fail),
-        WITH_DIRECTORY(the_model_notices_a_file_that_is_not_synced),
-        WITH_DIRECTORY(the_model_notices_a_directory_that_is_not_synced),
-    };
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         first_seed = (unsigned)strtoul(argv[2], NULL, 0);
     }
     printf("--seed %u\n", first_seed);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

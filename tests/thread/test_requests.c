@@ -91,11 +91,10 @@ static void *run_client(void *argument) {
     return NULL;
 }
 
-static void each_blocked_thread_gets_its_own_response(void **state) {
+TEST(each_blocked_thread_gets_its_own_response) {
     struct pair pair = start_joined_pair(options_with(NULL));
     struct client clients[CLIENTS];
     pthread_t first_server, second_server;
-    (void)state;
     assert_int_equal(pthread_create(&first_server, NULL, serve, pair.first), 0);
     assert_int_equal(pthread_create(&second_server, NULL, serve, pair.second), 0);
     for (unsigned i = 0; i < CLIENTS; i++) {
@@ -113,13 +112,12 @@ static void each_blocked_thread_gets_its_own_response(void **state) {
     stop_pair(pair);
 }
 
-static void a_blocking_request_returns_its_error(void **state) {
+TEST(a_blocking_request_returns_its_error) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message request = message_with("bad", "");
     const struct selkie_inet to = inet_of(pair.second);
     struct selkie_thread_notification *notification;
     pthread_t server;
-    (void)state;
     assert_int_equal(selkie_thread_request_sync(pair.first, &to, &request, 1000, &notification),
                      SELKIE_NODE_E_DEADLINE);
     selkie_thread_notification_free(notification);
@@ -138,9 +136,8 @@ static void a_blocking_request_returns_its_error(void **state) {
     stop_pair(pair);
 }
 
-static void an_interrupt_passes_a_full_queue(void **state) {
+TEST(an_interrupt_passes_a_full_queue) {
     selkie_thread *thread = start(NULL);
-    (void)state;
     pthread_mutex_lock(&thread->queue.lock);
     thread->queue.size_max = thread->queue.size;
     pthread_mutex_unlock(&thread->queue.lock);
@@ -151,12 +148,11 @@ static void an_interrupt_passes_a_full_queue(void **state) {
 
 /* ---- Requests and messages ---- */
 
-static void open_requests_are_answered_in_any_order(void **state) {
+TEST(open_requests_are_answered_in_any_order) {
     static const char too_large[SELKIE_NODE_MESSAGE_MAX + 1];
     struct pair pair = start_joined_pair(options_with(NULL));
     struct selkie_thread_notification *requests[5];
     uint64_t ids[5];
-    (void)state;
     for (unsigned i = 0; i < 5; i++) {
         ids[i] = request_second(pair, "get");
         requests[i] = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
@@ -176,9 +172,8 @@ static void open_requests_are_answered_in_any_order(void **state) {
     stop_pair(pair);
 }
 
-static void both_sides_learn_of_a_cancellation(void **state) {
+TEST(both_sides_learn_of_a_cancellation) {
     struct pair pair = start_joined_pair(options_with(NULL));
-    (void)state;
     uint64_t id = request_second(pair, "slow");
     struct selkie_thread_notification *request = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
     selkie_thread_cancel(pair.first, id);
@@ -190,12 +185,11 @@ static void both_sides_learn_of_a_cancellation(void **state) {
     stop_pair(pair);
 }
 
-static void responses_are_never_dropped_but_limit_new_requests(void **state) {
+TEST(responses_are_never_dropped_but_limit_new_requests) {
     selkie_thread *thread = start(NULL);
     const struct selkie_node_message request = message_with("", "");
     struct selkie_thread_notification *requests[20];
     uint64_t ids[20];
-    (void)state;
     for (unsigned i = 0; i < 20; i++) {
         assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, &request, DEADLINE, &ids[i]), 0);
         requests[i] = await(thread, SELKIE_THREAD_NOTIFY_REQUEST);
@@ -219,10 +213,9 @@ static void responses_are_never_dropped_but_limit_new_requests(void **state) {
     selkie_thread_stop(thread, 0);
 }
 
-static void only_a_rejected_message_is_reported_as_lost(void **state) {
+TEST(only_a_rejected_message_is_reported_as_lost) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message good = message_with("good", ""), bad = message_with("bad", "");
-    (void)state;
     send_to(pair.first, pair.second, &good);
     send_to(pair.first, pair.second, &bad);
     selkie_thread_notification_acknowledge(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE));
@@ -234,10 +227,9 @@ static void only_a_rejected_message_is_reported_as_lost(void **state) {
     stop_pair(pair);
 }
 
-static void a_missing_receiver_or_message_is_invalid(void **state) {
+TEST(a_missing_receiver_or_message_is_invalid) {
     selkie_thread *thread = start(NULL);
     const struct selkie_node_message message = message_with("", "");
-    (void)state;
     assert_int_equal(selkie_thread_request(thread, NULL, &message, 0, NULL), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_thread_request_owner(thread, "key", 3, NULL, NULL, 0, NULL), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_thread_send(thread, NULL, &message), SELKIE_NODE_E_INVALID);
@@ -248,10 +240,9 @@ static void a_missing_receiver_or_message_is_invalid(void **state) {
 
 /* ---- Life cycle ---- */
 
-static void stopping_tells_that_a_message_was_rejected_meanwhile(void **state) {
+TEST(stopping_tells_that_a_message_was_rejected_meanwhile) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message message = message_with("bad", "");
-    (void)state;
     send_to(pair.first, pair.second, &message);
     struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
     assert_int_equal(selkie_thread_leave(pair.first, DEADLINE), 0);
@@ -271,10 +262,9 @@ static int join_blocked_seed(selkie_node *node, void *joiner) {
     return 0;
 }
 
-static void a_joining_node_owns_no_keys(void **state) {
+TEST(a_joining_node_owns_no_keys) {
     const struct selkie_node_options node = {.struct_size = sizeof node, .join_timeout_us = DEADLINE};
     struct selkie_thread_options options = options_with(NULL);
-    (void)state;
     options.node = &node;
     struct pair pair = {start(NULL), start_with(&options)};
     assert_int_equal(selkie_thread_call(pair.first, join_blocked_seed, pair.second), 0);
@@ -283,9 +273,8 @@ static void a_joining_node_owns_no_keys(void **state) {
     stop_pair(pair);
 }
 
-static void a_node_that_leaves_still_responds(void **state) {
+TEST(a_node_that_leaves_still_responds) {
     struct pair pair = start_joined_pair(options_with(NULL));
-    (void)state;
     uint64_t id = request_second(pair, "slow");
     struct selkie_thread_notification *request = await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST);
     assert_int_equal(selkie_thread_leave(pair.second, DEADLINE), 0);
@@ -297,12 +286,11 @@ static void a_node_that_leaves_still_responds(void **state) {
     selkie_thread_stop(pair.first, ENOUGH);
 }
 
-static void unread_requests_go_to_the_next_owner_without_delaying_the_stop(void **state) {
+TEST(unread_requests_go_to_the_next_owner_without_delaying_the_stop) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message request = message_with("get", "");
     int key = key_of_second(pair);
     uint64_t id, begin = selkie_clock_us();
-    (void)state;
     assert_int_equal(selkie_thread_request_owner(pair.first, &key, sizeof key, NULL, &request, 4 * DEADLINE, &id), 0);
     while (!notifications_status(&pair.second->queue).has_messages) {
         assert_true(selkie_clock_us() - begin < DEADLINE);
@@ -315,10 +303,9 @@ static void unread_requests_go_to_the_next_owner_without_delaying_the_stop(void 
     selkie_thread_stop(pair.first, ENOUGH);
 }
 
-static void stopping_tells_that_a_message_was_not_delivered(void **state) {
+TEST(stopping_tells_that_a_message_was_not_delivered) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message message = message_with("never read", "");
-    (void)state;
     send_to(pair.first, pair.second, &message);
     assert_int_equal(selkie_thread_stop(pair.first, SELKIE_MS(100)), SELKIE_NODE_E_UNDELIVERED);
     selkie_thread_stop(pair.second, SELKIE_MS(100));
@@ -333,10 +320,9 @@ static bool is_stalled(selkie_thread *thread) {
     return result;
 }
 
-static void a_program_that_reads_no_messages_is_logged_and_keeps_its_keys(void **state) {
+TEST(a_program_that_reads_no_messages_is_logged_and_keeps_its_keys) {
     struct selkie_thread_options options = options_with(NULL);
     const struct selkie_node_message message = message_with("", "");
-    (void)state;
     options.stall_timeout_us = SELKIE_MS(100);
     struct pair pair = start_joined_pair(options);
     int key = key_of_second(pair);
@@ -356,11 +342,10 @@ static bool first_leads(struct pair pair) {
 }
 
 /* Nothing happens in the cluster meanwhile, so only the heartbeat reveals the stall. */
-static void an_idle_program_that_hangs_gives_up_its_keys_and_leadership(void **state) {
+TEST(an_idle_program_that_hangs_gives_up_its_keys_and_leadership) {
     const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "db"};
     struct selkie_thread_options options = options_with(NULL);
     uint64_t begin = selkie_clock_us();
-    (void)state;
     options.stall_timeout_us = SELKIE_S(1);
     options.release_when_stalled = true;
     struct pair pair = start_joined_pair(options);
@@ -396,8 +381,7 @@ static bool lists_as_impaired(selkie_thread *observer, selkie_thread *member) {
     return is_impaired;
 }
 
-static void a_node_that_keeps_pausing_is_impaired_and_gives_up_its_keys(void **state) {
-    (void)state;
+TEST(a_node_that_keeps_pausing_is_impaired_and_gives_up_its_keys) {
     struct pair pair = start_joined_pair(options_with(NULL));
     int key = key_of_second(pair);
     for (uint64_t begin = selkie_clock_us(); !lists_as_impaired(pair.second, pair.second); poll(NULL, 0, 100)) {
@@ -423,12 +407,11 @@ static struct selkie_node_election await_election(selkie_thread *thread, bool is
     }
 }
 
-static void a_leader_hands_over_after_its_program_has_confirmed(void **state) {
+TEST(a_leader_hands_over_after_its_program_has_confirmed) {
     const struct selkie_node_election_options options = {
         .struct_size = sizeof options, .name = "db", .stop_timeout_us = UINT64_MAX};
     struct pair pair = start_joined_pair(options_with(NULL));
     struct selkie_node_election election;
-    (void)state;
     assert_false(selkie_thread_election(pair.first, "db", &election));
     assert_int_equal(selkie_thread_join_election(pair.first, &options), 0);
     uint64_t term = await_election(pair.first, true, false).term;
@@ -444,7 +427,7 @@ static void a_leader_hands_over_after_its_program_has_confirmed(void **state) {
     stop_pair(pair);
 }
 
-static void elections_are_listed_by_name_also_for_a_smaller_struct(void **state) {
+TEST(elections_are_listed_by_name_also_for_a_smaller_struct) {
     struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "jobs"};
     struct selkie_node_election elections[3];
     struct {
@@ -452,7 +435,6 @@ static void elections_are_listed_by_name_also_for_a_smaller_struct(void **state)
         char name[sizeof elections[0].name];
     } older[2];
     selkie_thread *thread = start(NULL);
-    (void)state;
     assert_int_equal(selkie_thread_join_election(thread, &options), 0);
     options.name = "db";
     assert_int_equal(selkie_thread_join_election(thread, &options), 0);
@@ -464,12 +446,11 @@ static void elections_are_listed_by_name_also_for_a_smaller_struct(void **state)
     selkie_thread_stop(thread, ENOUGH);
 }
 
-static void the_copy_of_the_leaders_instance_outlives_the_node(void **state) {
+TEST(the_copy_of_the_leaders_instance_outlives_the_node) {
     const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .service = "sql"};
     struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "sql", .tags = "a,b"};
     struct selkie_node_instance *copy = &instance;
     selkie_thread *thread = start(NULL);
-    (void)state;
     selkie_inet_set_port(&instance.address, 5432);
     assert_int_equal(selkie_thread_set_instance(thread, &instance), 0);
     assert_int_equal(selkie_thread_leader_instance(thread, "db", &copy), 0);
@@ -482,29 +463,4 @@ static void the_copy_of_the_leaders_instance_outlives_the_node(void **state) {
     assert_string_equal(copy->tags, "a,b");
     assert_int_equal(selkie_inet_port(&copy->address), 5432);
     selkie_instance_free(copy);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_blocked_thread_gets_its_own_response),
-        cmocka_unit_test(a_blocking_request_returns_its_error),
-        cmocka_unit_test(an_interrupt_passes_a_full_queue),
-        cmocka_unit_test(open_requests_are_answered_in_any_order),
-        cmocka_unit_test(both_sides_learn_of_a_cancellation),
-        cmocka_unit_test(responses_are_never_dropped_but_limit_new_requests),
-        cmocka_unit_test(only_a_rejected_message_is_reported_as_lost),
-        cmocka_unit_test(a_missing_receiver_or_message_is_invalid),
-        cmocka_unit_test(stopping_tells_that_a_message_was_rejected_meanwhile),
-        cmocka_unit_test(a_joining_node_owns_no_keys),
-        cmocka_unit_test(a_node_that_leaves_still_responds),
-        cmocka_unit_test(unread_requests_go_to_the_next_owner_without_delaying_the_stop),
-        cmocka_unit_test(stopping_tells_that_a_message_was_not_delivered),
-        cmocka_unit_test(a_program_that_reads_no_messages_is_logged_and_keeps_its_keys),
-        cmocka_unit_test(an_idle_program_that_hangs_gives_up_its_keys_and_leadership),
-        cmocka_unit_test(a_node_that_keeps_pausing_is_impaired_and_gives_up_its_keys),
-        cmocka_unit_test(a_leader_hands_over_after_its_program_has_confirmed),
-        cmocka_unit_test(elections_are_listed_by_name_also_for_a_smaller_struct),
-        cmocka_unit_test(the_copy_of_the_leaders_instance_outlives_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,20 +155,10 @@ static void end_at_each_notification(bool leaves_first) {
     }
 }
 
-static void a_node_can_stop_at_each_notification_and_start_again(void **state) {
-    (void)state;
+TEST(a_node_can_stop_at_each_notification_and_start_again) {
     end_at_each_notification(false);
 }
 
-static void a_node_can_leave_at_each_notification_and_start_again(void **state) {
-    (void)state;
+TEST(a_node_can_leave_at_each_notification_and_start_again) {
     end_at_each_notification(true);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_can_stop_at_each_notification_and_start_again),
-        cmocka_unit_test(a_node_can_leave_at_each_notification_and_start_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,9 +19,8 @@ static void call_node_in_child(void) {
 }
 
 /* This is the first test, so that its handler runs before the library's. */
-static void a_fork_handler_of_the_program_gets_an_error(void **state) {
+TEST(a_fork_handler_of_the_program_gets_an_error) {
     int status;
-    (void)state;
     assert_int_equal(pthread_atfork(NULL, NULL, call_node_in_child), 0);
     parents_node = start(NULL);
     pid_t child = fork();
@@ -63,21 +62,19 @@ static int check_wakeups(selkie_node *node, void *ctx) {
     return 0;
 }
 
-static void the_thread_is_woken_for_an_earlier_timer_or_a_notification(void **state) {
+TEST(the_thread_is_woken_for_an_earlier_timer_or_a_notification) {
     struct pair pair = start_pair();
-    (void)state;
     assert_int_equal(selkie_thread_call(pair.first, check_wakeups, pair.first), 0);
     stop_pair(pair);
 }
 
 /* ---- Texts ---- */
 
-static void the_text_of_each_message_names_its_sender(void **state) {
+TEST(the_text_of_each_message_names_its_sender) {
     struct pair pair = start_pair();
     selkie_thread *const senders[] = {pair.first, pair.first, pair.second, pair.first};
     const struct selkie_node_message message = message_with("job", "");
     char address[SELKIE_INET_TEXT_SIZE], expected[100];
-    (void)state;
     for (size_t i = 0; i < sizeof senders / sizeof *senders; i++) {
         send_to(senders[i], pair.second, &message);
         struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE);
@@ -86,13 +83,4 @@ static void the_text_of_each_message_names_its_sender(void **state) {
         selkie_thread_notification_free(notification);
     }
     stop_pair(pair);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_fork_handler_of_the_program_gets_an_error),
-        cmocka_unit_test(the_thread_is_woken_for_an_earlier_timer_or_a_notification),
-        cmocka_unit_test(the_text_of_each_message_names_its_sender),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

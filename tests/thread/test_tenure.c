@@ -110,8 +110,7 @@ static int overwrite_at_first(selkie_node *paused, void *ctx) {
     return 0;
 }
 
-static void writes_that_have_waited_in_the_queue_of_a_failed_member_are_not_read(void **state) {
-    (void)state;
+TEST(writes_that_have_waited_in_the_queue_of_a_failed_member_are_not_read) {
     start_caches();
     const uint64_t begin = selkie_clock_us();
     ask_for_all_keys("put", "old");
@@ -141,11 +140,4 @@ static void writes_that_have_waited_in_the_queue_of_a_failed_member_are_not_read
     assert_int_equal(selkie_thread_tenure(pair.second, &keys[0], sizeof keys[0]), second_entries[0].tenure);
     (void)selkie_thread_stop(pair.second, ENOUGH);
     (void)selkie_thread_stop(pair.first, ENOUGH);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(writes_that_have_waited_in_the_queue_of_a_failed_member_are_not_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,9 +17,8 @@
 
 /* ---- Members ---- */
 
-static void members_find_each_other_and_leave(void **state) {
+TEST(members_find_each_other_and_leave) {
     char seed[SELKIE_INET_TEXT_SIZE], text[100];
-    (void)state;
     selkie_thread *first = start(NULL);
     struct selkie_thread_options options = options_with(address_of(first, seed));
     options.name = "second";
@@ -49,10 +48,9 @@ static void members_find_each_other_and_leave(void **state) {
     selkie_thread_stop(first, ENOUGH);
 }
 
-static void a_tag_that_is_set_reaches_the_others(void **state) {
+TEST(a_tag_that_is_set_reaches_the_others) {
     struct pair pair = start_pair();
     const char *role = NULL;
-    (void)state;
     assert_int_equal(selkie_thread_set_tag(pair.first, "role", "cache"), 0);
     assert_int_equal(selkie_thread_set_tag(pair.first, "=", ""), SELKIE_NODE_E_INVALID);
     while (role == NULL) {
@@ -64,11 +62,10 @@ static void a_tag_that_is_set_reaches_the_others(void **state) {
     stop_pair(pair);
 }
 
-static void a_node_can_join_later_and_find_members(void **state) {
+TEST(a_node_can_join_later_and_find_members) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = options_with(NULL);
     struct selkie_node_stats stats;
-    (void)state;
     options.name = "twin";
     selkie_thread *older = start_with(&options);
     struct selkie_inet older_address = inet_of(older), unknown = older_address;
@@ -98,9 +95,8 @@ static void a_node_can_join_later_and_find_members(void **state) {
     selkie_thread_stop(older, ENOUGH);
 }
 
-static void waiting_ends_at_the_timeout(void **state) {
+TEST(waiting_ends_at_the_timeout) {
     selkie_thread *thread = start(NULL);
-    (void)state;
     for (bool is_idle = false; !is_idle;) {
         uint64_t begin = selkie_clock_us();
         struct selkie_thread_notification *notification = selkie_thread_wait(thread, SELKIE_MS(50));
@@ -124,9 +120,8 @@ static void send_event(selkie_thread *thread, const char *name) {
     assert_int_equal(error, 0);
 }
 
-static void events_reach_all(void **state) {
+TEST(events_reach_all) {
     struct pair pair = start_pair();
-    (void)state;
     assert_int_equal(selkie_thread_send_event(pair.first, "deploy", "1\0002", 3), 0);
     for (unsigned i = 0; i < 2; i++) {
         struct selkie_thread_notification *notification =
@@ -141,12 +136,11 @@ static void events_reach_all(void **state) {
 }
 
 /* Both nodes are queried. The second answers, and the first only frees the notification. */
-static void queries_are_answered_or_end_soon(void **state) {
+TEST(queries_are_answered_or_end_soon) {
     struct pair pair = start_pair();
     struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_S(3600)};
     unsigned replies[SELKIE_REPLY_END + 1] = {0};
     uint64_t number;
-    (void)state;
     assert_int_equal(selkie_thread_send_query(pair.first, &query, &number), 0);
     struct selkie_thread_notification *notification = await(pair.second, SELKIE_THREAD_NOTIFY_QUERY);
     assert_string_equal(notification->query->name, "load");
@@ -177,11 +171,10 @@ static int count_handled(selkie_node *node, void *ctx) {
     return (int)stats.messages_handled;
 }
 
-static void freeing_a_notification_confirms_its_message(void **state) {
+TEST(freeing_a_notification_confirms_its_message) {
     struct pair pair = start_pair();
     struct selkie_node_message message = message_with("put", "1\0002");
     uint64_t begin = selkie_clock_us();
-    (void)state;
     message.payload_size = 3;
     for (message.number = 0; message.number < 3; message.number++) {
         send_to(pair.first, pair.second, &message);
@@ -205,10 +198,9 @@ static void freeing_a_notification_confirms_its_message(void **state) {
     stop_pair(pair);
 }
 
-static void each_key_belongs_to_one_node(void **state) {
+TEST(each_key_belongs_to_one_node) {
     struct pair pair = start_pair();
     struct selkie_inet owners[3];
-    (void)state;
     for (char key[] = "a"; key[0] <= 'z'; key[0]++) {
         const struct selkie_node_message message = message_with(key, "");
         uint64_t begin = selkie_clock_us();
@@ -244,10 +236,9 @@ static void await_leader(struct pair pair, const selkie_thread *leader) {
     }
 }
 
-static void both_nodes_learn_the_leader(void **state) {
+TEST(both_nodes_learn_the_leader) {
     struct pair pair = start_pair();
     struct selkie_node_leader leader;
-    (void)state;
     assert_false(selkie_thread_leader(pair.first, &leader));
     assert_int_equal(selkie_thread_set_can_lead(pair.second, true, 0), 0);
     await_leader(pair, pair.second);
@@ -276,12 +267,11 @@ static void *count_messages_until_the_other_leaves(void *thread) {
     return (void *)count;
 }
 
-static void a_node_stops_after_its_messages_arrived(void **state) {
+TEST(a_node_stops_after_its_messages_arrived) {
     static char text[SELKIE_NODE_MESSAGE_MAX];
     struct pair pair = start_pair();
     pthread_t reader;
     void *count;
-    (void)state;
     memset(text, 'x', sizeof text - 1);
     const struct selkie_node_message message = message_with("", text);
     for (unsigned i = 0; i < 50; i++) {
@@ -295,12 +285,11 @@ static void a_node_stops_after_its_messages_arrived(void **state) {
 }
 
 /* The program of the first node stops without asking for the messages that it sent to its own keys. */
-static void a_node_that_stops_hands_its_own_messages_over(void **state) {
+TEST(a_node_that_stops_hands_its_own_messages_over) {
     struct pair pair = start_pair();
     const struct selkie_node_message message = message_with("put", "x");
     pthread_t reader;
     void *count;
-    (void)state;
     for (int key = 0; key < 100; key++) {
         assert_int_equal(selkie_thread_send_to_owner(pair.first, &key, sizeof key, NULL, &message), 0);
     }
@@ -311,12 +300,11 @@ static void a_node_that_stops_hands_its_own_messages_over(void **state) {
     selkie_thread_stop(pair.second, ENOUGH);
 }
 
-static void notifications_of_messages_count_towards_the_limit(void **state) {
+TEST(notifications_of_messages_count_towards_the_limit) {
     const struct selkie_node_options node = {.struct_size = sizeof node, .max_incoming_bytes = 1 << 20};
     struct selkie_thread_options options = options_with(NULL);
     const struct selkie_node_message message = message_with("", "");
     size_t count = 0;
-    (void)state;
     options.node = &node;
     selkie_thread *thread = start_with(&options);
     const struct selkie_inet self = inet_of(thread);
@@ -327,10 +315,9 @@ static void notifications_of_messages_count_towards_the_limit(void **state) {
     selkie_thread_stop(thread, ENOUGH);
 }
 
-static void the_text_of_a_message_cuts_a_long_name_between_characters(void **state) {
+TEST(the_text_of_a_message_cuts_a_long_name_between_characters) {
     char name[1 + 2 * 200 + 1] = "x";
     selkie_thread *thread = start(NULL);
-    (void)state;
     for (unsigned i = 0; i < 200; i++) {
         strcat(name, "\xc3\xa4");
     }
@@ -362,12 +349,11 @@ static void await_received(selkie_thread *thread, int count) {
 }
 
 /* When a receiver ends, all that waited for it is reported at once. */
-static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
+TEST(a_burst_of_lost_messages_is_reported_in_full) {
     enum { COUNT = 200 };
     struct pair pair = start_pair();
     const struct selkie_node_message message = message_with("put", "never handled");
     const struct selkie_inet second = inet_of(pair.second);
-    (void)state;
     for (unsigned i = 0; i < COUNT; i++) {
         send_to(pair.first, pair.second, &message);
     }
@@ -387,10 +373,9 @@ static void a_burst_of_lost_messages_is_reported_in_full(void **state) {
 }
 
 /* The program of the second node reads no notifications until some are dropped. */
-static void a_program_that_reads_no_notifications_stays_a_member(void **state) {
+TEST(a_program_that_reads_no_notifications_stays_a_member) {
     struct pair pair = start_pair();
     uint64_t missed = 0, events = 0, begin = selkie_clock_us();
-    (void)state;
     pthread_mutex_lock(&pair.second->queue.lock);
     pair.second->queue.size_max = 20000; /* for a quick test */
     pthread_mutex_unlock(&pair.second->queue.lock);
@@ -435,9 +420,8 @@ static int count_members(selkie_node *node, void *thread) {
     return count;
 }
 
-static void calls_return_what_the_function_returns(void **state) {
+TEST(calls_return_what_the_function_returns) {
     struct pair pair = start_pair();
-    (void)state;
     assert_int_equal(selkie_thread_call(pair.first, count_members, pair.first), 2);
     stop_pair(pair);
 }
@@ -447,9 +431,8 @@ static int leave(selkie_node *node, void *ctx) {
     return selkie_node_leave(node, UINT64_MAX);
 }
 
-static void a_program_may_leave_before_it_stops(void **state) {
+TEST(a_program_may_leave_before_it_stops) {
     struct pair pair = start_pair();
-    (void)state;
     assert_int_equal(selkie_thread_call(pair.second, leave, NULL), 0);
     await_change(pair.first, SELKIE_NODE_LEFT);
     assert_int_equal(selkie_thread_set_tag(pair.second, "a", "b"), SELKIE_NODE_E_LEAVING);
@@ -464,9 +447,8 @@ static int stop_unheard(selkie_node *node, void *second) {
     return 7;
 }
 
-static void stopping_takes_no_longer_than_allowed(void **state) {
+TEST(stopping_takes_no_longer_than_allowed) {
     struct pair pair = start_pair();
-    (void)state;
     assert_int_equal(selkie_thread_call(pair.first, stop_unheard, pair.second), 7);
     selkie_thread_stop(pair.first, ENOUGH);
 }
@@ -495,12 +477,11 @@ static void *use_everything(void *ctx) {
 }
 
 /* The node is not starved: it sees a member join and leave meanwhile. */
-static void all_calls_work_in_many_threads_at_once(void **state) {
+TEST(all_calls_work_in_many_threads_at_once) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct pair pair = start_pair();
     struct crowd crowd = {pair.second, 0};
     pthread_t threads[4];
-    (void)state;
     for (unsigned i = 0; i < 4; i++) {
         assert_int_equal(pthread_create(&threads[i], NULL, use_everything, &crowd), 0);
     }
@@ -515,8 +496,7 @@ static void all_calls_work_in_many_threads_at_once(void **state) {
     stop_pair(pair);
 }
 
-static void nodes_can_start_and_stop_a_thousand_times(void **state) {
-    (void)state;
+TEST(nodes_can_start_and_stop_a_thousand_times) {
     int before = dup(0);
     close(before);
     for (unsigned i = 0; i < 1000; i++) {
@@ -548,11 +528,10 @@ static void in_the_child(selkie_thread *thread) {
     _exit(is_correct ? 0 : 1);
 }
 
-static void a_child_gets_errors_and_the_parent_stays_a_member(void **state) {
+TEST(a_child_gets_errors_and_the_parent_stays_a_member) {
     struct pair pair = start_pair();
     struct crowd crowd = {pair.second, 0};
     pthread_t thread;
-    (void)state;
     assert_int_equal(pthread_create(&thread, NULL, use_everything, &crowd), 0); /* locks are taken while we fork */
     for (unsigned i = 0; i < 20; i++) {
         int status;
@@ -584,9 +563,8 @@ static void on_signal(int number) {
 }
 
 /* While this thread blocks the signal, the process keeps it, although the node has a thread. */
-static void signals_do_not_reach_the_node(void **state) {
+TEST(signals_do_not_reach_the_node) {
     sigset_t set, before;
-    (void)state;
     selkie_thread *thread = start(NULL);
     signal(SIGUSR1, on_signal);
     sigemptyset(&set);
@@ -600,32 +578,4 @@ static void signals_do_not_reach_the_node(void **state) {
     assert_int_equal(signals, 1);
     assert_true(pthread_equal(signalled, pthread_self()));
     selkie_thread_stop(thread, ENOUGH);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_find_each_other_and_leave),
-        cmocka_unit_test(a_tag_that_is_set_reaches_the_others),
-        cmocka_unit_test(a_node_can_join_later_and_find_members),
-        cmocka_unit_test(waiting_ends_at_the_timeout),
-        cmocka_unit_test(events_reach_all),
-        cmocka_unit_test(queries_are_answered_or_end_soon),
-        cmocka_unit_test(freeing_a_notification_confirms_its_message),
-        cmocka_unit_test(each_key_belongs_to_one_node),
-        cmocka_unit_test(both_nodes_learn_the_leader),
-        cmocka_unit_test(a_node_stops_after_its_messages_arrived),
-        cmocka_unit_test(a_node_that_stops_hands_its_own_messages_over),
-        cmocka_unit_test(notifications_of_messages_count_towards_the_limit),
-        cmocka_unit_test(the_text_of_a_message_cuts_a_long_name_between_characters),
-        cmocka_unit_test(a_burst_of_lost_messages_is_reported_in_full),
-        cmocka_unit_test(a_program_that_reads_no_notifications_stays_a_member),
-        cmocka_unit_test(calls_return_what_the_function_returns),
-        cmocka_unit_test(a_program_may_leave_before_it_stops),
-        cmocka_unit_test(stopping_takes_no_longer_than_allowed),
-        cmocka_unit_test(all_calls_work_in_many_threads_at_once),
-        cmocka_unit_test(nodes_can_start_and_stop_a_thousand_times),
-        cmocka_unit_test(a_child_gets_errors_and_the_parent_stays_a_member),
-        cmocka_unit_test(signals_do_not_reach_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,8 +11,7 @@ static const char *read_text(const char *text) {
     return address_read(&address, text) ? selkie_inet_format(&address, result) : "refused";
 }
 
-static void missing_parts_keep_their_defaults(void **state) {
-    (void)state;
+TEST(missing_parts_keep_their_defaults) {
     assert_string_equal(read_text("10.0.0.5"), "10.0.0.5:7000");
     assert_string_equal(read_text("10.0.0.5:1"), "10.0.0.5:1");
     assert_string_equal(read_text(":1"), "10.1.1.1:1");
@@ -22,12 +21,11 @@ static void missing_parts_keep_their_defaults(void **state) {
     assert_string_equal(read_text("::"), "[::]:7000");
 }
 
-static void other_texts_are_refused(void **state) {
+TEST(other_texts_are_refused) {
     static const char *const texts[] = {"",          ":",         "[]",          "[",        "]",
                                         "10.0.0",    "10.0.0.5:", "10.0.0.5:x",  "host:1",   "host",
                                         "[::1]x",    "::1]",      "10.0.0.5:-1", ":65536",   "10.0.0.5:65536",
                                         "fe80::1%1", " 10.0.0.5", "10.0.0.5 ",   "1:2:3:4:5"};
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         assert_string_equal(read_text(texts[i]), "refused");
     }
@@ -38,11 +36,10 @@ static void other_texts_are_refused(void **state) {
     assert_string_equal(read_text(endless), "refused");
 }
 
-static void the_address_that_most_members_reach_is_the_best(void **state) {
+TEST(the_address_that_most_members_reach_is_the_best) {
     static const char *const texts[] = {"8.8.4.4", "192.168.0.5", "2001:db8::5", "fd00::5", "169.254.0.5", "127.0.0.1"};
     static const char *const unreachable[] = {"::1", "fe80::5", "0.0.0.0", "224.0.0.1"};
     unsigned before = 100;
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct selkie_inet address = {.port = {1, 1}};
         assert_true(address_read(&address, texts[i]));
@@ -57,10 +54,9 @@ static void the_address_that_most_members_reach_is_the_best(void **state) {
     }
 }
 
-static void private_addresses_are_known(void **state) {
+TEST(private_addresses_are_known) {
     static const char *const private[] = {"10.0.0.1", "172.16.0.1", "172.31.255.1", "192.168.1.1", "100.64.0.1"};
     static const char *const global[] = {"11.0.0.1", "172.32.0.1", "192.169.1.1", "100.128.0.1"};
-    (void)state;
     for (size_t i = 0; i < sizeof global / sizeof *global; i++) {
         for (size_t j = 0; j < sizeof private / sizeof *private; j++) {
             struct selkie_inet a = {.port = {1, 1}}, b = a;
@@ -70,23 +66,11 @@ static void private_addresses_are_known(void **state) {
     }
 }
 
-static void link_local_addresses_are_recognised(void **state) {
+TEST(link_local_addresses_are_recognised) {
     static const char *const texts[] = {"[fe80::1]:1", "[febf::1]:1", "[fec0::1]:1", "[fe7f::1]:1", "254.128.0.1:1"};
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct selkie_inet address;
         assert_true(selkie_inet_parse(&address, texts[i]));
         assert_int_equal(address_is_link_local(&address), i < 2);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(missing_parts_keep_their_defaults),
-        cmocka_unit_test(other_texts_are_refused),
-        cmocka_unit_test(the_address_that_most_members_reach_is_the_best),
-        cmocka_unit_test(private_addresses_are_known),
-        cmocka_unit_test(link_local_addresses_are_recognised),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

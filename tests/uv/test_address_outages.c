@@ -237,8 +237,7 @@ static const char *play_running_site(struct site *site) {
     return check_members(site, former, !site->has_snapshots && may_start_before_vpn(site));
 }
 
-static void after_all_faults_each_member_has_its_former_address(void **state) {
-    (void)state;
+TEST(after_all_faults_each_member_has_its_former_address) {
     run_seeds(play_running_site);
 }
 
@@ -250,21 +249,16 @@ static const char *play_first_boot(struct site *site) {
     return check_members(site, site->seed_network, may_start_before_vpn(site));
 }
 
-static void after_faults_at_the_first_boot_each_member_is_on_the_network_of_its_seeds(void **state) {
-    (void)state;
+TEST(after_faults_at_the_first_boot_each_member_is_on_the_network_of_its_seeds) {
     run_seeds(play_first_boot);
 }
 
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(after_all_faults_each_member_has_its_former_address),
-        cmocka_unit_test(after_faults_at_the_first_boot_each_member_is_on_the_network_of_its_seeds),
-    };
     if (argc >= 3 && strcmp(argv[1], "--seed") == 0) {
         first_seed = strtoull(argv[2], NULL, 0);
         seed_count = argc > 3 ? strtoull(argv[3], NULL, 0) : 1;
     }
     (void)setvbuf(stdout, NULL, _IONBF, 0);
     printf("--seed %" PRIu64 " %" PRIu64 "\n", first_seed, seed_count);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -117,20 +117,19 @@ static void check_mixed_datagrams(void) {
     assert_false(datagrams_receive(older.socket, &older.incoming));
 }
 
-static void datagrams_keep_their_sizes_and_their_order(void **state) {
-    (void)state;
+#define SOCKET_TEST(name) TEST_WITH(name, open_ends, close_ends)
+
+SOCKET_TEST(datagrams_keep_their_sizes_and_their_order) {
     check_mixed_datagrams();
 }
 
-static void all_arrive_on_a_kernel_without_offload(void **state) {
-    (void)state;
+SOCKET_TEST(all_arrive_on_a_kernel_without_offload) {
     sender.outgoing.has_offload = false;
     check_mixed_datagrams();
 }
 
 /* Linux does not segment datagrams without checksums. */
-static void all_arrive_if_the_kernel_refuses_the_offload(void **state) {
-    (void)state;
+SOCKET_TEST(all_arrive_if_the_kernel_refuses_the_offload) {
     (void)require_offload();
 #ifdef SO_NO_CHECK
     assert_int_equal(setsockopt(sender.socket, SOL_SOCKET, SO_NO_CHECK, &(int){1}, sizeof(int)), 0);
@@ -138,8 +137,7 @@ static void all_arrive_if_the_kernel_refuses_the_offload(void **state) {
     check_mixed_datagrams();
 }
 
-static void a_stream_takes_one_call_on_each_side(void **state) {
-    (void)state;
+SOCKET_TEST(a_stream_takes_one_call_on_each_side) {
     const bool has_offload = require_offload();
     datagrams_cork(&sender.outgoing);
     send_many(&receiver, 20, FULL);
@@ -148,8 +146,7 @@ static void a_stream_takes_one_call_on_each_side(void **state) {
     assert_int_equal(receiver.incoming.count, has_offload ? 19 : 1); /* the first did not wait */
 }
 
-static void only_the_middle_of_a_corked_stream_waits(void **state) {
-    (void)state;
+SOCKET_TEST(only_the_middle_of_a_corked_stream_waits) {
     send_many(&receiver, 3, FULL);
     expect_many(&receiver, 3, FULL);
     datagrams_cork(&sender.outgoing);
@@ -162,9 +159,8 @@ static void only_the_middle_of_a_corked_stream_waits(void **state) {
 }
 
 /* The error of the refused batch is pending when the next batch is sent. */
-static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state) {
+SOCKET_TEST(a_refused_batch_is_reported_and_does_not_harm_the_next) {
     struct selkie_inet by;
-    (void)state;
     const bool has_errors = require(selkie_inet_enable_icmp_errors(sender.socket), "the system reports no ICMP errors");
     send_many(&older, 1, FULL);
     /* A connected socket refuses other senders, and keeps its port from other programs. */
@@ -187,8 +183,7 @@ static void a_refused_batch_is_reported_and_does_not_harm_the_next(void **state)
     }
 }
 
-static void an_error_that_lasts_is_reported(void **state) {
-    (void)state;
+SOCKET_TEST(an_error_that_lasts_is_reported) {
     datagrams_cork(&sender.outgoing);
     send_many(&receiver, 3, FULL);
     sender.outgoing.socket = -1;
@@ -223,11 +218,10 @@ static void start_member(selkie_uv *member, uv_loop_t *loop, const char *seed) {
     assert_int_equal(selkie_uv_start(member, &options), 0);
 }
 
-static void a_member_receives_a_stream_and_closes_in_the_middle_of_it(void **state) {
+TEST(a_member_receives_a_stream_and_closes_in_the_middle_of_it) {
     char seed[SELKIE_INET_TEXT_SIZE];
     selkie_uv first, second;
     uv_loop_t loop;
-    (void)state;
     for (size_t i = 0; i < sizeof content; i++) {
         content[i] = (unsigned char)(i % 251);
     }
@@ -258,10 +252,9 @@ static uint64_t count_datagrams(const selkie_uv *member) {
 }
 
 /* A small `buffer_size` stands for a sender that refills the socket as fast as the member reads. */
-static void a_stream_does_not_hold_up_the_loop(void **state) {
+SOCKET_TEST(a_stream_does_not_hold_up_the_loop) {
     selkie_uv member;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start_member(&member, &loop, NULL);
     assert_in_range(member.inner->buffer_size, FULL, INT32_MAX);
@@ -277,21 +270,4 @@ static void a_stream_does_not_hold_up_the_loop(void **state) {
     selkie_uv_close(&member, NULL);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-#define SOCKET_TEST(name) cmocka_unit_test_setup_teardown(name, open_ends, close_ends)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        SOCKET_TEST(datagrams_keep_their_sizes_and_their_order),
-        SOCKET_TEST(all_arrive_on_a_kernel_without_offload),
-        SOCKET_TEST(all_arrive_if_the_kernel_refuses_the_offload),
-        SOCKET_TEST(a_stream_takes_one_call_on_each_side),
-        SOCKET_TEST(only_the_middle_of_a_corked_stream_waits),
-        SOCKET_TEST(a_refused_batch_is_reported_and_does_not_harm_the_next),
-        SOCKET_TEST(an_error_that_lasts_is_reported),
-        SOCKET_TEST(a_stream_does_not_hold_up_the_loop),
-        cmocka_unit_test(a_member_receives_a_stream_and_closes_in_the_middle_of_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -214,8 +214,7 @@ static int end(void **state) {
 
 /* ---- Tests ---- */
 
-static void a_power_failure_leaves_the_old_or_the_new_contents(void **state) {
-    (void)state;
+TEST_WITH(a_power_failure_leaves_the_old_or_the_new_contents, begin, end) {
     disk.named[disk.named_count++] = inode_of(path);
     disk.is_watched = true;
     assert_int_equal(replace(path, NULL), 0);
@@ -228,8 +227,7 @@ static void a_power_failure_leaves_the_old_or_the_new_contents(void **state) {
 }
 
 /* Killed at each step in turn. The next write leaves no other file. */
-static void a_killed_process_leaves_the_old_or_the_new_contents(void **state) {
-    (void)state;
+TEST_WITH(a_killed_process_leaves_the_old_or_the_new_contents, begin, end) {
     int status = 1;
     for (unsigned at = 1; status != 0; at++) {
         put(path, old_text);
@@ -250,8 +248,7 @@ static void a_killed_process_leaves_the_old_or_the_new_contents(void **state) {
     }
 }
 
-static void links_and_modes_stay(void **state) {
-    (void)state;
+TEST_WITH(links_and_modes_stay, begin, end) {
     char link[120], second[120], missing[120];
     struct stat about;
     snprintf(link, sizeof link, "%s/link", folder);
@@ -276,8 +273,7 @@ static void links_and_modes_stay(void **state) {
     assert_int_equal(replace(folder, NULL), -EISDIR);
 }
 
-static void a_file_with_several_names_keeps_them(void **state) {
-    (void)state;
+TEST_WITH(a_file_with_several_names_keeps_them, begin, end) {
     char other[120];
     bool is_in_place = false;
     snprintf(other, sizeof other, "%s/other", folder);
@@ -287,8 +283,7 @@ static void a_file_with_several_names_keeps_them(void **state) {
     must_have(other, new_text);
 }
 
-static void saving_leaves_the_old_contents_to_other_names(void **state) {
-    (void)state;
+TEST_WITH(saving_leaves_the_old_contents_to_other_names, begin, end) {
     char other[120];
     bool is_in_place = true;
     snprintf(other, sizeof other, "%s/other", folder);
@@ -300,8 +295,7 @@ static void saving_leaves_the_old_contents_to_other_names(void **state) {
 }
 
 /* EROFS from an earlier step would lead to a write in place. */
-static void a_failed_sync_of_the_directory_is_an_error(void **state) {
-    (void)state;
+TEST_WITH(a_failed_sync_of_the_directory_is_an_error, begin, end) {
     directory_sync_error = EIO;
     assert_int_equal(replace(path, NULL), -EIO);
     directory_sync_error = EROFS;
@@ -312,8 +306,7 @@ static void a_failed_sync_of_the_directory_is_an_error(void **state) {
 }
 
 /* As if it were mounted by itself. */
-static void a_file_that_cannot_be_renamed_over_is_written_in_place(void **state) {
-    (void)state;
+TEST_WITH(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end) {
     bool is_in_place = false;
     ino_t inode = inode_of(path);
     rename_error = EBUSY;
@@ -326,8 +319,7 @@ static void a_file_that_cannot_be_renamed_over_is_written_in_place(void **state)
     assert_int_equal(count_files(false), 1);
 }
 
-static void a_full_disk_leaves_the_old_contents(void **state) {
-    (void)state;
+TEST_WITH(a_full_disk_leaves_the_old_contents, begin, end) {
     for (unsigned i = 0; i < 2; i++) {
         rename_error = i == 0 ? 0 : EBUSY;
         room = i == 0 ? 5 : strlen(new_text) + 5; /* the other file fits, and then the longer end does not */
@@ -337,8 +329,7 @@ static void a_full_disk_leaves_the_old_contents(void **state) {
     }
 }
 
-static void several_processes_can_write_the_same_file(void **state) {
-    (void)state;
+TEST_WITH(several_processes_can_write_the_same_file, begin, end) {
     enum { PROCESSES = 4, TIMES = 100 };
     static char text[PROCESSES][5000];
     pid_t children[PROCESSES];
@@ -381,10 +372,9 @@ static void *replace_and_read(void *unused) {
 }
 
 /* There are more threads than names for temporary files. */
-static void several_threads_can_write_the_same_file(void **state) {
+TEST_WITH(several_threads_can_write_the_same_file, begin, end) {
     pthread_t threads[12];
     uintptr_t faults = 0;
-    (void)state;
     sync_us = 1000;
     for (size_t i = 0; i < sizeof threads / sizeof *threads; i++) {
         assert_int_equal(pthread_create(&threads[i], NULL, replace_and_read, NULL), 0);
@@ -425,8 +415,7 @@ static void add_hard_link(void) {
     assert_int_equal(link(path, other), 0);
 }
 
-static void writers_in_place_take_turns(void **state) {
-    (void)state;
+TEST_WITH(writers_in_place_take_turns, begin, end) {
     add_hard_link();
     in_next_sync = start_second_writer;
     assert_int_equal(replace(path, NULL), 0);
@@ -446,8 +435,7 @@ static void fork_idle_child(void) {
     }
 }
 
-static void a_fork_during_a_write_in_place_does_not_hold_up_later_writers(void **state) {
-    (void)state;
+TEST_WITH(a_fork_during_a_write_in_place_does_not_hold_up_later_writers, begin, end) {
     add_hard_link();
     in_next_sync = fork_idle_child;
     const int first_error = replace(path, NULL), second_error = replace(path, NULL);
@@ -467,10 +455,9 @@ static void must_have_mode_without_acl(unsigned mode) {
     assert_int_equal(getxattr(path, ACCESS_ACL, NULL, 0), -1);
 }
 
-static void a_file_keeps_its_acl(void **state) {
+TEST_WITH(a_file_keeps_its_acl, begin, end) {
     struct acl found;
     bool is_in_place;
-    (void)state;
     const struct acl acl = set_acl(path, ACCESS_ACL, 0);
     assert_int_equal(replace(path, &is_in_place), 0);
     assert_false(is_in_place);
@@ -478,8 +465,7 @@ static void a_file_keeps_its_acl(void **state) {
     assert_memory_equal(&found, &acl, sizeof acl);
 }
 
-static void a_file_does_not_gain_the_default_acl_of_its_directory(void **state) {
-    (void)state;
+TEST_WITH(a_file_does_not_gain_the_default_acl_of_its_directory, begin, end) {
     assert_int_equal(chmod(path, 0640), 0);
     (void)set_acl(folder, "system.posix_acl_default", 0);
     assert_int_equal(replace(path, NULL), 0);
@@ -487,8 +473,7 @@ static void a_file_does_not_gain_the_default_acl_of_its_directory(void **state) 
 }
 
 /* As in a rootless container that lacks the user. */
-static void if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothing(void **state) {
-    (void)state;
+TEST_WITH(if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothing, begin, end) {
     acl_error = EINVAL;
     (void)set_acl(path, ACCESS_ACL, 0);
     assert_int_equal(replace(path, NULL), 0);
@@ -499,33 +484,9 @@ static void if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothin
     must_have_mode_without_acl(0640);
 }
 
-static void a_full_disk_does_not_cost_the_acl(void **state) {
-    (void)state;
+TEST_WITH(a_full_disk_does_not_cost_the_acl, begin, end) {
     (void)set_acl(path, ACCESS_ACL, 0);
     acl_error = ENOSPC;
     assert_int_equal(replace(path, NULL), -ENOSPC);
     must_have(path, old_text);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_power_failure_leaves_the_old_or_the_new_contents, begin, end),
-        cmocka_unit_test_setup_teardown(a_killed_process_leaves_the_old_or_the_new_contents, begin, end),
-        cmocka_unit_test_setup_teardown(links_and_modes_stay, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_with_several_names_keeps_them, begin, end),
-        cmocka_unit_test_setup_teardown(saving_leaves_the_old_contents_to_other_names, begin, end),
-        cmocka_unit_test_setup_teardown(a_failed_sync_of_the_directory_is_an_error, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end),
-        cmocka_unit_test_setup_teardown(a_full_disk_leaves_the_old_contents, begin, end),
-        cmocka_unit_test_setup_teardown(several_processes_can_write_the_same_file, begin, end),
-        cmocka_unit_test_setup_teardown(several_threads_can_write_the_same_file, begin, end),
-        cmocka_unit_test_setup_teardown(writers_in_place_take_turns, begin, end),
-        cmocka_unit_test_setup_teardown(a_fork_during_a_write_in_place_does_not_hold_up_later_writers, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_keeps_its_acl, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_does_not_gain_the_default_acl_of_its_directory, begin, end),
-        cmocka_unit_test_setup_teardown(if_the_acl_is_refused_the_file_is_written_and_its_group_gains_nothing, begin,
-                                        end),
-        cmocka_unit_test_setup_teardown(a_full_disk_does_not_cost_the_acl, begin, end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

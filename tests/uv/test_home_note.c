@@ -22,8 +22,7 @@ static void check_read(const uint8_t note[HOME_NOTE_SIZE], const struct selkie_i
 }
 
 /* Rules: P33.17 */
-static void a_home_is_kept_without_its_proof(void **state) {
-    (void)state;
+TEST(a_home_is_kept_without_its_proof) {
     static const uint8_t note[HOME_NOTE_SIZE] = {2, IP_OF_HOME, 0, 1};
     check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS,
                                           .home = {.address = private_address, .proof = PROOF_BY_SEEDS}},
@@ -32,23 +31,20 @@ static void a_home_is_kept_without_its_proof(void **state) {
 }
 
 /* Rules: P33.17 */
-static void a_home_is_kept_with_its_prefix_length(void **state) {
-    (void)state;
+TEST(a_home_is_kept_with_its_prefix_length) {
     static const uint8_t note[HOME_NOTE_SIZE] = {2, IP_OF_HOME, 0, 1, 120};
     const struct home home = {.address = private_address, .prefix_bits = IPV4_PREFIX_BITS + 24};
     check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS, .home = home}, note);
     assert_int_equal(home_note_read(note, &public_address).prefix_bits, home.prefix_bits);
 }
 
-static void the_former_address_replaces_a_home_that_was_not_stored_yet(void **state) {
-    (void)state;
+TEST(the_former_address_replaces_a_home_that_was_not_stored_yet) {
     static const uint8_t note[HOME_NOTE_SIZE] = {2};
     check_written((struct address_choice){.reason = ADDRESS_TO_SEEDS}, note);
     check_read(note, &public_address, PROOF_NONE);
 }
 
-static void the_address_of_an_older_version_is_inherited_across_restarts(void **state) {
-    (void)state;
+TEST(the_address_of_an_older_version_is_inherited_across_restarts) {
     static const uint8_t none[HOME_NOTE_SIZE], note[HOME_NOTE_SIZE] = {3, IP_OF_HOME, 0, 1};
     check_read(none, &public_address, PROOF_INHERITED);
     check_written((struct address_choice){.reason = ADDRESS_OF_SNAPSHOT,
@@ -57,29 +53,15 @@ static void the_address_of_an_older_version_is_inherited_across_restarts(void **
     check_read(note, &private_address, PROOF_INHERITED);
 }
 
-static void a_given_address_is_no_home(void **state) {
-    (void)state;
+TEST(a_given_address_is_no_home) {
     static const uint8_t note[HOME_NOTE_SIZE] = {1};
     check_written((struct address_choice){.reason = ADDRESS_GIVEN}, note);
     check_read(note, &(struct selkie_inet){.port = {0}}, PROOF_NONE);
 }
 
-static void a_node_that_had_no_members_has_no_home(void **state) {
-    (void)state;
+TEST(a_node_that_had_no_members_has_no_home) {
     static const uint8_t note[HOME_NOTE_SIZE] = {3, IP_OF_HOME, 0, 1};
     const struct home home = home_note_read(note, NULL);
     assert_int_equal(selkie_inet_port(&home.address), 0);
     assert_int_equal(home.proof, PROOF_NONE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_home_is_kept_without_its_proof),
-        cmocka_unit_test(a_home_is_kept_with_its_prefix_length),
-        cmocka_unit_test(the_former_address_replaces_a_home_that_was_not_stored_yet),
-        cmocka_unit_test(the_address_of_an_older_version_is_inherited_across_restarts),
-        cmocka_unit_test(a_given_address_is_no_home),
-        cmocka_unit_test(a_node_that_had_no_members_has_no_home),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

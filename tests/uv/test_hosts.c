@@ -12,9 +12,8 @@ static void expect(const struct hosts *hosts, uint32_t number, const char *name,
     assert_int_equal(hosts->list[number].port, port);
 }
 
-static void hosts_are_read_as_programs_print_them(void **state) {
+TEST(hosts_are_read_as_programs_print_them) {
     struct hosts hosts;
-    (void)state;
     hosts_init(&hosts);
     hosts_read(&hosts, "# of the region\nhost1 # spot\r\nhost2:7000,10.0.0.5\t[2001:db8::5]:7001\n\n"
                        "2001:db8::6, [2001:db8::7]");
@@ -27,9 +26,8 @@ static void hosts_are_read_as_programs_print_them(void **state) {
     expect(&hosts, 5, "2001:db8::7", 0);
 }
 
-static void a_list_in_json_is_read(void **state) {
+TEST(a_list_in_json_is_read) {
     struct hosts hosts;
-    (void)state;
     hosts_init(&hosts);
     hosts_read(&hosts, "[\n    \"10.0.0.5\",\n    \"[2001:db8::5]:7001\"\n]\n[\"host1\", \"host2:7000\"]\n[]\n");
     assert_int_equal(hosts.count, 4);
@@ -39,9 +37,8 @@ static void a_list_in_json_is_read(void **state) {
     expect(&hosts, 3, "host2", 7000);
 }
 
-static void hosts_with_bad_ports_are_left_out(void **state) {
+TEST(hosts_with_bad_ports_are_left_out) {
     struct hosts hosts;
-    (void)state;
     hosts_init(&hosts);
     hosts_read(&hosts, "host1:0 host2:65536 host3:7x host4: :7946 [] host5:65535");
     assert_int_equal(hosts.count, 1);
@@ -49,11 +46,10 @@ static void hosts_with_bad_ports_are_left_out(void **state) {
 }
 
 /* 100,000 names, as a program could print by mistake, take no more room than a few. */
-static void some_of_many_hosts_are_kept(void **state) {
+TEST(some_of_many_hosts_are_kept) {
     struct hosts hosts;
     char name[20], longest[HOST_SIZE + 1];
     uint32_t late = 0;
-    (void)state;
     hosts_init(&hosts);
     for (unsigned i = 0; i < 100000; i++) {
         snprintf(name, sizeof name, "%u", i);
@@ -66,14 +62,4 @@ static void some_of_many_hosts_are_kept(void **state) {
         late += strlen(hosts.list[i].name) == 5; /* nine of ten have five digits */
     }
     assert_true(late > HOSTS_MAX / 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hosts_are_read_as_programs_print_them),
-        cmocka_unit_test(a_list_in_json_is_read),
-        cmocka_unit_test(hosts_with_bad_ports_are_left_out),
-        cmocka_unit_test(some_of_many_hosts_are_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

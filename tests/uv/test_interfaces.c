@@ -11,8 +11,7 @@
 
 #include "common/test.h"
 
-static void loopback_has_a_route_but_is_not_listed(void **state) {
-    (void)state;
+TEST(loopback_has_a_route_but_is_not_listed) {
     struct selkie_inet loopback, source;
     struct local_address *addresses;
     size_t count;
@@ -27,8 +26,7 @@ static void loopback_has_a_route_but_is_not_listed(void **state) {
 }
 
 /* The node's socket takes the last descriptor, so the system fails as it does where netlink is forbidden. */
-static void a_start_reports_why_the_system_lists_no_interfaces(void **state) {
-    (void)state;
+TEST(a_start_reports_why_the_system_lists_no_interfaces) {
     const struct selkie_node_options node = {.struct_size = sizeof node, .trusted_network = true};
     const struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "0.0.0.0:0", .node = &node};
     struct rlimit limit;
@@ -48,10 +46,4 @@ static void a_start_reports_why_the_system_lists_no_interfaces(void **state) {
     selkie_uv_close(&handle, NULL);
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(loopback_has_a_route_but_is_not_listed),
-                                       cmocka_unit_test(a_start_reports_why_the_system_lists_no_interfaces)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

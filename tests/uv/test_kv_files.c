@@ -237,8 +237,9 @@ static int make_old_file(void **state) {
 
 /* ---- Backups ---- */
 
-static void each_file_of_version_0_3_is_kept_once(void **state) {
-    (void)state;
+#define FIXTURE_TEST(name) TEST_WITH(name, set_up, tear_down)
+
+FIXTURE_TEST(each_file_of_version_0_3_is_kept_once) {
     write_file("kv", file_of_version_0_3());
     for (unsigned run = 0; run < 2; run++) {
         START(first, .file = "kv", .keys = "n");
@@ -253,8 +254,7 @@ static void each_file_of_version_0_3_is_kept_once(void **state) {
     assert_copy("kv.v1-2", file_of_version_0_3());
 }
 
-static void only_a_file_older_than_30_days_is_kept_as_stale(void **state) {
-    (void)state;
+FIXTURE_TEST(only_a_file_older_than_30_days_is_kept_as_stale) {
     static struct content content;
     for (uint64_t days = 29; days <= 31; days += 2) {
         (void)unlink("kv");
@@ -275,8 +275,7 @@ static void only_a_file_older_than_30_days_is_kept_as_stale(void **state) {
 
 /* ---- Files of another cluster ---- */
 
-static void a_file_of_another_cluster_does_not_reach_this_cluster(void **state) {
-    (void)state;
+FIXTURE_TEST(a_file_of_another_cluster_does_not_reach_this_cluster) {
     const struct setup productions[] = {{.keys = "n"}, {.keys = "o", .cluster = "production"}};
     const char *const copies[] = {"kv.aside", "kv.aside2"};
     for (unsigned i = 0; i < 2; i++) {
@@ -301,8 +300,7 @@ static void a_file_of_another_cluster_does_not_reach_this_cluster(void **state) 
     }
 }
 
-static void a_member_that_missed_a_key_rotation_catches_up(void **state) {
-    (void)state;
+FIXTURE_TEST(a_member_that_missed_a_key_rotation_catches_up) {
     write_file("rotated", &old_file);
     START(first, .file = "rotated", .keys = "o");
     assert_int_equal(selkie_node_add_key(first->handle.node, key_of('n')), 0);
@@ -324,8 +322,7 @@ static void a_member_that_missed_a_key_rotation_catches_up(void **state) {
     assert_copy("kv.aside", &old_file);
 }
 
-static void the_file_stays_aside_over_restarts_until_all_copies_are_removed(void **state) {
-    (void)state;
+FIXTURE_TEST(the_file_stays_aside_over_restarts_until_all_copies_are_removed) {
     const char *const copies[] = {"kv.aside", "kv.aside2"};
     for (unsigned i = 0; i < 2; i++) {
         start_with_file_aside(first, "kv", NULL);
@@ -346,8 +343,7 @@ static void the_file_stays_aside_over_restarts_until_all_copies_are_removed(void
     assert_string_equal(value_of(first, "other"), "(none)");
 }
 
-static void the_old_key_as_the_second_key_for_one_restart_keeps_the_file(void **state) {
-    (void)state;
+FIXTURE_TEST(the_old_key_as_the_second_key_for_one_restart_keeps_the_file) {
     write_file("kv", &old_file);
     START(first, .file = "kv", .keys = "no");
     stop(first);
@@ -356,8 +352,7 @@ static void the_old_key_as_the_second_key_for_one_restart_keeps_the_file(void **
     assert_false(exists("kv.aside"));
 }
 
-static void a_file_that_is_aside_is_merged_when_its_key_is_back(void **state) {
-    (void)state;
+FIXTURE_TEST(a_file_that_is_aside_is_merged_when_its_key_is_back) {
     const char *const keys[] = {"no", "o"};
     for (unsigned i = 0; i < 2; i++) {
         start_with_file_aside(first, "kv", NULL);
@@ -381,8 +376,7 @@ static void backdate_file(const char *name) {
 
 /* old_file stands for a file that was merged long ago. Its key `other` has been deleted since, and the delete is
  * forgotten. */
-static void only_the_latest_store_that_is_aside_is_merged(void **state) {
-    (void)state;
+FIXTURE_TEST(only_the_latest_store_that_is_aside_is_merged) {
     const char *const old_copies[] = {"kv.aside", "kv.aside2"}; /* in the second case, the operator has removed one */
     const char *const new_copies[] = {"kv.aside2", "kv.aside"};
     for (unsigned i = 0; i < 2; i++) {
@@ -406,8 +400,7 @@ static void only_the_latest_store_that_is_aside_is_merged(void **state) {
 }
 
 /* Version 0.7 has left these files, and the newer one has the lower number. */
-static void the_time_of_a_file_that_is_aside_counts_and_not_its_number(void **state) {
-    (void)state;
+FIXTURE_TEST(the_time_of_a_file_that_is_aside_counts_and_not_its_number) {
     write_file("kv", &old_file);
     START(first, .file = "kv", .keys = "o");
     set(first, "flag", "new");
@@ -420,8 +413,7 @@ static void the_time_of_a_file_that_is_aside_counts_and_not_its_number(void **st
     assert_string_equal(value_of(first, "flag"), "new");
 }
 
-static void an_older_file_does_not_replace_an_unreadable_file_that_is_aside(void **state) {
-    (void)state;
+FIXTURE_TEST(an_older_file_does_not_replace_an_unreadable_file_that_is_aside) {
     start_with_file_aside(first, "kv", NULL);
     stop(first);
     backdate_file("kv.aside");
@@ -435,8 +427,7 @@ static void an_older_file_does_not_replace_an_unreadable_file_that_is_aside(void
 
 /* ---- Merging on purpose ---- */
 
-static void a_merge_keeps_newer_writes_and_deletes_and_is_stored(void **state) {
-    (void)state;
+FIXTURE_TEST(a_merge_keeps_newer_writes_and_deletes_and_is_stored) {
     start_with_file_aside(first, "kv", NULL);
     assert_int_equal(selkie_node_kv_delete(first->handle.node, "flag", false), 0);
     assert_int_equal(selkie_uv_kv_merge(&first->handle, "kv.aside"), 0);
@@ -466,8 +457,7 @@ static void start_merge(struct member *member, const char *path, int *result) {
     *result = error != 0 ? error : PENDING;
 }
 
-static void merges_in_the_background_run_in_order(void **state) {
-    (void)state;
+FIXTURE_TEST(merges_in_the_background_run_in_order) {
     int results[3];
     start_with_file_aside(first, "kv", NULL);
     start_merge(first, "kv.aside", &results[0]);
@@ -479,8 +469,7 @@ static void merges_in_the_background_run_in_order(void **state) {
     UNTIL(results[2] == 0);
 }
 
-static void leaving_and_closing_cancel_merges(void **state) {
-    (void)state;
+FIXTURE_TEST(leaving_and_closing_cancel_merges) {
     int results[2];
     start_with_file_aside(first, "kv", NULL);
     start_merge(first, "kv.aside", &results[0]);
@@ -502,8 +491,7 @@ static void assert_not_merged(struct member *member, const char *path, int error
     assert_contains(selkie_uv_errmsg(&member->handle), why);
 }
 
-static void a_merge_of_a_bad_path_or_file_changes_nothing(void **state) {
-    (void)state;
+FIXTURE_TEST(a_merge_of_a_bad_path_or_file_changes_nothing) {
     static const struct content empty, foreign = {35, "root:x:0:0:root:/root:/usr/bin/bash"},
                                        later = {28, "selkiekv\0\0\0\377saltsalt\207\231\25\233\62\114\153\313"};
     static char long_path[10000];
@@ -527,8 +515,7 @@ static void a_merge_of_a_bad_path_or_file_changes_nothing(void **state) {
     assert_int_equal(status_of(first).entries, 0);
 }
 
-static void a_merge_needs_a_running_store(void **state) {
-    (void)state;
+FIXTURE_TEST(a_merge_needs_a_running_store) {
     write_file("old", &old_file);
     START(first, .keys = "n", .has_no_store = true);
     assert_not_merged(first, "old", UV_EINVAL, "store");
@@ -542,8 +529,7 @@ static void a_merge_needs_a_running_store(void **state) {
     UNTIL(!third->is_open);
 }
 
-static void a_merge_says_when_it_has_taken_only_a_part(void **state) {
-    (void)state;
+FIXTURE_TEST(a_merge_says_when_it_has_taken_only_a_part) {
     static struct content content;
     static char large[10000];
     START(first, .file = "large", .keys = "o");
@@ -564,8 +550,7 @@ static void close_on_change(void *ctx, const struct selkie_kv_entry *entry) {
 }
 
 /* The member may write only one key of the file, and the message for the other would need the node. */
-static void a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right(void **state) {
-    (void)state;
+FIXTURE_TEST(a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right) {
     const struct selkie_host host = {.struct_size = sizeof host, .kv_changed = close_on_change};
     const struct selkie_node_options node = {.struct_size = sizeof node,
                                              .host = &host,
@@ -581,8 +566,6 @@ static void a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right(void *
     UNTIL(!first->is_open);
 }
 
-#define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
 /* ---- Access ---- */
 
 /* Returns the mode of the new file. */
@@ -597,9 +580,8 @@ static unsigned start_and_rewrite(const char *name) {
     return after.st_mode & 0777;
 }
 
-static void the_file_keeps_its_acl_unless_everybody_can_read_it(void **state) {
+FIXTURE_TEST(the_file_keeps_its_acl_unless_everybody_can_read_it) {
     struct acl found;
-    (void)state;
     write_file("kv", file_of_version_0_3()); /* which the first write replaces */
     const struct acl acl = set_acl("kv", ACCESS_ACL, 0);
     assert_int_equal(start_and_rewrite("kv"), 0660);
@@ -613,25 +595,5 @@ static void the_file_keeps_its_acl_unless_everybody_can_read_it(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(each_file_of_version_0_3_is_kept_once),
-        TEST(only_a_file_older_than_30_days_is_kept_as_stale),
-        TEST(a_file_of_another_cluster_does_not_reach_this_cluster),
-        TEST(a_member_that_missed_a_key_rotation_catches_up),
-        TEST(the_file_stays_aside_over_restarts_until_all_copies_are_removed),
-        TEST(the_old_key_as_the_second_key_for_one_restart_keeps_the_file),
-        TEST(a_file_that_is_aside_is_merged_when_its_key_is_back),
-        TEST(only_the_latest_store_that_is_aside_is_merged),
-        TEST(the_time_of_a_file_that_is_aside_counts_and_not_its_number),
-        TEST(an_older_file_does_not_replace_an_unreadable_file_that_is_aside),
-        TEST(a_merge_keeps_newer_writes_and_deletes_and_is_stored),
-        TEST(a_merge_of_a_bad_path_or_file_changes_nothing),
-        TEST(merges_in_the_background_run_in_order),
-        TEST(leaving_and_closing_cancel_merges),
-        TEST(a_merge_needs_a_running_store),
-        TEST(a_merge_says_when_it_has_taken_only_a_part),
-        TEST(a_callback_can_close_the_handle_in_a_merge_that_lacks_a_right),
-        TEST(the_file_keeps_its_acl_unless_everybody_can_read_it),
-    };
-    return cmocka_run_group_tests(tests, make_old_file, NULL);
+    return tests_run(make_old_file, NULL);
 }

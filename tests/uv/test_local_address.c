@@ -17,8 +17,7 @@ static bool is_last_resort(const char *interface, const char *address) {
     return local_address_is_last_resort(&local);
 }
 
-static void bridges_for_containers_are_better_than_nothing_only(void **state) {
-    (void)state;
+TEST(bridges_for_containers_are_better_than_nothing_only) {
     assert_true(is_last_resort("docker0", "172.17.0.1:1"));
     assert_true(is_last_resort("br-5f0a3c21d9e7", "172.18.0.1:1"));
     assert_true(is_last_resort("virbr0", "192.168.122.1:1"));
@@ -39,8 +38,7 @@ static bool matches(const char *text, const char *interface, const char *address
     return address_filter_matches(&filter, &local);
 }
 
-static void a_filter_selects_by_interface_or_by_range(void **state) {
-    (void)state;
+TEST(a_filter_selects_by_interface_or_by_range) {
     assert_true(matches("interface:wg0", "wg0", "10.0.0.5:1"));
     assert_false(matches("interface:wg0", "wg01", "10.0.0.5:1"));
     assert_true(matches("100.64.0.0/10", "wg0", "100.127.255.255:1"));
@@ -55,8 +53,7 @@ static void a_filter_selects_by_interface_or_by_range(void **state) {
     assert_false(matches("::/0", "eth0", "10.0.0.5:1"));
 }
 
-static void other_texts_are_no_filters(void **state) {
-    (void)state;
+TEST(other_texts_are_no_filters) {
     static const char *const texts[] = {
         "interface:",      "10.0.0.0/",       "10.0.0.0/33", "fd00::/129",          "10.0.0.0/-1", "10.0.0.0/8x",
         "10.0.0.0:7946/8", "10.0.0.0/8:7946", "/8",          "10.0.0.0/4294967304", "10/8",        "10.0.0.5"};
@@ -66,13 +63,4 @@ static void other_texts_are_no_filters(void **state) {
             fail_msg("%s is accepted", texts[i]);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bridges_for_containers_are_better_than_nothing_only),
-        cmocka_unit_test(a_filter_selects_by_interface_or_by_range),
-        cmocka_unit_test(other_texts_are_no_filters),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

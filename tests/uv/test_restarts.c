@@ -170,22 +170,19 @@ static void end_in_each_callback(enum program_ending ending) {
     }
 }
 
-static void a_handle_can_be_closed_in_each_callback_and_start_again(void **state) {
-    (void)state;
+TEST(a_handle_can_be_closed_in_each_callback_and_start_again) {
     end_in_each_callback(PROGRAM_STOPS);
 }
 
-static void a_handle_can_leave_in_each_callback_and_start_again(void **state) {
-    (void)state;
+TEST(a_handle_can_leave_in_each_callback_and_start_again) {
     end_in_each_callback(PROGRAM_LEAVES);
 }
 
 /* ---- Starts that fail ---- */
 
 /* The node finds the bad seed last, when it has already asked for its first snapshot. */
-static void a_failed_start_writes_no_snapshot_and_can_be_repeated_with_other_files(void **state) {
+TEST(a_failed_start_writes_no_snapshot_and_can_be_repeated_with_other_files) {
     struct selkie_uv_options other = subject_options(NULL);
-    (void)state;
     other.snapshot_path = "other";
     other.seeds = "";
     open_loop();
@@ -205,9 +202,8 @@ static void close_on_snapshot(void *ctx, const void *snapshot, size_t size) {
     close_subject();
 }
 
-static void a_handle_can_be_closed_in_a_callback_of_a_start_that_fails(void **state) {
+TEST(a_handle_can_be_closed_in_a_callback_of_a_start_that_fails) {
     const struct selkie_host host = {.struct_size = sizeof host, .write_snapshot = close_on_snapshot};
-    (void)state;
     open_loop();
     open_subject();
     assert_int_equal(try_start(&subject_handle, &host, subject_options(BAD_SEED)), UV_EINVAL);
@@ -220,7 +216,7 @@ static void revoke_on_snapshot(void *ctx, const void *snapshot, size_t size) {
 }
 
 /* The next start would free the path that the writer uses. */
-static void a_start_that_fails_waits_for_the_revocation_of_a_callback(void **state) {
+TEST(a_start_that_fails_waits_for_the_revocation_of_a_callback) {
     const struct selkie_host host = {.struct_size = sizeof host, .write_snapshot = revoke_on_snapshot};
     const struct selkie_node_options node = {
         .struct_size = sizeof node, .host = &host, .credential = authority_credential(1, "ops-1", "all", 10)};
@@ -229,7 +225,6 @@ static void a_start_that_fails_waits_for_the_revocation_of_a_callback(void **sta
                                               .node = &node,
                                               .seeds = BAD_SEED,
                                               .revocations_path = "revocations"};
-    (void)state;
     open_loop();
     open_subject();
     finished_syncs = 0;
@@ -246,9 +241,8 @@ static void join_on_snapshot(void *ctx, const void *snapshot, size_t size) {
     assert_int_equal(selkie_node_join(subject(), "localhost"), 0);
 }
 
-static void a_lookup_of_a_start_that_has_failed_is_dropped(void **state) {
+TEST(a_lookup_of_a_start_that_has_failed_is_dropped) {
     const struct selkie_host host = {.struct_size = sizeof host, .write_snapshot = join_on_snapshot};
-    (void)state;
     open_loop();
     open_subject();
     assert_int_equal(try_start(&subject_handle, &host, subject_options(BAD_SEED)), UV_EINVAL);
@@ -259,12 +253,11 @@ static void a_lookup_of_a_start_that_has_failed_is_dropped(void **state) {
     close_loop();
 }
 
-static void without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses(void **state) {
+TEST(without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses) {
     static const struct {
         const char *bind;
         unsigned ipv4_sockets;
     } rows[] = {{NULL, 1}, {":0", 1}, {"::", 1}, {"::0", 1}, {"::1", 0}, {"[::1]:0", 0}};
-    (void)state;
     open_loop();
     open_subject();
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -277,17 +270,4 @@ static void without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses(void *
     }
     close_subject();
     close_loop();
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_handle_can_be_closed_in_each_callback_and_start_again),
-        cmocka_unit_test(a_handle_can_leave_in_each_callback_and_start_again),
-        cmocka_unit_test(a_failed_start_writes_no_snapshot_and_can_be_repeated_with_other_files),
-        cmocka_unit_test(a_handle_can_be_closed_in_a_callback_of_a_start_that_fails),
-        cmocka_unit_test(a_start_that_fails_waits_for_the_revocation_of_a_callback),
-        cmocka_unit_test(a_lookup_of_a_start_that_has_failed_is_dropped),
-        cmocka_unit_test(without_ipv6_only_a_wildcard_falls_back_to_all_ipv4_addresses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

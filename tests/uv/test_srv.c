@@ -25,9 +25,8 @@ static const char *read_part(struct hosts *hosts, size_t size) {
     return complaint;
 }
 
-static void hosts_and_ports_are_read(void **state) {
+TEST(hosts_and_ports_are_read) {
     struct hosts hosts;
-    (void)state;
     assert_null(read_part(&hosts, sizeof ANSWER)); /* the zero at its end is the dot */
     assert_int_equal(hosts.count, 2);
     assert_string_equal(hosts.list[0].name, "b.a");
@@ -36,10 +35,9 @@ static void hosts_and_ports_are_read(void **state) {
     assert_int_equal(hosts.list[1].port, 7001);
 }
 
-static void answers_that_end_early_are_read_as_far_as_they_go(void **state) {
+TEST(answers_that_end_early_are_read_as_far_as_they_go) {
     struct hosts hosts;
     uint32_t before = 0;
-    (void)state;
     for (size_t size = 0; size < sizeof ANSWER; size++) {
         const char *complaint = read_part(&hosts, size);
         assert_true((complaint == NULL) == (hosts.count > 0));
@@ -47,12 +45,4 @@ static void answers_that_end_early_are_read_as_far_as_they_go(void **state) {
         before = hosts.count;
     }
     assert_int_equal(before, 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hosts_and_ports_are_read),
-        cmocka_unit_test(answers_that_end_early_are_read_as_far_as_they_go),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,10 +128,9 @@ static void end_loop(uv_loop_t *loop) {
 
 /* ---- Tests ---- */
 
-static void members_on_one_loop_find_each_other_and_leave(void **state) {
+TEST(members_on_one_loop_find_each_other_and_leave) {
     struct member first, second;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&first, &loop);
     char address[SELKIE_INET_TEXT_SIZE];
@@ -149,10 +148,9 @@ static void members_on_one_loop_find_each_other_and_leave(void **state) {
     end_loop(&loop);
 }
 
-static void members_can_have_ipv6(void **state) {
+TEST(members_can_have_ipv6) {
     struct member first, second;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     prepare(&first, &loop);
     prepare(&second, &loop);
@@ -174,11 +172,10 @@ static void members_can_have_ipv6(void **state) {
     end_loop(&loop);
 }
 
-static void seeds_can_be_names(void **state) {
+TEST(seeds_can_be_names) {
     struct member first, second;
     char name[80];
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&first, &loop);
     snprintf(name, sizeof name, "localhost%s", strchr(seed, ':'));
@@ -194,11 +191,10 @@ static void seeds_can_be_names(void **state) {
 
 /* Both members have a loop of their own. The first one stands still until it misses the end of a probe, although the
  * answer came in time. libuv alone would run the timer first, and the member would suspect the other. */
-static void waiting_answers_count_before_overdue_timers(void **state) {
+TEST(waiting_answers_count_before_overdue_timers) {
     struct selkie_config config;
     struct member first, second;
     uv_loop_t loops[2];
-    (void)state;
     selkie_config_lan(&config, 2);
     config.probe_period_us = SELKIE_MS(60);
     config.probe_rtt_us = SELKIE_MS(20);
@@ -257,14 +253,13 @@ static void after_poll(uv_check_t *handle) {
 }
 
 /* The node's timers become overdue meanwhile, so both ways of reading the socket take part. */
-static void slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams(void **state) {
+TEST(slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams) {
     enum { PINGS = 40 };
     static const struct selkie_host slow_host = {.struct_size = sizeof slow_host, .ping_reply = on_slow_reply};
     struct selkie_node_options node = {.struct_size = sizeof node, .host = &slow_host};
     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node};
     struct member first, second;
     uv_loop_t loops[2];
-    (void)state;
     uv_loop_init(&loops[0]);
     uv_loop_init(&loops[1]);
     prepare(&first, &loops[0]);
@@ -304,10 +299,9 @@ static void slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams(void *
     end_loop(&loops[1]);
 }
 
-static void empty_datagrams_are_counted(void **state) {
+TEST(empty_datagrams_are_counted) {
     struct member member;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&member, &loop);
     struct selkie_inet bound = selkie_uv_bound(&member.handle);
@@ -347,10 +341,9 @@ static bool would_sleep_without_a_watcher(uv_loop_t *loop) {
 }
 
 /* selkie/thread.h runs its loop like this. libuv stops the socket's watcher at each ICMP error. */
-static void an_embedded_loop_watches_the_socket_after_an_icmp_error(void **state) {
+TEST(an_embedded_loop_watches_the_socket_after_an_icmp_error) {
     struct member member, gone;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&member, &loop);
     start(&gone, &loop);
@@ -366,11 +359,10 @@ static void an_embedded_loop_watches_the_socket_after_an_icmp_error(void **state
 }
 
 /* Probes alone would take more than a minute. */
-static void a_member_is_suspect_when_its_machine_refuses_packets(void **state) {
+TEST(a_member_is_suspect_when_its_machine_refuses_packets) {
     struct selkie_config config;
     struct member first, second, third;
     uv_loop_t loop;
-    (void)state;
     selkie_config_lan(&config, 3);
     config.probe_period_us = SELKIE_S(60);
     uv_loop_init(&loop);
@@ -418,11 +410,10 @@ static void expect_complaint(struct member *member, const struct selkie_uv_optio
 
 #define OPTIONS(...) (&(struct selkie_uv_options){.struct_size = sizeof(struct selkie_uv_options), __VA_ARGS__})
 
-static void bad_options_are_refused_with_a_complaint(void **state) {
+TEST(bad_options_are_refused_with_a_complaint) {
     static const struct selkie_node_options encrypted = {.struct_size = sizeof encrypted, .keys = key, .key_count = 1};
     struct member member, other;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&other, &loop);
     prepare(&member, &loop);
@@ -468,11 +459,10 @@ static void run_briefly(struct member *member, uv_loop_t *loop, const char *snap
     end(member, loop);
 }
 
-static void a_restart_reads_the_snapshot_that_was_written(void **state) {
+TEST(a_restart_reads_the_snapshot_that_was_written) {
     char folder[] = "/tmp/selkie-test-XXXXXX", path[64];
     struct member member;
     uv_loop_t loop;
-    (void)state;
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/snapshot", folder);
     uv_loop_init(&loop);
@@ -504,8 +494,7 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     return new_size > 0 ? realloc(memory, new_size) : (free(memory), NULL);
 }
 
-static void only_the_thread_of_the_loop_uses_the_allocator(void **state) {
-    (void)state;
+TEST(only_the_thread_of_the_loop_uses_the_allocator) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     const struct selkie_node_options node = {.struct_size = sizeof node, .host = &host, .allocator = &allocator};
     struct member first, second;
@@ -528,10 +517,9 @@ static void only_the_thread_of_the_loop_uses_the_allocator(void **state) {
     unlink(path);
 }
 
-static void a_snapshot_that_cannot_be_written_is_logged_and_counted(void **state) {
+TEST(a_snapshot_that_cannot_be_written_is_logged_and_counted) {
     struct member member;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     prepare(&member, &loop);
     assert_int_equal(start_with(&member, ":0", "/nonexistent/snapshot", NULL), 0);
@@ -547,7 +535,7 @@ static bool is_synced(const struct member *member) {
     return selkie_node_kv_is_synced(member->handle.node);
 }
 
-static void a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait(void **state) {
+TEST(a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait) {
     const struct selkie_node_options node = {.struct_size = sizeof node, .kv_size = SELKIE_KV_SIZE_DEFAULT};
     struct selkie_uv_options options = {.struct_size = sizeof options,
                                         .bind = "127.0.0.1:0",
@@ -556,7 +544,6 @@ static void a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait(void 
                                         .kv_standalone = true};
     struct member member;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     prepare(&member, &loop);
     expect_complaint(&member, &options, UV_EINVAL, "kv_standalone: expected no seeds");
@@ -569,11 +556,10 @@ static void a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait(void 
     end_loop(&loop);
 }
 
-static void the_options_take_a_key_file_and_seeds(void **state) {
+TEST(the_options_take_a_key_file_and_seeds) {
     char path[] = "/tmp/selkie_key_XXXXXX", digits[2 * SELKIE_KEY_SIZE];
     struct member first, second;
     uv_loop_t loop;
-    (void)state;
     int file = mkstemp(path);
     uv_loop_init(&loop);
     prepare(&first, &loop);
@@ -602,12 +588,11 @@ static bool has_seen_impairment(const struct member *member) {
     return member->changes[SELKIE_NODE_IMPAIRMENT] > 0;
 }
 
-static void a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out(void **state) {
+TEST(a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out) {
     struct member sick, exempt;
     struct selkie_node_options node = {.struct_size = sizeof node, .host = &host, .never_impaired = true};
     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = "127.0.0.1:0", .node = &node};
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     start(&sick, &loop);
     prepare(&exempt, &loop);
@@ -628,34 +613,11 @@ static void a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out(vo
     end_loop(&loop);
 }
 
-static void a_handle_closes_without_a_node(void **state) {
+TEST(a_handle_closes_without_a_node) {
     struct member member;
     uv_loop_t loop;
-    (void)state;
     uv_loop_init(&loop);
     prepare(&member, &loop);
     end(&member, &loop);
     end_loop(&loop);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_on_one_loop_find_each_other_and_leave),
-        cmocka_unit_test(members_can_have_ipv6),
-        cmocka_unit_test(seeds_can_be_names),
-        cmocka_unit_test(waiting_answers_count_before_overdue_timers),
-        cmocka_unit_test(slow_callbacks_do_not_hold_the_loop_for_all_waiting_datagrams),
-        cmocka_unit_test(empty_datagrams_are_counted),
-        cmocka_unit_test(a_member_is_suspect_when_its_machine_refuses_packets),
-        cmocka_unit_test(an_embedded_loop_watches_the_socket_after_an_icmp_error),
-        cmocka_unit_test(bad_options_are_refused_with_a_complaint),
-        cmocka_unit_test(a_restart_reads_the_snapshot_that_was_written),
-        cmocka_unit_test(only_the_thread_of_the_loop_uses_the_allocator),
-        cmocka_unit_test(a_snapshot_that_cannot_be_written_is_logged_and_counted),
-        cmocka_unit_test(a_standalone_store_takes_no_seeds_and_is_synced_without_a_wait),
-        cmocka_unit_test(the_options_take_a_key_file_and_seeds),
-        cmocka_unit_test(a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out),
-        cmocka_unit_test(a_handle_closes_without_a_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,12 +17,11 @@ static void offer_web(const struct selkie_node_member *member, const char *prefi
 }
 
 /* 100 instances do not fit into 512 bytes, and use the cache of selections. */
-static void a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_truncated(void **state) {
+DNS_TEST(a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_truncated) {
     enum { INSTANCES = 100, QUERIES = 2000 };
     struct selkie_node_member *near = add("near", "10.0.0.1:7946", ""), *far = add("far", "10.0.0.2:7946", "");
     unsigned counts[INSTANCES] = {0};
     char line[40];
-    (void)state;
     near->round_trip_us = 100;
     far->round_trip_us = 50000;
     offer_web(near, "10.1.0.", INSTANCES);
@@ -49,9 +48,8 @@ static void a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_trun
     assert_int_equal(count(" A ") + count(" AAAA ") - count("additional"), 3);
 }
 
-static void instances_at_one_address_count_once(void **state) {
+DNS_TEST(instances_at_one_address_count_once) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, (struct instance_record){.id = "other", .service = "web", .host = "10.1.0.1", .port = 81});
     offer_web(one, "10.1.0.", 2);
     settings.max_addresses = 2;
@@ -61,9 +59,8 @@ static void instances_at_one_address_count_once(void **state) {
     }
 }
 
-static void a_cname_into_the_own_domain_has_the_addresses_of_its_target(void **state) {
+DNS_TEST(a_cname_into_the_own_domain_has_the_addresses_of_its_target) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     responder.datacenter = "dc1";
     settings.ttl_s = 5;
     offer_web(one, "10.1.0.", 1);
@@ -83,16 +80,14 @@ static void a_cname_into_the_own_domain_has_the_addresses_of_its_target(void **s
     assert_true(count(" CNAME ") == 1 && count(" A ") == 1);
 }
 
-static void only_one_cname_is_followed(void **state) {
+DNS_TEST(only_one_cname_is_followed) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_at(one, "loop", "loop.service.selkie");
     assert_string_equal(ask("loop.service.selkie", A), "NOERROR\nloop.service.selkie CNAME loop.service.selkie\n");
 }
 
-static void a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain(void **state) {
+DNS_TEST(a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_at(one, "lost", "nothing.service.selkie");
     assert_string_equal(ask("lost.service.selkie", A),
                         "NXDOMAIN\nlost.service.selkie CNAME nothing.service.selkie\n" AUTHORITY);
@@ -101,15 +96,4 @@ static void a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain(void **state
                         "NOERROR\nlost.service.selkie CNAME nothing.service.selkie\n");
     view.readiness = CATALOG_ARRIVING;
     assert_string_equal(ask("lost.service.selkie", A), "SERVFAIL\n");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_truncated),
-        TEST(instances_at_one_address_count_once),
-        TEST(a_cname_into_the_own_domain_has_the_addresses_of_its_target),
-        TEST(only_one_cname_is_followed),
-        TEST(a_cname_to_a_missing_name_of_the_own_domain_is_nxdomain),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

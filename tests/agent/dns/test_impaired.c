@@ -38,9 +38,8 @@ static size_t count_addresses(const char *name) {
     return count(" A 10.");
 }
 
-static void up_to_half_of_a_service_are_left_out(void **state) {
+DNS_TEST(up_to_half_of_a_service_are_left_out) {
     struct selkie_node_member *members[MANY];
-    (void)state;
     for (unsigned i = 0; i < MANY; i++) {
         members[i] = add_passing(i + 1);
     }
@@ -55,9 +54,8 @@ static void up_to_half_of_a_service_are_left_out(void **state) {
     }
 }
 
-static void a_suspicion_outdates_a_cached_answer(void **state) {
+DNS_TEST(a_suspicion_outdates_a_cached_answer) {
     struct selkie_node_member *last = NULL;
-    (void)state;
     for (unsigned i = 1; i <= MANY; i++) {
         impair(last = add_passing(i), i <= MANY / 2);
     }
@@ -68,8 +66,7 @@ static void a_suspicion_outdates_a_cached_answer(void **state) {
     assert_int_equal(count_addresses(WEB), MANY / 2);
 }
 
-static void only_passing_instances_replace_an_impaired_one(void **state) {
-    (void)state;
+DNS_TEST(only_passing_instances_replace_an_impaired_one) {
     impair(add_passing(1), true);
     ADD_WEB(2, NULL, .health = SELKIE_HEALTH_FAILING);
     ADD_WEB(3, NULL, .health = SELKIE_HEALTH_UNCHECKED);
@@ -80,15 +77,13 @@ static void only_passing_instances_replace_an_impaired_one(void **state) {
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.6\n");
 }
 
-static void the_fallback_has_the_instances_of_impaired_members(void **state) {
-    (void)state;
+DNS_TEST(the_fallback_has_the_instances_of_impaired_members) {
     impair(ADD_WEB(1, NULL, .health = SELKIE_HEALTH_FAILING), true);
     ADD_WEB(2, NULL, .health = SELKIE_HEALTH_FAILING);
     assert_int_equal(count_addresses(WEB), 2);
 }
 
-static void an_instance_that_one_of_its_tags_needs_stays_in_all_answers(void **state) {
-    (void)state;
+DNS_TEST(an_instance_that_one_of_its_tags_needs_stays_in_all_answers) {
     impair(ADD_WEB(1, NULL, .tags = "v1,canary"), true);
     impair(ADD_WEB(2, NULL, .tags = "v1"), true);
     ADD_WEB(3, NULL, .tags = "v1");
@@ -103,16 +98,14 @@ static void an_instance_that_one_of_its_tags_needs_stays_in_all_answers(void **s
     assert_string_equal(ask("canary." WEB, A), "NOERROR\ncanary." WEB " A 10.0.1.5\n");
 }
 
-static void the_name_of_an_impaired_member_resolves(void **state) {
-    (void)state;
+DNS_TEST(the_name_of_an_impaired_member_resolves) {
     impair(add_passing(1), true);
     add_passing(2);
     assert_int_equal(count_addresses(WEB), 1);
     assert_int_equal(count_addresses("web-1.node.selkie"), 1);
 }
 
-static void instances_that_a_query_cannot_use_replace_none(void **state) {
-    (void)state;
+DNS_TEST(instances_that_a_query_cannot_use_replace_none) {
     impair(add_passing(1), true);
     ADD_WEB(2, "127.0.0.1:80", .weight = 1);
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
@@ -121,8 +114,7 @@ static void instances_that_a_query_cannot_use_replace_none(void **state) {
     assert_null(strstr(ask(WEB, SRV), "web-1"));
 }
 
-static void an_instance_without_a_port_replaces_no_srv_record(void **state) {
-    (void)state;
+DNS_TEST(an_instance_without_a_port_replaces_no_srv_record) {
     impair(add_passing(1), true);
     add("worker", "10.0.1.2:7946", "service=web\0");
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.2\n");
@@ -130,9 +122,8 @@ static void an_instance_without_a_port_replaces_no_srv_record(void **state) {
 }
 
 /* An answer has an alias only if no instance has an IP address. */
-static void a_host_name_replaces_only_a_host_name(void **state) {
+DNS_TEST(a_host_name_replaces_only_a_host_name) {
     struct selkie_node_member *first = add("first", "10.0.2.1:7946", ""), *second = add("second", "10.0.2.2:7946", "");
-    (void)state;
     offer_record(first, (struct instance_record){.service = "web", .id = "a", .host = "a.example", .port = 80});
     offer_record(second, (struct instance_record){.service = "web", .id = "a", .host = "b.example", .port = 80});
     impair(first, true);
@@ -146,19 +137,4 @@ static void a_host_name_replaces_only_a_host_name(void **state) {
     ADD_WEB(2, "[fd00::2]:80", .weight = 1);
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
     assert_null(strstr(ask(WEB, SRV), "web-1"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(up_to_half_of_a_service_are_left_out),
-        TEST(a_suspicion_outdates_a_cached_answer),
-        TEST(only_passing_instances_replace_an_impaired_one),
-        TEST(the_fallback_has_the_instances_of_impaired_members),
-        TEST(an_instance_that_one_of_its_tags_needs_stays_in_all_answers),
-        TEST(the_name_of_an_impaired_member_resolves),
-        TEST(instances_that_a_query_cannot_use_replace_none),
-        TEST(an_instance_without_a_port_replaces_no_srv_record),
-        TEST(a_host_name_replaces_only_a_host_name),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

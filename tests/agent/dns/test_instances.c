@@ -26,7 +26,7 @@ static const char *addresses(const char *name) {
     return summary;
 }
 
-static void each_instance_has_a_target_of_its_own_that_resolves(void **state) {
+DNS_TEST(each_instance_has_a_target_of_its_own_that_resolves) {
     static const char *const expected[][3] = {{"1 8080", "one.node.selkie", "A 10.0.0.1"},
                                               {"300 8081", "8081.0a000001.addr.selkie", "A 10.0.0.1"},
                                               {"65535 80", "ac110002.addr.selkie", "A 172.17.0.2"},
@@ -34,7 +34,6 @@ static void each_instance_has_a_target_of_its_own_that_resolves(void **state) {
                                               {"1 80", "fd000000000000000000000000000003.addr.selkie", "AAAA fd00::3"}};
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "role=web\0");
     char line[200];
-    (void)state;
     offer(one, "web", "0.0.0.0:8081", WITH(.weight = 300));
     offer(one, "web", "0.0.0.0:8080", PASSING);
     offer(one, "Web", "172.17.0.2:80", WITH(.weight = 65535));
@@ -59,9 +58,8 @@ static void each_instance_has_a_target_of_its_own_that_resolves(void **state) {
     assert_string_equal(ask("one.node.selkie", A), "NOERROR\none.node.selkie A 10.0.0.1\n");
 }
 
-static void a_tag_selects_instances(void **state) {
+DNS_TEST(a_tag_selects_instances) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "canary=yes\0");
-    (void)state;
     offer(one, "web", "10.1.0.2:80", PASSING);
     offer(one, "web", "10.1.0.3:80", WITH(.tags = "Canary,v2"));
     offer(one, "web", "10.1.0.4:80", WITH(.tags = "v2,tcp"));
@@ -82,7 +80,7 @@ static void a_tag_selects_instances(void **state) {
 }
 
 /* Two members have an instance each, and the second is the canary. In lower case, a state is that of a strict instance. */
-static void the_states_of_all_instances_decide(void **state) {
+DNS_TEST(the_states_of_all_instances_decide) {
     static const char *const cases[][3] = {
         {"PP", "12", "2"},
         {"PU", "1", "SERVFAIL"},
@@ -103,7 +101,6 @@ static void the_states_of_all_instances_decide(void **state) {
         {"Fu", "SERVFAIL", "SERVFAIL"},
     };
     struct selkie_node_member *members[] = {add("one", "10.0.0.1:7946", ""), add("two", "10.0.0.2:7946", "")};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char got[100], expected[100];
         for (size_t j = 0; j < 2; j++) {
@@ -124,9 +121,8 @@ static void the_states_of_all_instances_decide(void **state) {
     }
 }
 
-static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
+DNS_TEST(a_loopback_instance_is_only_for_its_own_machine) {
     struct selkie_node_member *self = add_self("10.0.0.1:7946"), *other = add("other", "10.0.0.2:7946", "");
-    (void)state;
     offer(other, "web", "127.0.0.2:80", PASSING);
     offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
     assert_string_equal(addresses("web.service.selkie"), "3");
@@ -136,9 +132,8 @@ static void a_loopback_instance_is_only_for_its_own_machine(void **state) {
     assert_string_equal(addresses("7f000002.addr.selkie"), "NXDOMAIN");
 }
 
-static void link_local_instances_are_only_for_clients_that_can_use_them(void **state) {
+DNS_TEST(link_local_instances_are_only_for_clients_that_can_use_them) {
     struct selkie_node_member *self = add_self("10.0.0.1:7946"), *other = add("other", "10.0.0.2:7946", "");
-    (void)state;
     offer(other, "web", "[fe80::1]:80", PASSING);
     offer(other, "web", "169.254.0.2:80", PASSING);
     offer(other, "web", "10.1.0.3:80", WITH(.health = SELKIE_HEALTH_FAILING));
@@ -154,9 +149,8 @@ static void link_local_instances_are_only_for_clients_that_can_use_them(void **s
 
 /* ---- What only records can describe ---- */
 
-static void a_service_may_have_an_underscore_and_no_port(void **state) {
+DNS_TEST(a_service_may_have_an_underscore_and_no_port) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, RECORD("a", "Node_exporter", .port = 0));
     assert_string_equal(addresses("node_exporter.service.selkie"), "1");
     assert_string_equal(ask("node_exporter.service.selkie", SRV), "NOERROR\n" AUTHORITY);
@@ -164,10 +158,9 @@ static void a_service_may_have_an_underscore_and_no_port(void **state) {
     assert_non_null(strstr(ask("_node_exporter._tcp.selkie", SRV), " SRV 1 1 9100 one.node.selkie\n"));
 }
 
-static void a_tag_may_have_dots_but_a_service_may_not(void **state) {
+DNS_TEST(a_tag_may_have_dots_but_a_service_may_not) {
     static const char *const tags[] = {"V1.2.3", "a=b"};
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, RECORD("a", "web", .port = 80, .tags = tags, .tag_count = 2));
     offer_record(one, RECORD("b", "v1.web", .port = 80));
     assert_string_equal(addresses("v1.2.3.web.service.selkie"), "1");
@@ -177,10 +170,9 @@ static void a_tag_may_have_dots_but_a_service_may_not(void **state) {
     assert_string_equal(addresses("v1.web.service.selkie"), "NXDOMAIN");
 }
 
-static void host_names_give_one_cname_unless_an_instance_has_an_ip_address(void **state) {
+DNS_TEST(host_names_give_one_cname_unless_an_instance_has_an_ip_address) {
     static const unsigned types[] = {A, A, AAAA, AAAA, CNAME, ANY};
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     settings.ttl_s = 5;
     for (char host[] = "a.example."; host[0] <= 'z'; host[0]++) { /* with and without the cache */
         offer_record(one, RECORD(host, "web", .host = host, .port = 80));
@@ -197,17 +189,15 @@ static void host_names_give_one_cname_unless_an_instance_has_an_ip_address(void 
     assert_int_equal(count("additional"), 1);
 }
 
-static void useless_host_names_are_in_no_answer(void **state) {
+DNS_TEST(useless_host_names_are_in_no_answer) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, RECORD("a", "web", .host = "localhost", .port = 80));
     offer_record(one, RECORD("b", "web", .host = "a..b", .port = 80));
     assert_string_equal(ask("web.service.selkie", ANY), "NXDOMAIN\n" AUTHORITY);
 }
 
-static void instances_at_one_endpoint_share_a_stable_record(void **state) {
+DNS_TEST(instances_at_one_endpoint_share_a_stable_record) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, RECORD("a", "web", .port = 80));
     offer_record(one, RECORD("b", "web", .port = 80, .weight = 7));
     for (int i = 0; i < 20; i++) {
@@ -217,9 +207,8 @@ static void instances_at_one_endpoint_share_a_stable_record(void **state) {
 }
 
 /* Only the instance that changes is listed again. */
-static void the_other_instances_of_a_member_follow_a_change_of_their_neighbour(void **state) {
+DNS_TEST(the_other_instances_of_a_member_follow_a_change_of_their_neighbour) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", "");
-    (void)state;
     offer_record(one, RECORD("a", "web", .port = 81));
     offer_record(one, RECORD("b", "web", .port = 81, .weight = 7));
     offer_record(one, RECORD("c", "web", .port = 80));
@@ -248,9 +237,8 @@ static void offer_many(void) {
     }
 }
 
-static void repeated_queries_of_different_kinds_get_their_own_answers(void **state) {
+DNS_TEST(repeated_queries_of_different_kinds_get_their_own_answers) {
     struct selkie_node_member *self = add_self("10.0.0.1:7946");
-    (void)state;
     offer_many();
     offer(self, "web", "127.0.0.4:80", PASSING);
     offer(self, "web", "[fd00::1]:80", PASSING);
@@ -276,8 +264,7 @@ static void repeated_queries_of_different_kinds_get_their_own_answers(void **sta
     }
 }
 
-static void a_change_shows_in_the_next_answer_of_a_large_service(void **state) {
-    (void)state;
+DNS_TEST(a_change_shows_in_the_next_answer_of_a_large_service) {
     offer_many();
     assert_non_null(strstr(ask("web.service.selkie", A), "10.0.1.105\n"));
     offer(many[5], "web", "0.0.0.0:80", WITH(.health = SELKIE_HEALTH_FAILING));
@@ -296,10 +283,9 @@ static void a_change_shows_in_the_next_answer_of_a_large_service(void **state) {
     assert_int_equal(count(" SRV 1 "), MANY - 2);
 }
 
-static void each_instance_of_a_truncated_answer_comes_first_equally_often(void **state) {
+DNS_TEST(each_instance_of_a_truncated_answer_comes_first_equally_often) {
     enum { FITTING = 29, EACH = 100, FIRST_ADDRESS_END = 12 + 24 + 16 };
     unsigned firsts[256] = {0}, different = 0;
-    (void)state;
     offer_many();
     for (unsigned i = 0; i < FITTING * EACH; i++) {
         ask_as(LOCAL, "web.service.selkie", A, 0);
@@ -324,9 +310,8 @@ static bool find_election(const selkie_node *node, const char *name, struct selk
     return is_db || strcmp(name, "cron") == 0;
 }
 
-static void the_name_of_an_election_leads_to_the_leader_and_is_never_cached(void **state) {
+DNS_TEST(the_name_of_an_election_leads_to_the_leader_and_is_never_cached) {
     struct selkie_node_member *one = add("one", "10.0.0.1:7946", ""), *two = add("two", "10.0.0.2:7946", "");
-    (void)state;
     settings.ttl_s = 30;
     responder.find_election = find_election;
     offer(one, "redis", "0.0.0.0:6379", PASSING);
@@ -348,25 +333,4 @@ static void the_name_of_an_election_leads_to_the_leader_and_is_never_cached(void
     assert_string_equal(ask("cron.leader.selkie", A), "NXDOMAIN\n" AUTHORITY);
     view.readiness = CATALOG_JOINING;
     assert_string_equal(addresses("cron.leader.selkie"), "SERVFAIL");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(each_instance_has_a_target_of_its_own_that_resolves),
-        TEST(a_tag_selects_instances),
-        TEST(the_states_of_all_instances_decide),
-        TEST(a_loopback_instance_is_only_for_its_own_machine),
-        TEST(link_local_instances_are_only_for_clients_that_can_use_them),
-        TEST(a_service_may_have_an_underscore_and_no_port),
-        TEST(a_tag_may_have_dots_but_a_service_may_not),
-        TEST(host_names_give_one_cname_unless_an_instance_has_an_ip_address),
-        TEST(useless_host_names_are_in_no_answer),
-        TEST(instances_at_one_endpoint_share_a_stable_record),
-        TEST(the_other_instances_of_a_member_follow_a_change_of_their_neighbour),
-        TEST(repeated_queries_of_different_kinds_get_their_own_answers),
-        TEST(a_change_shows_in_the_next_answer_of_a_large_service),
-        TEST(each_instance_of_a_truncated_answer_comes_first_equally_often),
-        TEST(the_name_of_an_election_leads_to_the_leader_and_is_never_cached),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

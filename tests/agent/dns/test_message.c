@@ -18,11 +18,10 @@ static enum dns_code read_message(struct dns_question *question, const uint8_t *
     return code;
 }
 
-static void names_are_read_in_lower_case(void **state) {
+TEST(names_are_read_in_lower_case) {
     uint8_t bytes[DIG_QUESTION_SIZE];
     struct dns_question question;
     size_t size = dig_ask(bytes, "Web-1.eu\1x.NODE.selkie", A, 0);
-    (void)state;
     assert_int_equal(read_message(&question, bytes, size), DNS_NO_ERROR);
     assert_string_equal(question.name, "web-1.eu\1x.node.selkie");
     assert_int_equal(question.type, A);
@@ -38,7 +37,7 @@ static void names_are_read_in_lower_case(void **state) {
 }
 
 /* `change`: a byte and its new value. `cut`: bytes at the end that are missing. */
-static void damaged_messages_are_named(void **state) {
+TEST(damaged_messages_are_named) {
     static const struct {
         const char *what;
         size_t at;
@@ -67,7 +66,6 @@ static void damaged_messages_are_named(void **state) {
     uint8_t good[DIG_QUESTION_SIZE], bytes[DIG_QUESTION_SIZE];
     size_t size = dig_ask(good, "ab", A, 1232);
     struct dns_question question;
-    (void)state;
     assert_int_equal(size, 31);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         memcpy(bytes, good, size);
@@ -79,18 +77,17 @@ static void damaged_messages_are_named(void **state) {
     }
 }
 
-static void a_second_edns_record_is_refused(void **state) {
+TEST(a_second_edns_record_is_refused) {
     uint8_t bytes[DIG_QUESTION_SIZE + 11];
     struct dns_question question;
     size_t size = dig_ask(bytes, "ab", A, 1232);
-    (void)state;
     memcpy(bytes + size, bytes + size - 11, 11);
     bytes[11] = 2;
     assert_int_equal(read_message(&question, bytes, size + 11), DNS_FORMAT_ERROR);
 }
 
 /* Without it, the client would conclude that the server does not know EDNS (RFC 6891, 6.1.1 and 7). */
-static void errors_have_an_opt_record_if_the_query_has_one(void **state) {
+TEST(errors_have_an_opt_record_if_the_query_has_one) {
     static const struct {
         size_t questions;
         uint8_t opcode, opt_size;
@@ -103,7 +100,6 @@ static void errors_have_an_opt_record_if_the_query_has_one(void **state) {
     uint8_t good[DIG_QUESTION_SIZE], bytes[100], response[100];
     struct dns_question question;
     struct dns_answer answer;
-    (void)state;
     (void)dig_ask(good, "ab", A, 1232);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         size_t opt_at = 12 + 8 * cases[i].questions;
@@ -121,11 +117,10 @@ static void errors_have_an_opt_record_if_the_query_has_one(void **state) {
     }
 }
 
-static void names_have_at_most_255_bytes(void **state) {
+TEST(names_have_at_most_255_bytes) {
     char name[300];
     uint8_t bytes[DIG_QUESTION_SIZE], written[DNS_NAME_SIZE];
     struct dns_question question;
-    (void)state;
     memset(name, 'a', sizeof name);
     name[63] = name[127] = name[191] = '.';
     for (size_t length = 250; length < 256; length++) { /* as bytes, it has two more */
@@ -160,26 +155,13 @@ static size_t answer(uint8_t *bytes, size_t room, unsigned count, enum dns_secti
     return size;
 }
 
-static void what_does_not_fit_is_left_out(void **state) {
+TEST(what_does_not_fit_is_left_out) {
     static char text[DIG_TEXT_SIZE];
     uint8_t bytes[200];
-    (void)state;
     assert_int_equal(answer(bytes, 63, 2, DNS_ANSWER, text), 63);
     assert_string_equal(text, "NOERROR\naB A 10.0.0.1\naB A 10.0.0.1\n");
     assert_int_equal(answer(bytes, 62, 2, DNS_ANSWER, text), 47);
     assert_string_equal(text, "NOERROR cut\naB A 10.0.0.1\n");
     assert_int_equal(answer(bytes, 62, 2, DNS_ADDITIONAL, text), 47);
     assert_string_equal(text, "NOERROR\nadditional aB A 10.0.0.1\n");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_are_read_in_lower_case),
-        cmocka_unit_test(damaged_messages_are_named),
-        cmocka_unit_test(a_second_edns_record_is_refused),
-        cmocka_unit_test(names_have_at_most_255_bytes),
-        cmocka_unit_test(what_does_not_fit_is_left_out),
-        cmocka_unit_test(errors_have_an_opt_record_if_the_query_has_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

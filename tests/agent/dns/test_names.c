@@ -25,7 +25,7 @@ static void assert_meanings(const struct name_case *cases, size_t count) {
     }
 }
 
-static void each_name_has_its_meaning(void **state) {
+TEST(each_name_has_its_meaning) {
     static const struct name_case cases[] = {
         {"selkie", NAME_DOMAIN, NULL},
         {"ns.selkie", NAME_SERVER, NULL},
@@ -67,11 +67,10 @@ static void each_name_has_its_meaning(void **state) {
         {"node\1selkie", NAME_FOREIGN, NULL},
         {"web.service.selkie.example", NAME_FOREIGN, NULL},
     };
-    (void)state;
     assert_meanings(cases, sizeof cases / sizeof *cases);
 }
 
-static void a_name_may_have_the_own_datacenter(void **state) {
+TEST(a_name_may_have_the_own_datacenter) {
     static const struct name_case cases[] = {
         {"dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
         {"service.dc1.selkie", NAME_EMPTY_NONTERMINAL, NULL},
@@ -92,11 +91,10 @@ static void a_name_may_have_the_own_datacenter(void **state) {
         {"web.service.dc2.dc.selkie", NAME_MISSING, NULL},
         {"web.service.dc.selkie", NAME_MISSING, NULL},
     };
-    (void)state;
     assert_meanings(cases, sizeof cases / sizeof *cases);
 }
 
-static void addresses_have_two_names(void **state) {
+TEST(addresses_have_two_names) {
     static const struct {
         const char *address, *name, *reversed;
     } cases[] = {
@@ -104,7 +102,6 @@ static void addresses_have_two_names(void **state) {
         {"[2001:db8::a5]:1", "20010db80000000000000000000000a5.addr",
          "5.a.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char key[DNS_NAME_SIZE];
         struct selkie_inet address;
@@ -118,12 +115,11 @@ static void addresses_have_two_names(void **state) {
     }
 }
 
-static void hosts_have_letters_digits_and_hyphens(void **state) {
+TEST(hosts_have_letters_digits_and_hyphens) {
     static const char *const hosts[] = {"a", "Web-1", "a_b", "_a", "100", "db.eu.1", "xn--nme-qla"};
     static const char *const others[] = {"",     "a b", "n\xc3\xa4me", "-a", "a-", "a.-b",
                                          "a..b", ".a",  "a.",          ".",  "a!", "a\\b"};
     char label[65];
-    (void)state;
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
         assert_true(address_text_is_host_name(hosts[i]));
     }
@@ -137,9 +133,8 @@ static void hosts_have_letters_digits_and_hyphens(void **state) {
 }
 
 /* As bytes, a question has at most 255: a name of a member, ".node", a domain such as ".x", and two more. */
-static void names_that_are_too_long_are_refused(void **state) {
+TEST(names_that_are_too_long_are_refused) {
     char name[256], key[DNS_NAME_SIZE];
-    (void)state;
     memset(name, 'A', sizeof name);
     name[246] = '\0';
     assert_true(names_by_name(name, key));
@@ -154,9 +149,8 @@ static void names_that_are_too_long_are_refused(void **state) {
     assert_false(names_by_name("", key));
 }
 
-static void a_datacenter_hides_no_name(void **state) {
+TEST(a_datacenter_hides_no_name) {
     struct name name;
-    (void)state;
     names_read(&name, "web.service.selkie", "selkie", "service");
     assert_int_equal(name.kind, NAME_SERVICE);
     names_read(&name, "ns.selkie", "selkie", "ns");
@@ -167,16 +161,4 @@ static void a_datacenter_hides_no_name(void **state) {
     assert_int_equal(name.kind, NAME_SERVICE);
     names_read(&name, "web.service.dc.dc.selkie", "selkie", "dc");
     assert_int_equal(name.kind, NAME_SERVICE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_name_has_its_meaning),
-        cmocka_unit_test(a_name_may_have_the_own_datacenter),
-        cmocka_unit_test(a_datacenter_hides_no_name),
-        cmocka_unit_test(addresses_have_two_names),
-        cmocka_unit_test(hosts_have_letters_digits_and_hyphens),
-        cmocka_unit_test(names_that_are_too_long_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

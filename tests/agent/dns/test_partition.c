@@ -35,9 +35,8 @@ static size_t count_addresses(const char *name) {
     return count(" A 10.");
 }
 
-static void all_instances_return_when_the_last_one_fails(void **state) {
+DNS_TEST(all_instances_return_when_the_last_one_fails) {
     struct selkie_node_member *members[MANY];
-    (void)state;
     begin_cut();
     for (unsigned i = 0; i < MANY; i++) {
         members[i] = add_web(i + 1, passing);
@@ -58,16 +57,14 @@ static void all_instances_return_when_the_last_one_fails(void **state) {
     assert_int_equal(count_addresses(WEB), MANY);
 }
 
-static void a_single_failure_is_not_kept_later(void **state) {
-    (void)state;
+DNS_TEST(a_single_failure_is_not_kept_later) {
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
     begin_cut();
     assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
     assert_string_equal(ask("rack.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
 }
 
-static void only_instances_that_were_passing_are_kept(void **state) {
-    (void)state;
+DNS_TEST(only_instances_that_were_passing_are_kept) {
     begin_cut();
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
     set(add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING}), SELKIE_MEMBER_FAILED);
@@ -79,9 +76,8 @@ static void only_instances_that_were_passing_are_kept(void **state) {
     assert_string_equal(ask("canary." WEB, A), "NXDOMAIN\n" AUTHORITY);
 }
 
-static void kept_instances_count_as_passing_so_nothing_falls_back(void **state) {
+DNS_TEST(kept_instances_count_as_passing_so_nothing_falls_back) {
     struct selkie_node_member *kept = add_web(1, passing);
-    (void)state;
     begin_cut();
     set(kept, SELKIE_MEMBER_FAILED);
     (void)add_web(2, (struct selkie_node_instance){.health = SELKIE_HEALTH_FAILING});
@@ -92,9 +88,8 @@ static void kept_instances_count_as_passing_so_nothing_falls_back(void **state) 
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.3\n");
 }
 
-static void a_kept_instance_that_no_client_reaches_prevents_no_fallback(void **state) {
+DNS_TEST(a_kept_instance_that_no_client_reaches_prevents_no_fallback) {
     struct selkie_node_member *kept = add("kept", "10.0.0.2:7946", "");
-    (void)state;
     offer(kept, "web", "127.0.0.1:80", passing);
     begin_cut();
     set(kept, SELKIE_MEMBER_FAILED);
@@ -103,9 +98,8 @@ static void a_kept_instance_that_no_client_reaches_prevents_no_fallback(void **s
     assert_non_null(reply.failing);
 }
 
-static void strict_services_and_leaders_are_not_kept(void **state) {
+DNS_TEST(strict_services_and_leaders_are_not_kept) {
     struct selkie_node_member *one = add_web(1, passing);
-    (void)state;
     begin_cut();
     set(one, SELKIE_MEMBER_FAILED);
     set(add_web(2, passing), SELKIE_MEMBER_FAILED);
@@ -116,9 +110,8 @@ static void strict_services_and_leaders_are_not_kept(void **state) {
     assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
 }
 
-static void the_targets_of_kept_instances_resolve(void **state) {
+DNS_TEST(the_targets_of_kept_instances_resolve) {
     struct selkie_node_member *one = add_web(1, passing);
-    (void)state;
     begin_cut();
     offer(one, "web", "10.1.1.2:80", passing);
     set(one, SELKIE_MEMBER_FAILED);
@@ -132,26 +125,11 @@ static void the_targets_of_kept_instances_resolve(void **state) {
     assert_int_equal(count_addresses("web-1.rack.node.selkie") + count_addresses("0a010102.addr.selkie"), 0);
 }
 
-static void a_live_member_takes_over_the_name_of_a_kept_one(void **state) {
-    (void)state;
+DNS_TEST(a_live_member_takes_over_the_name_of_a_kept_one) {
     begin_cut();
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
     add("web-1.rack", "10.0.0.2:7946", "service=db\0port=1\0");
     assert_string_equal(ask("web-1.rack.node.selkie", A), "NOERROR\nweb-1.rack.node.selkie A 10.0.0.2\n");
     assert_non_null(strstr(ask("db.service.selkie", SRV), " 1 web-1.rack.node.selkie\n"));
     assert_non_null(strstr(ask(WEB, SRV), " 80 0a000101.addr.selkie\n"));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(all_instances_return_when_the_last_one_fails),
-        TEST(a_single_failure_is_not_kept_later),
-        TEST(only_instances_that_were_passing_are_kept),
-        TEST(strict_services_and_leaders_are_not_kept),
-        TEST(kept_instances_count_as_passing_so_nothing_falls_back),
-        TEST(a_kept_instance_that_no_client_reaches_prevents_no_fallback),
-        TEST(the_targets_of_kept_instances_resolve),
-        TEST(a_live_member_takes_over_the_name_of_a_kept_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

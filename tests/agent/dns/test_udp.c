@@ -54,20 +54,10 @@ static unsigned count_turns(struct server server) {
     return turns;
 }
 
-static void a_turn_answers_several_queries_but_not_a_whole_flood(void **state) {
-    (void)state;
+TEST(a_turn_answers_several_queries_but_not_a_whole_flood) {
     assert_in_range(count_turns((struct server){.answer_ms = 0}), QUERIES / 16, QUERIES - 1);
 }
 
-static void an_expensive_answer_ends_the_turn(void **state) {
-    (void)state;
+TEST(an_expensive_answer_ends_the_turn) {
     assert_true(count_turns((struct server){.answer_ms = 1}) >= QUERIES);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_turn_answers_several_queries_but_not_a_whole_flood),
-        cmocka_unit_test(an_expensive_answer_ends_the_turn),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

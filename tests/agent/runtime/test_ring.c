@@ -23,9 +23,8 @@ static size_t size_of(uint32_t number) {
     return sizeof number + number * 7919 % 600;
 }
 
-static void the_latest_records_stay_as_they_were(void **state) {
+TEST(the_latest_records_stay_as_they_were) {
     struct ring ring = {.memory = memory, .size = sizeof memory};
-    (void)state;
     for (uint32_t number = 0; number < 20000; number++) {
         unsigned char expected[700], *record = ring_add(&ring, size_of(number));
         assert_true(record >= memory && record + size_of(number) <= memory + sizeof memory);
@@ -41,10 +40,9 @@ static void the_latest_records_stay_as_they_were(void **state) {
     }
 }
 
-static void no_more_than_its_number_of_records_is_kept(void **state) {
+TEST(no_more_than_its_number_of_records_is_kept) {
     static alignas(max_align_t) unsigned char much[RING_RECORDS * 64];
     struct ring ring = {.memory = much, .size = sizeof much};
-    (void)state;
     for (uint32_t number = 0; number < 3 * RING_RECORDS; number++) {
         memcpy(ring_add(&ring, sizeof number), &number, sizeof number);
     }
@@ -54,13 +52,12 @@ static void no_more_than_its_number_of_records_is_kept(void **state) {
     assert_int_equal(oldest, 2 * RING_RECORDS);
 }
 
-static void only_the_kept_records_occupy_pages(void **state) {
+TEST(only_the_kept_records_occupy_pages) {
     enum { SIZE = 1 << 20, PAGES_MAX = SIZE / 4096 };
     size_t page = (size_t)sysconf(_SC_PAGESIZE), resident = 0;
     unsigned char is_resident[PAGES_MAX], expected[700];
     unsigned char *pages = mmap(NULL, SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     struct ring ring = {.memory = pages + alignof(max_align_t), .size = SIZE - alignof(max_align_t)};
-    (void)state;
     assert_ptr_not_equal(pages, MAP_FAILED);
     for (uint32_t number = 0; number < 20000; number++) {
         fill(ring_add(&ring, size_of(number)), size_of(number), number);
@@ -76,22 +73,11 @@ static void only_the_kept_records_occupy_pages(void **state) {
     assert_int_equal(munmap(pages, SIZE), 0);
 }
 
-static void a_record_that_is_too_large_is_refused(void **state) {
+TEST(a_record_that_is_too_large_is_refused) {
     struct ring ring = {.memory = memory, .size = sizeof memory};
-    (void)state;
     assert_non_null(ring_add(&ring, sizeof memory));
     assert_null(ring_add(&ring, sizeof memory + 1));
     assert_int_equal(ring.count, 1);
     assert_non_null(ring_add(&ring, 1));
     assert_int_equal(ring.count, 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_latest_records_stay_as_they_were),
-        cmocka_unit_test(no_more_than_its_number_of_records_is_kept),
-        cmocka_unit_test(only_the_kept_records_occupy_pages),
-        cmocka_unit_test(a_record_that_is_too_large_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static void assert_canonical(const char *words, const char *expected) {
     instance_spec_free(&spec);
 }
 
-static void the_canonical_words_are_read_as_the_same_instance(void **state) {
+TEST(the_canonical_words_are_read_as_the_same_instance) {
     static const char *const cases[][2] = {
         {"web:8080", "web:8080"},
         {" Db:172.17.0.2:5432\tstrict ", "Db:172.17.0.2:5432 strict=yes"},
@@ -34,18 +34,16 @@ static void the_canonical_words_are_read_as_the_same_instance(void **state) {
          "web:1 check-path=/a?b=c check-host=a.example:80 check-status=200-299,404 check-every=2s check-timeout=500ms "
          "check-failures=3 check-grace=60s"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_canonical(cases[i][0], cases[i][1]);
         assert_canonical(cases[i][1], cases[i][1]);
     }
 }
 
-static void quoted_values_of_the_settings_stay_as_they_are(void **state) {
+TEST(quoted_values_of_the_settings_stay_as_they_are) {
     struct instance_spec spec, again;
     struct error error;
     char *line = instance_words_normalize("web : 80 tag=a,b tag='Host(\"x\") , b:1 # =' meta=k=\"it's\" weight=\"2\"");
-    (void)state;
     assert_true(instance_spec_read(&spec, line, &error));
     char *canonical = instance_spec_format(&spec);
     assert_true(instance_spec_read(&again, canonical, &error));
@@ -60,7 +58,7 @@ static void quoted_values_of_the_settings_stay_as_they_are(void **state) {
     instance_spec_free(&spec);
 }
 
-static void mistakes_are_explained(void **state) {
+TEST(mistakes_are_explained) {
     static const char *const cases[][2] = {
         {"", "has no port"},
         {"web tag=a", "\"web\" has no port"},
@@ -98,7 +96,6 @@ static void mistakes_are_explained(void **state) {
         {"web:80 check-path=/ check-status=", "is not a list of statuses"},
     };
     struct instance_spec spec;
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct error error = {0};
         if (instance_spec_read(&spec, cases[i][0], &error) || strstr(error.text, cases[i][1]) == NULL) {
@@ -107,12 +104,11 @@ static void mistakes_are_explained(void **state) {
     }
 }
 
-static void a_value_cannot_add_words_or_headers(void **state) {
+TEST(a_value_cannot_add_words_or_headers) {
     static const char *const cases[][2] = {
         {"tag", "a\nstrict"}, {"check-path", "/ strict"}, {"check-path", "/\r\nX: y"}, {"check-host", "a\r\nX: y"}};
     struct instance_spec spec;
     struct error error;
-    (void)state;
     assert_false(instance_spec_init(&spec, "web:80 strict", &error));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_true(instance_spec_init(&spec, "web:80", &error));
@@ -120,10 +116,9 @@ static void a_value_cannot_add_words_or_headers(void **state) {
     }
 }
 
-static void only_the_listed_statuses_are_accepted(void **state) {
+TEST(only_the_listed_statuses_are_accepted) {
     struct check_options options = {.every_ms = 0};
     struct error error;
-    (void)state;
     assert_true(check_options_accept(&options, 200) && check_options_accept(&options, 299));
     assert_false(check_options_accept(&options, 300));
     assert_true(check_options_set(&options, "status", "301-302,404", &error));
@@ -156,8 +151,7 @@ static void assert_same_value(const struct instance_option *option, const struct
     assert_memory_equal((const char *)a + option->offset, (const char *)b + option->offset, option->size);
 }
 
-static void every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherited(void **state) {
-    (void)state;
+TEST(every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherited) {
     INSTANCE_OPTIONS_EACH (option, ON_CHECK_LINE | ON_NAMED_CHECK) {
         struct check_options expected = {.every_ms = 0}, heir = {.every_ms = 0};
         struct target target;
@@ -182,16 +176,4 @@ static void every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherit
         assert_same_value(option, &heir, &expected);
         json_decref(check);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_canonical_words_are_read_as_the_same_instance),
-        cmocka_unit_test(quoted_values_of_the_settings_stay_as_they_are),
-        cmocka_unit_test(mistakes_are_explained),
-        cmocka_unit_test(a_value_cannot_add_words_or_headers),
-        cmocka_unit_test(only_the_listed_statuses_are_accepted),
-        cmocka_unit_test(every_option_of_a_check_is_the_same_in_all_its_places_and_is_inherited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,8 +15,7 @@ static void expect_truncated(struct phrase phrase, size_t max_length) {
     assert_in_range(strlen(phrase.text), max_length - (SEAL_SIZE - 1), max_length);
 }
 
-static void a_long_name_is_truncated_between_two_characters(void **state) {
-    (void)state;
+TEST(a_long_name_is_truncated_between_two_characters) {
     for (size_t offset = 0; offset < SEAL_SIZE; offset++) {
         char name[(SEAL_COUNT + 1) * SEAL_SIZE] = "abc";
         for (size_t i = 0; i < SEAL_COUNT; i++) {
@@ -28,9 +27,4 @@ static void a_long_name_is_truncated_between_two_characters(void **state) {
         expect_truncated(phrase_format("%s", name), sizeof(struct phrase) - 1);
         expect_truncated(phrase_truncate(name, 54), 54);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_long_name_is_truncated_between_two_characters)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

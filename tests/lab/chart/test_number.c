@@ -12,8 +12,7 @@ static void assert_number(double value, enum chart_format format, const char *ex
     assert_string_equal(text, expected);
 }
 
-static void three_digits_are_enough_and_thousands_have_commas(void **state) {
-    (void)state;
+TEST(three_digits_are_enough_and_thousands_have_commas) {
     assert_number(0, CHART_NUMBER, "0");
     assert_number(7, CHART_NUMBER, "7");
     assert_number(1234567, CHART_NUMBER, "1,234,567");
@@ -25,8 +24,7 @@ static void three_digits_are_enough_and_thousands_have_commas(void **state) {
     assert_number(0, CHART_RATE, "0");
 }
 
-static void times_have_the_unit_that_suits_them(void **state) {
-    (void)state;
+TEST(times_have_the_unit_that_suits_them) {
     assert_number(0.0000025, CHART_SECONDS, "2.50" SPACE "\xc2\xb5s");
     assert_number(0.25, CHART_SECONDS, "250" SPACE "ms");
     assert_number(12.44, CHART_SECONDS, "12.4" SPACE "s");
@@ -35,8 +33,7 @@ static void times_have_the_unit_that_suits_them(void **state) {
     assert_number(7300, CHART_SECONDS, "2.03" SPACE "h");
 }
 
-static void a_duration_has_all_its_digits_and_no_more(void **state) {
-    (void)state;
+TEST(a_duration_has_all_its_digits_and_no_more) {
     static const struct {
         double seconds;
         const char *text;
@@ -57,8 +54,7 @@ static void a_duration_has_all_its_digits_and_no_more(void **state) {
     }
 }
 
-static void shares_are_percentages_and_bytes_have_prefixes(void **state) {
-    (void)state;
+TEST(shares_are_percentages_and_bytes_have_prefixes) {
     assert_number(0.5, CHART_SHARE, "50" SPACE "%");
     assert_number(0.0234, CHART_SHARE, "2.34" SPACE "%");
     assert_number(512, CHART_BYTES, "512" SPACE "B");
@@ -67,15 +63,13 @@ static void shares_are_percentages_and_bytes_have_prefixes(void **state) {
     assert_number(4e9, CHART_BYTES, "4" SPACE "GB");
 }
 
-static void a_value_that_is_not_a_number_is_a_dash(void **state) {
-    (void)state;
+TEST(a_value_that_is_not_a_number_is_a_dash) {
     assert_number(NAN, CHART_SECONDS, "\xe2\x80\x93");
     assert_number(INFINITY, CHART_NUMBER, "\xe2\x80\x93");
     assert_number(-INFINITY, CHART_SHARE, "\xe2\x80\x93");
 }
 
-static void numbers_that_are_too_large_or_too_small_for_their_digits_have_an_exponent(void **state) {
-    (void)state;
+TEST(numbers_that_are_too_large_or_too_small_for_their_digits_have_an_exponent) {
     assert_number(0.0001, CHART_NUMBER, "0.000100");
     assert_number(2e-9, CHART_NUMBER, "2e-09");
     assert_number(2e18, CHART_NUMBER, "2e+18");
@@ -91,8 +85,7 @@ static void assert_coordinate(double value, const char *expected) {
     free(text);
 }
 
-static void coordinates_have_two_decimals_at_most(void **state) {
-    (void)state;
+TEST(coordinates_have_two_decimals_at_most) {
     assert_coordinate(0, "0");
     assert_coordinate(12, "12");
     assert_coordinate(12.5, "12.5");
@@ -103,26 +96,11 @@ static void coordinates_have_two_decimals_at_most(void **state) {
 }
 
 /* Where the machine has no such locale this shows nothing, and does no harm. */
-static void the_locale_changes_nothing(void **state) {
-    (void)state;
+TEST(the_locale_changes_nothing) {
     static const char *const commas[] = {"de_DE.UTF-8", "de_DE.utf8", "fr_FR.UTF-8", "fr_FR.utf8"};
     for (size_t i = 0; i < sizeof commas / sizeof commas[0] && setlocale(LC_ALL, commas[i]) == NULL; i++) {
     }
     assert_number(1.5, CHART_NUMBER, "1.50");
     assert_coordinate(1.5, "1.5");
     setlocale(LC_ALL, "C");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_digits_are_enough_and_thousands_have_commas),
-        cmocka_unit_test(times_have_the_unit_that_suits_them),
-        cmocka_unit_test(a_duration_has_all_its_digits_and_no_more),
-        cmocka_unit_test(shares_are_percentages_and_bytes_have_prefixes),
-        cmocka_unit_test(a_value_that_is_not_a_number_is_a_dash),
-        cmocka_unit_test(numbers_that_are_too_large_or_too_small_for_their_digits_have_an_exponent),
-        cmocka_unit_test(coordinates_have_two_decimals_at_most),
-        cmocka_unit_test(the_locale_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,8 +26,7 @@ static void assert_ticks(const struct scale *scale, enum chart_format format, si
     assert_string_equal(got, expected);
 }
 
-static void an_extent_takes_in_what_can_be_shown(void **state) {
-    (void)state;
+TEST(an_extent_takes_in_what_can_be_shown) {
     struct extent plain = extent_of_nothing(false), log = extent_of_nothing(true);
     assert_true(extent_is_empty(&plain));
     const double values[] = {NAN, INFINITY, -INFINITY, 0, 4, -2};
@@ -39,8 +38,7 @@ static void an_extent_takes_in_what_can_be_shown(void **state) {
     assert_true(log.low == 4 && log.high == 4);
 }
 
-static void an_empty_scale_and_a_single_value_have_an_axis_too(void **state) {
-    (void)state;
+TEST(an_empty_scale_and_a_single_value_have_an_axis_too) {
     for (int log = 0; log < 2; log++) {
         struct extent extent = extent_of_nothing(log == 1);
         struct scale scale = scale_for(&extent);
@@ -55,8 +53,7 @@ static void an_empty_scale_and_a_single_value_have_an_axis_too(void **state) {
     assert_true(close.high - close.low > 1);
 }
 
-static void a_value_is_where_its_share_of_the_axis_is_and_never_beyond(void **state) {
-    (void)state;
+TEST(a_value_is_where_its_share_of_the_axis_is_and_never_beyond) {
     struct scale plain = scale_of(false, 0, 10), log = scale_of(true, 1, 10000);
     assert_true(fabs(scale_at(&plain, 2.5) - 100) < 1e-9);
     assert_true(fabs(scale_at(&log, 100) - 200) < 1e-9);
@@ -64,8 +61,7 @@ static void a_value_is_where_its_share_of_the_axis_is_and_never_beyond(void **st
     assert_true(scale_at(&plain, NAN) == 0 && scale_at(&log, 0) == 0 && scale_at(&log, -1) == 0);
 }
 
-static void steps_are_1_2_5_and_powers_of_ten_of_them(void **state) {
-    (void)state;
+TEST(steps_are_1_2_5_and_powers_of_ten_of_them) {
     const double least[] = {0.011, 0.02, 0.2, 0.3, 1, 1.1, 4.9, 5.1, 70, 1000};
     const double up[] = {0.02, 0.02, 0.2, 0.5, 1, 2, 5, 10, 100, 1000};
     const double down[] = {0.01, 0.02, 0.2, 0.2, 1, 1, 2, 5, 50, 1000};
@@ -75,8 +71,7 @@ static void steps_are_1_2_5_and_powers_of_ten_of_them(void **state) {
     }
 }
 
-static void ticks_are_round_and_have_as_many_decimals_as_they_need(void **state) {
-    (void)state;
+TEST(ticks_are_round_and_have_as_many_decimals_as_they_need) {
     struct scale scale = scale_of(false, 0.3, 9.7);
     assert_ticks(&scale, CHART_NUMBER, 5, "2|4|6|8");
     scale = scale_of(false, 0, 1);
@@ -87,8 +82,7 @@ static void ticks_are_round_and_have_as_many_decimals_as_they_need(void **state)
     assert_ticks(&scale, CHART_NUMBER, 4, "-4|-2|0|2|4");
 }
 
-static void times_have_round_ticks_in_their_own_unit(void **state) {
-    (void)state;
+TEST(times_have_round_ticks_in_their_own_unit) {
     struct scale scale = scale_of(false, 0, 0.4);
     assert_ticks(&scale, CHART_SECONDS, 4, "0" SPACE "ms|100" SPACE "ms|200" SPACE "ms|300" SPACE "ms|400" SPACE "ms");
     scale = scale_of(false, 0, 60);
@@ -99,8 +93,7 @@ static void times_have_round_ticks_in_their_own_unit(void **state) {
                  "min");
 }
 
-static void a_logarithmic_axis_has_powers_of_ten_and_what_is_between_if_there_is_room(void **state) {
-    (void)state;
+TEST(a_logarithmic_axis_has_powers_of_ten_and_what_is_between_if_there_is_room) {
     struct scale scale = scale_of(true, 0.01, 100);
     assert_ticks(&scale, CHART_NUMBER, 6, "0.01|0.1|1|10|100");
     assert_ticks(&scale, CHART_NUMBER, 12, "0.01|0.02|0.05|0.1|0.2|0.5|1|2|5|10|20|50|100");
@@ -109,8 +102,7 @@ static void a_logarithmic_axis_has_powers_of_ten_and_what_is_between_if_there_is
     assert_ticks(&scale, CHART_NUMBER, 5, "1e-09|0.00001|0.1|1,000|10,000,000");
 }
 
-static void a_rounded_scale_begins_and_ends_with_a_tick(void **state) {
-    (void)state;
+TEST(a_rounded_scale_begins_and_ends_with_a_tick) {
     struct scale scale = scale_of(false, 0.3, 9.7);
     scale_round(&scale, CHART_NUMBER, 5);
     assert_true(scale.low == 0 && scale.high == 10);
@@ -119,8 +111,7 @@ static void a_rounded_scale_begins_and_ends_with_a_tick(void **state) {
     assert_true(fabs(scale.low - 0.2) < 1e-9 && fabs(scale.high - 10) < 1e-9);
 }
 
-static void texts_of_ticks_do_not_touch(void **state) {
-    (void)state;
+TEST(texts_of_ticks_do_not_touch) {
     for (double high = 1e-5; high < 1e12; high *= 3.7) {
         for (int log = 0; log < 2; log++) {
             struct scale scale = scale_of(log == 1, high / 1000, high);
@@ -135,19 +126,4 @@ static void texts_of_ticks_do_not_touch(void **state) {
             }
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_extent_takes_in_what_can_be_shown),
-        cmocka_unit_test(an_empty_scale_and_a_single_value_have_an_axis_too),
-        cmocka_unit_test(a_value_is_where_its_share_of_the_axis_is_and_never_beyond),
-        cmocka_unit_test(steps_are_1_2_5_and_powers_of_ten_of_them),
-        cmocka_unit_test(ticks_are_round_and_have_as_many_decimals_as_they_need),
-        cmocka_unit_test(times_have_round_ticks_in_their_own_unit),
-        cmocka_unit_test(a_logarithmic_axis_has_powers_of_ten_and_what_is_between_if_there_is_room),
-        cmocka_unit_test(a_rounded_scale_begins_and_ends_with_a_tick),
-        cmocka_unit_test(texts_of_ticks_do_not_touch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

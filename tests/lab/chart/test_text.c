@@ -12,19 +12,16 @@ static void assert_written(const char *text, const char *expected) {
     free(got);
 }
 
-static void characters_with_a_meaning_in_xml_are_escaped(void **state) {
-    (void)state;
+TEST(characters_with_a_meaning_in_xml_are_escaped) {
     assert_written("<b>&\"'", "&lt;b&gt;&amp;&quot;&#39;");
     assert_written("]]> &amp;", "]]&gt; &amp;amp;");
 }
 
-static void text_of_all_lengths_of_characters_stays(void **state) {
-    (void)state;
+TEST(text_of_all_lengths_of_characters_stays) {
     assert_written("a \xc3\xa4 \xe2\x80\xa6 \xf0\x9f\xa6\xad", "a \xc3\xa4 \xe2\x80\xa6 \xf0\x9f\xa6\xad");
 }
 
-static void bytes_that_are_not_utf8_are_replaced(void **state) {
-    (void)state;
+TEST(bytes_that_are_not_utf8_are_replaced) {
     assert_written("a\xff"
                    "b",
                    "a" CHARACTER "b");
@@ -36,21 +33,18 @@ static void bytes_that_are_not_utf8_are_replaced(void **state) {
     assert_written("\xe2\x80<", CHARACTER CHARACTER "&lt;");                     /* does not swallow what follows */
 }
 
-static void characters_that_xml_does_not_allow_are_replaced(void **state) {
-    (void)state;
+TEST(characters_that_xml_does_not_allow_are_replaced) {
     assert_written("a\x01\x1f\x7f\xc2\x85\xef\xbf\xbe", "a" CHARACTER CHARACTER CHARACTER CHARACTER CHARACTER);
     assert_written("a\tb\nc\rd", "a b c d");
 }
 
-static void characters_that_change_the_direction_of_text_are_replaced(void **state) {
-    (void)state;
+TEST(characters_that_change_the_direction_of_text_are_replaced) {
     assert_written("\xe2\x80\xae"
                    "gnp.exe\xe2\x81\xa6",
                    CHARACTER "gnp.exe" CHARACTER);
 }
 
-static void text_that_does_not_fit_ends_with_an_ellipsis(void **state) {
-    (void)state;
+TEST(text_that_does_not_fit_ends_with_an_ellipsis) {
     const char *text = "member seventeen";
     FILE *file = written_open();
     text_write_fit(file, text, 12, text_width(text, 12));
@@ -60,8 +54,7 @@ static void text_that_does_not_fit_ends_with_an_ellipsis(void **state) {
     free(got);
 }
 
-static void wide_letters_take_more_room_than_narrow_ones(void **state) {
-    (void)state;
+TEST(wide_letters_take_more_room_than_narrow_ones) {
     assert_true(text_width("WWW", 10) > 2 * text_width("iii", 10));
     assert_true(text_width("\xe6\x97\xa5", 10) >= 10);
     assert_true(text_width("", 10) == 0);
@@ -74,8 +67,7 @@ static void assert_line(const char **text, double width, const char *expected) {
     assert_memory_equal(line, expected, bytes);
 }
 
-static void lines_are_broken_between_words(void **state) {
-    (void)state;
+TEST(lines_are_broken_between_words) {
     const char *text = "  one two  three ";
     double width = text_width("one two ", 10);
     assert_line(&text, width, "one two");
@@ -83,26 +75,10 @@ static void lines_are_broken_between_words(void **state) {
     assert_line(&text, width, "");
 }
 
-static void a_word_that_is_too_long_is_broken(void **state) {
-    (void)state;
+TEST(a_word_that_is_too_long_is_broken) {
     const char *text = "mmmm\xc3\xa4";
     assert_line(&text, text_width("mmm", 10) + 0.1, "mmm");
     assert_line(&text, 0, "m"); /* at least a character, so that it comes to an end */
     assert_line(&text, 0, "\xc3\xa4");
     assert_line(&text, 0, "");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(characters_with_a_meaning_in_xml_are_escaped),
-        cmocka_unit_test(text_of_all_lengths_of_characters_stays),
-        cmocka_unit_test(bytes_that_are_not_utf8_are_replaced),
-        cmocka_unit_test(characters_that_xml_does_not_allow_are_replaced),
-        cmocka_unit_test(characters_that_change_the_direction_of_text_are_replaced),
-        cmocka_unit_test(text_that_does_not_fit_ends_with_an_ellipsis),
-        cmocka_unit_test(wide_letters_take_more_room_than_narrow_ones),
-        cmocka_unit_test(lines_are_broken_between_words),
-        cmocka_unit_test(a_word_that_is_too_long_is_broken),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

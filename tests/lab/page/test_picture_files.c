@@ -21,8 +21,7 @@ static void expect_refused(const char *flags, const char *message) {
     free(options);
 }
 
-static void an_unknown_chart_is_refused_with_those_that_exist(void **state) {
-    (void)state;
+TEST(an_unknown_chart_is_refused_with_those_that_exist) {
     expect_refused("--svg infromed=x.svg",
                    "--svg: unknown chart \"infromed\": of one run there are detection, informed, spread");
     expect_refused("--svg inform=x.svg", "unknown chart \"inform\"");
@@ -31,8 +30,7 @@ static void an_unknown_chart_is_refused_with_those_that_exist(void **state) {
     expect_refused("--svg sweep=x.svg", "of one run there are");
 }
 
-static void a_chart_needs_a_name_and_a_file(void **state) {
-    (void)state;
+TEST(a_chart_needs_a_name_and_a_file) {
     expect_refused("--svg informed", "the name of a chart and a file are expected");
     expect_refused("--svg =x.svg", "the name of a chart and a file are expected");
     expect_refused("--svg informed=", "the name of a file is expected");
@@ -40,8 +38,7 @@ static void a_chart_needs_a_name_and_a_file(void **state) {
     expect_refused("--html x --svg informed=x", "another page or chart goes to the same file");
 }
 
-static void the_number_of_files_is_limited(void **state) {
-    (void)state;
+TEST(the_number_of_files_is_limited) {
     struct picture_files files = {.count = 0};
     struct error error;
     char paths[PICTURE_FILES_MAX + 1][16];
@@ -51,8 +48,7 @@ static void the_number_of_files_is_limited(void **state) {
     }
 }
 
-static void a_file_that_cannot_be_written_is_named(void **state) {
-    (void)state;
+TEST(a_file_that_cannot_be_written_is_named) {
     struct picture_files files = {.count = 0};
     struct error error;
     assert_true(picture_files_add_page(&files, "/nonexistent/page.html", &error));
@@ -60,9 +56,8 @@ static void a_file_that_cannot_be_written_is_named(void **state) {
     assert_non_null(strstr(error.text, "/nonexistent/page.html: "));
 }
 
-static void each_chart_is_found_by_its_name(void **state) {
+TEST(each_chart_is_found_by_its_name) {
     const struct page_charts *const all[] = {&run_charts, &sweep_charts};
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         assert_true(all[i]->count > 3);
         for (size_t chart = 0; chart < all[i]->count; chart++) {
@@ -95,8 +90,7 @@ static struct result *nothing(void) {
     return result;
 }
 
-static void a_run_in_which_no_time_passed_has_a_page(void **state) {
-    (void)state;
+TEST(a_run_in_which_no_time_passed_has_a_page) {
     struct result *result = nothing();
     char *page = page_of(result);
     assert_non_null(strstr(page, "3 members, and nothing happens"));
@@ -109,8 +103,7 @@ static void a_run_in_which_no_time_passed_has_a_page(void **state) {
     free(result);
 }
 
-static void a_check_that_failed_is_on_the_page(void **state) {
-    (void)state;
+TEST(a_check_that_failed_is_on_the_page) {
     struct result *result = nothing();
     result->violations = 2;
     result->violation = memory_copy("m3 declared <m4> down");
@@ -125,8 +118,7 @@ static void a_check_that_failed_is_on_the_page(void **state) {
     free(result);
 }
 
-static void findings_are_marked_as_good_or_bad(void **state) {
-    (void)state;
+TEST(findings_are_marked_as_good_or_bad) {
     struct result *result = nothing();
     char *page = page_of(result);
     assert_non_null(strstr(page, "<p class=\"good\">No healthy member was suspected or declared down.</p>"));
@@ -139,8 +131,7 @@ static void findings_are_marked_as_good_or_bad(void **state) {
     free(result);
 }
 
-static void an_event_that_no_member_noticed_has_the_time_never(void **state) {
-    (void)state;
+TEST(an_event_that_no_member_noticed_has_the_time_never) {
     struct result *result = result_of("--members 5 --crash m1@1s --duration 2s");
     char *page = page_of(result);
     assert_non_null(strstr(page, "<dt>Declared down by all after</dt>\n<dd class=\"value\">never</dd>"));
@@ -150,8 +141,7 @@ static void an_event_that_no_member_noticed_has_the_time_never(void **state) {
     free_result(result);
 }
 
-static void a_setting_names_its_origin(void **state) {
-    (void)state;
+TEST(a_setting_names_its_origin) {
     struct result *result = result_of("--members 5 --duration 2s --set max_transmissions=3");
     char *page = page_of(result);
     assert_non_null(strstr(page, "max_<wbr/>transmissions</th><td>3</td><td>--set</td>"));
@@ -161,8 +151,7 @@ static void a_setting_names_its_origin(void **state) {
     free_result(result);
 }
 
-static void a_page_says_if_it_does_not_show_all_members(void **state) {
-    (void)state;
+TEST(a_page_says_if_it_does_not_show_all_members) {
     struct result *result = result_of("--members 40 --crash 25@1s --duration 2s");
     char *page = page_of(result);
     assert_non_null(strstr(page, "At most 24 members are shown"));
@@ -173,21 +162,4 @@ static void a_page_says_if_it_does_not_show_all_members(void **state) {
     assert_null(strstr(page, "At most 24 members are shown"));
     free(page);
     free_result(result);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_unknown_chart_is_refused_with_those_that_exist),
-        cmocka_unit_test(a_chart_needs_a_name_and_a_file),
-        cmocka_unit_test(the_number_of_files_is_limited),
-        cmocka_unit_test(a_file_that_cannot_be_written_is_named),
-        cmocka_unit_test(each_chart_is_found_by_its_name),
-        cmocka_unit_test(a_run_in_which_no_time_passed_has_a_page),
-        cmocka_unit_test(a_check_that_failed_is_on_the_page),
-        cmocka_unit_test(findings_are_marked_as_good_or_bad),
-        cmocka_unit_test(an_event_that_no_member_noticed_has_the_time_never),
-        cmocka_unit_test(a_setting_names_its_origin),
-        cmocka_unit_test(a_page_says_if_it_does_not_show_all_members),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,8 +43,7 @@ static void assert_line(const struct varied *it, uint32_t line, const char *name
     assert_string_equal(sweep_lines_name(&it->lines, line, text), name);
 }
 
-static void the_axis_with_the_most_values_is_x_and_the_others_make_the_lines(void **state) {
-    (void)state;
+TEST(the_axis_with_the_most_values_is_x_and_the_others_make_the_lines) {
     struct varied it = begin("--sweep loss=0,5% --sweep probe_period=4s,5s,6s --sweep preset=lan,wan");
     sweep_lines_make(&it.lines, &it.result);
     assert_int_equal(it.lines.axis, 1);
@@ -57,8 +56,7 @@ static void the_axis_with_the_most_values_is_x_and_the_others_make_the_lines(voi
     end(&it);
 }
 
-static void each_point_is_on_one_line_once(void **state) {
-    (void)state;
+TEST(each_point_is_on_one_line_once) {
     struct varied it = begin("--sweep loss=0,5% --sweep probe_period=4s,5s,6s --sweep preset=lan,wan");
     sweep_lines_make(&it.lines, &it.result);
     bool seen[12] = {false};
@@ -73,8 +71,7 @@ static void each_point_is_on_one_line_once(void **state) {
     end(&it);
 }
 
-static void values_that_are_numbers_lie_where_they_belong(void **state) {
-    (void)state;
+TEST(values_that_are_numbers_lie_where_they_belong) {
     struct varied it = begin("--sweep probe_period=1s,2s,1m");
     sweep_lines_make(&it.lines, &it.result);
     assert_true(sweep_lines_place(&it.lines, 1) == 2e6 && sweep_lines_place(&it.lines, 2) == 60e6);
@@ -86,8 +83,7 @@ static void values_that_are_numbers_lie_where_they_belong(void **state) {
     end(&it);
 }
 
-static void values_that_are_no_numbers_or_do_not_rise_lie_side_by_side(void **state) {
-    (void)state;
+TEST(values_that_are_no_numbers_or_do_not_rise_lie_side_by_side) {
     struct varied it = begin("--sweep preset=lan,wan,simple");
     sweep_lines_make(&it.lines, &it.result);
     assert_null(it.lines.places);
@@ -99,8 +95,7 @@ static void values_that_are_no_numbers_or_do_not_rise_lie_side_by_side(void **st
     end(&it);
 }
 
-static void seeds_alone_make_one_point(void **state) {
-    (void)state;
+TEST(seeds_alone_make_one_point) {
     char text[POINT_NAME_SIZE];
     struct varied it = begin("--seeds 1..3");
     sweep_lines_make(&it.lines, &it.result);
@@ -110,15 +105,4 @@ static void seeds_alone_make_one_point(void **state) {
     assert_string_equal(point_name(&it.result, it.result.points, text), "all seeds");
     assert_line(&it, 0, "");
     end(&it);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_axis_with_the_most_values_is_x_and_the_others_make_the_lines),
-        cmocka_unit_test(each_point_is_on_one_line_once),
-        cmocka_unit_test(values_that_are_numbers_lie_where_they_belong),
-        cmocka_unit_test(values_that_are_no_numbers_or_do_not_rise_lie_side_by_side),
-        cmocka_unit_test(seeds_alone_make_one_point),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,8 +35,7 @@ static void expect_of_run(const char *flags, bool is_good, const char *sentence)
     free_result(result);
 }
 
-static void crashes_and_farewells_are_noticed_or_not(void **state) {
-    (void)state;
+TEST(crashes_and_farewells_are_noticed_or_not) {
     expect_of_run("--members 20 --crash 1@5s --duration 40s", true, "All others noticed the crash, after ");
     expect_of_run("--members 20 --crash 3@5s --duration 40s", true, "All others noticed each of 3 crashes, after ");
     expect_of_run("--members 20 --crash 3@5s --duration 7s", false,
@@ -57,8 +56,7 @@ static void crashes_and_farewells_are_noticed_or_not(void **state) {
     expect_of_run("--members 20 --leave 5@5s --duration 9s", true, "All others learned that 5 members left, after ");
 }
 
-static void impaired_members_are_counted_once(void **state) {
-    (void)state;
+TEST(impaired_members_are_counted_once) {
     expect_of_run("--members 50 --pause 3@5s,for=5s --duration 20s", true,
                   "3 paused members were suspected, none was declared down.");
     expect_of_run("--members 50 --pause m3@5s,for=4s,gap=4s --duration 30s", true,
@@ -67,16 +65,14 @@ static void impaired_members_are_counted_once(void **state) {
     expect_of_run("--members 50 --slow 2@5s,by=1ms --duration 10s", true, "None of 2 slow members was suspected.");
 }
 
-static void some_impaired_members_may_fare_better_than_others(void **state) {
-    (void)state;
+TEST(some_impaired_members_may_fare_better_than_others) {
     expect_of_run("--members 50 --slow 2@5s,by=1ms --slow 1@5s,by=2s", true,
                   "Of 3 slow members, 1 was suspected, and 1 declared down.");
     expect_of_run("--members 50 --slow 2@5s,by=1ms --slow 1@5s,by=2s --duration 9s", true,
                   "Of 3 slow members, 1 was suspected, and none was declared down.");
 }
 
-static void new_and_restarted_members_have_to_know_all_others(void **state) {
-    (void)state;
+TEST(new_and_restarted_members_have_to_know_all_others) {
     expect_of_run("--members 20 --join 1@5s --duration 20s", true, "The new member knew all others after ");
     expect_of_run("--members 20 --join 5@5s --duration 20s", true, "5 new members knew all others after ");
     expect_of_run("--members 20 --restart 1@5s --duration 20s", true, "The restarted member knew all others after ");
@@ -86,10 +82,9 @@ static void new_and_restarted_members_have_to_know_all_others(void **state) {
                   "5 of 5 new members did not know all others at the end, 2.00 ms after the last start.");
 }
 
-static void false_alarms_are_counted_as_incidents(void **state) {
+TEST(false_alarms_are_counted_as_incidents) {
     struct result *result = result_of("--members 5 --duration 2s");
     struct findings findings;
-    (void)state;
     findings_of_run(&findings, result);
     expect_finding(&findings, true, "No healthy member was suspected or declared down.");
     result->alarms.about_healthy.suspects = 70;
@@ -112,8 +107,7 @@ static void false_alarms_are_counted_as_incidents(void **state) {
     free_result(result);
 }
 
-static void three_expected_incidents_are_the_bound_when_there_was_none(void **state) {
-    (void)state;
+TEST(three_expected_incidents_are_the_bound_when_there_was_none) {
     assert_true(fabs(exp(-incident_rate_bound(3600)) - 0.05) < 1e-9);
 }
 
@@ -131,8 +125,7 @@ static void expect_of_sweep(const char *flags, const char *sentence) {
     free(options);
 }
 
-static void a_sweep_says_what_became_of_its_events(void **state) {
-    (void)state;
+TEST(a_sweep_says_what_became_of_its_events) {
     expect_of_sweep("--members 20 --crash 2@5s --seeds 1..5", "All others noticed each of 10 crashes, after ");
     expect_of_sweep("--members 20 --crash 1@5s,for=1s --seeds 1..5",
                     "5 of 5 members that crashed ran again before all others had noticed.");
@@ -143,19 +136,17 @@ static void a_sweep_says_what_became_of_its_events(void **state) {
 }
 
 /* A suspicion can end 62 s after the start. That leaves 10 members 36 s, or 0.1 member-hours, in the shorter run. */
-static void a_sweep_quotes_the_highest_bound_of_its_points(void **state) {
-    (void)state;
+TEST(a_sweep_quotes_the_highest_bound_of_its_points) {
     expect_of_sweep(
         "--members 10 --set confirmed_down_after=10s --sweep duration=600s,98s",
         "No healthy member was declared down in any run: with 95 % confidence, this happens at most 30.0 times");
 }
 
-static void a_sweep_names_the_point_that_was_too_short(void **state) {
+TEST(a_sweep_names_the_point_that_was_too_short) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
     struct sweep_result result;
     struct findings findings;
     struct error error;
-    (void)state;
     assert_true(read_flags(options, "--members 10 --crash 1@2s --duration 14s --sweep preset=lan,wan", &error));
     assert_true(run_sweep(&options->sweep, &options->scenario, 2, &result, NULL, NULL, &error));
     findings_of_sweep(&findings, &result);
@@ -166,17 +157,4 @@ static void a_sweep_names_the_point_that_was_too_short(void **state) {
     sweep_result_free(&result);
     sim_options_free(options);
     free(options);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(crashes_and_farewells_are_noticed_or_not),
-                                       cmocka_unit_test(impaired_members_are_counted_once),
-                                       cmocka_unit_test(some_impaired_members_may_fare_better_than_others),
-                                       cmocka_unit_test(new_and_restarted_members_have_to_know_all_others),
-                                       cmocka_unit_test(false_alarms_are_counted_as_incidents),
-                                       cmocka_unit_test(three_expected_incidents_are_the_bound_when_there_was_none),
-                                       cmocka_unit_test(a_sweep_says_what_became_of_its_events),
-                                       cmocka_unit_test(a_sweep_quotes_the_highest_bound_of_its_points),
-                                       cmocka_unit_test(a_sweep_names_the_point_that_was_too_short)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,9 +6,8 @@
 
 #include "common/test.h"
 
-static void a_percentile_is_the_least_value_that_is_not_below_so_many(void **state) {
+TEST(a_percentile_is_the_least_value_that_is_not_below_so_many) {
     struct sample sample = {.count = 0};
-    (void)state;
     for (int value = 100; value >= 1; value--) {
         sample_add(&sample, value);
     }
@@ -24,17 +23,15 @@ static void a_percentile_is_the_least_value_that_is_not_below_so_many(void **sta
     sample_free(&sample);
 }
 
-static void a_single_value_is_every_percentile(void **state) {
+TEST(a_single_value_is_every_percentile) {
     struct sample sample = {.count = 0};
-    (void)state;
     sample_add(&sample, 7);
     assert_true(sample_at(&sample, 0.001) == 7 && sample_at(&sample, 0.999) == 7);
     sample_free(&sample);
 }
 
-static void a_value_that_never_happened_is_above_all_others_and_not_in_the_mean(void **state) {
+TEST(a_value_that_never_happened_is_above_all_others_and_not_in_the_mean) {
     struct sample sample = {.count = 0};
-    (void)state;
     sample_add(&sample, (double)INFINITY);
     sample_add(&sample, 3);
     sample_add(&sample, 5);
@@ -45,9 +42,8 @@ static void a_value_that_never_happened_is_above_all_others_and_not_in_the_mean(
     sample_free(&sample);
 }
 
-static void an_empty_sample_has_no_mean_and_no_percentiles(void **state) {
+TEST(an_empty_sample_has_no_mean_and_no_percentiles) {
     struct sample sample = {.count = 0}, other = {.count = 0};
-    (void)state;
     assert_true(isnan(sample_at(&sample, 0.5)));
     assert_true(isnan(sample_mean(&sample)));
     sample_add(&other, (double)INFINITY);
@@ -55,13 +51,4 @@ static void an_empty_sample_has_no_mean_and_no_percentiles(void **state) {
     assert_true(isnan(sample_mean(&sample)));
     sample_free(&sample);
     sample_free(&other);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_percentile_is_the_least_value_that_is_not_below_so_many),
-        cmocka_unit_test(a_single_value_is_every_percentile),
-        cmocka_unit_test(a_value_that_never_happened_is_above_all_others_and_not_in_the_mean),
-        cmocka_unit_test(an_empty_sample_has_no_mean_and_no_percentiles)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,9 +26,8 @@ static void finish(struct detection *detect) {
     detection_free(detect);
 }
 
-static void times_count_from_the_event_and_observers_once(void **state) {
+TEST(times_count_from_the_event_and_observers_once) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 1000, true);
     detection_ping(&detect, 3, 1100);
@@ -55,9 +54,8 @@ static void times_count_from_the_event_and_observers_once(void **state) {
     finish(&detect);
 }
 
-static void an_event_that_some_never_learn_is_never_known_to_all(void **state) {
+TEST(an_event_that_some_never_learn_is_never_known_to_all) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 0, true);
     detection_notice(&detect, 0, 3, 5, true, 10);
@@ -68,9 +66,8 @@ static void an_event_that_some_never_learn_is_never_known_to_all(void **state) {
     finish(&detect);
 }
 
-static void an_observer_that_is_lost_before_it_learned_does_not_count(void **state) {
+TEST(an_observer_that_is_lost_before_it_learned_does_not_count) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 0, true);
     detection_notice(&detect, 0, 3, 5, true, 10);
@@ -86,9 +83,8 @@ static void an_observer_that_is_lost_before_it_learned_does_not_count(void **sta
     finish(&detect);
 }
 
-static void an_observer_that_is_lost_while_it_suspects_counts_only_for_the_suspicion(void **state) {
+TEST(an_observer_that_is_lost_while_it_suspects_counts_only_for_the_suspicion) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 0, true);
     detection_notice(&detect, 0, 3, 5, false, 10);
@@ -105,9 +101,8 @@ static void an_observer_that_is_lost_while_it_suspects_counts_only_for_the_suspi
 }
 
 /* Of who crashed, only the life that ended; of who was paused, all that follow. */
-static void updates_of_other_identities_of_a_crashed_member_do_not_count(void **state) {
+TEST(updates_of_other_identities_of_a_crashed_member_do_not_count) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 0, true);
     begin(&detect, 4, 0, false);
@@ -123,9 +118,8 @@ static void updates_of_other_identities_of_a_crashed_member_do_not_count(void **
     finish(&detect);
 }
 
-static void the_next_event_of_a_member_is_a_subject_of_its_own(void **state) {
+TEST(the_next_event_of_a_member_is_a_subject_of_its_own) {
     struct detection detect;
-    (void)state;
     detection_init(&detect, 10);
     begin(&detect, 3, 0, false);
     detection_notice(&detect, 0, 3, 5, true, 10);
@@ -143,15 +137,4 @@ static void the_next_event_of_a_member_is_a_subject_of_its_own(void **state) {
     assert_int_equal(detect.subjects[1].down.first_us, 30);
     assert_int_equal(detect.subjects[2].informed, 0);
     finish(&detect);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(times_count_from_the_event_and_observers_once),
-        cmocka_unit_test(an_event_that_some_never_learn_is_never_known_to_all),
-        cmocka_unit_test(an_observer_that_is_lost_before_it_learned_does_not_count),
-        cmocka_unit_test(an_observer_that_is_lost_while_it_suspects_counts_only_for_the_suspicion),
-        cmocka_unit_test(updates_of_other_identities_of_a_crashed_member_do_not_count),
-        cmocka_unit_test(the_next_event_of_a_member_is_a_subject_of_its_own)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

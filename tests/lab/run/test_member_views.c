@@ -97,11 +97,10 @@ static void change(struct member_views *views, struct table *table, uint32_t mem
     }
 }
 
-static void the_numbers_are_those_of_a_count(void **state) {
+TEST(the_numbers_are_those_of_a_count) {
     struct member_views views;
     struct table table = {.live = {false}};
     uint64_t random = 17;
-    (void)state;
     member_views_init(&views, MEMBERS);
     for (unsigned i = 0; i < 20000; i++) {
         uint32_t by = draw(&random, MEMBERS), about = draw(&random, MEMBERS);
@@ -136,14 +135,7 @@ static void acquaint_all_but(uint32_t absent) {
     member_views_free(&views);
 }
 
-static void acquainted_members_see_all_others_as_active(void **state) {
-    (void)state;
+TEST(acquainted_members_see_all_others_as_active) {
     acquaint_all_but(MEMBERS);
     acquaint_all_but(5);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_numbers_are_those_of_a_count),
-                                       cmocka_unit_test(acquainted_members_see_all_others_as_active)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

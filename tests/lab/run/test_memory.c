@@ -48,15 +48,13 @@ static int remove_root(void **state) {
     return nftw(root, remove_file, 8, FTW_DEPTH | FTW_PHYS);
 }
 
-static void the_machine_limits_all(void **state) {
-    (void)state;
+TEST_WITH(the_machine_limits_all, make_root, remove_root) {
     assert_true(free_memory(root) == UINT64_MAX);
     write_file("/proc/meminfo", "MemTotal: 4096000 kB\nMemAvailable:    2048 kB\nSwapFree:  1024 kB\n");
     assert_int_equal(free_memory(root), 3 * MIB);
 }
 
-static void a_control_group_has_no_more_than_those_around_it(void **state) {
-    (void)state;
+TEST_WITH(a_control_group_has_no_more_than_those_around_it, make_root, remove_root) {
     write_file("/proc/meminfo", "MemAvailable: 4096000 kB\nSwapFree: 0 kB\n");
     write_file("/proc/self/cgroup", "0::/outer/inner\n");
     write_file("/sys/fs/cgroup/outer/inner/memory.max", "max\n");
@@ -70,8 +68,7 @@ static void a_control_group_has_no_more_than_those_around_it(void **state) {
     assert_int_equal(free_memory(root), 7 * MIB);
 }
 
-static void swap_counts_if_the_group_may_use_it(void **state) {
-    (void)state;
+TEST_WITH(swap_counts_if_the_group_may_use_it, make_root, remove_root) {
     write_file("/proc/meminfo", "MemAvailable: 4096000 kB\nSwapFree: 2048 kB\n");
     write_file("/proc/self/cgroup", "0::/a\n");
     write_file("/sys/fs/cgroup/a/memory.max", "1048576\n");
@@ -80,8 +77,7 @@ static void swap_counts_if_the_group_may_use_it(void **state) {
     assert_int_equal(free_memory(root), MIB);
 }
 
-static void control_groups_of_version_1_count(void **state) {
-    (void)state;
+TEST_WITH(control_groups_of_version_1_count, make_root, remove_root) {
     write_file("/proc/self/cgroup", "5:cpu:/a\n4:memory:/a\n0::/\n");
     write_file("/sys/fs/cgroup/memory/a/memory.limit_in_bytes", "3145728\n");
     write_file("/sys/fs/cgroup/memory/a/memory.usage_in_bytes", "1048576\n");
@@ -89,10 +85,9 @@ static void control_groups_of_version_1_count(void **state) {
     assert_int_equal(free_memory(root), 2 * MIB);
 }
 
-static void a_run_that_cannot_fit_is_refused(void **state) {
+TEST(a_run_that_cannot_fit_is_refused) {
     struct scenario *scenario = scenario_from("--members 10000");
     struct error error;
-    (void)state;
     assert_int_equal(needed_memory_fits(scenario, 2048 * MIB, UINT64_MAX, &error), 0);
     assert_string_equal(error.text,
                         "10,000 members take more than 3.36 GB of memory, and 2.15 GB are free: simulate up "
@@ -103,21 +98,8 @@ static void a_run_that_cannot_fit_is_refused(void **state) {
     free(scenario);
 }
 
-static void members_that_never_start_take_no_memory(void **state) {
+TEST(members_that_never_start_take_no_memory) {
     struct scenario *scenario = scenario_from("--members 10000 --join sequential@5s --duration 60s");
-    (void)state;
     assert_true(needed_memory(scenario) < MIB);
     free(scenario);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_machine_limits_all, make_root, remove_root),
-        cmocka_unit_test_setup_teardown(a_control_group_has_no_more_than_those_around_it, make_root, remove_root),
-        cmocka_unit_test_setup_teardown(swap_counts_if_the_group_may_use_it, make_root, remove_root),
-        cmocka_unit_test_setup_teardown(control_groups_of_version_1_count, make_root, remove_root),
-        cmocka_unit_test(a_run_that_cannot_fit_is_refused),
-        cmocka_unit_test(members_that_never_start_take_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,9 +68,8 @@ static void expect(struct stage *stage, uint64_t at_us, const char *const *lines
 }
 #define EXPECT(stage, at_us, ...) expect((stage), (at_us), (const char *const[]){__VA_ARGS__, NULL})
 
-static void cuts_end_each_at_its_own_time(void **state) {
+TEST(cuts_end_each_at_its_own_time) {
     struct stage stage;
-    (void)state;
     open_stage(&stage,
                "--members 4 --cut m1@1s,with=m2,for=4s --cut m2@2s,with=m3,for=1s,oneway=yes --mute m0@2s,for=2s");
     EXPECT(&stage, SELKIE_MS(1500), "cut: m1 > m2, m2 > m1\n");
@@ -81,9 +80,8 @@ static void cuts_end_each_at_its_own_time(void **state) {
     close_stage(&stage);
 }
 
-static void a_member_that_is_split_off_and_isolated_is_alone_until_both_end(void **state) {
+TEST(a_member_that_is_split_off_and_isolated_is_alone_until_both_end) {
     struct stage stage;
-    (void)state;
     open_stage(&stage, "--members 5 --isolate m1@1s,for=2s --split m1-2@2s,for=3s --deaf m4@1s,for=5s");
     EXPECT(&stage, SELKIE_MS(1500), "m1 is isolated", "!m2 on side", "m0 > m4", "m3 > m4", "!m4 > m3");
     EXPECT(&stage, SELKIE_MS(2500), "m1 is isolated", "m2 on side 2");
@@ -93,18 +91,16 @@ static void a_member_that_is_split_off_and_isolated_is_alone_until_both_end(void
     close_stage(&stage);
 }
 
-static void a_second_split_joins_nothing_that_the_first_divides(void **state) {
+TEST(a_second_split_joins_nothing_that_the_first_divides) {
     struct stage stage;
-    (void)state;
     open_stage(&stage, "--members 6 --split m1-3@1s --split m2-4@2s,for=1s");
     EXPECT(&stage, SELKIE_MS(2500), "m1 on side 1", "m2 on side 3", "m3 on side 3", "m4 on side 2");
     EXPECT(&stage, SELKIE_MS(3500), "m1 on side 1", "m2 on side 1", "m3 on side 1", "!m4 on side");
     close_stage(&stage);
 }
 
-static void a_heal_ends_what_divides_and_what_repeats_divides_again(void **state) {
+TEST(a_heal_ends_what_divides_and_what_repeats_divides_again) {
     struct stage stage;
-    (void)state;
     open_stage(&stage, "--members 5 --isolate m1@1s --deaf m2@1s,for=2s,gap=1s --heal @2s --slow m3@1s,by=5ms");
     EXPECT(&stage, SELKIE_MS(1500), "m1 is isolated", "m0 > m2", "m3, takes 5000 us");
     EXPECT(&stage, SELKIE_MS(2500), "!isolated", "!cut: ", "m3, takes 5000 us");
@@ -113,9 +109,8 @@ static void a_heal_ends_what_divides_and_what_repeats_divides_again(void **state
 }
 
 /* Each side of a link loses on its own, and the network besides: 1 - 0.8 * 0.5 = 0.6, and 1 - 0.8 * 0.5 * 0.5 = 0.8. */
-static void losses_add_up_on_both_ends(void **state) {
+TEST(losses_add_up_on_both_ends) {
     struct stage stage;
-    (void)state;
     open_stage(&stage, "--members 5 --loss 20% --lossy m1-2@1s,by=50%,for=3s --lossy m3@2s,by=25%,side=receive,for=4s "
                        "--lossy all@3s,by=50%,for=2s");
     EXPECT(&stage, SELKIE_MS(500), "link all > all: 1000 to 3000 us, 200000 ppm lost\n", "!link m1");
@@ -131,9 +126,8 @@ static void losses_add_up_on_both_ends(void **state) {
     close_stage(&stage);
 }
 
-static void faults_of_members_end_with_their_event(void **state) {
+TEST(faults_of_members_end_with_their_event) {
     struct stage stage;
-    (void)state;
     open_stage(&stage, "--members 5 --slow m1@1s,by=5ms,for=2s --clock m2@1s,by=-2%,for=2s "
                        "--bandwidth m3@1s,by=2kB,queue=500,for=2s --pause m4@1s,for=2s,wake=yes");
     EXPECT(&stage, SELKIE_MS(1500), "m1, takes 5000 us for each event", "m2, its clock is 20000 ppm slow",
@@ -145,15 +139,4 @@ static void faults_of_members_end_with_their_event(void **state) {
     selkie_get_stats(selkie_sim_engine(stage.sim, 4), &stats);
     assert_int_equal(stats.pauses, 1); /* it noticed */
     close_stage(&stage);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cuts_end_each_at_its_own_time),
-        cmocka_unit_test(a_member_that_is_split_off_and_isolated_is_alone_until_both_end),
-        cmocka_unit_test(a_second_split_joins_nothing_that_the_first_divides),
-        cmocka_unit_test(a_heal_ends_what_divides_and_what_repeats_divides_again),
-        cmocka_unit_test(losses_add_up_on_both_ends),
-        cmocka_unit_test(faults_of_members_end_with_their_event)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,12 +5,11 @@
 
 #include "common/test.h"
 
-static void nodes_go_through_the_same_events(void **state) {
+TEST(nodes_go_through_the_same_events) {
     struct result *result =
         result_of("--nodes --members 20 --crash m3@10s,for=20s --leave m4@10s --pause m5@10s,for=3s --join m6@40s "
                   "--restart m0@50s --duration 60s --loss 2%");
     const struct subject *subjects = result->subjects;
-    (void)state;
     assert_int_equal(result->subject_count, 3);
     assert_int_equal(subjects[0].informed, 16); /* not m3 to m6 */
     assert_in_range(subjects[0].down.all_us, SELKIE_S(4), SELKIE_S(20));
@@ -30,12 +29,11 @@ static void nodes_go_through_the_same_events(void **state) {
 }
 
 /* Nonce and tag alone have 40 bytes. */
-static void nodes_cost_more_than_engines(void **state) {
+TEST(nodes_cost_more_than_engines) {
     struct result *nodes = result_of("--nodes --members 20 --duration 60s"),
                   *engines = result_of("--members 20 --join together --duration 60s"),
                   *again = result_of("--nodes --members 20 --duration 60s");
     const struct traffic *traffic = &nodes->load.traffic;
-    (void)state;
     assert_true(traffic->bytes / traffic->packets >= engines->load.traffic.bytes / engines->load.traffic.packets + 40);
     assert_true(nodes->hash == again->hash);
     assert_int_equal(traffic->packets_of[SELKIE_PING], traffic->counters.ping_sent);
@@ -46,18 +44,16 @@ static void nodes_cost_more_than_engines(void **state) {
     free_result(again);
 }
 
-static void nodes_find_each_other_again_after_all_crashed(void **state) {
+TEST(nodes_find_each_other_again_after_all_crashed) {
     struct result *result = result_of("--nodes --members 20 --crash all@20s,for=5s --duration 40s");
-    (void)state;
     assert_true(result->agreed);
     assert_in_range(result->agreed_us, SELKIE_S(25), SELKIE_S(30));
     free_result(result);
 }
 
 /* A crash at a whole second is noticed at any part of one. */
-static void nodes_probe_at_different_moments(void **state) {
+TEST(nodes_probe_at_different_moments) {
     uint32_t between = 0;
-    (void)state;
     for (uint32_t seed = 1; seed <= 10; seed++) {
         char flags[80];
         snprintf(flags, sizeof flags, "--nodes --members 10 --crash 1@10s --duration 15s --seed %u", (unsigned)seed);
@@ -78,9 +74,5 @@ static bool has_nodes(void) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(nodes_go_through_the_same_events),
-                                       cmocka_unit_test(nodes_cost_more_than_engines),
-                                       cmocka_unit_test(nodes_probe_at_different_moments),
-                                       cmocka_unit_test(nodes_find_each_other_again_after_all_crashed)};
-    return has_nodes() ? cmocka_run_group_tests(tests, NULL, NULL) : 0;
+    return has_nodes() ? tests_run(NULL, NULL) : 0;
 }

@@ -17,9 +17,8 @@ static void expect_all_different(const uint32_t *members, uint32_t count) {
     }
 }
 
-static void a_member_is_not_drawn_twice_while_others_are_left(void **state) {
+TEST(a_member_is_not_drawn_twice_while_others_are_left) {
     struct scenario *scenario = scenario_from("--members 30 --crash 10@1s --group g=5 --pause 14@2s --crash 20@3s");
-    (void)state;
     for (scenario->seed = 1; scenario->seed <= 50; scenario->seed++) {
         struct picked_members picked;
         uint32_t drawn[29], count = 0;
@@ -40,10 +39,9 @@ static void a_member_is_not_drawn_twice_while_others_are_left(void **state) {
     free(scenario);
 }
 
-static void members_that_were_not_drawn_yet_are_drawn_first(void **state) {
+TEST(members_that_were_not_drawn_yet_are_drawn_first) {
     struct scenario *scenario = scenario_from("--members 11 --crash 7@1s --crash 5@2s");
     struct picked_members picked;
-    (void)state;
     pick_members(&picked, scenario);
     for (uint32_t i = 0; i < 3; i++) {
         for (uint32_t j = 0; j < 7; j++) {
@@ -54,10 +52,9 @@ static void members_that_were_not_drawn_yet_are_drawn_first(void **state) {
     free(scenario);
 }
 
-static void all_members_are_drawn_equally_often(void **state) {
+TEST(all_members_are_drawn_equally_often) {
     struct scenario *scenario = scenario_from("--members 11 --crash 3@1s");
     uint32_t times[11] = {0};
-    (void)state;
     for (scenario->seed = 1; scenario->seed <= 10000; scenario->seed++) {
         struct picked_members picked;
         pick_members(&picked, scenario);
@@ -74,11 +71,10 @@ static void all_members_are_drawn_equally_often(void **state) {
 }
 
 /* So that points of a sweep meet the same luck. */
-static void more_are_those_and_others(void **state) {
+TEST(more_are_those_and_others) {
     struct scenario *few = scenario_from("--members 100 --crash 5@1s"),
                     *many = scenario_from("--members 100 --crash 9@1s");
     struct picked_members a, b;
-    (void)state;
     pick_members(&a, few);
     pick_members(&b, many);
     assert_memory_equal(a.events[0].members, b.events[0].members, 5 * sizeof(uint32_t));
@@ -88,12 +84,11 @@ static void more_are_those_and_others(void **state) {
     free(many);
 }
 
-static void members_that_are_named_are_picked(void **state) {
+TEST(members_that_are_named_are_picked) {
     struct scenario *scenario =
         scenario_from("--members 10 --group g=m2-4 --crash m7@1s --cut g@2s,with=all --heal @3s");
     static const uint32_t group[] = {2, 3, 4};
     struct picked_members picked;
-    (void)state;
     pick_members(&picked, scenario);
     assert_int_equal(picked.events[0].count, 1);
     assert_int_equal(picked.events[0].members[0], 7);
@@ -104,13 +99,4 @@ static void members_that_are_named_are_picked(void **state) {
     assert_int_equal(picked.events[2].count, 0);
     picked_members_free(&picked);
     free(scenario);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_member_is_not_drawn_twice_while_others_are_left),
-                                       cmocka_unit_test(members_that_were_not_drawn_yet_are_drawn_first),
-                                       cmocka_unit_test(all_members_are_drawn_equally_often),
-                                       cmocka_unit_test(more_are_those_and_others),
-                                       cmocka_unit_test(members_that_are_named_are_picked)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,10 +3,9 @@
 
 #include "common/test.h"
 
-static void members_of_other_regions_are_far(void **state) {
+TEST(members_of_other_regions_are_far) {
     static const char near[] = "--members 40 --duration 30s", far[] = "--members 40 --duration 30s --region us=m20-39";
     struct result *one = result_of(near), *two = result_of(far);
-    (void)state;
     assert_true(one->hash != two->hash);
     assert_int_equal(two->alarms.about_healthy.suspects, 0);
     free_result(two);
@@ -16,9 +15,8 @@ static void members_of_other_regions_are_far(void **state) {
     free_result(two);
 }
 
-static void a_region_can_be_cut_off(void **state) {
+TEST(a_region_can_be_cut_off) {
     struct result *result = result_of("--members 40 --region us=40% --split us@5s,for=40s --duration 90s --checks");
-    (void)state;
     assert_int_equal(result->subject_count, 16);
     for (uint32_t i = 0; i < 16; i++) {
         assert_int_equal(result->subjects[i].informed, 24);
@@ -29,20 +27,12 @@ static void a_region_can_be_cut_off(void **state) {
 }
 
 /* Regions are drawn apart from other members. */
-static void the_same_members_crash_with_and_without_regions(void **state) {
+TEST(the_same_members_crash_with_and_without_regions) {
     struct result *one = result_of("--members 40 --crash 4@5s --duration 10s"),
                   *two = result_of("--members 40 --crash 4@5s --duration 10s --region us=50% --region asia=20%");
-    (void)state;
     for (uint32_t i = 0; i < 4; i++) {
         assert_int_equal(one->subjects[i].member, two->subjects[i].member);
     }
     free_result(one);
     free_result(two);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(members_of_other_regions_are_far),
-                                       cmocka_unit_test(a_region_can_be_cut_off),
-                                       cmocka_unit_test(the_same_members_crash_with_and_without_regions)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -41,8 +41,7 @@ static void begin_by_hand(struct by_hand *hand, const struct scenario *scenario,
     hand->sim = selkie_sim_new(&options);
 }
 
-static void the_detection_times_are_those_of_the_simulator(void **state) {
-    (void)state;
+TEST(the_detection_times_are_those_of_the_simulator) {
     for (unsigned seed = 1; seed <= 5; seed++) {
         char flags[100];
         snprintf(flags, sizeof flags, "--members 30 --loss 3%% --crash m7@10s --seed %u", seed);
@@ -77,11 +76,10 @@ static void the_detection_times_are_those_of_the_simulator(void **state) {
     }
 }
 
-static void the_load_adds_up(void **state) {
+TEST(the_load_adds_up) {
     struct result *result = result_of("--members 20 --loss 5% --duration 12500ms");
     uint64_t packets = 0, bytes = 0, of = 0;
     double sum = 0, received = 0, in_buckets = 0;
-    (void)state;
     for (uint32_t i = 0; i < result->series.count; i++) {
         packets += result->series.buckets[i].packets;
         bytes += result->series.buckets[i].bytes;
@@ -112,28 +110,25 @@ static void the_load_adds_up(void **state) {
     free_result(result);
 }
 
-static void a_member_that_comes_back_has_run_before(void **state) {
+TEST(a_member_that_comes_back_has_run_before) {
     struct result *result = result_of("--members 5 --crash m3@5s,for=5s --duration 20s");
-    (void)state;
     assert_int_equal((uint64_t)(result->load.traffic.member_seconds + 0.5), 4 * 20 + 15);
     assert_int_equal(result->load.sent_packets.count, 5);
     free_result(result);
 }
 
 /* It is the one through whom others join; it joins through another. */
-static void member_0_comes_back_too(void **state) {
+TEST(member_0_comes_back_too) {
     struct result *result = result_of("--members 5 --crash m0@5s,for=1s --duration 10s");
-    (void)state;
     assert_true(result->agreed);
     assert_in_range(result->agreed_us, SELKIE_S(6), SELKIE_S(7));
     free_result(result);
 }
 
 /* Two Pings and Acks each, and nothing else, where nothing happens: SWIM's constant load. */
-static void a_quiet_cluster_pings_once_a_period(void **state) {
+TEST(a_quiet_cluster_pings_once_a_period) {
     struct result *result =
         result_of("--members 20 --set repair=no --set periodic_announce.every=0 --duration 20s --join aligned");
-    (void)state;
     assert_in_range(result->load.traffic.packets_of[SELKIE_PING], 20 * 20 - 20, 20 * 20 + 20);
     assert_int_equal(result->load.traffic.packets,
                      result->load.traffic.packets_of[SELKIE_PING] + result->load.traffic.packets_of[SELKIE_ACK]);
@@ -146,9 +141,8 @@ static void a_quiet_cluster_pings_once_a_period(void **state) {
 
 /* ---- Verdicts ---- */
 
-static void a_suspicion_of_a_paused_member_is_no_false_alarm(void **state) {
+TEST(a_suspicion_of_a_paused_member_is_no_false_alarm) {
     struct result *result = result_of("--members 10 --pause m3@5s,for=30s --duration 90s");
-    (void)state;
     assert_int_equal(result->alarms.about_healthy.downs, 0);
     assert_int_equal(result->alarms.about_impaired.downs, 9);
     assert_int_equal(result->alarms.about_impaired.returns, 9);
@@ -161,9 +155,8 @@ static void a_suspicion_of_a_paused_member_is_no_false_alarm(void **state) {
 }
 
 /* Who hears nobody calls all others Down: FP of Lifeguard. Who believes it adds to FP-. */
-static void false_alarms_of_a_deaf_member_are_counted_apart_from_those_that_others_repeat(void **state) {
+TEST(false_alarms_of_a_deaf_member_are_counted_apart_from_those_that_others_repeat) {
     struct result *result = result_of("--members 10 --deaf m3@5s --duration 120s --preset lan-plain");
-    (void)state;
     assert_true(result->alarms.about_healthy.downs >= 9);
     assert_in_range(result->alarms.by_healthy.downs, 0, result->alarms.about_healthy.downs - 9);
     assert_int_equal(result->alarms.members_hit, 9);
@@ -179,9 +172,8 @@ static void false_alarms_of_a_deaf_member_are_counted_apart_from_those_that_othe
 }
 
 /* Where all are as bad as the others, nobody is to blame, and so what is said of them is false. */
-static void faults_that_affect_every_member_do_not_mark_members_as_impaired(void **state) {
+TEST(faults_that_affect_every_member_do_not_mark_members_as_impaired) {
     struct result *result = result_of("--members 20 --lossy all@1s,by=40% --preset lan-plain --duration 60s");
-    (void)state;
     assert_int_equal(result->subject_count, 0);
     assert_true(result->alarms.about_healthy.suspects > 0);
     assert_int_equal(result->alarms.about_healthy.suspects, result->alarms.by_healthy.suspects);
@@ -190,9 +182,8 @@ static void faults_that_affect_every_member_do_not_mark_members_as_impaired(void
 }
 
 /* A crash that all noticed, and then another life: that it is up again is no flapping, and nothing false was said. */
-static void a_member_that_returns_after_a_crash_does_not_flap(void **state) {
+TEST(a_member_that_returns_after_a_crash_does_not_flap) {
     struct result *result = result_of("--members 10 --crash m3@5s,for=30s --duration 60s");
-    (void)state;
     assert_int_equal(result->subjects[0].informed, 9);
     assert_int_equal(result->subjects[0].until_us, SELKIE_S(35));
     assert_int_equal(result->alarms.about_healthy.downs + result->alarms.about_healthy.returns, 0);
@@ -202,9 +193,8 @@ static void a_member_that_returns_after_a_crash_does_not_flap(void **state) {
     free_result(result);
 }
 
-static void a_restart_that_no_member_missed_is_no_subject(void **state) {
+TEST(a_restart_that_no_member_missed_is_no_subject) {
     struct result *result = result_of("--members 10 --restart all@5s,stagger=3s --duration 60s --checks");
-    (void)state;
     assert_int_equal(result->subject_count, 0);
     assert_int_equal(result->alarms.about_healthy.downs, 0);
     assert_int_equal(result->running, 10);
@@ -213,9 +203,8 @@ static void a_restart_that_no_member_missed_is_no_subject(void **state) {
     free_result(result);
 }
 
-static void a_member_that_leaves_says_farewell_and_ends(void **state) {
+TEST(a_member_that_leaves_says_farewell_and_ends) {
     struct result *result = result_of("--members 20 --leave 2@5s --duration 30s --checks");
-    (void)state;
     assert_int_equal(result->subject_count, 2);
     for (uint32_t i = 0; i < 2; i++) {
         assert_int_equal(result->subjects[i].informed, result->subjects[i].observers);
@@ -229,10 +218,9 @@ static void a_member_that_leaves_says_farewell_and_ends(void **state) {
     free_result(result);
 }
 
-static void only_those_are_subjects_that_it_is_about(void **state) {
+TEST(only_those_are_subjects_that_it_is_about) {
     struct result *all = result_of("--members 20 --crash m3@5s --slow m4@1s,by=1ms");
     struct result *one = result_of("--members 20 --crash m3@5s --slow m4@1s,by=1ms --about crash");
-    (void)state;
     assert_int_equal(all->subject_count, 2);
     assert_int_equal(one->subject_count, 1);
     assert_int_equal(one->subjects[0].member, 3);
@@ -245,22 +233,20 @@ static void only_those_are_subjects_that_it_is_about(void **state) {
 }
 
 /* What happens to a crashed member does not happen: it does not crash again, nor stop. */
-static void events_that_cannot_happen_to_a_crashed_member_are_skipped(void **state) {
+TEST(events_that_cannot_happen_to_a_crashed_member_are_skipped) {
     struct result *result =
         result_of("--members 5 --crash m3@5s --crash m3@6s --pause m3@7s,for=1s --leave m3@8s "
                   "--pause m2@10s,for=5s --pause m2@11s,for=1s --leave m2@11500ms --crash m1@20s,for=1s "
                   "--restart m3@30s --duration 60s --checks");
-    (void)state;
     assert_int_equal(result->running, 4); /* m2 has left */
     assert_int_equal(result->violations, 0);
     free_result(result);
 }
 
 /* That somebody is slow no more says nothing of a crash, nor that it is back. */
-static void an_event_ends_what_it_began_and_nothing_else(void **state) {
+TEST(an_event_ends_what_it_began_and_nothing_else) {
     struct result *result = result_of("--members 10 --slow m3@5s,by=10ms,for=15s --crash m3@10s --slow m4@5s,by=10ms "
                                       "--crash m4@6s,for=5s --slow m4@20s,by=20ms --restart m4@25s --duration 30s");
-    (void)state;
     assert_int_equal(result->subject_count, 6);
     assert_int_equal(result->subjects[0].until_us, SELKIE_S(10)); /* the crash ended it */
     assert_int_equal(result->subjects[2].until_us, SELKIE_S(11)); /* m4 is back */
@@ -271,9 +257,8 @@ static void an_event_ends_what_it_began_and_nothing_else(void **state) {
     free_result(result);
 }
 
-static void a_paused_member_leaves_when_it_resumes(void **state) {
+TEST(a_paused_member_leaves_when_it_resumes) {
     struct result *result = result_of("--members 10 --pause m3@5s,for=2s --leave m3@6s --duration 30s");
-    (void)state;
     assert_int_equal(result->subject_count, 2);
     assert_int_equal(result->subjects[1].at_us, SELKIE_S(7));
     assert_int_equal(result->running, 9);
@@ -288,8 +273,7 @@ static uint64_t hash_of(const char *flags) {
 }
 
 /* What begins and ends while the same lasts changes nothing. */
-static void a_lasting_event_is_not_ended_by_another_of_its_kind(void **state) {
-    (void)state;
+TEST(a_lasting_event_is_not_ended_by_another_of_its_kind) {
     static const struct {
         const char *lasts, *within;
     } cases[] = {{"--members 10 --duration 40s --pause m3@5s,for=20s", "--pause m3@8s,for=2s"},
@@ -304,19 +288,17 @@ static void a_lasting_event_is_not_ended_by_another_of_its_kind(void **state) {
 }
 
 /* Seven members are healthy all the time, m3 for 5 s, m4 for 10 and 15 s, and m5 for 30 s. */
-static void the_time_of_healthy_members_is_that_in_which_false_alarms_are_possible(void **state) {
+TEST(the_time_of_healthy_members_is_that_in_which_false_alarms_are_possible) {
     struct result *result =
         result_of("--members 10 --pause m3@5s,for=1s --crash m4@10s,for=15s --join m5@10s --duration 40s");
-    (void)state;
     assert_int_equal((uint64_t)(result->alarms.healthy_s * 1000 + 0.5), (7 * 40 + 5 + 25 + 30) * 1000);
     free_result(result);
 }
 
 /* ---- Time ---- */
 
-static void a_repeated_event_happens_until_its_end(void **state) {
+TEST(a_repeated_event_happens_until_its_end) {
     struct result *result = result_of("--members 10 --pause m3@5s,for=500ms,gap=1500ms,until=11s --duration 20s");
-    (void)state;
     assert_int_equal(result->subject_count, 3); /* at 5, 7 and 9 s */
     for (uint32_t i = 0; i < 3; i++) {
         assert_int_equal(result->subjects[i].at_us, SELKIE_S(5 + 2 * i));
@@ -325,18 +307,16 @@ static void a_repeated_event_happens_until_its_end(void **state) {
     free_result(result);
 }
 
-static void until_ends_an_event_that_is_under_way(void **state) {
+TEST(until_ends_an_event_that_is_under_way) {
     struct result *result = result_of("--members 10 --pause m3@5s,for=3s,gap=1s,until=10s --duration 20s");
-    (void)state;
     assert_int_equal(result->subject_count, 2);
     assert_int_equal(result->subjects[1].at_us, SELKIE_S(9));
     assert_int_equal(result->subjects[1].until_us, SELKIE_S(10));
     free_result(result);
 }
 
-static void staggered_members_follow_each_other(void **state) {
+TEST(staggered_members_follow_each_other) {
     struct result *result = result_of("--members 10 --crash m3-5@5s,stagger=2s --duration 20s");
-    (void)state;
     assert_int_equal(result->subject_count, 3);
     for (uint32_t i = 0; i < 3; i++) {
         assert_int_equal(result->subjects[i].member, 3 + i);
@@ -346,9 +326,8 @@ static void staggered_members_follow_each_other(void **state) {
 }
 
 /* Members that die together do not wait for each other. */
-static void members_that_crash_together_do_not_observe_each_other(void **state) {
+TEST(members_that_crash_together_do_not_observe_each_other) {
     struct result *result = result_of("--members 20 --crash 5@5s --duration 40s");
-    (void)state;
     for (uint32_t i = 0; i < 5; i++) {
         assert_int_equal(result->subjects[i].observers, 15);
         assert_int_equal(result->subjects[i].informed, 15);
@@ -356,9 +335,8 @@ static void members_that_crash_together_do_not_observe_each_other(void **state) 
     free_result(result);
 }
 
-static void a_member_that_crashes_before_it_learned_is_no_observer(void **state) {
+TEST(a_member_that_crashes_before_it_learned_is_no_observer) {
     struct result *result = result_of("--members 20 --crash m3@5s --crash m4@6s --isolate m5@7s --duration 40s");
-    (void)state;
     assert_int_equal(result->subjects[0].observers, 17); /* 19 without those two */
     assert_int_equal(result->subjects[0].informed, 17);
     assert_int_equal(result->subjects[1].observers, 17); /* 18 without m5 */
@@ -366,9 +344,8 @@ static void a_member_that_crashes_before_it_learned_is_no_observer(void **state)
     free_result(result);
 }
 
-static void a_run_may_end_when_all_agree(void **state) {
+TEST(a_run_may_end_when_all_agree) {
     struct result *result = result_of("--members 10 --crash m3@5s --duration 300s --until agreed");
-    (void)state;
     uint64_t all_us = SELKIE_S(5) + result->subjects[0].down.all_us;
     assert_int_equal(result->agreed_us, all_us);
     assert_in_range(result->duration_us, all_us + SELKIE_S(2),
@@ -376,9 +353,8 @@ static void a_run_may_end_when_all_agree(void **state) {
     free_result(result);
 }
 
-static void they_may_join_one_after_the_other(void **state) {
+TEST(they_may_join_one_after_the_other) {
     struct result *result = result_of("--members 6 --join sequential@2s --duration 30s --checks");
-    (void)state;
     assert_in_range(result->joined_us, SELKIE_S(10), SELKIE_S(12));
     assert_int_equal(result->sizes, 6);
     assert_int_equal(result->violations, 0);
@@ -388,9 +364,8 @@ static void they_may_join_one_after_the_other(void **state) {
     free_result(result);
 }
 
-static void they_may_join_all_at_once_after_a_while(void **state) {
+TEST(they_may_join_all_at_once_after_a_while) {
     struct result *result = result_of("--members 6 --join together@5s --duration 30s");
-    (void)state;
     assert_in_range(result->joined_us, SELKIE_S(5), SELKIE_S(8));
     assert_true(result->agreed);
     free_result(result);
@@ -399,13 +374,12 @@ static void they_may_join_all_at_once_after_a_while(void **state) {
 /* ---- Joining ---- */
 
 /* The same run by hand: when does the new member know all others, and when do all know it? */
-static void the_times_of_a_new_member_are_those_of_the_simulator(void **state) {
+TEST(the_times_of_a_new_member_are_those_of_the_simulator) {
     static const char flags[] = "--members 30 --join m7@10s --loss 3%";
     struct scenario *scenario = scenario_from(flags);
     struct result *result = result_of(flags);
     struct selkie_config config;
     struct by_hand hand;
-    (void)state;
     begin_by_hand(&hand, scenario, &config);
     for (uint32_t member = 0; member < 30; member++) {
         if (member != 7) {
@@ -434,11 +408,10 @@ static void the_times_of_a_new_member_are_those_of_the_simulator(void **state) {
 }
 
 /* A member that was stopped takes its probe up again; one that is blocked goes on probing, and hears no answer. */
-static void a_blocked_member_accuses_others_and_a_stopped_one_does_not(void **state) {
+TEST(a_blocked_member_accuses_others_and_a_stopped_one_does_not) {
     static const char flags[] =
         "--members 20 --preset lan-plain --duration 60s --%s m3@10500ms,for=4s,gap=2s,until=40s";
     char stopped[200], blocked[200];
-    (void)state;
     snprintf(stopped, sizeof stopped, flags, "pause");
     snprintf(blocked, sizeof blocked, flags, "block");
     struct result *one = result_of(stopped), *other = result_of(blocked);
@@ -450,10 +423,9 @@ static void a_blocked_member_accuses_others_and_a_stopped_one_does_not(void **st
     free_result(other);
 }
 
-static void packets_of_a_blocked_member_are_late_and_not_lost(void **state) {
+TEST(packets_of_a_blocked_member_are_late_and_not_lost) {
     struct result *result =
         result_of("--members 6 --preset lan-plain --duration 60s --block m2@10s,for=300ms,gap=700ms,until=50s");
-    (void)state;
     assert_int_equal(result->load.lost + result->load.cut + result->load.overflowed, 0);
     assert_int_equal(result->load.traffic.counters.probes_failed, 0);
     assert_int_equal(result->alarms.about_healthy.suspects, 0);
@@ -461,9 +433,8 @@ static void packets_of_a_blocked_member_are_late_and_not_lost(void **state) {
 }
 
 /* All fields of the link are in force again, and so are the losses of members. */
-static void losses_last_through_a_block(void **state) {
+TEST(losses_last_through_a_block) {
     struct result *result = result_of("--members 6 --duration 60s --lossy m2@5s,by=100% --block m2@10s,for=2s");
-    (void)state;
     assert_int_equal(result->subject_count, 2);
     assert_int_equal(result->subjects[1].informed, 5);
     assert_false(result->agreed);
@@ -473,9 +444,8 @@ static void losses_last_through_a_block(void **state) {
 /* Two fifths of it are lost, and whoever is suspected has hardly time to object. */
 #define HARSH "--members 20 --preset lan-plain --loss 40% --set suspect_to_down_after=1s --duration 60s"
 
-static void a_member_that_hears_that_it_is_down_renews_or_ends(void **state) {
+TEST(a_member_that_hears_that_it_is_down_renews_or_ends) {
     struct result *renewing = result_of(HARSH), *ending = result_of(HARSH " --renew no");
-    (void)state;
     assert_true(renewing->alarms.renewals > 0);
     assert_int_equal(renewing->running, 20);
     assert_int_equal(ending->alarms.renewals, 0);
@@ -485,10 +455,9 @@ static void a_member_that_hears_that_it_is_down_renews_or_ends(void **state) {
     free_result(ending);
 }
 
-static void a_member_that_leaves_ends_whether_or_not_identities_can_renew(void **state) {
+TEST(a_member_that_leaves_ends_whether_or_not_identities_can_renew) {
     static const char flags[] = "--members 10 --leave m3@5s,for=10s --duration 40s";
     char same[100];
-    (void)state;
     snprintf(same, sizeof same, "%s --renew no", flags);
     struct result *one = result_of(flags), *other = result_of(same);
     assert_true(one->hash == other->hash);
@@ -498,9 +467,8 @@ static void a_member_that_leaves_ends_whether_or_not_identities_can_renew(void *
     free_result(other);
 }
 
-static void a_member_alone_is_a_cluster(void **state) {
+TEST(a_member_alone_is_a_cluster) {
     struct result *result = result_of("--members 1 --duration 10s --crash m0@1s,for=1s --pause all@5s,for=1s");
-    (void)state;
     assert_int_equal(result->running, 1);
     assert_int_equal(result->load.traffic.packets, 0);
     assert_int_equal(result->subjects[0].observers, 0);
@@ -510,10 +478,9 @@ static void a_member_alone_is_a_cluster(void **state) {
 
 /* ---- Timeline ---- */
 
-static void the_timeline_shows_how_members_see_each_other(void **state) {
+TEST(the_timeline_shows_how_members_see_each_other) {
     struct result *result = result_of("--members 10 --crash m3@5s --duration 20s");
     const struct timeline *timeline = &result->timeline;
-    (void)state;
     assert_int_equal(timeline->count, 1);
     assert_int_equal(timeline->tracks[0].member, 3);
     assert_int_equal(timeline->step_us, SELKIE_MS(100));
@@ -528,42 +495,4 @@ static void the_timeline_shows_how_members_see_each_other(void **state) {
         assert_int_equal(seen->down == 9, at_us > SELKIE_S(5) + subject->down.all_us);
     }
     free_result(result);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_detection_times_are_those_of_the_simulator),
-        cmocka_unit_test(the_load_adds_up),
-        cmocka_unit_test(a_quiet_cluster_pings_once_a_period),
-        cmocka_unit_test(a_suspicion_of_a_paused_member_is_no_false_alarm),
-        cmocka_unit_test(false_alarms_of_a_deaf_member_are_counted_apart_from_those_that_others_repeat),
-        cmocka_unit_test(faults_that_affect_every_member_do_not_mark_members_as_impaired),
-        cmocka_unit_test(a_member_that_returns_after_a_crash_does_not_flap),
-        cmocka_unit_test(a_restart_that_no_member_missed_is_no_subject),
-        cmocka_unit_test(a_member_that_leaves_says_farewell_and_ends),
-        cmocka_unit_test(only_those_are_subjects_that_it_is_about),
-        cmocka_unit_test(events_that_cannot_happen_to_a_crashed_member_are_skipped),
-        cmocka_unit_test(an_event_ends_what_it_began_and_nothing_else),
-        cmocka_unit_test(a_paused_member_leaves_when_it_resumes),
-        cmocka_unit_test(a_lasting_event_is_not_ended_by_another_of_its_kind),
-        cmocka_unit_test(the_time_of_healthy_members_is_that_in_which_false_alarms_are_possible),
-        cmocka_unit_test(a_repeated_event_happens_until_its_end),
-        cmocka_unit_test(until_ends_an_event_that_is_under_way),
-        cmocka_unit_test(staggered_members_follow_each_other),
-        cmocka_unit_test(members_that_crash_together_do_not_observe_each_other),
-        cmocka_unit_test(a_member_that_comes_back_has_run_before),
-        cmocka_unit_test(member_0_comes_back_too),
-        cmocka_unit_test(a_member_that_crashes_before_it_learned_is_no_observer),
-        cmocka_unit_test(a_run_may_end_when_all_agree),
-        cmocka_unit_test(they_may_join_one_after_the_other),
-        cmocka_unit_test(they_may_join_all_at_once_after_a_while),
-        cmocka_unit_test(the_times_of_a_new_member_are_those_of_the_simulator),
-        cmocka_unit_test(a_blocked_member_accuses_others_and_a_stopped_one_does_not),
-        cmocka_unit_test(packets_of_a_blocked_member_are_late_and_not_lost),
-        cmocka_unit_test(losses_last_through_a_block),
-        cmocka_unit_test(a_member_that_hears_that_it_is_down_renews_or_ends),
-        cmocka_unit_test(a_member_that_leaves_ends_whether_or_not_identities_can_renew),
-        cmocka_unit_test(a_member_alone_is_a_cluster),
-        cmocka_unit_test(the_timeline_shows_how_members_see_each_other)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

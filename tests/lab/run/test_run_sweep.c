@@ -44,12 +44,11 @@ static void expect_same(struct summary *a, struct summary *b) {
     assert_memory_equal(a->series.buckets, b->series.buckets, a->series.count * sizeof *a->series.buckets);
 }
 
-static void a_point_has_the_sum_of_its_runs(void **state) {
+TEST(a_point_has_the_sum_of_its_runs) {
     struct sim_options *options = options_from("--members 10 --crash 2@2s --duration 15s --seeds 3..6");
     struct summary *wanted = memory_zeroed(1, sizeof *wanted);
     struct sweep_result sweep_result;
     struct error error = {0};
-    (void)state;
     for (unsigned seed = 3; seed <= 6; seed++) {
         char flags[100];
         snprintf(flags, sizeof flags, "--members 10 --crash 2@2s --duration 15s --seed %u", seed);
@@ -73,12 +72,11 @@ static void a_point_has_the_sum_of_its_runs(void **state) {
 
 /* ---- Summaries ---- */
 
-static void a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all(void **state) {
+TEST(a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all) {
     struct result *result = result_of("--members 6 --crash 1@2s --duration 10s");
     struct summary *sent = memory_zeroed(1, sizeof *sent), *got = memory_zeroed(1, sizeof *got);
     static unsigned char bytes[65536];
     int ends[2];
-    (void)state;
     summary_add_result(sent, result);
     assert_int_equal(pipe(ends), 0);
     assert_true(summary_pipe_write(ends[1], sent));
@@ -100,11 +98,10 @@ static void a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all(void **stat
 }
 
 /* The share at the end of a bin is that of the observers that had noticed by then. */
-static void a_curve_has_the_share_that_had_noticed(void **state) {
+TEST(a_curve_has_the_share_that_had_noticed) {
     struct result *result = result_of("--members 20 --crash 1@2s --duration 30s");
     struct summary *summary = memory_zeroed(1, sizeof *summary);
     const struct subject *subject = &result->subjects[0];
-    (void)state;
     summary_add_result(summary, result);
     const struct curve *curve = &summary->curves[CURVE_DOWN];
     assert_int_equal(curve->pairs, 19);
@@ -125,11 +122,4 @@ static void a_curve_has_the_share_that_had_noticed(void **state) {
     summary_free(summary);
     free(summary);
     free_result(result);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_point_has_the_sum_of_its_runs),
-                                       cmocka_unit_test(a_summary_passes_through_a_pipe_as_a_whole_or_not_at_all),
-                                       cmocka_unit_test(a_curve_has_the_share_that_had_noticed)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

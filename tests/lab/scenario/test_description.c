@@ -33,8 +33,7 @@ static void assert_event(const char *flags, const char *words, const char *brief
     free(scenario);
 }
 
-static void each_event_is_a_sentence(void **state) {
-    (void)state;
+TEST(each_event_is_a_sentence) {
     assert_event("--crash 10@20s", "10 members crash at 20 s", "10 crash");
     assert_event("--crash 1@1.5s,for=5s", "1 member crashes at 1.5 s, back after 5 s", "1 crash");
     assert_event("--restart all@10s,stagger=2s", "all members restart at 10 s, one each 2 s", "all restart");
@@ -63,8 +62,7 @@ static void assert_title(const char *flags, const char *title, bool all) {
     free(scenario);
 }
 
-static void a_short_title_names_everything(void **state) {
-    (void)state;
+TEST(a_short_title_names_everything) {
     assert_title("--members 1000 --crash 10@20s", "1,000 members: 10 members crash at 20 s", true);
     assert_title("--members 1", "1 member, and nothing happens", true);
     assert_title("--join together", "100 members join", true);
@@ -84,8 +82,7 @@ static void assert_network(const char *flags, const char *network, const char *j
     free(scenario);
 }
 
-static void the_network_and_how_members_join_are_sentences(void **state) {
-    (void)state;
+TEST(the_network_and_how_members_join_are_sentences) {
     assert_network("--loss 2%", "A packet takes 1 ms to 3 ms; 2 % are lost.", "All know each other from the start.");
     assert_network("--latency 1ms --region us=50% --region-loss 1%",
                    "A packet takes 1 ms. Between regions it also takes 40 ms to 60 ms; 1 % are lost.",
@@ -115,19 +112,16 @@ static void assert_marks(const char *flags, const char *expected) {
     free(scenario);
 }
 
-static void events_are_marked_in_the_order_of_time(void **state) {
-    (void)state;
+TEST(events_are_marked_in_the_order_of_time) {
     assert_marks("--crash 10@20s --pause 5@5s,for=30s", "5 5 pause; 20 10 crash; 35 5 pause: end");
 }
 
-static void repetitions_have_no_text(void **state) {
-    (void)state;
+TEST(repetitions_have_no_text) {
     assert_marks("--duration 20s --pause 2@1s,for=2s,gap=3s", "1 2 pause, repeated; 6 ; 11 ; 16 ");
     assert_marks("--duration 20s --pause 2@1s,for=2s,gap=3s,until=10s", "1 2 pause, repeated; 6 ");
 }
 
-static void the_number_of_marks_is_limited(void **state) {
-    (void)state;
+TEST(the_number_of_marks_is_limited) {
     struct scenario *scenario = scenario_from("--duration 600s --pause 2@1s,for=1ms,gap=1ms --crash 1@2s");
     struct event_marks *marks = calloc(1, sizeof *marks);
     assert_non_null(marks);
@@ -146,8 +140,7 @@ static void expect_longer(const char *flags, unsigned seconds) {
 }
 
 /* With the preset simple, five probe periods take 7.5 s and a suspicion 3 s. */
-static void a_run_has_to_last_until_suspicions_end(void **state) {
-    (void)state;
+TEST(a_run_has_to_last_until_suspicions_end) {
     expect_longer("--preset simple --crash 1@5s --duration 8s", 16);
     expect_longer("--preset simple --crash 1@5s --duration 16s", 0);
     expect_longer("--preset simple --leave 1@5s --duration 6s", 0);
@@ -155,10 +148,9 @@ static void a_run_has_to_last_until_suspicions_end(void **state) {
     expect_longer("--preset simple --slow 1@1s,by=1ms --duration 3s", 0);
 }
 
-static void a_suspicion_without_confirmations_takes_longer(void **state) {
+TEST(a_suspicion_without_confirmations_takes_longer) {
     static const char flags[] = "--set suspect_to_down_after=4s --set suspicion_max_factor=6 --crash 1@5s --duration";
     char text[200];
-    (void)state;
     snprintf(text, sizeof text, "%s 13s", flags);
     expect_longer(text, 5 + 5 + 4);
     snprintf(text, sizeof text, "%s 14s", flags);
@@ -167,22 +159,6 @@ static void a_suspicion_without_confirmations_takes_longer(void **state) {
     expect_longer(text, 0);
 }
 
-static void a_suspicion_lasts_as_long_as_a_member_may_be_silent(void **state) {
-    (void)state;
+TEST(a_suspicion_lasts_as_long_as_a_member_may_be_silent) {
     expect_longer("--set confirmed_down_after=60s --crash 1@5s --duration 60s", 5 + 5 + 60);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_run_has_to_last_until_suspicions_end),
-        cmocka_unit_test(a_suspicion_without_confirmations_takes_longer),
-        cmocka_unit_test(a_suspicion_lasts_as_long_as_a_member_may_be_silent),
-        cmocka_unit_test(each_event_is_a_sentence),
-        cmocka_unit_test(a_short_title_names_everything),
-        cmocka_unit_test(the_network_and_how_members_join_are_sentences),
-        cmocka_unit_test(events_are_marked_in_the_order_of_time),
-        cmocka_unit_test(repetitions_have_no_text),
-        cmocka_unit_test(the_number_of_marks_is_limited),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,8 +21,7 @@ static void expect(const char *text, struct member_selector expected, uint32_t c
     assert_true(member_selector_check(&selector, &groups, 100, &error));
 }
 
-static void members_are_named_in_several_ways(void **state) {
-    (void)state;
+TEST(members_are_named_in_several_ways) {
     expect("10", (struct member_selector){.kind = SELECT_COUNT, .count = 10}, 10);
     expect("5%", (struct member_selector){.kind = SELECT_SHARE, .share_ppm = 50000}, 5);
     expect("0.1%", (struct member_selector){.kind = SELECT_SHARE, .share_ppm = 1000}, 1);
@@ -33,12 +32,11 @@ static void members_are_named_in_several_ways(void **state) {
     expect("sick", (struct member_selector){.kind = SELECT_GROUP, .group = 0}, 4);
 }
 
-static void text_that_names_no_members_is_refused(void **state) {
+TEST(text_that_names_no_members_is_refused) {
     static const char *const bad[] = {"",     "0",     "-1",  "1.5", "m",     "m3-",    "m9-3", "0%", "101%",
                                       "well", "m3-9x", "mm3", "m-3", "65536", "m65536", "#7",   "10 "};
     struct member_groups groups = {.count = 0};
     struct member_selector selector;
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         char quoted[64];
         assert_false(member_selector_parse(&selector, &groups, bad[i], &error));
@@ -56,10 +54,9 @@ static void expect_refused(const char *text, const char *message) {
     assert_string_equal(error.text, message);
 }
 
-static void a_cluster_must_have_these_members(void **state) {
+TEST(a_cluster_must_have_these_members) {
     struct member_groups groups = {.count = 0};
     struct member_selector selector;
-    (void)state;
     assert_true(member_selector_parse(&selector, &groups, "9", &error));
     assert_true(member_selector_check(&selector, &groups, 10, &error));
     assert_true(member_selector_parse(&selector, &groups, "m0-9", &error));
@@ -73,20 +70,18 @@ static void a_cluster_must_have_these_members(void **state) {
 
 /* ---- Groups ---- */
 
-static void the_name_of_a_group_has_no_other_meaning(void **state) {
+TEST(the_name_of_a_group_has_no_other_meaning) {
     static const char *const bad[] = {
         "sick", "=4", "all=4", "m7=4", "4=4", "a b=4", "sick=", "sick=well", "a-name-that-is-too-long-for-a-group=4"};
     struct member_groups groups = {.count = 0};
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         assert_false(member_groups_define(&groups, bad[i], false, &error));
     }
     assert_int_equal(groups.count, 0);
 }
 
-static void a_group_can_be_replaced_and_changed_but_not_nested(void **state) {
+TEST(a_group_can_be_replaced_and_changed_but_not_nested) {
     struct member_groups groups = {.count = 0};
-    (void)state;
     assert_true(member_groups_define(&groups, "sick=4", false, &error));
     assert_true(member_groups_define(&groups, "sick=5", false, &error));
     assert_int_equal(groups.count, 1);
@@ -98,24 +93,13 @@ static void a_group_can_be_replaced_and_changed_but_not_nested(void **state) {
     assert_string_equal(error.text, "there is no group \"well\"");
 }
 
-static void the_number_of_groups_is_limited(void **state) {
+TEST(the_number_of_groups_is_limited) {
     struct member_groups groups = {.count = 0};
     char text[32];
-    (void)state;
     for (unsigned i = 0; i < GROUPS_MAX; i++) {
         snprintf(text, sizeof text, "g%u=1", i);
         assert_true(member_groups_define(&groups, text, false, &error));
     }
     assert_false(member_groups_define(&groups, "another=1", false, &error));
     assert_string_equal(error.text, "there can be at most 16 groups");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(members_are_named_in_several_ways),
-                                       cmocka_unit_test(text_that_names_no_members_is_refused),
-                                       cmocka_unit_test(a_cluster_must_have_these_members),
-                                       cmocka_unit_test(the_name_of_a_group_has_no_other_meaning),
-                                       cmocka_unit_test(a_group_can_be_replaced_and_changed_but_not_nested),
-                                       cmocka_unit_test(the_number_of_groups_is_limited)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,8 +74,7 @@ static void expect_round_trip(const char *flags) {
     sim_options_free(&options);
 }
 
-static void a_scenario_is_written_as_it_is_read(void **state) {
-    (void)state;
+TEST(a_scenario_is_written_as_it_is_read) {
     expect_round_trip("");
     expect_round_trip("--members 1000 --duration 90s --seed 18 --preset wan-plain --until agreed --inbox 5 --renew no "
                       "--refuse yes --checks");
@@ -107,8 +106,7 @@ static void expect_error(const char *text, const char *message) {
     sim_options_free(&options);
 }
 
-static void an_error_names_the_line(void **state) {
-    (void)state;
+TEST(an_error_names_the_line) {
     expect_error("members 10\n\ncrsh 1@2s\n", "f:3: unknown setting \"crsh\": did you mean crash?");
     expect_error("members\n", "f:1: members needs a value: N");
     expect_error("checks maybe\n", "f:1: checks: \"maybe\" is neither yes nor no");
@@ -122,7 +120,7 @@ static void an_error_names_the_line(void **state) {
     expect_error("members 10.000", "f:1: members: \"10.000\" can mean 10000 or 10: write one of these");
 }
 
-static void a_line_can_be_written_in_several_ways(void **state) {
+TEST(a_line_can_be_written_in_several_ways) {
     static const struct {
         const char *written, *printed;
     } lines[] = {
@@ -144,7 +142,6 @@ static void a_line_can_be_written_in_several_ways(void **state) {
          "members 100\nduration 60s\ngroup Sick=10\npause Sick@1s,for=2s\nseed 1\n"},
         {"checks: yes\nchecks no", "members 100\nduration 60s\nseed 1\n"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct sim_options options;
         struct error error = {0};
@@ -159,21 +156,13 @@ static void a_line_can_be_written_in_several_ways(void **state) {
 }
 
 /* Upper and lower case are the same, unless two groups differ by them. */
-static void the_name_of_a_group_keeps_its_case(void **state) {
+TEST(the_name_of_a_group_keeps_its_case) {
     struct sim_options options;
     struct error error = {0};
     const struct event *events = options.scenario.events;
-    (void)state;
     assert_true(read_text(&options, "group M7=1\ngroup a=2\ngroup A=3\npause M7@1s\npause m7@1s\npause A@1s", &error));
     assert_int_equal(events[0].members.group, 0);
     assert_int_equal(events[1].members.first, 7);
     assert_int_equal(events[2].members.group, 2);
     sim_options_free(&options);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_scenario_is_written_as_it_is_read), cmocka_unit_test(an_error_names_the_line),
-        cmocka_unit_test(a_line_can_be_written_in_several_ways), cmocka_unit_test(the_name_of_a_group_keeps_its_case)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

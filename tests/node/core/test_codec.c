@@ -17,8 +17,7 @@ static struct selkie_inet identity(const char *text, uint64_t generation) {
 /* ---- Golden samples, which later versions must read and write exactly ---- */
 
 /* Rules: P31.34 */
-static void the_header_format_is_stable(void **state) {
-    (void)state;
+TEST(the_header_format_is_stable) {
     static const unsigned char ping_req[] = {
         2, 0x0c, 10,   0,    0, 1, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x68, 0x00, 0x34, 0x12, 10, 0,
         0, 2,    0x1f, 0x0a, 0, 0, 0,    0,    0,    7,    99,   0x20, 0x01, 0x0d, 0xb8, 0,    0,  0,
@@ -54,8 +53,7 @@ static void the_header_format_is_stable(void **state) {
 }
 
 /* Rules: P31.34 */
-static void the_member_format_is_stable(void **state) {
-    (void)state;
+TEST(the_member_format_is_stable) {
     static const unsigned char suspect[] = {0x09, 10, 0, 0, 1, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x68, 0x00, 0x34,
                                             0x12, 10, 0, 0, 2, 0x1f, 0x0a, 0,    0,    0,    0,    0,    7};
     struct selkie_inet who = identity("10.0.0.1:7946", 1700000000000), accuser = identity("10.0.0.2:7946", 7), read[2];
@@ -84,8 +82,7 @@ static void the_member_format_is_stable(void **state) {
 
 /* Extensions of a later version do not keep this version from parsing the rest. */
 /* Rules: P31.35 */
-static void extensions_are_skipped(void **state) {
-    (void)state;
+TEST(extensions_are_skipped) {
     static const unsigned char member[] = {0x40, 10, 0, 0, 1, 0x1f, 0x0a, 0, 0, 0, 0, 0, 7, 0, 0, 3, 0, 'a', 'b', 'c'};
     static const unsigned char header[] = {8,  0x10, 10, 0, 0, 1, 0x1f, 0x0a, 0, 0, 0, 0, 0, 7, 0,   0,
                                            10, 0,    0,  2, 1, 2, 0,    0,    0, 0, 0, 0, 2, 0, 'x', 'y'};
@@ -106,8 +103,7 @@ static void extensions_are_skipped(void **state) {
     }
 }
 
-static void an_identity_has_one_encoding(void **state) {
-    (void)state;
+TEST(an_identity_has_one_encoding) {
     unsigned char mapped[24] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, 1, 0x1f, 0x0a};
     struct selkie_inet read, late = identity("10.0.0.1:7946", CODEC_GENERATION_MAX + 1);
     struct selkie_reader reader = {mapped, sizeof mapped, false};
@@ -125,8 +121,7 @@ static void make_identity(void *ctx, uint32_t number, void *identity) {
     selkie_inet_set_generation(inet, 1700000000000 + number / 16);
 }
 
-static void the_codec_conforms(void **state) {
-    (void)state;
+TEST(the_codec_conforms) {
     struct selkie_codec codec;
     char complaint[300] = "";
     codec_fill(&codec);
@@ -134,13 +129,4 @@ static void the_codec_conforms(void **state) {
         .struct_size = sizeof what, .type = codec_identity_type(), .codec = &codec, .make_identity = make_identity};
     selkie_sim_conforms(&what, complaint, sizeof complaint);
     assert_string_equal(complaint, "");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_header_format_is_stable), cmocka_unit_test(the_member_format_is_stable),
-        cmocka_unit_test(extensions_are_skipped),      cmocka_unit_test(an_identity_has_one_encoding),
-        cmocka_unit_test(the_codec_conforms),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

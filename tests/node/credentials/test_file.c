@@ -22,8 +22,7 @@ static const char sample_revocation[] =
 
 static struct selkie_credential_info info;
 
-static void the_formats_are_stable(void **state) {
-    (void)state;
+TEST(the_formats_are_stable) {
     assert_string_equal(authority_credential(0, "*.web", "service:web,store-read", 1700000000000000), sample);
     assert_string_equal(authority_revocation(0, "*.web", 1700000000000001), sample_revocation);
     assert_null(selkie_credential_read(&info, sample, sample_revocation));
@@ -33,14 +32,13 @@ static void the_formats_are_stable(void **state) {
     assert_string_equal(info.authority, info.trusted[0]);
 }
 
-static void a_revocation_covers_lower_serials_of_its_name_and_authority(void **state) {
+TEST(a_revocation_covers_lower_serials_of_its_name_and_authority) {
     const struct {
         unsigned authority;
         const char *name;
         uint64_t before;
     } others[] = {{0, "*.web", 1700000000000000}, {1, "*.web", UINT64_MAX}, {0, "web", UINT64_MAX}};
     char forged[sizeof sample_revocation];
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         const char *line = authority_revocation(others[i].authority, others[i].name, others[i].before);
         assert_null(selkie_credential_read(&info, sample, line));
@@ -53,10 +51,9 @@ static void a_revocation_covers_lower_serials_of_its_name_and_authority(void **s
 }
 
 /* Every field of the first two lines is signed, or belongs to a key that is. Some bits of an X25519 secret are unused. */
-static void a_changed_certificate_or_seed_is_refused(void **state) {
+TEST(a_changed_certificate_or_seed_is_refused) {
     const size_t unchecked_from = strlen("secret ") + 2 * (size_t)SEED_SIZE, line_2 = strcspn(sample, "\n");
     char changed[sizeof sample];
-    (void)state;
     for (size_t i = 0; i < (size_t)(strstr(sample, "\nauthority") - sample); i++) {
         memcpy(changed, sample, sizeof sample);
         changed[i] = changed[i] == '1' ? '2' : '1';
@@ -64,9 +61,8 @@ static void a_changed_certificate_or_seed_is_refused(void **state) {
     }
 }
 
-static void files_from_editors_are_read(void **state) {
+TEST(files_from_editors_are_read) {
     char text[2 * sizeof sample] = "\xef\xbb\xbf# web\r\n\r\n";
-    (void)state;
     for (const char *c = sample; *c != '\0'; c++) {
         snprintf(text + strlen(text), 6, *c == '\n' ? " \r%c\t" : "%c", *c);
     }
@@ -74,9 +70,8 @@ static void files_from_editors_are_read(void **state) {
     assert_string_equal(info.name, "*.web");
 }
 
-static void an_error_names_its_line(void **state) {
+TEST(an_error_names_its_line) {
     char text[3 * sizeof sample];
-    (void)state;
     snprintf(text, sizeof text, "%s%s", sample, sample);
     assert_non_null(strstr(selkie_credential_read(&info, text, NULL), "a second credential"));
     assert_int_equal(info.line, 4);
@@ -85,13 +80,12 @@ static void an_error_names_its_line(void **state) {
     assert_int_equal(info.line, 0);
 }
 
-static void no_member_is_covered_by_two_names(void **state) {
+TEST(no_member_is_covered_by_two_names) {
     static const char *const valid[] = {"db-1", "*.web", "db.example.com"};
     static const char *const invalid[] = {"", "DB", "a.web", "*", "*.a.b", "a*", "-a", "a..b.c", "a.b.c.", "a b"};
     static const char *const members[] = {"db-1", "a.web", "db.example.com"};
     static const char *const uncovered[] = {"", "*.web", ".web", "a.b.web", "A.web", "a.webs", "web", "db-10"};
     char text[SELKIE_CREDENTIAL_SIZE];
-    (void)state;
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
         assert_non_null(selkie_revocation_issue(text, authority_secret(0), invalid[i], 1));
     }
@@ -106,26 +100,12 @@ static void no_member_is_covered_by_two_names(void **state) {
     }
 }
 
-static void the_largest_credential_fits_its_buffer(void **state) {
+TEST(the_largest_credential_fits_its_buffer) {
     char name[CERTIFIED_NAME_MAX + 1] = {0}, rights[RIGHTS_MAX + 1] = "store:";
-    (void)state;
     memset(name, 'n', CERTIFIED_NAME_MAX);
     memset(rights + 6, 'r', RIGHTS_MAX - 6);
     const char *credential = authority_credential(0, name, rights, UINT64_MAX - 1);
     const char *revocation = authority_revocation(0, name, UINT64_MAX);
     assert_null(selkie_credential_read(&info, credential, revocation));
     assert_true(info.is_revoked && strlen(revocation) < sizeof((struct selkie_revocation *)NULL)->line);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_formats_are_stable),
-        cmocka_unit_test(a_revocation_covers_lower_serials_of_its_name_and_authority),
-        cmocka_unit_test(a_changed_certificate_or_seed_is_refused),
-        cmocka_unit_test(files_from_editors_are_read),
-        cmocka_unit_test(an_error_names_its_line),
-        cmocka_unit_test(no_member_is_covered_by_two_names),
-        cmocka_unit_test(the_largest_credential_fits_its_buffer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
 
 #include "common/test.h"
 
-static void a_right_grants_what_it_names_and_no_more(void **state) {
+TEST(a_right_grants_what_it_names_and_no_more) {
     static const struct {
         const char *rights, *right;
         bool is_allowed;
@@ -39,7 +39,6 @@ static void a_right_grants_what_it_names_and_no_more(void **state) {
         {"store:flags/*", "store:", false},
         {"store-read", "store:flags", false},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         if (selkie_rights_allow(cases[i].rights, cases[i].right) != cases[i].is_allowed) {
             fail_msg("%s and %s", cases[i].rights, cases[i].right);
@@ -47,7 +46,7 @@ static void a_right_grants_what_it_names_and_no_more(void **state) {
     }
 }
 
-static void mistakes_in_a_list_are_named(void **state) {
+TEST(mistakes_in_a_list_are_named) {
     static const char *const cases[][2] = {
         {"", "unknown right \"\""},
         {"owner,", "unknown right \"\""},
@@ -60,7 +59,6 @@ static void mistakes_in_a_list_are_named(void **state) {
         {"tag:zone", "KEY=VALUE"},
     };
     char errmsg[SELKIE_ERRMSG_SIZE], longest[402] = "store:";
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_non_null(selkie_rights_validate(cases[i][0], errmsg));
         assert_non_null(strstr(errmsg, cases[i][1]));
@@ -69,12 +67,4 @@ static void mistakes_in_a_list_are_named(void **state) {
     assert_null(selkie_rights_validate(longest, errmsg));
     longest[400] = 'a';
     assert_non_null(selkie_rights_validate(longest, errmsg));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_right_grants_what_it_names_and_no_more),
-        cmocka_unit_test(mistakes_in_a_list_are_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,8 +125,7 @@ static void expect_exactly_once(unsigned within_s) {
 /* ---- Load ---- */
 
 /* Rules: P32.1, P32.12 */
-static void large_events_at_a_high_rate_all_arrive(void **state) {
-    (void)state;
+NETWORK_TEST(large_events_at_a_high_rate_all_arrive) {
     form(20);
     offer_steadily(1, LARGEST, 200, 24);
     assert_true(refused > 0);
@@ -134,8 +133,7 @@ static void large_events_at_a_high_rate_all_arrive(void **state) {
 }
 
 /* Rules: P32.12 */
-static void a_few_large_events_arrive_by_gossip(void **state) {
-    (void)state;
+NETWORK_TEST(a_few_large_events_arrive_by_gossip) {
     form(20);
     for (unsigned i = 0; i < 7; i++) {
         assert_int_equal(offer(0, LARGEST), 0);
@@ -146,8 +144,7 @@ static void a_few_large_events_arrive_by_gossip(void **state) {
 
 /* No sender knows of the other bursts when it accepts its own. */
 /* Rules: P32.1, P32.10 */
-static void simultaneous_bursts_of_all_members_arrive(void **state) {
-    (void)state;
+NETWORK_TEST(simultaneous_bursts_of_all_members_arrive) {
     static const size_t sizes[] = {4, LARGEST};
     for (unsigned i = 0; i < 2; i++) {
         form(4);
@@ -160,8 +157,7 @@ static void simultaneous_bursts_of_all_members_arrive(void **state) {
 }
 
 /* Rules: P32.6 */
-static void the_documented_rates_are_never_refused(void **state) {
-    (void)state;
+NETWORK_TEST(the_documented_rates_are_never_refused) {
     static const unsigned rates[][2] = {{180, 200}, {512, 85}, {LARGEST, 45}};
     for (unsigned i = 0; i < 3; i++) {
         form(3);
@@ -172,8 +168,7 @@ static void the_documented_rates_are_never_refused(void **state) {
 }
 
 /* Rules: P32.6 */
-static void a_host_clock_that_starts_at_zero_does_not_lift_the_limit(void **state) {
-    (void)state;
+NETWORK_TEST(a_host_clock_that_starts_at_zero_does_not_lift_the_limit) {
     prepare(3);
     network.now = 1;
     start_all();
@@ -182,8 +177,7 @@ static void a_host_clock_that_starts_at_zero_does_not_lift_the_limit(void **stat
     expect_exactly_once(20);
 }
 
-static void gossip_stops_when_the_other_members_are_gone(void **state) {
-    (void)state;
+NETWORK_TEST(gossip_stops_when_the_other_members_are_gone) {
     form(2);
     offer_until_busy(0, LARGEST);
     network_run(&network, SELKIE_MS(100));
@@ -208,8 +202,7 @@ static uint64_t seed_count(void) {
 }
 
 /* Rules: P32.1 */
-static void events_survive_loss_duplicates_and_failing_allocations(void **state) {
-    (void)state;
+NETWORK_TEST(events_survive_loss_duplicates_and_failing_allocations) {
     for (seed = 0; seed < seed_count(); seed++) {
         form(8);
         network.loss_percent = 20;
@@ -225,8 +218,7 @@ static void events_survive_loss_duplicates_and_failing_allocations(void **state)
 
 /* Gossip is over when the member is reachable again, so it gets all events by repair. */
 /* Rules: P32.1 */
-static void a_member_catches_up_on_a_full_log_after_an_outage(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_catches_up_on_a_full_log_after_an_outage) {
     static const unsigned cases[][2] = {{1232, LARGEST}, {500, 4}, {500, 360}};
     for (unsigned i = 0; i < 3; i++) {
         prepare(4);
@@ -252,8 +244,7 @@ static void start_until_joined(unsigned member, const char *seeds) {
 }
 
 /* Rules: P32.5 */
-static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
-    (void)state;
+NETWORK_TEST(a_joining_sender_refuses_what_it_cannot_send) {
     static const char payload[LARGEST];
     prepare(2);
     network.options.max_datagram_size = 500;
@@ -264,8 +255,7 @@ static void a_joining_sender_refuses_what_it_cannot_send(void **state) {
 }
 
 /* Rules: P32.8 */
-static void a_queued_event_outlasts_a_lack_of_memory(void **state) {
-    (void)state;
+NETWORK_TEST(a_queued_event_outlasts_a_lack_of_memory) {
     prepare(2);
     network_start(&network, 0, "");
     start_until_joined(1, "10.0.0.1");
@@ -276,8 +266,7 @@ static void a_queued_event_outlasts_a_lack_of_memory(void **state) {
     expect_exactly_once(5);
 }
 
-static void a_sender_that_joins_a_busy_cluster_loses_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(a_sender_that_joins_a_busy_cluster_loses_nothing) {
     prepare(3);
     network_start(&network, 0, "");
     start_until_joined(1, "10.0.0.1");
@@ -292,8 +281,7 @@ static void a_sender_that_joins_a_busy_cluster_loses_nothing(void **state) {
 }
 
 /* Rules: P32.11 */
-static void a_burst_sent_just_before_leaving_arrives(void **state) {
-    (void)state;
+NETWORK_TEST(a_burst_sent_just_before_leaving_arrives) {
     form(5);
     for (unsigned i = 0; i < 200; i++) {
         assert_int_equal(offer(0, 500), 0);
@@ -308,8 +296,7 @@ static void a_burst_sent_just_before_leaving_arrives(void **state) {
 }
 
 /* Rules: P32.11 */
-static void an_event_sent_just_before_leaving_arrives(void **state) {
-    (void)state;
+NETWORK_TEST(an_event_sent_just_before_leaving_arrives) {
     form(5);
     assert_int_equal(offer(0, 4), 0);
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(3)), 0);
@@ -331,8 +318,7 @@ static void let_member_1_join_late(void) {
 }
 
 /* Rules: P32.9 */
-static void events_of_a_first_member_that_restarts_without_seeds_arrive(void **state) {
-    (void)state;
+NETWORK_TEST(events_of_a_first_member_that_restarts_without_seeds_arrive) {
     prepare(2);
     let_member_1_join_late();
     network_crash(&network, 0);
@@ -344,8 +330,7 @@ static void events_of_a_first_member_that_restarts_without_seeds_arrive(void **s
 }
 
 /* Rules: P32.9 */
-static void members_of_merged_clusters_exchange_events(void **state) {
-    (void)state;
+NETWORK_TEST(members_of_merged_clusters_exchange_events) {
     prepare(4);
     let_member_1_join_late();
     network_start(&network, 2, "");
@@ -363,8 +348,7 @@ static bool drop_clock_answers(struct network *where, struct datagram *datagram)
 }
 
 /* Rules: P32.9 */
-static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
-    (void)state;
+NETWORK_TEST(a_sender_waits_for_the_clock_however_long_it_takes) {
     prepare(3);
     let_member_1_join_late();
     network.on_datagram = drop_clock_answers;
@@ -377,8 +361,7 @@ static void a_sender_waits_for_the_clock_however_long_it_takes(void **state) {
 
 /* Member 2 sends as soon as it runs again, before it has read what came meanwhile. */
 /* Rules: P32.9 */
-static void events_of_a_paused_sender_reach_members_that_joined_meanwhile(void **state) {
-    (void)state;
+NETWORK_TEST(events_of_a_paused_sender_reach_members_that_joined_meanwhile) {
     prepare(3);
     network_start(&network, 0, "");
     start_until_joined(2, "10.0.0.1");
@@ -396,8 +379,7 @@ static void events_of_a_paused_sender_reach_members_that_joined_meanwhile(void *
 
 /* The others have restarted without snapshots. Member 2 comes up after member 1, so the sender checks with member 2. */
 /* Rules: P32.25 */
-static void a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events) {
     prepare(3);
     network_start(&network, 1, "");
     for (unsigned i = 0; i < 10; i++) {
@@ -420,8 +402,7 @@ static bool cut_off_member_1(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P32.25 */
-static void an_event_that_is_sent_before_the_higher_clock_has_spread_arrives(void **state) {
-    (void)state;
+NETWORK_TEST(an_event_that_is_sent_before_the_higher_clock_has_spread_arrives) {
     prepare(3);
     network_start(&network, 1, "");
     for (unsigned i = 0; i < 10; i++) {
@@ -452,8 +433,7 @@ static bool answer_member_1_only_from_member_2(struct network *where, struct dat
 
 /* The event is older than member 2, but not than member 1. */
 /* Rules: P32.23 */
-static void a_joining_member_does_not_take_the_base_of_a_later_one(void **state) {
-    (void)state;
+NETWORK_TEST(a_joining_member_does_not_take_the_base_of_a_later_one) {
     prepare(4);
     network_start(&network, 0, "");
     start_until_joined(3, "10.0.0.1");
@@ -486,29 +466,9 @@ static void measure_rates(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest measurements[] = {NETWORK_TEST(measure_rates)};
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(large_events_at_a_high_rate_all_arrive),
-        NETWORK_TEST(a_few_large_events_arrive_by_gossip),
-        NETWORK_TEST(simultaneous_bursts_of_all_members_arrive),
-        NETWORK_TEST(the_documented_rates_are_never_refused),
-        NETWORK_TEST(a_host_clock_that_starts_at_zero_does_not_lift_the_limit),
-        NETWORK_TEST(gossip_stops_when_the_other_members_are_gone),
-        NETWORK_TEST(events_survive_loss_duplicates_and_failing_allocations),
-        NETWORK_TEST(a_member_catches_up_on_a_full_log_after_an_outage),
-        NETWORK_TEST(a_joining_sender_refuses_what_it_cannot_send),
-        NETWORK_TEST(a_queued_event_outlasts_a_lack_of_memory),
-        NETWORK_TEST(a_sender_that_joins_a_busy_cluster_loses_nothing),
-        NETWORK_TEST(a_burst_sent_just_before_leaving_arrives),
-        NETWORK_TEST(an_event_sent_just_before_leaving_arrives),
-        NETWORK_TEST(events_of_a_first_member_that_restarts_without_seeds_arrive),
-        NETWORK_TEST(members_of_merged_clusters_exchange_events),
-        NETWORK_TEST(a_sender_waits_for_the_clock_however_long_it_takes),
-        NETWORK_TEST(events_of_a_paused_sender_reach_members_that_joined_meanwhile),
-        NETWORK_TEST(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events),
-        NETWORK_TEST(an_event_that_is_sent_before_the_higher_clock_has_spread_arrives),
-        NETWORK_TEST(a_joining_member_does_not_take_the_base_of_a_later_one),
-    };
-    return getenv("SELKIE_EVENT_RATES") != NULL ? cmocka_run_group_tests(measurements, NULL, NULL)
-                                                : cmocka_run_group_tests(tests, NULL, NULL);
+    if (getenv("SELKIE_EVENT_RATES") != NULL) {
+        tests_add((struct CMUnitTest)cmocka_unit_test_teardown(measure_rates, fixture_free), __LINE__);
+        return tests_run_case("measure_rates", NULL, NULL);
+    }
+    return tests_run(NULL, NULL);
 }

@@ -69,8 +69,7 @@ static unsigned long number_from(const char *variable, unsigned long otherwise) 
 }
 
 /* Rules: P32.1 */
-static void every_member_gets_each_event_once(void **state) {
-    (void)state;
+NETWORK_TEST(every_member_gets_each_event_once) {
     static const unsigned sizes[] = {2, 5, 40};
     unsigned given = (unsigned)number_from("SELKIE_EVENTS_MEMBERS", 0);
     uint32_t events = (uint32_t)number_from("SELKIE_EVENTS", 400);
@@ -104,8 +103,7 @@ static void run_events(unsigned member, uint32_t from, uint32_t to) {
 }
 
 /* Rules: P32.23, P32.24 */
-static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
-    (void)state;
+NETWORK_TEST(a_new_member_gets_old_events_only_if_it_asks) {
     form(6, 2);
     for (unsigned i = 3; i < 6; i++) {
         network_crash(&network, i);
@@ -134,8 +132,7 @@ static void a_new_member_gets_old_events_only_if_it_asks(void **state) {
 
 /* Most members that a new member can ask are just as new. */
 /* Rules: P32.23 */
-static void many_new_members_get_no_old_events(void **state) {
-    (void)state;
+NETWORK_TEST(many_new_members_get_no_old_events) {
     for (uint64_t seed = 0; seed < 100; seed++) {
         network_init(&network, 12, seed);
         network.loss_percent = 5;
@@ -158,8 +155,7 @@ static void many_new_members_get_no_old_events(void **state) {
     }
 }
 
-static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
-    (void)state;
+NETWORK_TEST(events_of_a_lone_member_do_not_reach_a_later_member) {
     network_init(&network, 2, 3);
     network_start(&network, 0, "");
     network_run(&network, SELKIE_S(5));
@@ -175,8 +171,7 @@ static void events_of_a_lone_member_do_not_reach_a_later_member(void **state) {
 }
 
 /* Rules: P32.24, P33.7 */
-static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
-    (void)state;
+NETWORK_TEST(a_restarted_member_gets_what_it_missed_if_it_asks) {
     form(4, 4);
     network.options.replay_events = true;
     run_events(0, 0, 50);
@@ -190,8 +185,7 @@ static void a_restarted_member_gets_what_it_missed_if_it_asks(void **state) {
 }
 
 /* After thousands of events, a clock that starts at zero would make all events of the new member look old. */
-static void events_of_a_new_member_are_delivered_at_once(void **state) {
-    (void)state;
+NETWORK_TEST(events_of_a_new_member_are_delivered_at_once) {
     form(4, 5);
     network_crash(&network, 3);
     network.members[3].snapshot_size = 0;
@@ -214,8 +208,7 @@ static void events_of_a_new_member_are_delivered_at_once(void **state) {
 }
 
 /* Rules: P32.22 */
-static void both_sides_exchange_events_after_a_partition_heals(void **state) {
-    (void)state;
+NETWORK_TEST(both_sides_exchange_events_after_a_partition_heals) {
     form(10, 6);
     network.partition = 4;
     network_run(&network, SELKIE_S(60));
@@ -249,8 +242,7 @@ static void answer_event(struct member *member, const struct selkie_node_event *
 }
 
 /* Rules: P32.17 */
-static void an_event_comes_after_those_that_its_sender_knew(void **state) {
-    (void)state;
+NETWORK_TEST(an_event_comes_after_those_that_its_sender_knew) {
     form(3, 7);
     network.loss_percent = 20;
     network.on_event = answer_event;
@@ -278,8 +270,7 @@ static void *resize(void *ctx, void *memory, size_t old_size, size_t new_size) {
     return realloc(memory, new_size);
 }
 
-static void a_flood_is_refused_and_takes_bounded_memory(void **state) {
-    (void)state;
+NETWORK_TEST(a_flood_is_refused_and_takes_bounded_memory) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     static const char payload[1000];
     network_init(&network, 3, 8);
@@ -307,8 +298,7 @@ static void a_flood_is_refused_and_takes_bounded_memory(void **state) {
 }
 
 /* Rules: P32.5 */
-static void name_and_payload_are_checked(void **state) {
-    (void)state;
+NETWORK_TEST(name_and_payload_are_checked) {
     static const char payload[1025];
     form(2, 9);
     selkie_node *node = network.members[0].node;
@@ -336,8 +326,7 @@ static bool damage(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void corrupt_packets_do_no_harm(void **state) {
-    (void)state;
+NETWORK_TEST(corrupt_packets_do_no_harm) {
     form(5, 11);
     network.on_datagram = damage;
     for (uint32_t i = 0; i < 2000; i++) {
@@ -349,21 +338,4 @@ static void corrupt_packets_do_no_harm(void **state) {
     for (unsigned i = 0; i < 5; i++) {
         assert_true(network.members[i].events >= 2000);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(every_member_gets_each_event_once),
-        NETWORK_TEST(a_new_member_gets_old_events_only_if_it_asks),
-        NETWORK_TEST(many_new_members_get_no_old_events),
-        NETWORK_TEST(events_of_a_lone_member_do_not_reach_a_later_member),
-        NETWORK_TEST(a_restarted_member_gets_what_it_missed_if_it_asks),
-        NETWORK_TEST(events_of_a_new_member_are_delivered_at_once),
-        NETWORK_TEST(both_sides_exchange_events_after_a_partition_heals),
-        NETWORK_TEST(an_event_comes_after_those_that_its_sender_knew),
-        NETWORK_TEST(a_flood_is_refused_and_takes_bounded_memory),
-        NETWORK_TEST(name_and_payload_are_checked),
-        NETWORK_TEST(corrupt_packets_do_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

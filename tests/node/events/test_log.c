@@ -85,9 +85,10 @@ static void give_range(uint64_t first, uint64_t end) {
 
 /* ---- Formats ---- */
 
+#define WITH_NODE(name) TEST_WITH(name, start, stop)
+
 /* Rules: P32.3 */
-static void an_event_of_an_unknown_kind_is_forwarded_but_not_delivered(void **state) {
-    (void)state;
+WITH_NODE(an_event_of_an_unknown_kind_is_forwarded_but_not_delivered) {
     (void)give_text(UNKNOWN_KIND, 1, "10.0.0.2:7946", "\1", 1);
     network_run(&network, SELKIE_S(3));
     assert_int_equal(network.members[1].node->events.log.count, 1);
@@ -95,8 +96,7 @@ static void an_event_of_an_unknown_kind_is_forwarded_but_not_delivered(void **st
 }
 
 /* Rules: P32.4 */
-static void a_malformed_event_is_ignored(void **state) {
-    (void)state;
+WITH_NODE(a_malformed_event_is_ignored) {
     (void)give(0);
     (void)give_text(EVENT_KIND_PLAIN, 1, "10.0.0.2:7946", "", 1);
     (void)give_text(EVENT_KIND_PLAIN, 1, "10.0.0.2:7946", "e", 1);
@@ -109,8 +109,7 @@ static void a_malformed_event_is_ignored(void **state) {
 /* ---- Order ---- */
 
 /* Rules: P32.17 */
-static void an_event_waits_for_the_one_before_it(void **state) {
-    (void)state;
+WITH_NODE(an_event_waits_for_the_one_before_it) {
     (void)give(3);
     (void)give(2);
     network_run(&network, SELKIE_MS(900));
@@ -121,8 +120,7 @@ static void an_event_waits_for_the_one_before_it(void **state) {
 }
 
 /* Rules: P32.17, P32.18 */
-static void an_event_that_is_more_than_a_second_late_comes_out_of_order(void **state) {
-    (void)state;
+WITH_NODE(an_event_that_is_more_than_a_second_late_comes_out_of_order) {
     (void)give(2);
     network_run(&network, SELKIE_MS(1001));
     assert_int_equal(delivered(), 1);
@@ -131,8 +129,7 @@ static void an_event_that_is_more_than_a_second_late_comes_out_of_order(void **s
 }
 
 /* Rules: P32.7 */
-static void an_own_event_is_later_than_all_known_ones(void **state) {
-    (void)state;
+WITH_NODE(an_own_event_is_later_than_all_known_ones) {
     (void)give(40);
     assert_int_equal(selkie_node_send_event(node, "e", NULL, 0), 0);
     network_run(&network, SELKIE_S(2));
@@ -142,8 +139,7 @@ static void an_own_event_is_later_than_all_known_ones(void **state) {
 /* ---- Deduplication ---- */
 
 /* Rules: P32.13 */
-static void events_differ_by_time_and_sender(void **state) {
-    (void)state;
+WITH_NODE(events_differ_by_time_and_sender) {
     (void)give(1);
     (void)give(1);
     (void)give_text(EVENT_KIND_PLAIN, 1, "10.0.0.2:7946", "other", 6);
@@ -153,8 +149,7 @@ static void events_differ_by_time_and_sender(void **state) {
 }
 
 /* Rules: P32.14, P32.15 */
-static void an_evicted_event_is_still_a_duplicate(void **state) {
-    (void)state;
+WITH_NODE(an_evicted_event_is_still_a_duplicate) {
     give_range(1, 4097);
     network_run(&network, SELKIE_S(20));
     give_range(4097, 4107);
@@ -164,8 +159,7 @@ static void an_evicted_event_is_still_a_duplicate(void **state) {
 }
 
 /* Rules: P32.15 */
-static void young_events_are_kept_beyond_the_capacity(void **state) {
-    (void)state;
+WITH_NODE(young_events_are_kept_beyond_the_capacity) {
     give_range(2, 4098);
     network_run(&network, SELKIE_S(19));
     give_range(4098, 8193);
@@ -179,8 +173,7 @@ static void young_events_are_kept_beyond_the_capacity(void **state) {
 /* ---- Sending ---- */
 
 /* Rules: P32.6 */
-static void a_sender_is_busy_while_young_events_of_others_fill_its_log(void **state) {
-    (void)state;
+WITH_NODE(a_sender_is_busy_while_young_events_of_others_fill_its_log) {
     give_range(1, 4097);
     network_run(&network, SELKIE_MS(19900));
     assert_int_equal(selkie_node_send_event(node, "e", NULL, 0), SELKIE_NODE_E_BUSY);
@@ -189,8 +182,7 @@ static void a_sender_is_busy_while_young_events_of_others_fill_its_log(void **st
 }
 
 /* Rules: P32.8 */
-static void a_queued_event_waits_until_the_log_has_space(void **state) {
-    (void)state;
+WITH_NODE(a_queued_event_waits_until_the_log_has_space) {
     assert_int_equal(selkie_node_send_event(node, "e", NULL, 0), 0); /* it waits for the clock check */
     give_range(1, 4097);
     network_run(&network, SELKIE_MS(19900));
@@ -200,8 +192,7 @@ static void a_queued_event_waits_until_the_log_has_space(void **state) {
 }
 
 /* Rules: P32.10 */
-static void a_burst_is_paced(void **state) {
-    (void)state;
+WITH_NODE(a_burst_is_paced) {
     static const char payload[1000];
     for (unsigned i = 0; i < 4000; i++) {
         assert_int_equal(selkie_node_send_event(node, "e", NULL, 0), 0);
@@ -216,8 +207,7 @@ static void a_burst_is_paced(void **state) {
 }
 
 /* Rules: P32.10 */
-static void the_budget_of_a_sender_grows_from_its_share(void **state) {
-    (void)state;
+WITH_NODE(the_budget_of_a_sender_grows_from_its_share) {
     static const unsigned expected[] = {512, 1024, 1536, 512};
     for (unsigned i = 0; i < 4; i++) {
         unsigned passed = 0;
@@ -230,8 +220,7 @@ static void the_budget_of_a_sender_grows_from_its_share(void **state) {
 }
 
 /* Rules: P32.30 */
-static void a_query_that_ends_in_the_send_queue_is_not_published(void **state) {
-    (void)state;
+WITH_NODE(a_query_that_ends_in_the_send_queue_is_not_published) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "q"};
     uint64_t number;
     assert_int_equal(selkie_node_send_query(node, &query, &number), 0);
@@ -259,8 +248,7 @@ static void give_hashes(uint8_t kind, uint64_t salt, uint64_t first_id, uint64_t
 }
 
 /* Rules: P32.2, P32.20 */
-static void known_elicits_want_and_want_elicits_events(void **state) {
-    (void)state;
+WITH_NODE(known_elicits_want_and_want_elicits_events) {
     static const unsigned char head[] = {0, 1, 0, 0, 0, 0, 0, 0, 0, 10, 0, 0, 2, 0x1f, 0x0a, 0, 0, 0, 0, 0, 0};
     unsigned char hash[8];
     uint64_t id = 0, missing = 12345;
@@ -282,8 +270,7 @@ static void known_elicits_want_and_want_elicits_events(void **state) {
 }
 
 /* Rules: P32.20 */
-static void the_reply_to_one_want_is_bounded(void **state) {
-    (void)state;
+WITH_NODE(the_reply_to_one_want_is_bounded) {
     unsigned char want[1 + 8 + 2 * 500] = {PAYLOAD_WANT};
     char text[150] = "e";
     struct selkie_writer writer = {want + 9, sizeof want - 9, false};
@@ -296,8 +283,7 @@ static void the_reply_to_one_want_is_bounded(void **state) {
 }
 
 /* Rules: P32.19 */
-static void repair_runs_for_30_seconds_and_is_silent_when_idle(void **state) {
-    (void)state;
+WITH_NODE(repair_runs_for_30_seconds_and_is_silent_when_idle) {
     network_run(&network, SELKIE_S(60));
     assert_int_equal(sent[PAYLOAD_KNOWN] + sent[PAYLOAD_ASK], 0);
     assert_int_equal(selkie_node_send_event(node, "e", NULL, 0), 0);
@@ -307,8 +293,7 @@ static void repair_runs_for_30_seconds_and_is_silent_when_idle(void **state) {
 }
 
 /* Rules: P32.19 */
-static void known_lists_every_recent_event(void **state) {
-    (void)state;
+WITH_NODE(known_lists_every_recent_event) {
     give_range(1, 8001);
     network.partition = 1; /* so that nothing is answered */
     uint64_t before = node->stats.bytes_sent;
@@ -317,8 +302,7 @@ static void known_lists_every_recent_event(void **state) {
 }
 
 /* Rules: P32.21 */
-static void a_member_pulls_for_a_while_after_a_sign_of_loss(void **state) {
-    (void)state;
+WITH_NODE(a_member_pulls_for_a_while_after_a_sign_of_loss) {
     give_hashes(PAYLOAD_KNOWN, 7, 1, 2);
     network_run(&network, SELKIE_S(60));
     assert_in_range(sent[PAYLOAD_ASK], 11, 12);
@@ -326,30 +310,4 @@ static void a_member_pulls_for_a_while_after_a_sign_of_loss(void **state) {
     (void)give(2); /* a gap */
     network_run(&network, SELKIE_S(60));
     assert_in_range(sent[PAYLOAD_ASK], 11, 12);
-}
-
-#define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, start, stop)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_NODE(an_event_of_an_unknown_kind_is_forwarded_but_not_delivered),
-        WITH_NODE(a_malformed_event_is_ignored),
-        WITH_NODE(an_event_waits_for_the_one_before_it),
-        WITH_NODE(an_event_that_is_more_than_a_second_late_comes_out_of_order),
-        WITH_NODE(an_own_event_is_later_than_all_known_ones),
-        WITH_NODE(events_differ_by_time_and_sender),
-        WITH_NODE(an_evicted_event_is_still_a_duplicate),
-        WITH_NODE(young_events_are_kept_beyond_the_capacity),
-        WITH_NODE(a_sender_is_busy_while_young_events_of_others_fill_its_log),
-        WITH_NODE(a_queued_event_waits_until_the_log_has_space),
-        WITH_NODE(a_burst_is_paced),
-        WITH_NODE(the_budget_of_a_sender_grows_from_its_share),
-        WITH_NODE(a_query_that_ends_in_the_send_queue_is_not_published),
-        WITH_NODE(known_elicits_want_and_want_elicits_events),
-        WITH_NODE(the_reply_to_one_want_is_bounded),
-        WITH_NODE(repair_runs_for_30_seconds_and_is_silent_when_idle),
-        WITH_NODE(known_lists_every_recent_event),
-        WITH_NODE(a_member_pulls_for_a_while_after_a_sign_of_loss),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

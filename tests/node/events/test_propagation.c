@@ -79,8 +79,7 @@ static void run_until_next_marker(void) {
 
 /* ---- What is measured ---- */
 
-static void all_members_have_the_same_delays_and_no_program_gets_an_event(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_have_the_same_delays_and_no_program_gets_an_event) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     begin(5, 1);
     network.options.keys = key;
@@ -100,8 +99,7 @@ static void all_members_have_the_same_delays_and_no_program_gets_an_event(void *
 }
 
 /* Rules: P32.36 */
-static void a_delay_is_a_round_trip(void **state) {
-    (void)state;
+NETWORK_TEST(a_delay_is_a_round_trip) {
     begin(2, 2);
     network.delay_us = SELKIE_MS(60); /* 60 to 120 ms each way */
     start_all();
@@ -123,8 +121,7 @@ static void time_event(struct member *member, const struct selkie_node_event *ev
 }
 
 /* Rules: P32.35 */
-static void a_sample_of_members_predicts_the_latency_of_real_events(void **state) {
-    (void)state;
+NETWORK_TEST(a_sample_of_members_predicts_the_latency_of_real_events) {
     enum { MEMBERS = 60, MINUTES = 15 };
     begin(MEMBERS, 3);
     network.delay_us = SELKIE_MS(10);
@@ -146,8 +143,7 @@ static void a_sample_of_members_predicts_the_latency_of_real_events(void **state
     assert_in_range(histogram_of(0).sum_us / delays_of(0) - back_us, real_us * 3 / 4, real_us * 5 / 4);
 }
 
-static void a_member_that_is_paused_shows_as_slow(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_paused_shows_as_slow) {
     form(4, 4);
     unsigned sender = the_sender();
     run_until_next_marker();
@@ -157,8 +153,7 @@ static void a_member_that_is_paused_shows_as_slow(void **state) {
     assert_int_equal(histogram_of(0).counts[8], 1);
 }
 
-static void prometheus_gets_a_histogram(void **state) {
-    (void)state;
+NETWORK_TEST(prometheus_gets_a_histogram) {
     static char text[65536];
     begin(1, 5);
     network_start(&network, 0, NULL);
@@ -181,8 +176,7 @@ static void prometheus_gets_a_histogram(void **state) {
 
 /* ---- Choosing the sender ---- */
 
-static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
-    (void)state;
+NETWORK_TEST(only_nodes_that_are_told_to_measure_send_markers) {
     network_init(&network, 4, 6);
     start_all();
     assert_int_equal(learned_in(0, 5), 0);
@@ -197,8 +191,7 @@ static void only_nodes_that_are_told_to_measure_send_markers(void **state) {
 
 /* Members that started later have clocks that are hours behind. */
 /* Rules: P32.38 */
-static void another_member_takes_over_whatever_its_clock_says(void **state) {
-    (void)state;
+NETWORK_TEST(another_member_takes_over_whatever_its_clock_says) {
     begin(6, 7);
     for (unsigned i = 0; i < network.count; i++) {
         selkie_inet_set_generation(&network.members[i].address, (10 - i) * HOUR_MS);
@@ -216,8 +209,7 @@ static void another_member_takes_over_whatever_its_clock_says(void **state) {
     }
 }
 
-static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_only_take_part_follow_a_sender_whose_clock_is_behind) {
     begin(4, 17);
     struct selkie_inet *ahead = &network.members[3].address;
     selkie_inet_set_generation(ahead, selkie_inet_generation(ahead) + 10 * HOUR_MS);
@@ -234,8 +226,7 @@ static void members_that_only_take_part_follow_a_sender_whose_clock_is_behind(vo
 }
 
 /* Rules: P32.38 */
-static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_misses_one_marker_does_not_take_over) {
     form(4, 18);
     unsigned sender = the_sender();
     run_until_next_marker();
@@ -246,8 +237,7 @@ static void a_member_that_misses_one_marker_does_not_take_over(void **state) {
     assert_int_equal(the_sender(), sender);
 }
 
-static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(void **state) {
-    (void)state;
+NETWORK_TEST(each_part_of_a_partition_measures_and_afterwards_one_sender_remains) {
     form(6, 8);
     network.partition = 3;
     network_run(&network, 4 * MINUTE);
@@ -261,8 +251,7 @@ static void each_part_of_a_partition_measures_and_afterwards_one_sender_remains(
 }
 
 /* Rules: P32.37 */
-static void of_members_that_send_at_once_one_remains(void **state) {
-    (void)state;
+NETWORK_TEST(of_members_that_send_at_once_one_remains) {
     form(20, 9);
     network_run(&network, SELKIE_S(40));
     for (unsigned i = 0; i < network.count; i++) {
@@ -277,8 +266,7 @@ static void of_members_that_send_at_once_one_remains(void **state) {
     }
 }
 
-static void the_period_is_checked(void **state) {
-    (void)state;
+NETWORK_TEST(the_period_is_checked) {
     begin(1, 10);
     network.options.propagation_every_us = SELKIE_MS(999);
     assert_int_equal(network_try(&network, 0, NULL), SELKIE_NODE_E_INVALID);
@@ -304,14 +292,12 @@ static uint64_t bytes_a_second_at_rest(uint64_t every_us) {
 }
 
 /* Rules: P32.39, P32.40 */
-static void markers_cost_few_bytes_and_neither_memory_nor_snapshots(void **state) {
-    (void)state;
+NETWORK_TEST(markers_cost_few_bytes_and_neither_memory_nor_snapshots) {
     assert_in_range(bytes_a_second_at_rest(MINUTE) - bytes_a_second_at_rest(0), 5, 12);
 }
 
 /* Rules: P32.39 */
-static void events_do_not_wait_for_markers_that_a_member_missed(void **state) {
-    (void)state;
+NETWORK_TEST(events_do_not_wait_for_markers_that_a_member_missed) {
     form(5, 12);
     network_crash(&network, 4);
     network.members[4].snapshot_size = 0;
@@ -339,8 +325,7 @@ static void confirm(unsigned to, uint64_t id, size_t size) {
 }
 
 /* Rules: P32.36 */
-static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void **state) {
-    (void)state;
+NETWORK_TEST(only_confirmations_of_the_latest_marker_count_and_not_too_many) {
     form(3, 13);
     unsigned sender = the_sender();
     const struct propagation *propagation = &network.members[sender].node->propagation;
@@ -355,8 +340,7 @@ static void only_confirmations_of_the_latest_marker_count_and_not_too_many(void 
 
 /* A marker is valid only in gossip. */
 /* Rules: P32.39 */
-static void a_marker_that_repair_brings_is_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(a_marker_that_repair_brings_is_ignored) {
     unsigned char payload[3 + 21] = {PAYLOAD_EVENTS, 21, 0};
     form(3, 14);
     const selkie_node *node = network.members[0].node;
@@ -369,8 +353,7 @@ static void a_marker_that_repair_brings_is_ignored(void **state) {
 
 /* Later versions understand these bytes, too. */
 /* Rules: P32.36 */
-static void a_marker_of_this_version_is_understood(void **state) {
-    (void)state;
+NETWORK_TEST(a_marker_of_this_version_is_understood) {
     static const unsigned char marker[] = {4,    1,   0, 0,    0,    0,    0, 0, 0, /* kind and time */
                                            10,   0,   0, 2,    0x1f, 0x0a, 0, 0, 0,
                                            0,    0,   9,          /* sender and wall-clock time */
@@ -390,8 +373,7 @@ static bool expect_member(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P32.35, P32.37 */
-static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(void **state) {
-    (void)state;
+NETWORK_TEST(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring) {
     unsigned char bytes[EVENT_MAX];
     struct selkie_inet stranger = network_address("10.0.0.99:7946");
     form(3, 15);
@@ -403,28 +385,4 @@ static void a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring(v
     network_run(&network, 4 * MINUTE);
     assert_int_equal(histogram_of(0).counts[SELKIE_PROPAGATION_BUCKETS - 1], DELAYS_MAX);
     assert_int_equal(learned_in(0, 2), 2 * 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_members_have_the_same_delays_and_no_program_gets_an_event),
-        NETWORK_TEST(a_delay_is_a_round_trip),
-        NETWORK_TEST(a_sample_of_members_predicts_the_latency_of_real_events),
-        NETWORK_TEST(a_member_that_is_paused_shows_as_slow),
-        NETWORK_TEST(prometheus_gets_a_histogram),
-        NETWORK_TEST(only_nodes_that_are_told_to_measure_send_markers),
-        NETWORK_TEST(another_member_takes_over_whatever_its_clock_says),
-        NETWORK_TEST(members_that_only_take_part_follow_a_sender_whose_clock_is_behind),
-        NETWORK_TEST(a_member_that_misses_one_marker_does_not_take_over),
-        NETWORK_TEST(each_part_of_a_partition_measures_and_afterwards_one_sender_remains),
-        NETWORK_TEST(of_members_that_send_at_once_one_remains),
-        NETWORK_TEST(the_period_is_checked),
-        NETWORK_TEST(markers_cost_few_bytes_and_neither_memory_nor_snapshots),
-        NETWORK_TEST(events_do_not_wait_for_markers_that_a_member_missed),
-        NETWORK_TEST(only_confirmations_of_the_latest_marker_count_and_not_too_many),
-        NETWORK_TEST(a_marker_that_repair_brings_is_ignored),
-        NETWORK_TEST(a_marker_of_this_version_is_understood),
-        NETWORK_TEST(a_forged_marker_reaches_no_stranger_and_does_not_end_the_measuring),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

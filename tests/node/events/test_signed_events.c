@@ -119,8 +119,7 @@ static void send_known(unsigned to, uint64_t clock, uint64_t base) {
 }
 
 /* Rules: P42.7, P42.10 */
-static void events_and_queries_arrive_with_the_certified_name(void **state) {
-    (void)state;
+NETWORK_TEST(events_and_queries_arrive_with_the_certified_name) {
     init(false, "none");
     snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
              authority_credential(0, "*.web", "event:deploy-*", 1));
@@ -148,8 +147,7 @@ static void events_and_queries_arrive_with_the_certified_name(void **state) {
 }
 
 /* Rules: P42.9 */
-static void calls_name_the_missing_right(void **state) {
-    (void)state;
+NETWORK_TEST(calls_name_the_missing_right) {
     form("event:deploy");
     assert_int_equal(send_event(HOSTILE, "reboot"), SELKIE_NODE_E_NOT_ALLOWED);
     assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "event:reboot");
@@ -163,8 +161,7 @@ static void calls_name_the_missing_right(void **state) {
     assert_int_equal(send_query(HOSTILE, "selkie:version"), SELKIE_NODE_E_REVOKED);
 }
 
-static void a_member_without_rights_takes_part_in_markers_repair_and_read_only_queries(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_without_rights_takes_part_in_markers_repair_and_read_only_queries) {
     init(false, "none");
     network.options.propagation_every_us = SELKIE_S(1);
     network_start(&network, HOSTILE, "10.0.0.1");
@@ -179,8 +176,7 @@ static void a_member_without_rights_takes_part_in_markers_repair_and_read_only_q
 }
 
 /* Rules: P42.9 */
-static void what_is_not_allowed_is_refused_whoever_relays_it(void **state) {
-    (void)state;
+NETWORK_TEST(what_is_not_allowed_is_refused_whoever_relays_it) {
     form("event:deploy");
     signers_disable_own_checks(HOSTILE);
     assert_int_equal(send_event(HOSTILE, "reboot"), 0);
@@ -200,8 +196,7 @@ static void what_is_not_allowed_is_refused_whoever_relays_it(void **state) {
 }
 
 /* Rules: P42.8 */
-static void a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event(void **state) {
-    (void)state;
+NETWORK_TEST(a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event) {
     form("none");
     const struct crafted event = craft(1, 1, EVENT_KIND_PLAIN, "deploy", 1, 0);
     for (size_t i = 0; i < event.size; i++) {
@@ -225,8 +220,7 @@ static void a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event(vo
 }
 
 /* Rules: P42.11 */
-static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state) {
-    (void)state;
+NETWORK_TEST(the_undelivered_events_of_a_revoked_member_are_dropped) {
     form("all");
     assert_int_equal(send_query(HOSTILE, "load"), 0);
     RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
@@ -241,8 +235,7 @@ static void the_undelivered_events_of_a_revoked_member_are_dropped(void **state)
     assert_true(all_have(0));
 }
 
-static void the_open_queries_of_a_removed_authority_are_dropped(void **state) {
-    (void)state;
+NETWORK_TEST(the_open_queries_of_a_removed_authority_are_dropped) {
     form("all");
     assert_int_equal(send_query(HOSTILE, "load"), 0);
     RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
@@ -251,8 +244,7 @@ static void the_open_queries_of_a_removed_authority_are_dropped(void **state) {
 }
 
 /* Rules: P42.10 */
-static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(void **state) {
-    (void)state;
+NETWORK_TEST(nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere) {
     form("event:load");
     assert_int_equal(send_query(1, "load"), 0);
     RUN_UNTIL(seen[0].queries == 1, SELKIE_S(1));
@@ -282,8 +274,7 @@ static void nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere(vo
 }
 
 /* Rules: P42.12 */
-static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries) {
     init(false, "none");
     signers_issue(RELAY, 0, "none");
     signers_start();
@@ -304,8 +295,7 @@ static void a_member_without_event_rights_fills_neither_the_log_nor_the_table_of
 }
 
 /* Rules: P42.13 */
-static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction(void **state) {
-    (void)state;
+NETWORK_TEST(earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction) {
     form("none");
     const struct crafted event = craft(1, 1, EVENT_KIND_PLAIN, "deploy", 1000, 0);
     relay(1, 0, &event);
@@ -319,8 +309,7 @@ static void earlier_events_that_keep_coming_hold_back_neither_delivery_nor_evict
 }
 
 /* Rules: P42.14 */
-static void a_hostile_clock_blocks_nobody(void **state) {
-    (void)state;
+NETWORK_TEST(a_hostile_clock_blocks_nobody) {
     form("event:other");
     for (unsigned i = 0; i < HOSTILE; i++) {
         send_known(i, UINT64_C(1) << (i == 1 ? 47 : 21), 0);
@@ -368,8 +357,7 @@ static void expect_events_and_answers_between_all(unsigned *events) {
 }
 
 /* Rules: P42.14, P42.22 */
-static void clocks_that_were_driven_apart_lose_no_event_after_restarts(void **state) {
-    (void)state;
+NETWORK_TEST(clocks_that_were_driven_apart_lose_no_event_after_restarts) {
     for (unsigned i = 0; i < 2; i++) {
         unsigned events = 0;
         push_the_member_with_the_fastest_wall_clock(i == 0 ? "all" : "none");
@@ -392,8 +380,7 @@ static void evict_all(void) {
 }
 
 /* Rules: P42.13, P42.22 */
-static void evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay(void **state) {
-    (void)state;
+NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay) {
     unsigned events = 0;
     push_the_member_with_the_fastest_wall_clock("all");
     for (unsigned round = 0; round < 3; round++) {
@@ -432,8 +419,7 @@ static struct crafted send_and_copy(unsigned sender) {
 }
 
 /* Rules: P42.22 */
-static void an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again(void **state) {
-    (void)state;
+NETWORK_TEST(an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again) {
     form("none");
     memset(node_of(0)->events.log.signer_times, 0xff, sizeof node_of(0)->events.log.signer_times);
     const struct crafted event = send_and_copy(1); /* so member 0 has asked for the floor */
@@ -448,8 +434,7 @@ static void an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered
 }
 
 /* Rules: P42.22 */
-static void a_revoked_certificate_leaves_no_floor_to_its_successor(void **state) {
-    (void)state;
+NETWORK_TEST(a_revoked_certificate_leaves_no_floor_to_its_successor) {
     for (unsigned is_evicted_first = 0; is_evicted_first < 2; is_evicted_first++) {
         form("none");
         const struct crafted stolen = craft(1, 1, EVENT_KIND_EMPTY, "", UINT64_MAX, 0);
@@ -504,8 +489,7 @@ static void release_delayed(void) {
 }
 
 /* Rules: P42.22 */
-static void a_late_answer_about_a_floor_admits_no_replay(void **state) {
-    (void)state;
+NETWORK_TEST(a_late_answer_about_a_floor_admits_no_replay) {
     for (unsigned is_young = 0; is_young < 2; is_young++) { /* a full reserve evicts young events */
         struct crafted copy;
         form("none");
@@ -530,8 +514,7 @@ static void a_late_answer_about_a_floor_admits_no_replay(void **state) {
 }
 
 /* Rules: P32.1, P42.22. The sender counts the duration back from when it reads the Ask. */
-static void a_late_ask_for_a_floor_loses_no_event(void **state) {
-    (void)state;
+NETWORK_TEST(a_late_ask_for_a_floor_loses_no_event) {
     form("none");
     send_event_with_delays(0, SELKIE_MS(100));
     network.on_datagram = drop_datagram;
@@ -542,8 +525,7 @@ static void a_late_ask_for_a_floor_loses_no_event(void **state) {
 }
 
 /* Rules: P32.23, P42.22 */
-static void a_process_that_restarts_at_once_does_not_get_the_events_of_its_predecessor(void **state) {
-    (void)state;
+NETWORK_TEST(a_process_that_restarts_at_once_does_not_get_the_events_of_its_predecessor) {
     for (unsigned has_snapshot = 0; has_snapshot < 2; has_snapshot++) {
         form("none");
         const struct crafted event = send_and_copy(1);
@@ -569,16 +551,14 @@ static void rejoin(void) {
 }
 
 /* Rules: P42.15 */
-static void a_joiner_prefers_the_base_of_a_member_with_an_event_right(void **state) {
-    (void)state;
+NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right) {
     form("none");
     rejoin();
     send_known(0, 1000, 1000);
     assert_int_equal(node_of(0)->events.base, 0);
 }
 
-static void a_base_that_is_too_high_loses_no_event(void **state) {
-    (void)state;
+NETWORK_TEST(a_base_that_is_too_high_loses_no_event) {
     form("event:other");
     rejoin();
     send_known(0, 1000, UINT64_MAX);
@@ -590,8 +570,7 @@ static void a_base_that_is_too_high_loses_no_event(void **state) {
 }
 
 /* Rules: P42.22 */
-static void a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floor(void **state) {
-    (void)state;
+NETWORK_TEST(a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floor) {
     form("event:other");
     memset(node_of(0)->events.log.signer_times, 0xff, sizeof node_of(0)->events.log.signer_times);
     (void)send_and_copy(1); /* so member 0 has asked for the floor */
@@ -605,8 +584,7 @@ static void a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floo
     RUN_UNTIL(network.members[0].events == 2, SELKIE_S(5));
 }
 
-static void members_of_a_migration_get_each_others_events(void **state) {
-    (void)state;
+NETWORK_TEST(members_of_a_migration_get_each_others_events) {
     init(true, "event:deploy");
     signers_issue(0, NO_CERTIFICATE, NULL);
     network.members[1].credential[0] = '\0'; /* it has been rolled back */
@@ -624,32 +602,4 @@ static void members_of_a_migration_get_each_others_events(void **state) {
     RUN_UNTIL(seen[0].answers == MEMBERS && seen[2].answers == MEMBERS, SELKIE_S(2));
     assert_int_equal(send_query(2, "selkie:keys"), 0);
     RUN_UNTIL(seen[2].answers == 2 * MEMBERS, SELKIE_S(2));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(events_and_queries_arrive_with_the_certified_name),
-        NETWORK_TEST(calls_name_the_missing_right),
-        NETWORK_TEST(a_member_without_rights_takes_part_in_markers_repair_and_read_only_queries),
-        NETWORK_TEST(what_is_not_allowed_is_refused_whoever_relays_it),
-        NETWORK_TEST(a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event),
-        NETWORK_TEST(the_undelivered_events_of_a_revoked_member_are_dropped),
-        NETWORK_TEST(the_open_queries_of_a_removed_authority_are_dropped),
-        NETWORK_TEST(nobody_can_take_the_id_of_a_query_or_direct_its_answers_elsewhere),
-        NETWORK_TEST(a_member_without_event_rights_fills_neither_the_log_nor_the_table_of_queries),
-        NETWORK_TEST(earlier_events_that_keep_coming_hold_back_neither_delivery_nor_eviction),
-        NETWORK_TEST(a_hostile_clock_blocks_nobody),
-        NETWORK_TEST(a_joiner_prefers_the_base_of_a_member_with_an_event_right),
-        NETWORK_TEST(a_base_that_is_too_high_loses_no_event),
-        NETWORK_TEST(a_base_that_is_too_high_loses_no_event_of_a_sender_with_a_known_floor),
-        NETWORK_TEST(members_of_a_migration_get_each_others_events),
-        NETWORK_TEST(clocks_that_were_driven_apart_lose_no_event_after_restarts),
-        NETWORK_TEST(evictions_lose_no_event_of_a_clock_that_is_behind_and_admit_no_replay),
-        NETWORK_TEST(an_event_that_was_evicted_while_its_sender_was_down_is_not_delivered_again),
-        NETWORK_TEST(a_revoked_certificate_leaves_no_floor_to_its_successor),
-        NETWORK_TEST(a_late_answer_about_a_floor_admits_no_replay),
-        NETWORK_TEST(a_late_ask_for_a_floor_loses_no_event),
-        NETWORK_TEST(a_process_that_restarts_at_once_does_not_get_the_events_of_its_predecessor),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

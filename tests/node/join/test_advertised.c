@@ -56,8 +56,7 @@ static bool engine_knows(unsigned member, const char *text) {
 }
 
 /* Rules: P31.59, P21.3 */
-static void a_guess_that_is_corrected_at_the_first_contact_is_never_announced(void **state) {
-    (void)state;
+NETWORK_TEST(a_guess_that_is_corrected_at_the_first_contact_is_never_announced) {
     init_with_key(3);
     requests = replies = 0;
     accepts_requests = true;
@@ -73,8 +72,7 @@ static void a_guess_that_is_corrected_at_the_first_contact_is_never_announced(vo
 }
 
 /* Rules: P31.59 */
-static void a_request_that_the_host_declines_gets_no_reply(void **state) {
-    (void)state;
+NETWORK_TEST(a_request_that_the_host_declines_gets_no_reply) {
     init_with_key(2);
     requests = replies = 0;
     accepts_requests = false;
@@ -88,8 +86,7 @@ static void a_request_that_the_host_declines_gets_no_reply(void **state) {
 }
 
 /* Rules: P31.59 */
-static void an_identity_that_left_before_we_heard_of_it_is_not_listed(void **state) {
-    (void)state;
+NETWORK_TEST(an_identity_that_left_before_we_heard_of_it_is_not_listed) {
     form_cluster(2, 1);
     struct selkie_inet guess = network_address(GUESS);
     struct selkie_node_member found;
@@ -112,8 +109,7 @@ static void an_identity_that_left_before_we_heard_of_it_is_not_listed(void **sta
 /* ---- The snapshot ---- */
 
 /* Rules: P33.5 */
-static void the_former_address_outlasts_runs_that_meet_nobody(void **state) {
-    (void)state;
+NETWORK_TEST(the_former_address_outlasts_runs_that_meet_nobody) {
     form_cluster(2, 1);
     const struct selkie_inet known = network.members[1].address;
     assert_null(selkie_node_former_address(node_of(1)));
@@ -134,8 +130,7 @@ static void the_former_address_outlasts_runs_that_meet_nobody(void **state) {
     assert_true(selkie_inet_same_address(selkie_node_former_address(node_of(1)), &network.members[1].address));
 }
 
-static void the_last_member_of_a_cluster_has_a_former_address_and_a_lone_one_has_none(void **state) {
-    (void)state;
+NETWORK_TEST(the_last_member_of_a_cluster_has_a_former_address_and_a_lone_one_has_none) {
     form_cluster(2, 1);
     assert_int_equal(selkie_node_leave(node_of(0), SELKIE_S(1)), 0);
     network_run(&network, SELKIE_S(15));
@@ -154,8 +149,7 @@ static void the_last_member_of_a_cluster_has_a_former_address_and_a_lone_one_has
 
 /* ---- Seeds ---- */
 
-static void of_the_addresses_of_a_name_an_advertised_one_is_preferred(void **state) {
-    (void)state;
+NETWORK_TEST(of_the_addresses_of_a_name_an_advertised_one_is_preferred) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     network_init(&network, 2, 1);
@@ -189,8 +183,7 @@ static uint64_t count_failed_joins(unsigned member) {
 }
 
 /* Rules: P31.58 */
-static void a_seed_that_advertises_an_unreachable_address_is_named(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_that_advertises_an_unreachable_address_is_named) {
     init_with_key(2);
     start_in_container(0, "");
     network_start(&network, 1, "10.0.0.1");
@@ -220,8 +213,7 @@ static void remove_route_to_container(struct member *member, struct selkie_host 
 }
 
 /* Rules: P31.58 */
-static void the_cause_is_logged_soon_and_before_any_error_of_sending(void **state) {
-    (void)state;
+NETWORK_TEST(the_cause_is_logged_soon_and_before_any_error_of_sending) {
     init_with_key(2);
     network.on_host = remove_route_to_container;
     network_start(&network, 1, "10.0.0.1");
@@ -243,8 +235,7 @@ static bool drop_what_goes_to_the_container(struct network *where, struct datagr
 }
 
 /* Rules: P31.58 */
-static void a_seed_that_answers_at_its_own_address_too_is_not_blamed(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_that_answers_at_its_own_address_too_is_not_blamed) {
     init_with_key(2);
     network.alias = network_address("192.0.2.1:7946");
     network.alias_for = network.members[0].address;
@@ -257,8 +248,7 @@ static void a_seed_that_answers_at_its_own_address_too_is_not_blamed(void **stat
 }
 
 /* Rules: P31.58 */
-static void a_seed_with_our_own_address_is_not_taken_for_this_node(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_with_our_own_address_is_not_taken_for_this_node) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     init_with_key(2);
@@ -270,20 +260,4 @@ static void a_seed_with_our_own_address_is_not_taken_for_this_node(void **state)
     assert_true(selkie_node_next_seed(node_of(1), &cursor, &seed));
     assert_false(seed.is_self);
     assert_int_equal(network_logged(&network, 0, "`advertise`"), 0); /* its seed really is itself */
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_guess_that_is_corrected_at_the_first_contact_is_never_announced),
-        NETWORK_TEST(a_request_that_the_host_declines_gets_no_reply),
-        NETWORK_TEST(an_identity_that_left_before_we_heard_of_it_is_not_listed),
-        NETWORK_TEST(the_former_address_outlasts_runs_that_meet_nobody),
-        NETWORK_TEST(the_last_member_of_a_cluster_has_a_former_address_and_a_lone_one_has_none),
-        NETWORK_TEST(of_the_addresses_of_a_name_an_advertised_one_is_preferred),
-        NETWORK_TEST(a_seed_that_advertises_an_unreachable_address_is_named),
-        NETWORK_TEST(the_cause_is_logged_soon_and_before_any_error_of_sending),
-        NETWORK_TEST(a_seed_that_answers_at_its_own_address_too_is_not_blamed),
-        NETWORK_TEST(a_seed_with_our_own_address_is_not_taken_for_this_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -58,7 +58,7 @@ static void name_dead_addresses(unsigned count, unsigned subnet) {
 }
 
 /* Rules: P31.54 */
-static void dead_addresses_neither_fill_the_socket_nor_delay_the_join(void **state) {
+NETWORK_TEST(dead_addresses_neither_fill_the_socket_nor_delay_the_join) {
     static const unsigned counts[] = {6, 7, 14, 29, 59, DEAD, 127};
     for (size_t i = 0; i < 2 * sizeof counts / sizeof *counts; i++) {
         i % 2 == 0 ? network_init(&network, 2, i) : signers_init(2, i, false);
@@ -74,8 +74,7 @@ static void dead_addresses_neither_fill_the_socket_nor_delay_the_join(void **sta
 }
 
 /* Rules: P31.54 */
-static void fewer_hellos_wait_if_the_certificate_is_large(void **state) {
-    (void)state;
+NETWORK_TEST(fewer_hellos_wait_if_the_certificate_is_large) {
     char rights[400] = "owner";
     for (unsigned i = 0; i < 14; i++) {
         snprintf(rights + strlen(rights), sizeof rights - strlen(rights), ",service:some-long-name-%u", i);
@@ -92,8 +91,7 @@ static void fewer_hellos_wait_if_the_certificate_is_large(void **state) {
 }
 
 /* Rules: P31.54 */
-static void many_dead_seeds_share_the_rate(void **state) {
-    (void)state;
+NETWORK_TEST(many_dead_seeds_share_the_rate) {
     char seeds[SELKIE_NODE_SEEDS_MAX * 12] = "";
     for (unsigned i = 1; i <= SELKIE_NODE_SEEDS_MAX; i++) {
         snprintf(seeds + strlen(seeds), sizeof seeds - strlen(seeds), "10.0.9.%u,", i);
@@ -106,8 +104,7 @@ static void many_dead_seeds_share_the_rate(void **state) {
 }
 
 /* Rules: P31.54 */
-static void a_name_whose_addresses_keep_changing_does_not_fill_the_socket(void **state) {
-    (void)state;
+NETWORK_TEST(a_name_whose_addresses_keep_changing_does_not_fill_the_socket) {
     network_init(&network, 2, 1);
     name_dead_addresses(40, 9);
     watch(1);
@@ -120,8 +117,7 @@ static void a_name_whose_addresses_keep_changing_does_not_fill_the_socket(void *
 }
 
 /* Rules: P31.54 */
-static void dead_addresses_do_not_delay_another_seed_that_starts_late(void **state) {
-    (void)state;
+NETWORK_TEST(dead_addresses_do_not_delay_another_seed_that_starts_late) {
     network_init(&network, 3, 1);
     name_dead_addresses(DEAD, 9);
     network_start(&network, 1, "peers,10.0.0.3");
@@ -131,7 +127,7 @@ static void dead_addresses_do_not_delay_another_seed_that_starts_late(void **sta
 }
 
 /* The members never knew each other, so only the seed can unite them. */
-static void a_partition_heals_through_a_seed_among_dead_addresses(void **state) {
+NETWORK_TEST(a_partition_heals_through_a_seed_among_dead_addresses) {
     for (unsigned cut_s = 1; cut_s < 100; cut_s += 7) {
         network_init(&network, 4, cut_s);
         name_dead_addresses(DEAD, 9);
@@ -168,21 +164,8 @@ static void lose_seeds_that_have_answered(bool leave) {
 }
 
 /* Rules: P31.54, P31.55 */
-static void seeds_that_crash_or_leave_do_not_fill_the_socket(void **state) {
+NETWORK_TEST(seeds_that_crash_or_leave_do_not_fill_the_socket) {
     lose_seeds_that_have_answered(false);
     fixture_free(state);
     lose_seeds_that_have_answered(true);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(dead_addresses_neither_fill_the_socket_nor_delay_the_join),
-        NETWORK_TEST(fewer_hellos_wait_if_the_certificate_is_large),
-        NETWORK_TEST(many_dead_seeds_share_the_rate),
-        NETWORK_TEST(a_name_whose_addresses_keep_changing_does_not_fill_the_socket),
-        NETWORK_TEST(dead_addresses_do_not_delay_another_seed_that_starts_late),
-        NETWORK_TEST(a_partition_heals_through_a_seed_among_dead_addresses),
-        NETWORK_TEST(seeds_that_crash_or_leave_do_not_fill_the_socket),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,8 +30,7 @@ static unsigned active(unsigned member) {
 /* ---- Joining ---- */
 
 /* Rules: P31.30 */
-static void a_newcomer_finds_the_cluster(void **state) {
-    (void)state;
+NETWORK_TEST(a_newcomer_finds_the_cluster) {
     begin(20, 1);
     start(0, 19, "lan");
     assert_true(network_until_agreed(&network, SELKIE_S(20)) <= SELKIE_S(20));
@@ -57,8 +56,7 @@ static void start_at_once(unsigned count, uint64_t seed, unsigned loss_percent) 
     network_free(&network);
 }
 
-static void nodes_that_start_at_once_form_one_cluster(void **state) {
-    (void)state;
+NETWORK_TEST(nodes_that_start_at_once_form_one_cluster) {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         start_at_once(2, seed, 0);
         start_at_once(5, seed, 0);
@@ -68,8 +66,7 @@ static void nodes_that_start_at_once_form_one_cluster(void **state) {
 }
 
 /* Each half knows others, and no seed names the other half. */
-static void clusters_merge_when_their_networks_are_connected(void **state) {
-    (void)state;
+NETWORK_TEST(clusters_merge_when_their_networks_are_connected) {
     begin(10, 1);
     network.partition = 5;
     start(0, 10, "lan");
@@ -89,8 +86,7 @@ static bool is_heard(struct network *with, struct datagram *datagram) {
 }
 
 /* Rules: P31.31 */
-static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
-    (void)state;
+NETWORK_TEST(a_newcomer_finds_the_few_members_on_its_network) {
     begin(NEWCOMER + 1, 1);
     for (unsigned i = NEIGHBOURS; i <= NEWCOMER; i++) {
         network.members[i].address.ip[14] = 1;
@@ -109,8 +105,7 @@ static void a_newcomer_finds_the_few_members_on_its_network(void **state) {
 /* ---- When nodes ask, and who answers ---- */
 
 /* Rules: P31.33 */
-static void a_node_asks_often_while_alone_and_rarely_afterwards(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_asks_often_while_alone_and_rarely_afterwards) {
     static const unsigned pauses_s[] = {3, 12, 48, 192, 300, 300};
     begin(2, 1);
     start(0, 1, "lan");
@@ -141,8 +136,7 @@ static uint64_t greetings_sent(void) {
 }
 
 /* Rules: P31.32 */
-static void members_do_not_answer_each_other(void **state) {
-    (void)state;
+NETWORK_TEST(members_do_not_answer_each_other) {
     begin(3, 1);
     start(0, 3, "lan");
     network_run(&network, SELKIE_S(30));
@@ -154,8 +148,7 @@ static void members_do_not_answer_each_other(void **state) {
 }
 
 /* Rules: P31.33 */
-static void members_that_all_probe_their_seeds_search_once_a_second_together(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_all_probe_their_seeds_search_once_a_second_together) {
     begin(10, 1);
     start(0, 10, "lan");
     network_run(&network, SELKIE_S(70)); /* the next regular search is at 255 s */
@@ -175,8 +168,7 @@ static void free_node(struct member *member, enum selkie_node_change change) {
     member->node = NULL;
 }
 
-static void a_node_that_is_freed_while_it_resolves_a_name_searches_no_more(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_that_is_freed_while_it_resolves_a_name_searches_no_more) {
     begin(2, 1);
     network.names[0] = (struct name){.name = "seed", .addresses = {network.members[1].address}, .count = 1};
     start(0, 1, "seed, lan");
@@ -193,8 +185,7 @@ static void a_node_that_is_freed_while_it_resolves_a_name_searches_no_more(void 
 /* ---- Others on the network ---- */
 
 /* Rules: P31.29 */
-static void clusters_with_other_keys_ignore_each_other(void **state) {
-    (void)state;
+NETWORK_TEST(clusters_with_other_keys_ignore_each_other) {
     begin(6, 1);
     start(0, 3, "lan");
     network.options.keys = keys[1];
@@ -207,15 +198,13 @@ static void clusters_with_other_keys_ignore_each_other(void **state) {
 }
 
 /* Rules: P31.29 */
-static void without_a_key_lan_is_refused(void **state) {
-    (void)state;
+NETWORK_TEST(without_a_key_lan_is_refused) {
     network_init(&network, 1, 1);
     assert_int_equal(network_try(&network, 0, "lan"), SELKIE_NODE_E_NO_KEY);
 }
 
 /* Rules: P31.29 */
-static void nodes_without_this_seed_neither_ask_nor_answer(void **state) {
-    (void)state;
+NETWORK_TEST(nodes_without_this_seed_neither_ask_nor_answer) {
     begin(3, 1);
     start(0, 2, "10.0.0.1");
     network_run(&network, SELKIE_S(30));
@@ -258,8 +247,7 @@ static struct selkie_inet victim(unsigned number) {
 
 /* The request is replayed with spoofed source addresses. */
 /* Rules: P31.31 */
-static void a_replayed_request_is_not_amplified(void **state) {
-    (void)state;
+NETWORK_TEST(a_replayed_request_is_not_amplified) {
     begin(100, 1);
     network.on_datagram = record;
     recorded_kind = QUESTION;
@@ -284,8 +272,7 @@ static void a_replayed_request_is_not_amplified(void **state) {
 
 /* The only reply of member 1 is captured, and replayed at once from other addresses. */
 /* Rules: P31.30 */
-static void a_replayed_reply_is_not_amplified(void **state) {
-    (void)state;
+NETWORK_TEST(a_replayed_reply_is_not_amplified) {
     begin(2, 1);
     start(0, 1, "lan");
     network_run(&network, SELKIE_S(30));
@@ -303,23 +290,4 @@ static void a_replayed_reply_is_not_amplified(void **state) {
     network_run(&network, SELKIE_S(30));
     assert_in_range(bytes_to_victims, 1, 10 * recorded.size);
     assert_int_equal(active(0), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_newcomer_finds_the_cluster),
-        NETWORK_TEST(nodes_that_start_at_once_form_one_cluster),
-        NETWORK_TEST(clusters_merge_when_their_networks_are_connected),
-        NETWORK_TEST(a_newcomer_finds_the_few_members_on_its_network),
-        NETWORK_TEST(clusters_with_other_keys_ignore_each_other),
-        NETWORK_TEST(without_a_key_lan_is_refused),
-        NETWORK_TEST(nodes_without_this_seed_neither_ask_nor_answer),
-        NETWORK_TEST(a_replayed_request_is_not_amplified),
-        NETWORK_TEST(a_replayed_reply_is_not_amplified),
-        NETWORK_TEST(a_node_asks_often_while_alone_and_rarely_afterwards),
-        NETWORK_TEST(members_do_not_answer_each_other),
-        NETWORK_TEST(members_that_all_probe_their_seeds_search_once_a_second_together),
-        NETWORK_TEST(a_node_that_is_freed_while_it_resolves_a_name_searches_no_more),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

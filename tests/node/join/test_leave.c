@@ -12,8 +12,7 @@ static void end_when_left(unsigned member) {
     network_crash(&network, member);
 }
 
-static void others_know_when_leaving_is_done(void **state) {
-    (void)state;
+NETWORK_TEST(others_know_when_leaving_is_done) {
     form_cluster(10, 1);
     uint64_t begin = network.now;
     assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
@@ -40,8 +39,7 @@ static bool is_not_for_member_1(struct network *net, struct datagram *datagram) 
 }
 
 /* While nothing reaches the node, its engine uses up all transmissions of the leave update. */
-static void a_leave_is_confirmed_even_after_the_last_leave_update(void **state) {
-    (void)state;
+NETWORK_TEST(a_leave_is_confirmed_even_after_the_last_leave_update) {
     form_cluster(3, 7);
     network.on_datagram = is_not_for_member_1;
     assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(10)), 0);
@@ -81,8 +79,7 @@ static uint64_t leave_together(unsigned count, unsigned leaving, uint64_t seed) 
     return network.now - begin;
 }
 
-static void most_of_a_cluster_leaves_at_once(void **state) {
-    (void)state;
+NETWORK_TEST(most_of_a_cluster_leaves_at_once) {
     assert_true(leave_together(80, 68, 2) < SELKIE_S(2));
     network_run(&network, SELKIE_S(60));
     for (unsigned i = 68; i < 80; i++) {
@@ -91,16 +88,14 @@ static void most_of_a_cluster_leaves_at_once(void **state) {
     }
 }
 
-static void a_whole_cluster_leaves_at_once(void **state) {
-    (void)state;
+NETWORK_TEST(a_whole_cluster_leaves_at_once) {
     for (unsigned count = 2; count <= 32; count *= 2) {
         assert_true(leave_together(count, count, 5) < SELKIE_S(5));
         network_free(&network);
     }
 }
 
-static void an_unconfirmed_leave_times_out(void **state) {
-    (void)state;
+NETWORK_TEST(an_unconfirmed_leave_times_out) {
     form_cluster(3, 3);
     network.loss_percent = 100;
     assert_int_equal(selkie_node_leave(network.members[1].node, SELKIE_S(2)), 0);
@@ -111,8 +106,7 @@ static void an_unconfirmed_leave_times_out(void **state) {
     assert_false(network.members[1].heard);
 }
 
-static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
-    (void)state;
+NETWORK_TEST(a_leave_without_a_timeout_waits_for_confirmation) {
     for (unsigned below = 0; below < 2; below++) {
         form_cluster(3, 3);
         network.loss_percent = 100;
@@ -127,8 +121,7 @@ static void a_leave_without_a_timeout_waits_for_confirmation(void **state) {
 }
 
 /* Without a higher generation the node cannot rejoin, and logs that. */
-static void a_node_that_was_evicted_reports_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_that_was_evicted_reports_it) {
     network_init(&network, 2, 6);
     selkie_inet_set_generation(&network.members[1].address, CODEC_GENERATION_MAX - 1000);
     network_start_all(&network, "10.0.0.1");
@@ -140,8 +133,7 @@ static void a_node_that_was_evicted_reports_it(void **state) {
     assert_int_equal(network_logged(&network, 1, "the other members consider this node failed"), 1);
 }
 
-static void a_lone_node_leaves_at_once(void **state) {
-    (void)state;
+NETWORK_TEST(a_lone_node_leaves_at_once) {
     network_init(&network, 1, 4);
     network_start(&network, 0, "");
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(2)), 0);
@@ -163,8 +155,7 @@ static bool all_see(unsigned other, int status) {
     return true;
 }
 
-static void a_failed_member_can_be_declared_left(void **state) {
-    (void)state;
+NETWORK_TEST(a_failed_member_can_be_declared_left) {
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_init(&network, 10, seed);
         network_start_all(&network, "10.0.0.1");
@@ -181,10 +172,9 @@ static void a_failed_member_can_be_declared_left(void **state) {
     }
 }
 
-static void the_members_of_a_large_cluster_are_notified_in_batches(void **state) {
+NETWORK_TEST(the_members_of_a_large_cluster_are_notified_in_batches) {
     enum { MEMBERS = 300 };
     static struct incast incast;
-    (void)state;
     incast_init(&incast, MEMBERS, NULL, 1);
     struct crowd *crowd = &incast.crowd;
     uint64_t before = crowd->sent;
@@ -196,8 +186,7 @@ static void the_members_of_a_large_cluster_are_notified_in_batches(void **state)
     incast_free(&incast); /* with notices left to send */
 }
 
-static void a_member_that_still_runs_comes_back(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_still_runs_comes_back) {
     network_init(&network, 10, 22);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -207,8 +196,7 @@ static void a_member_that_still_runs_comes_back(void **state) {
     assert_true(all_see(4, SELKIE_MEMBER_ALIVE));
 }
 
-static void only_other_members_can_be_declared_left(void **state) {
-    (void)state;
+NETWORK_TEST(only_other_members_can_be_declared_left) {
     network_init(&network, 3, 23);
     network_start(&network, 0, "");
     network_start(&network, 1, "10.0.0.1");
@@ -217,22 +205,4 @@ static void only_other_members_can_be_declared_left(void **state) {
     assert_int_equal(force(0, 2), SELKIE_NODE_E_UNKNOWN_MEMBER);
     assert_int_equal(selkie_node_leave(network.members[0].node, SELKIE_S(1)), 0);
     assert_int_equal(force(0, 1), SELKIE_NODE_E_LEAVING);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(others_know_when_leaving_is_done),
-        NETWORK_TEST(a_leave_is_confirmed_even_after_the_last_leave_update),
-        NETWORK_TEST(most_of_a_cluster_leaves_at_once),
-        NETWORK_TEST(a_whole_cluster_leaves_at_once),
-        NETWORK_TEST(an_unconfirmed_leave_times_out),
-        NETWORK_TEST(a_leave_without_a_timeout_waits_for_confirmation),
-        NETWORK_TEST(a_node_that_was_evicted_reports_it),
-        NETWORK_TEST(a_lone_node_leaves_at_once),
-        NETWORK_TEST(a_failed_member_can_be_declared_left),
-        NETWORK_TEST(the_members_of_a_large_cluster_are_notified_in_batches),
-        NETWORK_TEST(a_member_that_still_runs_comes_back),
-        NETWORK_TEST(only_other_members_can_be_declared_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -58,8 +58,7 @@ static void leave(void) {
 /* ---- States ---- */
 
 /* Rules: P37.1, P37.2, P37.3 */
-static void a_node_reports_each_state(void **state) {
-    (void)state;
+LEDGER_TEST(a_node_reports_each_state) {
     form_others(2);
     start("10.0.0.2");
     assert_string_equal(states, "joining");
@@ -76,9 +75,8 @@ static void a_node_reports_each_state(void **state) {
 }
 
 /* Rules: P37.1 */
-static void a_node_without_other_seeds_does_not_wait(void **state) {
+LEDGER_TEST(a_node_without_other_seeds_does_not_wait) {
     static const char *const seeds[] = {NULL, "", "10.0.0.1"};
-    (void)state;
     for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
         form_others(1);
         start(seeds[i]);
@@ -89,8 +87,7 @@ static void a_node_without_other_seeds_does_not_wait(void **state) {
     }
 }
 
-static void a_name_that_leads_to_the_node_itself_ends_the_wait(void **state) {
-    (void)state;
+LEDGER_TEST(a_name_that_leads_to_the_node_itself_ends_the_wait) {
     form_others(1);
     ledger.network.names[0] = (struct name){.name = "seed", .addresses = {network_address("10.0.0.1:0")}, .count = 1};
     start("seed");
@@ -99,8 +96,7 @@ static void a_name_that_leads_to_the_node_itself_ends_the_wait(void **state) {
 }
 
 /* Rules: P37.2 */
-static void a_node_is_alone_if_no_seed_answers_in_time(void **state) {
-    (void)state;
+LEDGER_TEST(a_node_is_alone_if_no_seed_answers_in_time) {
     form_others(2);
     ledger.network.options.join_timeout_us = SELKIE_S(7);
     start("10.0.0.9");
@@ -114,21 +110,19 @@ static void a_node_is_alone_if_no_seed_answers_in_time(void **state) {
     assert_string_equal(states, "joining alone joining joined");
 }
 
-static void the_join_timeout_is_limited(void **state) {
-    (void)state;
+LEDGER_TEST(the_join_timeout_is_limited) {
     form_others(1);
     ledger.network.options.join_timeout_us = SELKIE_NODE_JOIN_TIMEOUT_MAX + 1;
     assert_int_equal(network_try(&ledger.network, 0, NULL), SELKIE_NODE_E_INVALID);
 }
 
 /* Rules: P37.2 */
-static void a_joined_node_knows_all_members_of_a_large_cluster(void **state) {
+LEDGER_TEST(a_joined_node_knows_all_members_of_a_large_cluster) {
     enum { MEMBERS = 120 };
     static struct network network;
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     unsigned known = 0;
-    (void)state;
     network_init(&network, MEMBERS, 1);
     for (unsigned i = 1; i < MEMBERS; i++) {
         network_start(&network, i, "10.0.0.2");
@@ -150,8 +144,7 @@ static void a_joined_node_knows_all_members_of_a_large_cluster(void **state) {
 /* ---- Messages while joining ---- */
 
 /* Rules: P37.4 */
-static void messages_wait_for_the_join_and_keep_their_order(void **state) {
-    (void)state;
+LEDGER_TEST(messages_wait_for_the_join_and_keep_their_order) {
     form_others(2);
     start("10.0.0.2");
     assert_int_equal(selkie_node_set_tag(ledger_node(0), "weight", "0"), 0);
@@ -171,8 +164,7 @@ static void greet(struct member *member, enum selkie_node_change change) {
 }
 
 /* Rules: P37.4 */
-static void a_message_to_a_new_member_does_not_overtake_one_to_all(void **state) {
-    (void)state;
+LEDGER_TEST(a_message_to_a_new_member_does_not_overtake_one_to_all) {
     form_others(2);
     ledger.network.on_change = greet;
     start("10.0.0.2");
@@ -181,8 +173,7 @@ static void a_message_to_a_new_member_does_not_overtake_one_to_all(void **state)
     assert_string_equal(ledger_received(1), "1 2");
 }
 
-static void waiting_messages_are_limited(void **state) {
-    (void)state;
+LEDGER_TEST(waiting_messages_are_limited) {
     form_others(1);
     ledger.network.options.max_outgoing_bytes = 128 << 10;
     start("10.0.0.9");
@@ -194,8 +185,7 @@ static void waiting_messages_are_limited(void **state) {
 /* ---- Leaving ---- */
 
 /* Rules: P37.5 */
-static void a_script_that_starts_sends_and_leaves_delivers_everything(void **state) {
-    (void)state;
+LEDGER_TEST(a_script_that_starts_sends_and_leaves_delivers_everything) {
     form_others(2);
     start("10.0.0.2");
     for (uint32_t key = 0; key < 20; key++) {
@@ -211,8 +201,7 @@ static void a_script_that_starts_sends_and_leaves_delivers_everything(void **sta
 }
 
 /* Rules: P37.5 */
-static void a_script_that_only_sends_an_event_delivers_it(void **state) {
-    (void)state;
+LEDGER_TEST(a_script_that_only_sends_an_event_delivers_it) {
     form_others(3);
     start("10.0.0.2");
     assert_int_equal(selkie_node_send_event(ledger_node(0), "done", NULL, 0), 0);
@@ -220,8 +209,7 @@ static void a_script_that_only_sends_an_event_delivers_it(void **state) {
     assert_int_equal(events_at_others, 2);
 }
 
-static void a_joining_node_with_nothing_to_send_leaves_at_once(void **state) {
-    (void)state;
+LEDGER_TEST(a_joining_node_with_nothing_to_send_leaves_at_once) {
     form_others(2);
     start("10.0.0.2");
     assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(4)), 0);
@@ -231,8 +219,7 @@ static void a_joining_node_with_nothing_to_send_leaves_at_once(void **state) {
 }
 
 /* Rules: P37.5 */
-static void a_leaving_node_waits_for_its_messages_to_an_address(void **state) {
-    (void)state;
+LEDGER_TEST(a_leaving_node_waits_for_its_messages_to_an_address) {
     form_others(2);
     start("10.0.0.2");
     ledger_run(SELKIE_S(1));
@@ -246,8 +233,7 @@ static void a_leaving_node_waits_for_its_messages_to_an_address(void **state) {
     assert_int_equal(undelivered_when_left, 0);
 }
 
-static void the_host_learns_what_was_not_delivered(void **state) {
-    (void)state;
+LEDGER_TEST(the_host_learns_what_was_not_delivered) {
     form_others(3);
     start("10.0.0.2");
     ledger_run(SELKIE_S(1));
@@ -291,8 +277,7 @@ static void elect_first(uint32_t quorum) {
 }
 
 /* Rules: P37.6 */
-static void a_stalled_leader_steps_down(void **state) {
-    (void)state;
+LEDGER_TEST(a_stalled_leader_steps_down) {
     for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
         elect_first(quorum);
         assert_int_equal(selkie_node_set_available(ledger_node(0), false), 0);
@@ -304,8 +289,7 @@ static void a_stalled_leader_steps_down(void **state) {
 }
 
 /* Rules: P37.6 */
-static void a_leader_that_finishes_its_messages_is_replaced_meanwhile(void **state) {
-    (void)state;
+LEDGER_TEST(a_leader_that_finishes_its_messages_is_replaced_meanwhile) {
     for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
         elect_first(quorum);
         ledger.processes[1].is_slow = true;
@@ -317,26 +301,4 @@ static void a_leader_that_finishes_its_messages_is_replaced_meanwhile(void **sta
         assert_true(leads(1) != leads(2));
         ledger_free();
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_node_reports_each_state),
-        LEDGER_TEST(a_node_without_other_seeds_does_not_wait),
-        LEDGER_TEST(a_name_that_leads_to_the_node_itself_ends_the_wait),
-        LEDGER_TEST(a_node_is_alone_if_no_seed_answers_in_time),
-        LEDGER_TEST(the_join_timeout_is_limited),
-        LEDGER_TEST(a_joined_node_knows_all_members_of_a_large_cluster),
-        LEDGER_TEST(messages_wait_for_the_join_and_keep_their_order),
-        LEDGER_TEST(a_message_to_a_new_member_does_not_overtake_one_to_all),
-        LEDGER_TEST(waiting_messages_are_limited),
-        LEDGER_TEST(a_script_that_starts_sends_and_leaves_delivers_everything),
-        LEDGER_TEST(a_script_that_only_sends_an_event_delivers_it),
-        LEDGER_TEST(a_joining_node_with_nothing_to_send_leaves_at_once),
-        LEDGER_TEST(a_leaving_node_waits_for_its_messages_to_an_address),
-        LEDGER_TEST(the_host_learns_what_was_not_delivered),
-        LEDGER_TEST(a_stalled_leader_steps_down),
-        LEDGER_TEST(a_leader_that_finishes_its_messages_is_replaced_meanwhile),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,8 +25,7 @@ static enum selkie_member_status status_of(const char *text) {
     return found.status;
 }
 
-static void all_members_follow_a_move_without_reporting_a_failure(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_follow_a_move_without_reporting_a_failure) {
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_init(&network, MEMBERS, seed);
         network_start_all(&network, "10.0.0.1");
@@ -51,8 +50,7 @@ static void all_members_follow_a_move_without_reporting_a_failure(void **state) 
 }
 
 /* The seed cannot help, because it has left. */
-static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects) {
     network_init(&network, 3, 12);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -68,8 +66,7 @@ static void a_member_whose_move_is_lost_in_the_network_reconnects(void **state) 
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
 }
 
-static void two_nodes_swap_their_addresses(void **state) {
-    (void)state;
+NETWORK_TEST(two_nodes_swap_their_addresses) {
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_init(&network, MEMBERS, seed);
         network_start_all(&network, "10.0.0.1");
@@ -92,8 +89,7 @@ static void two_nodes_swap_their_addresses(void **state) {
 }
 
 /* Rules: P31.22 */
-static void a_member_that_moves_starts_a_new_session(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_moves_starts_a_new_session) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_init(&network, MEMBERS, 1);
     network.options.keys = key;
@@ -123,8 +119,7 @@ static void resume_copy(unsigned number) {
 }
 
 /* Rules: P31.22 */
-static void two_copies_of_a_virtual_machine_join(void **state) {
-    (void)state;
+NETWORK_TEST(two_copies_of_a_virtual_machine_join) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_init(&network, 4, 1);
     network.options.keys = key;
@@ -137,8 +132,7 @@ static void two_copies_of_a_virtual_machine_join(void **state) {
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
 }
 
-static void unusable_addresses_are_refused(void **state) {
-    (void)state;
+NETWORK_TEST(unusable_addresses_are_refused) {
     network_init(&network, MEMBERS, 1);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -149,8 +143,7 @@ static void unusable_addresses_are_refused(void **state) {
     assert_int_equal(move("10.0.0.77:7946", 1), SELKIE_NODE_E_LEAVING);
 }
 
-static void a_node_without_a_key_stays_on_its_machine(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_without_a_key_stays_on_its_machine) {
     network_init(&network, MEMBERS, 1);
     network.options.trusted_network = false;
     network.members[MOVED].address = network_address("127.0.0.1:7946");
@@ -159,8 +152,7 @@ static void a_node_without_a_key_stays_on_its_machine(void **state) {
     assert_int_equal(move("127.0.0.2:7946", 1), 0);
 }
 
-static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_that_moved_off_loopback_sends_no_plaintext) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_init(&network, MEMBERS, 1);
     network.options.trusted_network = false;
@@ -179,8 +171,7 @@ static void a_node_that_moved_off_loopback_sends_no_plaintext(void **state) {
     assert_int_equal(selkie_node_set_plaintext(node, SELKIE_PLAINTEXT_SEND), 0);
 }
 
-static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_on_a_trusted_network_moves_without_a_key) {
     network_init(&network, MEMBERS, 1);
     network.members[MOVED].address = network_address("127.0.0.1:7946");
     network_start(&network, MOVED, "");
@@ -188,8 +179,7 @@ static void a_node_on_a_trusted_network_moves_without_a_key(void **state) {
     assert_int_equal(selkie_node_set_plaintext(network.members[MOVED].node, SELKIE_PLAINTEXT_SEND), 0);
 }
 
-static void a_node_without_an_address_waits_for_one(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_without_an_address_waits_for_one) {
     network_init(&network, MEMBERS, 1);
     struct member *member = &network.members[MOVED];
     member->address = selkie_inet_placeholder(7946);
@@ -211,20 +201,4 @@ static void a_node_without_an_address_waits_for_one(void **state) {
         assert_int_equal(count, MEMBERS);
         assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 0);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_members_follow_a_move_without_reporting_a_failure),
-        NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects),
-        NETWORK_TEST(two_nodes_swap_their_addresses),
-        NETWORK_TEST(a_member_that_moves_starts_a_new_session),
-        NETWORK_TEST(two_copies_of_a_virtual_machine_join),
-        NETWORK_TEST(unusable_addresses_are_refused),
-        NETWORK_TEST(a_node_without_a_key_stays_on_its_machine),
-        NETWORK_TEST(a_node_that_moved_off_loopback_sends_no_plaintext),
-        NETWORK_TEST(a_node_on_a_trusted_network_moves_without_a_key),
-        NETWORK_TEST(a_node_without_an_address_waits_for_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

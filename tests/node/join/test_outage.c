@@ -43,9 +43,8 @@ static void expect_recovery(uint64_t outage_us, bool moves, uint64_t mute_us, ui
     network_free(&network);
 }
 
-static void a_returned_host_sees_all_others_alive_within_10_seconds(void **state) {
+TEST(a_returned_host_sees_all_others_alive_within_10_seconds) {
     static const unsigned outages[] = {3, 15, 60, 300};
-    (void)state;
     for (uint64_t seed = 0; seed < 5; seed++) {
         for (unsigned i = 0; i < sizeof outages / sizeof *outages; i++) {
             expect_recovery(SELKIE_S(outages[i]), false, 0, seed);
@@ -53,11 +52,4 @@ static void a_returned_host_sees_all_others_alive_within_10_seconds(void **state
             expect_recovery(SELKIE_S(outages[i]), true, SELKIE_S(15), seed);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_returned_host_sees_all_others_alive_within_10_seconds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

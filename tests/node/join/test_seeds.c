@@ -5,8 +5,7 @@
 
 #include "common/test.h"
 
-static void a_node_reports_which_seeds_are_silent(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_reports_which_seeds_are_silent) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     network_init(&network, 3, 2);
@@ -25,8 +24,7 @@ static void a_node_reports_which_seeds_are_silent(void **state) {
 }
 
 /* Like a name that also has an unreachable IPv6 address. */
-static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     network_init(&network, 2, 2);
@@ -43,8 +41,7 @@ static void a_seed_is_a_member_if_one_of_its_addresses_leads_to_one(void **state
     assert_true(!seed.is_member && seed.silent_for_us > 0 && selkie_inet_port(&seed.address) == 0);
 }
 
-static void a_seed_may_advertise_another_address(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_may_advertise_another_address) {
     network_init(&network, 2, 3);
     network.alias = network_address("192.0.2.1:9000");
     network.alias_for = network.members[0].address;
@@ -53,8 +50,7 @@ static void a_seed_may_advertise_another_address(void **state) {
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
 }
 
-static void all_addresses_of_a_name_are_seeds(void **state) {
-    (void)state;
+NETWORK_TEST(all_addresses_of_a_name_are_seeds) {
     network_init(&network, 4, 4);
     network.names[0] = (struct name){.name = "seeds.example", .count = 3};
     for (unsigned i = 0; i < 3; i++) {
@@ -67,8 +63,7 @@ static void all_addresses_of_a_name_are_seeds(void **state) {
     assert_int_equal(network.lookups, lookups); /* all are members: nothing to resolve */
 }
 
-static void a_name_is_resolved_again_until_it_has_an_address(void **state) {
-    (void)state;
+NETWORK_TEST(a_name_is_resolved_again_until_it_has_an_address) {
     network_init(&network, 2, 5);
     network_start(&network, 0, "");
     network_start(&network, 1, "seed.example");
@@ -87,8 +82,7 @@ static struct selkie_node_seed first_seed(unsigned member) {
     return seed;
 }
 
-static void a_node_reports_what_a_seed_resolved_to(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_reports_what_a_seed_resolved_to) {
     network_init(&network, 3, 5);
     network.names[0] = (struct name){.name = "srv:_a.example", .complaint = "no name server answers"};
     network_start(&network, 0, "");
@@ -113,8 +107,7 @@ static void a_node_reports_what_a_seed_resolved_to(void **state) {
 }
 
 /* Like srv:_selkie._udp.example.com. Two records share an IP address. */
-static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
-    (void)state;
+NETWORK_TEST(an_srv_seed_resolves_to_addresses_with_ports) {
     network_init(&network, 4, 6);
     network.members[1].address = network_address("10.0.0.1:7001");
     network.names[0] = (struct name){.name = "srv:_selkie._udp.example", .count = 3};
@@ -132,8 +125,7 @@ static void an_srv_seed_resolves_to_addresses_with_ports(void **state) {
     assert_true(network.lookups > lookups);
 }
 
-static void seeds_without_a_port_use_the_default_port(void **state) {
-    (void)state;
+NETWORK_TEST(seeds_without_a_port_use_the_default_port) {
     network_init(&network, 2, 9);
     network_start(&network, 0, "");
     assert_true(selkie_inet_parse(&network.members[1].address, "10.0.0.2:9000"));
@@ -143,7 +135,7 @@ static void seeds_without_a_port_use_the_default_port(void **state) {
 }
 
 /* The second member binds port 7946, and is published at port 9000. */
-static void seeds_without_a_port_are_also_asked_at_the_second_port(void **state) {
+NETWORK_TEST(seeds_without_a_port_are_also_asked_at_the_second_port) {
     static const struct {
         const char *address, *seed;
         bool joins;
@@ -151,7 +143,6 @@ static void seeds_without_a_port_are_also_asked_at_the_second_port(void **state)
                  {"10.0.0.1:9000", "10.0.0.1", true},
                  {"10.0.0.2:7946", "10.0.0.2", true},
                  {"10.0.0.1:9000", "10.0.0.1:7946", false}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         network_init(&network, 2, 9);
         assert_true(selkie_inet_parse(&network.members[0].address, cases[i].address));
@@ -167,8 +158,7 @@ static void seeds_without_a_port_are_also_asked_at_the_second_port(void **state)
     }
 }
 
-static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
-    (void)state;
+NETWORK_TEST(a_silent_seed_is_reported_soon_and_then_rarely) {
     network_init(&network, 2, 11);
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(2));
@@ -184,9 +174,8 @@ static void a_silent_seed_is_reported_soon_and_then_rarely(void **state) {
     assert_int_equal(network_status(&network, 1, 0), SELKIE_MEMBER_FAILED);
 }
 
-static void nodes_with_keys_join_quickly_despite_packet_loss(void **state) {
+NETWORK_TEST(nodes_with_keys_join_quickly_despite_packet_loss) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
-    (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_init(&network, 10, seed);
         network.options.keys = keys;
@@ -213,10 +202,9 @@ static bool translate(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void a_node_that_others_cannot_reach_learns_why_it_is_alone(void **state) {
+NETWORK_TEST(a_node_that_others_cannot_reach_learns_why_it_is_alone) {
     static const char complaint[] = "10.0.0.1:7946: it answers, but perhaps cannot reach this node at 10.0.0.2:7946: "
                                     "behind NAT or a published port, set `advertise`";
-    (void)state;
     network_init(&network, 2, 12);
     network.on_datagram = translate;
     network_start(&network, 0, "");
@@ -250,8 +238,7 @@ static bool hold(struct network *where, struct datagram *datagram) {
     return is_to_seed && where->now + SELKIE_S(18) > healed_at;
 }
 
-static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
-    (void)state;
+NETWORK_TEST(a_burst_of_replies_from_a_seed_causes_no_warning) {
     form_cluster(2, 21);
     healed_at = network.now + SELKIE_S(30);
     network.on_datagram = hold;
@@ -262,8 +249,7 @@ static void a_burst_of_replies_from_a_seed_causes_no_warning(void **state) {
 }
 
 /* Rules: P31.5 */
-static void clusters_with_other_names_stay_apart(void **state) {
-    (void)state;
+NETWORK_TEST(clusters_with_other_names_stay_apart) {
     network_init(&network, 2, 6);
     network.options.cluster = "blue";
     network_start(&network, 0, "10.0.0.2");
@@ -275,8 +261,7 @@ static void clusters_with_other_names_stay_apart(void **state) {
     assert_int_not_equal(network_logged(&network, 0, "ignored a packet of another cluster"), 0);
 }
 
-static void a_partitioned_cluster_heals(void **state) {
-    (void)state;
+NETWORK_TEST(a_partitioned_cluster_heals) {
     network_init(&network, 6, 7);
     network_start_all(&network, "10.0.0.1,10.0.0.2");
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
@@ -315,8 +300,7 @@ static bool balance(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **state) {
-    (void)state;
+NETWORK_TEST(nodes_join_through_a_balancer_that_first_picks_the_sender) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     network_init(&network, 2, 13);
@@ -330,10 +314,9 @@ static void nodes_join_through_a_balancer_that_first_picks_the_sender(void **sta
     assert_true(network_until_agreed(&network, SELKIE_S(300)) <= SELKIE_S(300));
 }
 
-static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
+NETWORK_TEST(a_node_that_is_its_own_seed_asks_rarely) {
     static const char *const seeds[] = {"10.0.0.1", "self.example", "192.0.2.1:9000"};
     static const unsigned packets[] = {0, 30, 60}; /* an answer is one, too */
-    (void)state;
     for (unsigned i = 0; i < 3; i++) {
         network_init(&network, 1, 14);
         network.names[0] = (struct name){.name = "self.example", .count = 1};
@@ -350,8 +333,7 @@ static void a_node_that_is_its_own_seed_asks_rarely(void **state) {
 }
 
 /* Like a headless service: DNS lists a member only once it is ready. */
-static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state) {
-    (void)state;
+NETWORK_TEST(a_name_that_resolves_only_to_the_node_is_resolved_again) {
     network_init(&network, 2, 15);
     network.names[0] = (struct name){.name = "members.example", .count = 1};
     network.names[0].addresses[0] = network.members[0].address;
@@ -365,8 +347,7 @@ static void a_name_that_resolves_only_to_the_node_is_resolved_again(void **state
 
 /* ---- Seeds that left ---- */
 
-static void a_seed_that_left_causes_no_warning(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_that_left_causes_no_warning) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_seed seed;
     network_init(&network, 3, 16);
@@ -402,7 +383,7 @@ static void retire(unsigned member) {
 }
 
 /* Rules: P31.67 */
-static void a_reinstalled_seed_is_found_although_it_has_never_answered(void **state) {
+NETWORK_TEST(a_reinstalled_seed_is_found_although_it_has_never_answered) {
     enum { SEED, FIRST, SECOND, NEW_ADDRESS };
     static const unsigned successors[] = {SEED, NEW_ADDRESS};
     for (size_t i = 0; i < sizeof successors / sizeof *successors; i++) {
@@ -444,8 +425,7 @@ static void start_listed_members(void) {
 }
 
 /* Rules: P31.67 */
-static void a_crashed_member_is_asked_without_a_lookup_each_time(void **state) {
-    (void)state;
+NETWORK_TEST(a_crashed_member_is_asked_without_a_lookup_each_time) {
     start_listed_members();
     network_crash(&network, LISTED - 1);
     network_run(&network, SELKIE_S(90));
@@ -463,8 +443,7 @@ static void retire_listed_members(unsigned distance) {
 }
 
 /* Rules: P31.67 */
-static void members_that_left_are_asked_without_a_lookup_each_time(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_left_are_asked_without_a_lookup_each_time) {
     retire_listed_members(1);
     assert_in_range(network.lookups, 0, 100);
     network_start(&network, LISTED - 1, "");
@@ -472,8 +451,7 @@ static void members_that_left_are_asked_without_a_lookup_each_time(void **state)
 }
 
 /* Rules: P31.67 */
-static void a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left(void **state) {
-    (void)state;
+NETWORK_TEST(a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left) {
     const unsigned newest = LISTED - 2; /* all older members have answered it */
     retire_listed_members(LISTED / RETIRED);
     assert_in_range(network.lookups, 0, 1000);
@@ -494,8 +472,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P31.7 */
-static void the_format_of_who_and_me_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_who_and_me_is_stable) {
     static const unsigned char who[] = {0xff, 0x55, 0x3e, 0x81, 0x6d, 32,  0,   1,   2,  3,
                                         4,    5,    6,    7,    8,    'm', 'o', 'r', 'e'};
     static const unsigned char me[] = {0xff, 0x55, 0x3e, 0x81, 0x6d, 33,   0,    1,    2,    3,    4,    5,    6,   7,
@@ -514,8 +491,7 @@ static int join(const char *seeds) {
     return selkie_node_join(network.members[0].node, seeds);
 }
 
-static void invalid_seeds_are_refused(void **state) {
-    (void)state;
+NETWORK_TEST(invalid_seeds_are_refused) {
     static const char *const bad[] = {"1.2.3",  "1.2.3.4:0",   "1.2.3.4:65536", "1.2.3.4:x",  "[::1",
                                       "::1:x",  "host name:x", "ho/st",         "0.0.0.0",    "[::]:1",
                                       "a,b,:7", "224.0.0.1",   "a:1:2",         "[host]:1234"};
@@ -539,35 +515,4 @@ static void invalid_seeds_are_refused(void **state) {
     }
     assert_int_equal(join(many), 0);
     assert_int_equal(join(strcat(many, "a")), SELKIE_NODE_E_TOO_MANY);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_node_reports_which_seeds_are_silent),
-        NETWORK_TEST(a_seed_is_a_member_if_one_of_its_addresses_leads_to_one),
-        NETWORK_TEST(a_seed_may_advertise_another_address),
-        NETWORK_TEST(all_addresses_of_a_name_are_seeds),
-        NETWORK_TEST(a_name_is_resolved_again_until_it_has_an_address),
-        NETWORK_TEST(a_node_reports_what_a_seed_resolved_to),
-        NETWORK_TEST(an_srv_seed_resolves_to_addresses_with_ports),
-        NETWORK_TEST(seeds_without_a_port_use_the_default_port),
-        NETWORK_TEST(seeds_without_a_port_are_also_asked_at_the_second_port),
-        NETWORK_TEST(a_silent_seed_is_reported_soon_and_then_rarely),
-        NETWORK_TEST(nodes_with_keys_join_quickly_despite_packet_loss),
-        NETWORK_TEST(a_node_that_others_cannot_reach_learns_why_it_is_alone),
-        NETWORK_TEST(a_burst_of_replies_from_a_seed_causes_no_warning),
-        NETWORK_TEST(clusters_with_other_names_stay_apart),
-        NETWORK_TEST(a_partitioned_cluster_heals),
-        NETWORK_TEST(nodes_join_through_a_balancer_that_first_picks_the_sender),
-        NETWORK_TEST(a_node_that_is_its_own_seed_asks_rarely),
-        NETWORK_TEST(a_name_that_resolves_only_to_the_node_is_resolved_again),
-        NETWORK_TEST(a_seed_that_left_causes_no_warning),
-        NETWORK_TEST(the_format_of_who_and_me_is_stable),
-        NETWORK_TEST(invalid_seeds_are_refused),
-        NETWORK_TEST(a_reinstalled_seed_is_found_although_it_has_never_answered),
-        NETWORK_TEST(a_crashed_member_is_asked_without_a_lookup_each_time),
-        NETWORK_TEST(members_that_left_are_asked_without_a_lookup_each_time),
-        NETWORK_TEST(a_seed_is_a_member_again_soon_after_its_name_drops_those_that_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

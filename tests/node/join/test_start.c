@@ -87,20 +87,10 @@ static void check_start(unsigned members, unsigned loss_percent, uint64_t most_u
     assert_in_range(sum.bytes / STARTS, 1, most_bytes);
 }
 
-static void a_hundred_nodes_learn_all_tags_quickly(void **state) {
-    (void)state;
+TEST(a_hundred_nodes_learn_all_tags_quickly) {
     check_start(100, 0, SELKIE_MS(2400), 7500000);
 }
 
-static void lost_packets_delay_tags_little(void **state) {
-    (void)state;
+TEST(lost_packets_delay_tags_little) {
     check_start(50, 5, SELKIE_MS(2400), 2500000);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_hundred_nodes_learn_all_tags_quickly),
-        cmocka_unit_test(lost_packets_delay_tags_little),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

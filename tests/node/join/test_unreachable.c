@@ -9,8 +9,7 @@ static void begin(unsigned members) {
     network_run(&network, SELKIE_S(5));
 }
 
-static void a_member_whose_machine_refuses_packets_is_suspect(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_whose_machine_refuses_packets_is_suspect) {
     begin(5);
     network_crash(&network, 3);
     selkie_node_unreachable(network.members[0].node, &network.members[3].address);
@@ -19,8 +18,7 @@ static void a_member_whose_machine_refuses_packets_is_suspect(void **state) {
 }
 
 /* Even if there is no third member to probe it indirectly. */
-static void a_live_member_refutes_forged_refusals(void **state) {
-    (void)state;
+NETWORK_TEST(a_live_member_refutes_forged_refusals) {
     for (unsigned members = 2; members <= 8; members += 3) {
         begin(members);
         for (unsigned i = 0; i < 300; i++) {
@@ -36,21 +34,11 @@ static void a_live_member_refutes_forged_refusals(void **state) {
     }
 }
 
-static void a_refusal_by_a_stranger_or_by_itself_changes_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(a_refusal_by_a_stranger_or_by_itself_changes_nothing) {
     begin(2);
     struct selkie_inet stranger = network_address("10.9.9.9:7946");
     selkie_node_unreachable(network.members[0].node, &stranger);
     selkie_node_unreachable(network.members[0].node, &network.members[0].address);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SUSPECTED], 0);
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_whose_machine_refuses_packets_is_suspect),
-        NETWORK_TEST(a_live_member_refutes_forged_refusals),
-        NETWORK_TEST(a_refusal_by_a_stranger_or_by_itself_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,8 +23,7 @@ static void must_refuse(const char *text, int error, unsigned line) {
     assert_int_equal(keys.count, 7);
 }
 
-static void keys_are_read_as_editors_save_them(void **state) {
-    (void)state;
+TEST(keys_are_read_as_editors_save_them) {
     struct selkie_keys keys = read_text("\xef\xbb\xbf" A "\r\n\r\n  # comment\r\n\t" B "  \r\n" A "\n");
     assert_int_equal(keys.count, 2);
     assert_int_equal(keys.bytes[0], 0xaa);
@@ -32,8 +31,7 @@ static void keys_are_read_as_editors_save_them(void **state) {
     assert_int_equal(keys.bytes[SELKIE_KEY_SIZE], 0xbb);
 }
 
-static void invalid_lines_are_refused_with_their_number(void **state) {
-    (void)state;
+TEST(invalid_lines_are_refused_with_their_number) {
     char many[9 * 65 + 1] = "";
     must_refuse("", SELKIE_NODE_E_INVALID, 0);
     must_refuse("# " A "\n", SELKIE_NODE_E_INVALID, 0);
@@ -62,34 +60,20 @@ static void must_become(const char *text, const char *removed, const char *keys,
     assert_int_equal(strlen(out), 9);
 }
 
-static void a_change_keeps_comments_and_order(void **state) {
-    (void)state;
+TEST(a_change_keeps_comments_and_order) {
     must_become("# prod\n\n" A, NULL, A "\n" B, "# prod\n\n" A "\n" B "\n");
     must_become("# prod\n\n# old\n" A "\n# new\n" B "\n", NULL, B "\n" A, "# prod\n\n# new\n" B "\n# old\n" A "\n");
     must_become(B "\n# prod\n" A "\n", A, B, B "\n# prod\n");
     must_become(A "\n\n# end", NULL, A, A "\n\n# end\n");
 }
 
-static void every_copy_of_a_removed_key_is_deleted(void **state) {
-    (void)state;
+TEST(every_copy_of_a_removed_key_is_deleted) {
     must_become(B "\n" A "\n# twice\n" A "\n  " A "  \r\n", A, B, B "\n# twice\n");
     must_become(A "\n" B "\n" A "\n", A, B, B "\n");
 }
 
 /* Someone edited it meanwhile. */
-static void a_file_that_differs_from_the_keyring_gets_its_keys(void **state) {
-    (void)state;
+TEST(a_file_that_differs_from_the_keyring_gets_its_keys) {
     must_become("# empty\n", NULL, A "\n" B, "# empty\n" A "\n" B "\n");
     must_become(C "\n", NULL, B "\n" A, B "\n" C "\n" A "\n");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(keys_are_read_as_editors_save_them),
-        cmocka_unit_test(invalid_lines_are_refused_with_their_number),
-        cmocka_unit_test(a_change_keeps_comments_and_order),
-        cmocka_unit_test(every_copy_of_a_removed_key_is_deleted),
-        cmocka_unit_test(a_file_that_differs_from_the_keyring_gets_its_keys),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,8 +34,7 @@ static void must_fail_nobody(void) {
     }
 }
 
-static void nodes_with_a_key_join_a_seed(void **state) {
-    (void)state;
+NETWORK_TEST(nodes_with_a_key_join_a_seed) {
     begin(50, 1);
     network_start_all(&network, "10.0.0.1");
     uint64_t took_us = network_until_agreed(&network, SELKIE_S(20));
@@ -45,8 +44,7 @@ static void nodes_with_a_key_join_a_seed(void **state) {
     must_fail_nobody();
 }
 
-static void a_bad_network_makes_no_member_fail(void **state) {
-    (void)state;
+NETWORK_TEST(a_bad_network_makes_no_member_fail) {
     begin(20, 2);
     network.loss_percent = 10;
     network_start_all(&network, "10.0.0.1");
@@ -65,8 +63,7 @@ static void must_stay_alone(const char *reason) {
 }
 
 /* Rules: P31.5, P31.6 */
-static void packets_without_the_key_are_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(packets_without_the_key_are_ignored) {
     begin(3, 3);
     network_start(&network, 0, "10.0.0.3");
     network_start(&network, 1, "10.0.0.1");
@@ -95,8 +92,7 @@ static void for_all(int (*change)(selkie_node *node, const unsigned char *key), 
 }
 
 /* Rules: P31.13 */
-static void a_running_cluster_rotates_its_key(void **state) {
-    (void)state;
+NETWORK_TEST(a_running_cluster_rotates_its_key) {
     begin(6, 4);
     network_start_all(&network, "10.0.0.1");
     must_agree(SELKIE_S(2));
@@ -109,8 +105,7 @@ static void a_running_cluster_rotates_its_key(void **state) {
 }
 
 /* The old key is compromised, so no member accepts it longer than it must: docs/security.md. */
-static void a_stolen_key_is_replaced_member_by_member(void **state) {
-    (void)state;
+NETWORK_TEST(a_stolen_key_is_replaced_member_by_member) {
     uint64_t longest_us = 0;
     for (uint64_t seed = 0; seed < 4; seed++) {
         begin(20, seed);
@@ -132,8 +127,7 @@ static void a_stolen_key_is_replaced_member_by_member(void **state) {
 
 /* The first key encrypts, and the others decrypt. */
 /* Rules: P31.10 */
-static void nodes_start_with_several_keys(void **state) {
-    (void)state;
+NETWORK_TEST(nodes_start_with_several_keys) {
     begin(2, 12);
     memcpy(keys[2], keys[0], SELKIE_KEY_SIZE);
     use_keys(0, 2);
@@ -145,8 +139,7 @@ static void nodes_start_with_several_keys(void **state) {
 
 /* The first half rotates as far as it can alone, and finishes after the partition heals. */
 /* Rules: P31.13 */
-static void a_key_is_rotated_during_a_partition(void **state) {
-    (void)state;
+NETWORK_TEST(a_key_is_rotated_during_a_partition) {
     begin(6, 5);
     network_start_all(&network, "10.0.0.1");
     must_agree(SELKIE_S(2));
@@ -162,8 +155,7 @@ static void a_key_is_rotated_during_a_partition(void **state) {
 }
 
 /* Rules: P31.10, P31.11 */
-static void keys_are_checked(void **state) {
-    (void)state;
+NETWORK_TEST(keys_are_checked) {
     begin(1, 6);
     network_start(&network, 0, "");
     assert_int_equal(selkie_node_use_key(node_of(0), keys[1]), SELKIE_NODE_E_UNKNOWN_KEY);
@@ -184,8 +176,7 @@ static void keys_are_checked(void **state) {
 }
 
 /* Rules: P31.6 */
-static void a_plaintext_cluster_turns_encryption_on(void **state) {
-    (void)state;
+NETWORK_TEST(a_plaintext_cluster_turns_encryption_on) {
     begin(5, 7);
     use_keys(0, 0);
     network.options.trusted_network = true;
@@ -243,8 +234,7 @@ static void replay(void) {
 }
 
 /* Rules: P31.19, P31.28 */
-static void replayed_packets_are_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(replayed_packets_are_ignored) {
     record = calloc(RECORDED, sizeof *record);
     recorded = 0;
     begin(3, 8);
@@ -283,8 +273,7 @@ static bool double_each(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P31.26 */
-static void duplicated_packets_draw_no_replies(void **state) {
-    (void)state;
+NETWORK_TEST(duplicated_packets_draw_no_replies) {
     uint64_t greetings[2] = {0, 0};
     begin(5, 14);
     network_start_all(&network, "10.0.0.1");
@@ -301,8 +290,7 @@ static void duplicated_packets_draw_no_replies(void **state) {
 
 /* The least recently used sessions are evicted first. */
 /* Rules: P31.19 */
-static void a_replay_does_not_keep_its_session_alive(void **state) {
-    (void)state;
+NETWORK_TEST(a_replay_does_not_keep_its_session_alive) {
     record = calloc(RECORDED, sizeof *record);
     recorded = 0;
     begin(2, 13);
@@ -323,8 +311,7 @@ static void a_replay_does_not_keep_its_session_alive(void **state) {
 
 /* Like a restored virtual machine, whose datagrams look like replays. The first member that receives one tells it. */
 /* Rules: P31.26, P31.27 */
-static void a_node_whose_counter_was_rolled_back_does_not_fail(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_whose_counter_was_rolled_back_does_not_fail) {
     begin(5, 9);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(3600));
@@ -363,8 +350,7 @@ static void must_be_sealed_as(const unsigned char sample[SEALED_SIZE], const str
 }
 
 /* Rules: P31.2, P31.3 */
-static void the_format_of_encrypted_datagrams_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_encrypted_datagrams_is_stable) {
     static const unsigned char for_all[SEALED_SIZE] = {
         0x01, 0xc2, 0x08, 0x07, 0x06, 0x05, 0x04, 0x03, 0x02, 0x01, 0x18, 0x17, 0x16, 0x15, 0x14, 0x13, 0x12, 0x11,
         0x28, 0x27, 0x26, 0x25, 0x24, 0x23, 0x22, 0x21, 0x48, 0xc3, 0xe7, 0xf2, 0xa6, 0xbf, 0x58, 0xb7, 0x30, 0x56,
@@ -390,8 +376,7 @@ static bool keep_answer(struct network *where, struct datagram *datagram) {
 
 /* A challenge that names a packet gets an answer with the payload of that packet, once. */
 /* Rules: P31.17 */
-static void the_format_of_the_handshake_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_the_handshake_is_stable) {
     unsigned char challenge[26] = {34, 1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
     unsigned char datagram[sizeof challenge + SEALED_OVERHEAD], answer[100];
     begin(2, 11);
@@ -410,25 +395,4 @@ static void the_format_of_the_handshake_is_stable(void **state) {
         assert_int_equal(answered.size - SEALED_OVERHEAD, i == 0 ? 26 + 34 : 26);
         assert_true(i == 1 || answer[26] == 32);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(nodes_with_a_key_join_a_seed),
-        NETWORK_TEST(a_bad_network_makes_no_member_fail),
-        NETWORK_TEST(packets_without_the_key_are_ignored),
-        NETWORK_TEST(a_running_cluster_rotates_its_key),
-        NETWORK_TEST(a_stolen_key_is_replaced_member_by_member),
-        NETWORK_TEST(nodes_start_with_several_keys),
-        NETWORK_TEST(a_key_is_rotated_during_a_partition),
-        NETWORK_TEST(keys_are_checked),
-        NETWORK_TEST(a_plaintext_cluster_turns_encryption_on),
-        NETWORK_TEST(replayed_packets_are_ignored),
-        NETWORK_TEST(duplicated_packets_draw_no_replies),
-        NETWORK_TEST(a_replay_does_not_keep_its_session_alive),
-        NETWORK_TEST(a_node_whose_counter_was_rolled_back_does_not_fail),
-        NETWORK_TEST(the_format_of_encrypted_datagrams_is_stable),
-        NETWORK_TEST(the_format_of_the_handshake_is_stable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,8 +17,7 @@ static void start_and_catch_up(unsigned member) {
 /* ---- Members that were off ---- */
 
 /* Rules: P39.7, P39.16 */
-static void a_member_that_was_off_for_20_or_40_days_brings_nothing_back(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_was_off_for_20_or_40_days_brings_nothing_back) {
     for (unsigned days = 20; days <= 40; days += 20) {
         const bool is_stale = days > 30;
         form_with_two_values();
@@ -42,8 +41,7 @@ static void a_member_that_was_off_for_20_or_40_days_brings_nothing_back(void **s
 }
 
 /* Rules: P39.7 */
-static void a_value_that_a_brief_value_replaced_stays_away(void **state) {
-    (void)state;
+STORES_TEST(a_value_that_a_brief_value_replaced_stays_away) {
     form_with_two_values();
     stores_crash(2);
     stores_set_ttl(0, "gone", "brief", SELKIE_S(10));
@@ -54,8 +52,7 @@ static void a_value_that_a_brief_value_replaced_stays_away(void **state) {
 }
 
 /* Rules: P39.16 */
-static void nothing_is_lost_if_all_were_off_for_400_days_and_the_first_returns_empty(void **state) {
-    (void)state;
+STORES_TEST(nothing_is_lost_if_all_were_off_for_400_days_and_the_first_returns_empty) {
     form_with_two_values();
     for (unsigned i = 0; i < 3; i++) {
         stores_crash(i);
@@ -72,8 +69,7 @@ static void nothing_is_lost_if_all_were_off_for_400_days_and_the_first_returns_e
 }
 
 /* Rules: P39.16, P39.20 */
-static void the_file_of_a_store_without_changes_does_not_become_stale(void **state) {
-    (void)state;
+STORES_TEST(the_file_of_a_store_without_changes_does_not_become_stale) {
     stores_form(1, LIMIT);
     stores_set(0, "a", "1");
     stores_run(SELKIE_S(1));
@@ -114,8 +110,7 @@ static void return_to_empty_neighbour(struct return_case given) {
 }
 
 /* Rules: P39.16 */
-static void a_loaded_value_is_dropped_only_if_all_conditions_hold(void **state) {
-    (void)state;
+STORES_TEST(a_loaded_value_is_dropped_only_if_all_conditions_hold) {
     const int64_t stale_s = 30 * DAY_S + 1;
     return_to_empty_neighbour((struct return_case){stale_s, 1, true, false, "written=2"});
     return_to_empty_neighbour((struct return_case){stale_s - 2, 1, true, false, "loaded=1 written=2"});
@@ -125,8 +120,7 @@ static void a_loaded_value_is_dropped_only_if_all_conditions_hold(void **state) 
 }
 
 /* Rules: P39.6, P39.15, P39.16 */
-static void empty_lists_the_highest_horizon_and_expired_tombstones_remove_nothing(void **state) {
-    (void)state;
+STORES_TEST(empty_lists_the_highest_horizon_and_expired_tombstones_remove_nothing) {
     static const char *const keys[] = {"a", "b", "c"};
     stores_init(4, LIMIT);
     stores_start(0, 0);
@@ -164,8 +158,7 @@ static void empty_lists_the_highest_horizon_and_expired_tombstones_remove_nothin
 
 /* The second case is the documented limit: running members never drop a value. */
 /* Rules: P39.7, P39.16 */
-static void a_partition_loses_no_write_and_undoes_a_delete_only_after_30_days(void **state) {
-    (void)state;
+STORES_TEST(a_partition_loses_no_write_and_undoes_a_delete_only_after_30_days) {
     for (unsigned days = 29; days <= 31; days += 2) {
         form_with_two_values();
         stores_partition(2, SELKIE_S(30));
@@ -176,17 +169,4 @@ static void a_partition_loses_no_write_and_undoes_a_delete_only_after_30_days(vo
         stores_heal();
         stores_expect_everywhere(days < 30 ? "keep=2 side=3" : "gone=1 keep=2 side=3");
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_member_that_was_off_for_20_or_40_days_brings_nothing_back),
-        STORES_TEST(a_value_that_a_brief_value_replaced_stays_away),
-        STORES_TEST(nothing_is_lost_if_all_were_off_for_400_days_and_the_first_returns_empty),
-        STORES_TEST(the_file_of_a_store_without_changes_does_not_become_stale),
-        STORES_TEST(a_loaded_value_is_dropped_only_if_all_conditions_hold),
-        STORES_TEST(empty_lists_the_highest_horizon_and_expired_tombstones_remove_nothing),
-        STORES_TEST(a_partition_loses_no_write_and_undoes_a_delete_only_after_30_days),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,8 +3,7 @@
 
 /* ---- Reading and writing ---- */
 
-static void entries_are_listed_in_the_order_of_their_keys(void **state) {
-    (void)state;
+STORES_TEST(entries_are_listed_in_the_order_of_their_keys) {
     struct selkie_kv_entry entry = {.key = "b/gone"};
     stores_start_all(1, LIMIT);
     stores_set(0, "c", "1");
@@ -27,8 +26,7 @@ static void entries_are_listed_in_the_order_of_their_keys(void **state) {
     assert_string_equal(stores_list(0), "a=6 b/= b/\xc3\xa9=2 c=1");
 }
 
-static void many_random_writes_agree_with_a_model(void **state) {
-    (void)state;
+STORES_TEST(many_random_writes_agree_with_a_model) {
     bool model[500] = {0};
     struct selkie_kv_entry entry, *after = NULL;
     stores_start_all(1, 64 << 10);
@@ -59,8 +57,7 @@ static void expect_refusal(struct selkie_kv_entry entry, int error, const char *
 }
 
 /* Rules: P39.10 */
-static void input_over_a_limit_is_refused_with_the_limit_in_the_message(void **state) {
-    (void)state;
+STORES_TEST(input_over_a_limit_is_refused_with_the_limit_in_the_message) {
     static char large[SELKIE_KV_VALUE_MAX + 2];
     const char *key = large + sizeof large - 1 - SELKIE_KV_KEY_MAX;
     memset(large, 'x', sizeof large - 1);
@@ -95,8 +92,7 @@ static void input_over_a_limit_is_refused_with_the_limit_in_the_message(void **s
 }
 
 /* Rules: P39.10 */
-static void a_store_above_its_limit_takes_deletes_and_smaller_values(void **state) {
-    (void)state;
+STORES_TEST(a_store_above_its_limit_takes_deletes_and_smaller_values) {
     stores_start_all(1, LIMIT);
     stores_fill(0, 0, 10, 1000);
     stores_run(SELKIE_MS(100));
@@ -112,8 +108,7 @@ static void a_store_above_its_limit_takes_deletes_and_smaller_values(void **stat
     assert_int_equal(stores_stats(0).kv_writes_refused, 3);
 }
 
-static void a_node_without_a_size_has_no_store(void **state) {
-    (void)state;
+STORES_TEST(a_node_without_a_size_has_no_store) {
     static char metrics[1 << 16];
     stores_start_all(1, 0);
     expect_refusal((struct selkie_kv_entry){.key = "a"}, SELKIE_NODE_E_NO_KV, "no key-value store");
@@ -133,8 +128,7 @@ static void a_node_without_a_size_has_no_store(void **state) {
 /* ---- Reports ---- */
 
 /* Rules: P39.9 */
-static void a_repeated_value_is_replicated_but_reported_only_with_a_ttl(void **state) {
-    (void)state;
+STORES_TEST(a_repeated_value_is_replicated_but_reported_only_with_a_ttl) {
     stores_form(2, LIMIT);
     const struct {
         const char *value;
@@ -162,8 +156,7 @@ static void write_twice(unsigned member, const struct selkie_kv_entry *entry) {
 }
 
 /* Rules: P39.9 */
-static void a_repetition_does_not_swallow_a_report_that_is_still_due(void **state) {
-    (void)state;
+STORES_TEST(a_repetition_does_not_swallow_a_report_that_is_still_due) {
     stores_start_all(1, LIMIT);
     stores_set(0, "a", "1");
     stores.hosts[0].on_changed = write_twice;
@@ -184,8 +177,7 @@ static void replace_and_then_free(unsigned member, const struct selkie_kv_entry 
     }
 }
 
-static void a_callback_may_write_and_free_the_node(void **state) {
-    (void)state;
+STORES_TEST(a_callback_may_write_and_free_the_node) {
     stores_start_all(1, SELKIE_KV_SIZE_MIN);
     stores.hosts[0].on_changed = replace_and_then_free;
     stores_set(0, "a", "1");
@@ -266,26 +258,10 @@ static void act_in_callback(enum callback callback, enum action action) {
     free(nested.file.bytes);
 }
 
-static void each_callback_may_make_each_call(void **state) {
-    (void)state;
+STORES_TEST(each_callback_may_make_each_call) {
     for (enum callback callback = 0; callback < CALLBACK_COUNT; callback++) {
         for (enum action action = 0; action < ACTION_COUNT; action++) {
             act_in_callback(callback, action);
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(entries_are_listed_in_the_order_of_their_keys),
-        STORES_TEST(many_random_writes_agree_with_a_model),
-        STORES_TEST(input_over_a_limit_is_refused_with_the_limit_in_the_message),
-        STORES_TEST(a_store_above_its_limit_takes_deletes_and_smaller_values),
-        STORES_TEST(a_node_without_a_size_has_no_store),
-        STORES_TEST(a_repeated_value_is_replicated_but_reported_only_with_a_ttl),
-        STORES_TEST(a_repetition_does_not_swallow_a_report_that_is_still_due),
-        STORES_TEST(a_callback_may_write_and_free_the_node),
-        STORES_TEST(each_callback_may_make_each_call),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,8 +17,7 @@ static void fill_marks(unsigned member, struct selkie_inet owner) {
 }
 
 /* Rules: P39.24 */
-static void the_marks_of_former_members_give_way_to_a_wait(void **state) {
-    (void)state;
+STORES_TEST(the_marks_of_former_members_give_way_to_a_wait) {
     stores_form(2, LIMIT);
     for (unsigned member = 0; member < 2; member++) {
         fill_marks(member, network_address("10.0.0.99:7946"));
@@ -28,8 +27,7 @@ static void the_marks_of_former_members_give_way_to_a_wait(void **state) {
 }
 
 /* Rules: P39.24 */
-static void the_marks_of_live_members_stay_in_a_full_table(void **state) {
-    (void)state;
+STORES_TEST(the_marks_of_live_members_stay_in_a_full_table) {
     stores_form(2, LIMIT);
     fill_marks(0, *node_self(stores_node(1)));
     stores_set(0, "a", "1");
@@ -60,8 +58,7 @@ static void form_with_key(const char *rights_of_member_1) {
 }
 
 /* Rules: P43.2 */
-static void trusted_signers_leave_the_table_of_untrusted_signers_free(void **state) {
-    (void)state;
+STORES_TEST(trusted_signers_leave_the_table_of_untrusted_signers_free) {
     form_with_key("all");
     for (unsigned i = 0; i <= UNTRUSTED_SIGNERS_MAX; i++) {
         delete_with_new_certificate(2, 2 + i, stores_key(i));
@@ -74,8 +71,7 @@ static void trusted_signers_leave_the_table_of_untrusted_signers_free(void **sta
 }
 
 /* Rules: P43.2 */
-static void unused_untrusted_certificates_give_way_to_a_live_signer(void **state) {
-    (void)state;
+STORES_TEST(unused_untrusted_certificates_give_way_to_a_live_signer) {
     form_with_key("");
     for (uint64_t serial = 2; stores_node(1)->kv->signers.count < UNTRUSTED_SIGNERS_MAX; serial++) {
         delete_with_new_certificate(2, serial, "k");
@@ -88,8 +84,7 @@ static void unused_untrusted_certificates_give_way_to_a_live_signer(void **state
 }
 
 /* Rules: P43.2 */
-static void unused_certificates_do_not_last_as_long_as_their_link(void **state) {
-    (void)state;
+STORES_TEST(unused_certificates_do_not_last_as_long_as_their_link) {
     certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
     for (unsigned i = 0; i < 200; i++) {
         delete_with_new_certificate(2, 2 + i, "k");
@@ -131,8 +126,7 @@ static unsigned count_renewals(unsigned member) {
 }
 
 /* Rules: P43.2 */
-static void only_idle_sessions_are_renewed_and_one_at_a_time(void **state) {
-    (void)state;
+STORES_TEST(only_idle_sessions_are_renewed_and_one_at_a_time) {
     enum { SIGNERS = 140 };
     certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
     stores_skip(DAYS(1));
@@ -160,8 +154,7 @@ static void only_idle_sessions_are_renewed_and_one_at_a_time(void **state) {
 /* ---- Values ---- */
 
 /* Rules: P39.8, P39.10 */
-static void the_ephemeral_values_of_a_former_member_free_their_space_after_a_minute(void **state) {
-    (void)state;
+STORES_TEST(the_ephemeral_values_of_a_former_member_free_their_space_after_a_minute) {
     stores_form(2, SMALL_LIMIT);
     unsigned count = 0;
     while (stores_try(1, stores_key(count), "", 0, true) == 0) {
@@ -179,8 +172,7 @@ static void the_ephemeral_values_of_a_former_member_free_their_space_after_a_min
 /* ---- Links ---- */
 
 /* Rules: P39.13 */
-static void the_links_of_former_members_free_their_slots(void **state) {
-    (void)state;
+STORES_TEST(the_links_of_former_members_free_their_slots) {
     enum { WORKERS = KV_LINKS_MAX + 1 };
     stores_init(1 + WORKERS, LIMIT);
     stores_start(0, 0);
@@ -193,18 +185,4 @@ static void the_links_of_former_members_free_their_slots(void **state) {
         stores_crash(worker);
         STORES_UNTIL(stores_node(0)->kv->links.count == 0, SELKIE_S(30));
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(the_marks_of_former_members_give_way_to_a_wait),
-        STORES_TEST(the_marks_of_live_members_stay_in_a_full_table),
-        STORES_TEST(trusted_signers_leave_the_table_of_untrusted_signers_free),
-        STORES_TEST(unused_untrusted_certificates_give_way_to_a_live_signer),
-        STORES_TEST(unused_certificates_do_not_last_as_long_as_their_link),
-        STORES_TEST(only_idle_sessions_are_renewed_and_one_at_a_time),
-        STORES_TEST(the_ephemeral_values_of_a_former_member_free_their_space_after_a_minute),
-        STORES_TEST(the_links_of_former_members_free_their_slots),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,8 +23,7 @@ static void expect_ranges_to_cover_store(unsigned member) {
     assert_int_equal(count, stores_status(member).entries + stores_status(member).tombstones);
 }
 
-static void a_split_keeps_all_entries_in_order_and_can_wait_for_memory(void **state) {
-    (void)state;
+STORES_TEST(a_split_keeps_all_entries_in_order_and_can_wait_for_memory) {
     stores_start_all(1, LIMIT);
     stores_fill(0, 0, SINGLE_TREE_MAX, 1);
     struct memory *memory = &stores.hosts[0].memory;
@@ -40,8 +39,7 @@ static void a_split_keeps_all_entries_in_order_and_can_wait_for_memory(void **st
 }
 
 /* Rules: P39.15 */
-static void stores_that_split_during_their_reconciliation_become_equal(void **state) {
-    (void)state;
+STORES_TEST(stores_that_split_during_their_reconciliation_become_equal) {
     stores_init(2, LIMIT);
     for (unsigned i = 0; i < 2; i++) {
         stores_start(i, 0);
@@ -52,8 +50,7 @@ static void stores_that_split_during_their_reconciliation_become_equal(void **st
     assert_int_equal(stores_status(0).entries, 2 * SINGLE_TREE_MAX);
 }
 
-static void listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys(void **state) {
-    (void)state;
+STORES_TEST(listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys) {
     stores_start_all(1, LIMIT);
     for (unsigned i = 0; i < 12; i++) {
         if (i % 4 != 3) {
@@ -77,13 +74,4 @@ static void listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys(
         }
     }
     assert_false(selkie_node_kv_next_record(stores_node(0), record.key, &record));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_split_keeps_all_entries_in_order_and_can_wait_for_memory),
-        STORES_TEST(stores_that_split_during_their_reconciliation_become_equal),
-        STORES_TEST(listing_records_skips_ephemeral_entries_and_keeps_the_order_of_keys),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,8 +51,7 @@ static void fill_with_deletes_of_ten_signers(unsigned member) {
 /* ---- Brief and lasting tombstones ---- */
 
 /* Rules: P39.7 */
-static void ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes(void **state) {
-    (void)state;
+STORES_TEST(ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes) {
     stores_form(3, SMALL_LIMIT);
     fill_with_old_deletes(0);
     stores_set_ephemeral(1, "room/1", "alice");
@@ -64,8 +63,7 @@ static void ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_delet
 }
 
 /* Rules: P39.7 */
-static void an_ephemeral_delete_holds_against_a_member_that_has_missed_it(void **state) {
-    (void)state;
+STORES_TEST(an_ephemeral_delete_holds_against_a_member_that_has_missed_it) {
     stores_form(3, SMALL_LIMIT);
     fill_with_old_deletes(0);
     stores_set_ephemeral(1, "user", "alice");
@@ -79,8 +77,7 @@ static void an_ephemeral_delete_holds_against_a_member_that_has_missed_it(void *
 }
 
 /* Rules: P39.7 */
-static void a_flood_of_brief_tombstones_evicts_only_brief_ones(void **state) {
-    (void)state;
+STORES_TEST(a_flood_of_brief_tombstones_evicts_only_brief_ones) {
     stores_form(1, SMALL_LIMIT);
     stores_delete(0, "kept");
     stores_run(SELKIE_S(1));
@@ -94,8 +91,7 @@ static void a_flood_of_brief_tombstones_evicts_only_brief_ones(void **state) {
 }
 
 /* Rules: P39.7, P39.20 */
-static void expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite(void **state) {
-    (void)state;
+STORES_TEST(expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite) {
     stores_form(1, SMALL_LIMIT);
     fill_with_old_deletes(0);
     const unsigned rewrites = stores.hosts[0].begun_rewrites;
@@ -108,8 +104,7 @@ static void expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite(void **
 }
 
 /* Rules: P39.7. Otherwise each reconciliation would exchange tombstones, and those would displace others. */
-static void full_stores_evict_the_same_deletes_despite_the_time_in_transit(void **state) {
-    (void)state;
+STORES_TEST(full_stores_evict_the_same_deletes_despite_the_time_in_transit) {
     stores_init(2, SMALL_LIMIT);
     stores.network.delay_us = SELKIE_MS(40);
     stores_start(0, 0);
@@ -125,8 +120,7 @@ static void full_stores_evict_the_same_deletes_despite_the_time_in_transit(void 
 }
 
 /* Rules: P39.7 */
-static void a_wrong_clock_does_not_age_a_delete(void **state) {
-    (void)state;
+STORES_TEST(a_wrong_clock_does_not_age_a_delete) {
     stores_init(2, SMALL_LIMIT);
     stores_start(0, 0);
     stores_start(1, 6); /* more than any time in transit */
@@ -139,8 +133,7 @@ static void a_wrong_clock_does_not_age_a_delete(void **state) {
 /* ---- Signers ---- */
 
 /* Rules: P43.7 */
-static void the_old_deletes_of_many_signers_give_way_to_recent_deletes(void **state) {
-    (void)state;
+STORES_TEST(the_old_deletes_of_many_signers_give_way_to_recent_deletes) {
     enum { RECENT = 600 }; /* twice as many as any other signer has, but within the allowance */
     certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
     fill_with_deletes_of_ten_signers(0);
@@ -154,8 +147,7 @@ static void the_old_deletes_of_many_signers_give_way_to_recent_deletes(void **st
 }
 
 /* Rules: P43.7 */
-static void a_signer_displaces_only_its_allowance_of_the_deletes_of_others(void **state) {
-    (void)state;
+STORES_TEST(a_signer_displaces_only_its_allowance_of_the_deletes_of_others) {
     certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
     fill_with_deletes_of_ten_signers(0);
     certified_issue(0, 0, "store:tmp/*", 100);
@@ -212,8 +204,7 @@ static void confirm_burst_of_deletes(enum link_fault fault) {
 }
 
 /* Rules: P39.7, P39.25 */
-static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
-    (void)state;
+STORES_TEST(a_confirmed_burst_of_deletes_reaches_all_members) {
     confirm_burst_of_deletes(NO_FAULT);
     confirm_burst_of_deletes(WRITER_REOPENS);
     confirm_burst_of_deletes(NEIGHBOUR_REOPENS);
@@ -221,8 +212,7 @@ static void a_confirmed_burst_of_deletes_reaches_all_members(void **state) {
 }
 
 /* Rules: P39.7 */
-static void recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_limit(void **state) {
-    (void)state;
+STORES_TEST(recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_limit) {
     stores_form(1, SMALL_LIMIT);
     delete_long_keys(0, "flood/", 3 * CAPACITY);
     stores_run(SELKIE_MS(59990));
@@ -234,8 +224,7 @@ static void recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_li
 /* ---- Tombstones that a receiver awaits ---- */
 
 /* Rules: P39.7, P39.20 */
-static void tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit(void **state) {
-    (void)state;
+STORES_TEST(tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit) {
     stores_form(1, SMALL_LIMIT);
     stores.hosts[0].is_disk_slow = true;
     stores_set(0, "gone", "1");
@@ -266,8 +255,7 @@ static void send_delete(const char *key, uint64_t ttl_us) {
 }
 
 /* Rules: P39.14. Otherwise it could circle through a bypass, and be new to each member every time. */
-static void a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed(void **state) {
-    (void)state;
+STORES_TEST(a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed) {
     stores_init(3, SMALL_LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -291,8 +279,7 @@ static void a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relaye
 }
 
 /* Rules: P39.14. Time in transit does not age it, so it could circle just before the end of its first minute. */
-static void a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either(void **state) {
-    (void)state;
+STORES_TEST(a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either) {
     stores_init(3, SMALL_LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -306,23 +293,4 @@ static void a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either(void
     stores_run(SELKIE_S(1));
     assert_int_equal(stores_stats(0).kv_deletes_forgotten, 1);
     assert_int_equal(stores_stats(1).kv_writes_received, received);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(ephemeral_deletes_reach_all_members_of_a_store_that_is_full_of_deletes),
-        STORES_TEST(an_ephemeral_delete_holds_against_a_member_that_has_missed_it),
-        STORES_TEST(a_flood_of_brief_tombstones_evicts_only_brief_ones),
-        STORES_TEST(expiries_in_a_store_that_is_full_of_deletes_cause_no_rewrite),
-        STORES_TEST(full_stores_evict_the_same_deletes_despite_the_time_in_transit),
-        STORES_TEST(a_wrong_clock_does_not_age_a_delete),
-        STORES_TEST(the_old_deletes_of_many_signers_give_way_to_recent_deletes),
-        STORES_TEST(a_signer_displaces_only_its_allowance_of_the_deletes_of_others),
-        STORES_TEST(a_confirmed_burst_of_deletes_reaches_all_members),
-        STORES_TEST(recent_tombstones_stay_for_a_minute_unless_the_excess_reaches_the_limit),
-        STORES_TEST(tombstones_wait_for_a_hung_disk_until_the_excess_reaches_the_limit),
-        STORES_TEST(a_tombstone_that_deletes_nothing_and_is_the_next_to_go_is_not_relayed),
-        STORES_TEST(a_recent_tombstone_that_is_the_next_to_go_is_not_relayed_either),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,8 +9,7 @@
 /* ---- Writing ---- */
 
 /* Rules: P39.20 */
-static void changes_reach_the_file_within_100_ms_and_it_stays_small(void **state) {
-    (void)state;
+STORES_TEST(changes_reach_the_file_within_100_ms_and_it_stays_small) {
     stores_start_all(1, LIMIT);
     const struct stores_host *host = &stores.hosts[0];
     stores_set_ephemeral(0, "here", "only now");
@@ -34,8 +33,7 @@ static void changes_reach_the_file_within_100_ms_and_it_stays_small(void **state
 }
 
 /* Rules: P39.20 */
-static void a_rewrite_goes_block_by_block_while_writes_go_on(void **state) {
-    (void)state;
+STORES_TEST(a_rewrite_goes_block_by_block_while_writes_go_on) {
     stores_start_all(1, LIMIT);
     struct stores_host *host = &stores.hosts[0];
     host->is_disk_slow = true;
@@ -55,8 +53,7 @@ static void a_rewrite_goes_block_by_block_while_writes_go_on(void **state) {
 }
 
 /* Rules: P39.20 */
-static void a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once(void **state) {
-    (void)state;
+STORES_TEST(a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once) {
     stores_start_all(1, LIMIT);
     kv_set_tombstone_lifetimes(stores_node(0), SELKIE_MS(1), SELKIE_MS(1));
     stores_set(0, "a", "1");
@@ -82,8 +79,7 @@ static void finish_slow_write(void) {
 }
 
 /* Rules: P39.20 */
-static void a_rewrite_finishes_before_the_next_begins(void **state) {
-    (void)state;
+STORES_TEST(a_rewrite_finishes_before_the_next_begins) {
     start_with_frequent_rewrites();
     const struct stores_host *host = &stores.hosts[0];
     const unsigned rewrites = host->rewrites;
@@ -105,8 +101,7 @@ static void a_rewrite_finishes_before_the_next_begins(void **state) {
 }
 
 /* Rules: P39.20, P39.25 */
-static void a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete(void **state) {
-    (void)state;
+STORES_TEST(a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete) {
     start_with_frequent_rewrites();
     const struct stores_host *host = &stores.hosts[0];
     stores_delete(0, stores_key(0));
@@ -123,8 +118,7 @@ static void a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete(void 
 }
 
 /* Rules: P39.20 */
-static void an_idle_store_with_many_signers_writes_nothing(void **state) {
-    (void)state;
+STORES_TEST(an_idle_store_with_many_signers_writes_nothing) {
     certified_form(RIGHTS_OF("all"), LIMIT);
     for (unsigned i = 0; i < 1000; i++) {
         certified_issue(0, 0, "store-read,store:k*,service:web,service:node-exporter,tag:zone=*,tag:role=web", 2 + i);
@@ -137,8 +131,7 @@ static void an_idle_store_with_many_signers_writes_nothing(void **state) {
 }
 
 /* Rules: P39.20 */
-static void a_later_update_in_the_file_replaces_an_earlier_one_with_a_higher_version(void **state) {
-    (void)state;
+STORES_TEST(a_later_update_in_the_file_replaces_an_earlier_one_with_a_higher_version) {
     stores_start_all(1, LIMIT);
     kv_set_tombstone_lifetimes(stores_node(0), SELKIE_S(1), SELKIE_S(1));
     stores_delete(0, "a");
@@ -152,8 +145,7 @@ static void a_later_update_in_the_file_replaces_an_earlier_one_with_a_higher_ver
 }
 
 /* Rules: P39.20, P39.21 */
-static void a_step_of_the_wall_clock_causes_a_rewrite(void **state) {
-    (void)state;
+STORES_TEST(a_step_of_the_wall_clock_causes_a_rewrite) {
     stores_init(1, LIMIT);
     stores_start(0, -YEAR_S);
     stores_until_equal(SELKIE_S(16));
@@ -170,8 +162,7 @@ static void a_step_of_the_wall_clock_causes_a_rewrite(void **state) {
 }
 
 /* Rules: P39.22 */
-static void after_a_failed_write_the_file_is_rewritten(void **state) {
-    (void)state;
+STORES_TEST(after_a_failed_write_the_file_is_rewritten) {
     stores_form(1, LIMIT); /* becoming synced also causes a rewrite */
     struct stores_host *host = &stores.hosts[0];
     stores_set(0, "a", "1");
@@ -191,8 +182,7 @@ static void after_a_failed_write_the_file_is_rewritten(void **state) {
 }
 
 /* Rules: P39.22 */
-static void retries_of_a_failed_write_back_off_to_16_s(void **state) {
-    (void)state;
+STORES_TEST(retries_of_a_failed_write_back_off_to_16_s) {
     stores_form(1, LIMIT);
     stores.hosts[0].disk_error = "no space left";
     stores_set(0, "a", "1");
@@ -205,8 +195,7 @@ static void retries_of_a_failed_write_back_off_to_16_s(void **state) {
     }
 }
 
-static void draining_completes_the_file_during_a_write_and_without_memory(void **state) {
-    (void)state;
+STORES_TEST(draining_completes_the_file_during_a_write_and_without_memory) {
     stores_start_all(1, LIMIT);
     struct stores_host *host = &stores.hosts[0];
     host->is_disk_slow = true;
@@ -232,8 +221,7 @@ static void load_variant(const struct stores_file *whole, size_t size, size_t fl
 }
 
 /* Rules: P39.21 */
-static void every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a_torn_end(void **state) {
-    (void)state;
+STORES_TEST(every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a_torn_end) {
     static const char *const lists[] = {"", "a=1", "a=1 b=2", "b=2"};
     size_t ends[3];
     stores_start_all(1, LIMIT);
@@ -265,8 +253,7 @@ static void every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a
 }
 
 /* Rules: P39.20, P39.21 */
-static void a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded(void **state) {
-    (void)state;
+STORES_TEST(a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded) {
     enum { COUNT = 300, VALUE_SIZE = 1000, BLOCK_ENTRIES = 5, CUT_BLOCKS = 3 };
     stores_start_all(1, LIMIT);
     struct stores_host *host = &stores.hosts[0];
@@ -301,8 +288,7 @@ static void a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded
 }
 
 /* Rules: P39.21 */
-static void damage_in_any_byte_of_a_file_changes_no_other_member(void **state) {
-    (void)state;
+STORES_TEST(damage_in_any_byte_of_a_file_changes_no_other_member) {
     stores_form(2, LIMIT);
     stores_set(0, "a", "1");
     stores_set(0, "b", "2");
@@ -326,8 +312,7 @@ static void damage_in_any_byte_of_a_file_changes_no_other_member(void **state) {
 }
 
 /* Rules: P39.21 */
-static void the_file_of_another_program_or_a_later_version_is_not_loaded(void **state) {
-    (void)state;
+STORES_TEST(the_file_of_another_program_or_a_later_version_is_not_loaded) {
     unsigned char bytes[64] = "selkiekv\x03", key[crypto_shorthash_KEYBYTES] = {0};
     enum selkie_kv_file loaded;
     stores_start_all(1, LIMIT);
@@ -346,8 +331,7 @@ static void the_file_of_another_program_or_a_later_version_is_not_loaded(void **
 }
 
 /* Rules: P39.21 */
-static void a_ttl_runs_on_while_the_member_is_off_but_never_grows(void **state) {
-    (void)state;
+STORES_TEST(a_ttl_runs_on_while_the_member_is_off_but_never_grows) {
     stores_form(1, LIMIT);
     stores_set_ttl(0, "long", "1", SELKIE_S(100));
     stores_set_ttl(0, "short", "2", SELKIE_S(30));
@@ -367,8 +351,7 @@ static void a_ttl_runs_on_while_the_member_is_off_but_never_grows(void **state) 
 /* ---- Merging ---- */
 
 /* Rules: P39.23 */
-static void a_merge_keeps_newer_writes_and_deletes_and_reaches_all_members(void **state) {
-    (void)state;
+STORES_TEST(a_merge_keeps_newer_writes_and_deletes_and_reaches_all_members) {
     enum selkie_kv_file loaded;
     stores_start_all(1, LIMIT);
     stores_set(0, "deleted", "old");
@@ -389,8 +372,7 @@ static void a_merge_keeps_newer_writes_and_deletes_and_reaches_all_members(void 
 }
 
 /* Rules: P39.21, P39.23 */
-static void a_merge_stops_at_twice_the_limit_but_a_load_does_not(void **state) {
-    (void)state;
+STORES_TEST(a_merge_stops_at_twice_the_limit_but_a_load_does_not) {
     enum selkie_kv_file loaded;
     stores_start_all(1, LIMIT);
     stores_fill(0, 0, 10, 1000);
@@ -402,28 +384,4 @@ static void a_merge_stops_at_twice_the_limit_but_a_load_does_not(void **state) {
     load_variant(&file, file.size, SIZE_MAX);
     assert_int_equal(stores_status(0).entries, 10);
     free(file.bytes);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(changes_reach_the_file_within_100_ms_and_it_stays_small),
-        STORES_TEST(a_rewrite_goes_block_by_block_while_writes_go_on),
-        STORES_TEST(a_delete_reaches_the_file_although_its_tombstone_is_dropped_at_once),
-        STORES_TEST(a_rewrite_finishes_before_the_next_begins),
-        STORES_TEST(a_rewrite_that_has_a_deleted_value_does_not_confirm_the_delete),
-        STORES_TEST(an_idle_store_with_many_signers_writes_nothing),
-        STORES_TEST(a_later_update_in_the_file_replaces_an_earlier_one_with_a_higher_version),
-        STORES_TEST(a_step_of_the_wall_clock_causes_a_rewrite),
-        STORES_TEST(after_a_failed_write_the_file_is_rewritten),
-        STORES_TEST(retries_of_a_failed_write_back_off_to_16_s),
-        STORES_TEST(draining_completes_the_file_during_a_write_and_without_memory),
-        STORES_TEST(every_prefix_of_the_file_is_an_older_store_and_damage_is_told_from_a_torn_end),
-        STORES_TEST(a_defect_in_a_rewrite_is_damage_and_the_entries_before_it_are_loaded),
-        STORES_TEST(damage_in_any_byte_of_a_file_changes_no_other_member),
-        STORES_TEST(the_file_of_another_program_or_a_later_version_is_not_loaded),
-        STORES_TEST(a_ttl_runs_on_while_the_member_is_off_but_never_grows),
-        STORES_TEST(a_merge_keeps_newer_writes_and_deletes_and_reaches_all_members),
-        STORES_TEST(a_merge_stops_at_twice_the_limit_but_a_load_does_not),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,8 +44,7 @@ static void expect_write_to_pass_relay(void) {
 }
 
 /* Rules: P43.15 */
-static void an_abandoned_ephemeral_delete_raises_no_horizon(void **state) {
-    (void)state;
+STORES_TEST(an_abandoned_ephemeral_delete_raises_no_horizon) {
     certified_form(RIGHTS_OF("store-read", "store-read", "all", "store-read"), LIMIT);
     struct kv_update delete = {"members/m1/a",
                                "",
@@ -63,8 +62,7 @@ static void an_abandoned_ephemeral_delete_raises_no_horizon(void **state) {
 }
 
 /* Rules: P43.5 */
-static void a_writer_cannot_shorten_its_own_delete(void **state) {
-    (void)state;
+STORES_TEST(a_writer_cannot_shorten_its_own_delete) {
     certified_form(RIGHTS_OF("store-read", "store:x"), LIMIT);
     certified_forge(1, (struct kv_update){"x", "", .time = stores_wall_clock(1) - 1, .ttl_us = SELKIE_MS(50),
                                           .is_tombstone = true, .is_lasting = true,
@@ -73,8 +71,7 @@ static void a_writer_cannot_shorten_its_own_delete(void **state) {
 }
 
 /* Rules: P43.15 */
-static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **state) {
-    (void)state;
+STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys) {
     certified_form(RIGHTS_OF("store:k*", "store-read", "all"), SELKIE_KV_SIZE_MIN);
     stores_cut(0, 2);
     stores_set(2, "a", "1");
@@ -91,8 +88,7 @@ static void evicted_deletes_of_a_restricted_signer_concern_only_its_keys(void **
 }
 
 /* Rules: P43.7, P43.15. The flood fits into the space for tombstones, until its endorser deletes more. */
-static void evicted_copies_of_deletes_concern_only_their_keys(void **state) {
-    (void)state;
+STORES_TEST(evicted_copies_of_deletes_concern_only_their_keys) {
     char key[SELKIE_KV_KEY_MAX + 1];
     certified_form(RIGHTS_OF("store:k*", "store-read", "all"), SELKIE_KV_SIZE_MIN);
     stores_cut(0, 2);
@@ -132,8 +128,7 @@ static uint64_t prefix_horizon_of(const char *key) {
 }
 
 /* Rules: P43.15 */
-static void merged_horizons_cover_their_keys_and_no_other_prefix(void **state) {
-    (void)state;
+STORES_TEST(merged_horizons_cover_their_keys_and_no_other_prefix) {
     static struct kv_horizon_record raised[2000];
     certified_form(RIGHTS_OF("all"), LIMIT);
     for (unsigned i = 0; i < 2000; i++) {
@@ -151,8 +146,7 @@ static void merged_horizons_cover_their_keys_and_no_other_prefix(void **state) {
 }
 
 /* Rules: P43.15. Member 0 restarts from a rewritten file before member 1 joins. */
-static void the_horizon_of_a_prefix_reaches_files_and_newcomers(void **state) {
-    (void)state;
+STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers) {
     certified_init(RIGHTS_OF("store:k*", "all", "store-read"), SELKIE_KV_SIZE_MIN);
     start_newcomer(0);
     capture_and_delete(0);
@@ -173,8 +167,7 @@ static void the_horizon_of_a_prefix_reaches_files_and_newcomers(void **state) {
 }
 
 /* Rules: P43.15. Member 0 is the parent of the newcomer, and invents horizons. */
-static void a_neighbour_gives_horizons_only_for_its_own_keys(void **state) {
-    (void)state;
+STORES_TEST(a_neighbour_gives_horizons_only_for_its_own_keys) {
     certified_init(RIGHTS_OF("store:a,store:k*", "all"), LIMIT);
     start_newcomer(0);
     const uint64_t time = stores_wall_clock(0);
@@ -188,8 +181,7 @@ static void a_neighbour_gives_horizons_only_for_its_own_keys(void **state) {
 }
 
 /* Rules: P43.17, P43.18. Member 0 is the parent of all, and tells the newcomer of no horizon. */
-static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
-    (void)state;
+STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it) {
     certified_init(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     start_newcomer(0);
     start_newcomer(1);
@@ -219,8 +211,7 @@ static void a_writer_does_not_vouch_for_what_a_relay_gave_it(void **state) {
 }
 
 /* Rules: P39.17, P43.18. Member 0 is the parent of all, and member 1 takes whatever it relays for a replay. */
-static void a_stalled_author_vouches_for_its_record(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_author_vouches_for_its_record) {
     char value[3000] = {0};
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     stores_node(2)->kv->limit = 1000;
@@ -234,8 +225,7 @@ static void a_stalled_author_vouches_for_its_record(void **state) {
 }
 
 /* Rules: P43.15 */
-static void a_horizon_from_a_wrong_clock_holds_up_no_write(void **state) {
-    (void)state;
+STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write) {
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     stores.hosts[2].clock_error_s = 365 * 86400;
     stores_node(0)->kv->tombstones.claimed_horizon = UINT64_C(1) << 60;
@@ -249,8 +239,7 @@ static void a_horizon_from_a_wrong_clock_holds_up_no_write(void **state) {
 }
 
 /* Rules: P43.4 */
-static void a_claimed_horizon_outlasts_its_source_and_restarts(void **state) {
-    (void)state;
+STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts) {
     certified_init(RIGHTS_OF("store:a", "all", "all", "store-read"), LIMIT);
     start_newcomer(0);
     stores_set(0, "a", "1");
@@ -274,8 +263,7 @@ static void a_claimed_horizon_outlasts_its_source_and_restarts(void **state) {
 }
 
 /* Rules: P43.16 */
-static void a_wait_does_not_confirm_a_refused_write(void **state) {
-    (void)state;
+STORES_TEST(a_wait_does_not_confirm_a_refused_write) {
     for (unsigned is_reconciling = 0; is_reconciling < 2; is_reconciling++) {
         certified_form(RIGHTS_OF("store-read", "all", "store-read"), LIMIT);
         stores.hosts[1].clock_error_s = -7200;
@@ -301,8 +289,7 @@ static void form_with_fast_clock_behind_relay(void) {
 }
 
 /* Rules: P43.16 */
-static void waits_fail_for_as_long_as_a_record_is_refused_and_no_longer(void **state) {
-    (void)state;
+STORES_TEST(waits_fail_for_as_long_as_a_record_is_refused_and_no_longer) {
     form_with_fast_clock_behind_relay();
     stores_set_ttl(1, "a", "1", SELKIE_S(600));
     for (unsigned round = 0; round < 2; round++) {
@@ -320,8 +307,7 @@ static void waits_fail_for_as_long_as_a_record_is_refused_and_no_longer(void **s
 }
 
 /* Rules: P43.16 */
-static void a_wait_does_not_confirm_a_write_whose_successor_is_refused(void **state) {
-    (void)state;
+STORES_TEST(a_wait_does_not_confirm_a_write_whose_successor_is_refused) {
     form_with_fast_clock_behind_relay();
     reopen_link(2, 0, SELKIE_MS(300));
     stores_set(1, "a", "1");
@@ -333,8 +319,7 @@ static void a_wait_does_not_confirm_a_write_whose_successor_is_refused(void **st
 }
 
 /* Rules: P43.16 */
-static void a_replay_fails_no_wait_for_other_keys_or_later_writes(void **state) {
-    (void)state;
+STORES_TEST(a_replay_fails_no_wait_for_other_keys_or_later_writes) {
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     capture_and_delete(1);
     stores_skip(DAYS(31));
@@ -351,8 +336,7 @@ static void a_replay_fails_no_wait_for_other_keys_or_later_writes(void **state) 
 }
 
 /* Rules: P43.16. The refused write is one of more keys than a mark can list. */
-static void a_mark_stands_for_all_keys_of_its_member(void **state) {
-    (void)state;
+STORES_TEST(a_mark_stands_for_all_keys_of_its_member) {
     form_with_fast_clock_behind_relay();
     stores_set_ttl(1, "k00020 is longer than the prefixes in a mark", "1", SELKIE_S(600));
     stores_fill(1, 0, 100, 1);
@@ -364,8 +348,7 @@ static void a_mark_stands_for_all_keys_of_its_member(void **state) {
 /* ---- The time that is left ---- */
 
 /* Rules: P43.5, P43.6 */
-static void a_relay_cannot_end_a_value_with_its_renewal(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal) {
     for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
         certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
         stores_set_ttl(2, "ban", "1", DAYS(7));
@@ -383,8 +366,7 @@ static void a_relay_cannot_end_a_value_with_its_renewal(void **state) {
 }
 
 /* Rules: P43.6 */
-static void a_relay_cannot_end_a_value_through_a_newcomer(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_end_a_value_through_a_newcomer) {
     certified_init(RIGHTS_OF("store-read", "all", "all", "all"), LIMIT);
     for (unsigned member = 0; member < 3; member++) {
         start_newcomer(member);
@@ -403,8 +385,7 @@ static void a_relay_cannot_end_a_value_through_a_newcomer(void **state) {
 }
 
 /* Rules: P43.6 */
-static void an_expired_value_is_remembered_until_its_replay_is_refused(void **state) {
-    (void)state;
+STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused) {
     certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
     stores.hosts[2].clock_error_s = 20;
     stores_set_ttl(2, "grant", "1", SELKIE_S(1));
@@ -418,8 +399,7 @@ static void an_expired_value_is_remembered_until_its_replay_is_refused(void **st
 }
 
 /* Rules: P43.5 */
-static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
-    (void)state;
+STORES_TEST(a_withheld_value_does_not_get_its_whole_ttl) {
     certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
     stores_cut(0, 2);
     stores_set_ttl(2, "grant", "1", HOURS(24));
@@ -432,8 +412,7 @@ static void a_withheld_value_does_not_get_its_whole_ttl(void **state) {
 }
 
 /* Rules: P43.5, P43.6. The clock of member 0 is behind, and it first learns that the value has expired. */
-static void a_relay_returns_an_expired_value_only_once(void **state) {
-    (void)state;
+STORES_TEST(a_relay_returns_an_expired_value_only_once) {
     static const int64_t errors_s[] = {20, DAY_S};
     for (unsigned i = 0; i < 2; i++) {
         certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
@@ -464,8 +443,7 @@ static void a_relay_returns_an_expired_value_only_once(void **state) {
 }
 
 /* Rules: P43.5 */
-static void a_signed_ttl_beyond_the_limit_breaks_no_link_or_file(void **state) {
-    (void)state;
+STORES_TEST(a_signed_ttl_beyond_the_limit_breaks_no_link_or_file) {
     certified_form(RIGHTS_OF("store-read", "store:x", "all"), LIMIT);
     certified_forge(1, (struct kv_update){"x", "1", .time = stores_wall_clock(1), .ttl_us = HOURS(1),
                                           .signature = {.author = "m1", .ttl_us = 2 * SELKIE_KV_TTL_MAX}});
@@ -473,8 +451,7 @@ static void a_signed_ttl_beyond_the_limit_breaks_no_link_or_file(void **state) {
 }
 
 /* Rules: P43.15 */
-static void a_deleted_ephemeral_entry_does_not_return(void **state) {
-    (void)state;
+STORES_TEST(a_deleted_ephemeral_entry_does_not_return) {
     certified_form(RIGHTS_OF("all", "store-read", "all"), LIMIT);
     stores_set_ephemeral(2, "kept", "1");
     stores_set_ephemeral(2, "e", "1");
@@ -501,8 +478,7 @@ static void a_deleted_ephemeral_entry_does_not_return(void **state) {
 /* ---- Floods ---- */
 
 /* Rules: P43.7 */
-static void a_restricted_flood_stalls_nobody(void **state) {
-    (void)state;
+STORES_TEST(a_restricted_flood_stalls_nobody) {
     certified_init(RIGHTS_OF("all", "store:k*", "all"), 8000);
     start_newcomer(0);
     start_newcomer(1);
@@ -517,8 +493,7 @@ static void a_restricted_flood_stalls_nobody(void **state) {
 }
 
 /* Rules: P43.16 */
-static void a_restricted_flood_fails_no_wait_for_other_keys(void **state) {
-    (void)state;
+STORES_TEST(a_restricted_flood_fails_no_wait_for_other_keys) {
     certified_form(RIGHTS_OF("store:k*", "all", "all"), 8000);
     stores_set(2, "early", "1");
     stores_node(0)->kv->limit = LIMIT;
@@ -553,8 +528,7 @@ static void vary_nothing(void) {
 }
 
 /* Rules: P43.2 */
-static void invented_certificates_take_bounded_memory(void **state) {
-    (void)state;
+STORES_TEST(invented_certificates_take_bounded_memory) {
     certified_form(RIGHTS_OF("all"), LIMIT);
     stores_set(0, "a", "1");
     certified_capture(0, "a");
@@ -567,8 +541,7 @@ static void invented_certificates_take_bounded_memory(void **state) {
 }
 
 /* Rules: P43.2 */
-static void a_member_without_space_for_a_certificate_confirms_nothing(void **state) {
-    (void)state;
+STORES_TEST(a_member_without_space_for_a_certificate_confirms_nothing) {
     certified_form(RIGHTS_OF("all"), LIMIT);
     stores_set(0, "a", "1");
     certified_capture(0, "a");
@@ -589,8 +562,7 @@ static void a_member_without_space_for_a_certificate_confirms_nothing(void **sta
 }
 
 /* Rules: P43.12 */
-static void a_new_authority_has_unknown_signers_verified_in_steps(void **state) {
-    (void)state;
+STORES_TEST(a_new_authority_has_unknown_signers_verified_in_steps) {
     certified_form(RIGHTS_OF("all"), LIMIT);
     selkie_node *node = stores_node(0);
     struct kv_signer *last = NULL;
@@ -610,8 +582,7 @@ static void a_new_authority_has_unknown_signers_verified_in_steps(void **state) 
 }
 
 /* Rules: P43.14 */
-static void a_list_cannot_precede_our_sums(void **state) {
-    (void)state;
+STORES_TEST(a_list_cannot_precede_our_sums) {
     certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
     unsigned char frame[128];
     struct selkie_writer out = {frame, sizeof frame, false};
@@ -625,8 +596,7 @@ static void a_list_cannot_precede_our_sums(void **state) {
 }
 
 /* Rules: P43.14 */
-static void a_session_lists_each_hash_once(void **state) {
-    (void)state;
+STORES_TEST(a_session_lists_each_hash_once) {
     for (unsigned has_ended = 0; has_ended < 2; has_ended++) {
         certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
         struct kv_session *session = &stores_link(0, 1)->session;
@@ -634,40 +604,4 @@ static void a_session_lists_each_hash_once(void **state) {
         repeat_in_frame(&(struct kv_record){.type = KV_LIST, .range = {0, UINT64_MAX}}, vary_nothing);
         assert_int_equal(session->state, KV_LINK_BROKEN);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(an_abandoned_ephemeral_delete_raises_no_horizon),
-        STORES_TEST(a_writer_cannot_shorten_its_own_delete),
-        STORES_TEST(evicted_deletes_of_a_restricted_signer_concern_only_its_keys),
-        STORES_TEST(evicted_copies_of_deletes_concern_only_their_keys),
-        STORES_TEST(merged_horizons_cover_their_keys_and_no_other_prefix),
-        STORES_TEST(the_horizon_of_a_prefix_reaches_files_and_newcomers),
-        STORES_TEST(a_neighbour_gives_horizons_only_for_its_own_keys),
-        STORES_TEST(a_writer_does_not_vouch_for_what_a_relay_gave_it),
-        STORES_TEST(a_stalled_author_vouches_for_its_record),
-        STORES_TEST(a_horizon_from_a_wrong_clock_holds_up_no_write),
-        STORES_TEST(a_claimed_horizon_outlasts_its_source_and_restarts),
-        STORES_TEST(a_wait_does_not_confirm_a_refused_write),
-        STORES_TEST(waits_fail_for_as_long_as_a_record_is_refused_and_no_longer),
-        STORES_TEST(a_wait_does_not_confirm_a_write_whose_successor_is_refused),
-        STORES_TEST(a_replay_fails_no_wait_for_other_keys_or_later_writes),
-        STORES_TEST(a_mark_stands_for_all_keys_of_its_member),
-        STORES_TEST(a_relay_returns_an_expired_value_only_once),
-        STORES_TEST(a_relay_cannot_end_a_value_with_its_renewal),
-        STORES_TEST(a_relay_cannot_end_a_value_through_a_newcomer),
-        STORES_TEST(an_expired_value_is_remembered_until_its_replay_is_refused),
-        STORES_TEST(a_withheld_value_does_not_get_its_whole_ttl),
-        STORES_TEST(a_signed_ttl_beyond_the_limit_breaks_no_link_or_file),
-        STORES_TEST(a_deleted_ephemeral_entry_does_not_return),
-        STORES_TEST(a_restricted_flood_stalls_nobody),
-        STORES_TEST(a_restricted_flood_fails_no_wait_for_other_keys),
-        STORES_TEST(invented_certificates_take_bounded_memory),
-        STORES_TEST(a_member_without_space_for_a_certificate_confirms_nothing),
-        STORES_TEST(a_new_authority_has_unknown_signers_verified_in_steps),
-        STORES_TEST(a_list_cannot_precede_our_sums),
-        STORES_TEST(a_session_lists_each_hash_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,8 +35,7 @@ static uint64_t measure_traffic_at_rest(void) {
 /* ---- Many deletes ---- */
 
 /* The second part is the documented limit. */
-static void deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_their_space(void **state) {
-    (void)state;
+STORES_TEST(deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_their_space) {
     enum { FULL = 38000 };
     form_without_mirrors(3, 4 << 20);
     stores_set(0, "gone", "1");
@@ -62,8 +61,7 @@ static void deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_
     assert_in_range(measure_traffic_at_rest(), 1, 200);
 }
 
-static void members_that_keep_different_tombstones_cause_no_traffic(void **state) {
-    (void)state;
+STORES_TEST(members_that_keep_different_tombstones_cause_no_traffic) {
     form_without_mirrors(3, LIMIT);
     stores.network.options.kv_size = 64 << 10;
     stores_restart(0, 0);
@@ -86,8 +84,7 @@ static double time_listing(unsigned records) {
 }
 
 /* Only CPU time shows this. A search through the ephemeral entries for each record takes 1,000 times as long. */
-static void listing_records_takes_no_longer_beside_ephemeral_entries(void **state) {
-    (void)state;
+STORES_TEST(listing_records_takes_no_longer_beside_ephemeral_entries) {
     enum { DELETES = 20000, EPHEMERAL = 2000 };
     form_without_mirrors(1, LIMIT);
     stores_delete_range(0, 0, DELETES);
@@ -100,8 +97,7 @@ static void listing_records_takes_no_longer_beside_ephemeral_entries(void **stat
 
 /* ---- Many runs ---- */
 
-static void a_delete_holds_however_many_processes_have_written(void **state) {
-    (void)state;
+STORES_TEST(a_delete_holds_however_many_processes_have_written) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_set(0, "old", "1");
@@ -135,8 +131,7 @@ static void expect_write_everywhere(unsigned member) {
     ended_waits++;
 }
 
-static void all_members_wait_at_once(void **state) {
-    (void)state;
+STORES_TEST(all_members_wait_at_once) {
     const char *given = getenv("SELKIE_KV_MEMBERS");
     const unsigned count = given != NULL ? (unsigned)strtoul(given, NULL, 10) : 150;
     form_without_mirrors(count, LIMIT);
@@ -150,15 +145,4 @@ static void all_members_wait_at_once(void **state) {
     STORES_UNTIL(ended_waits == count, SELKIE_S(6));
     printf("%u waits took %" PRIu64 " ms, and %" PRIu64 " bytes per member\n", count,
            (stores.network.now - start) / 1000, (count_sent_bytes() - sent_bytes) / count);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(deleting_a_full_store_in_a_partition_holds_until_tombstones_outgrow_their_space),
-        STORES_TEST(members_that_keep_different_tombstones_cause_no_traffic),
-        STORES_TEST(listing_records_takes_no_longer_beside_ephemeral_entries),
-        STORES_TEST(a_delete_holds_however_many_processes_have_written),
-        STORES_TEST(all_members_wait_at_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -127,8 +127,7 @@ static uint64_t run_an_hour_of_sessions(bool has_credentials, bool is_aged) {
     return bytes;
 }
 
-static void an_aged_store_confirms_all_writes_and_writes_at_most_three_times_as_much(void **state) {
-    (void)state;
+STORES_TEST(an_aged_store_confirms_all_writes_and_writes_at_most_three_times_as_much) {
     const bool has_credentials = getenv("SELKIE_KV_CREDENTIALS") != NULL; /* their signatures take minutes */
     const uint64_t new_bytes = run_an_hour_of_sessions(has_credentials, false);
     const uint64_t aged_bytes = run_an_hour_of_sessions(has_credentials, true);
@@ -154,8 +153,7 @@ static double add_tombstones(unsigned first, unsigned count) {
     return (double)stores.hosts[0].memory.bytes / MEASURED_LIMIT;
 }
 
-static void a_full_space_takes_bounded_memory_even_if_the_disk_hangs(void **state) {
-    (void)state;
+STORES_TEST(a_full_space_takes_bounded_memory_even_if_the_disk_hangs) {
     for (unsigned has_credentials = 0; has_credentials <= 1; has_credentials++) {
         start_first_member(has_credentials, MEASURED_LIMIT);
         for (unsigned i = 0; i < PER_LIMIT; i++) {
@@ -170,12 +168,4 @@ static void a_full_space_takes_bounded_memory_even_if_the_disk_hangs(void **stat
         assert_true(full < 1.55 * values);
         assert_true(hung < 3.6 * values);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_full_space_takes_bounded_memory_even_if_the_disk_hangs),
-        STORES_TEST(an_aged_store_confirms_all_writes_and_writes_at_most_three_times_as_much),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,8 +38,7 @@ static void start_from_legacy_file(unsigned member, const char *hex, size_t size
 }
 
 /* Rules: P39.28 */
-static void a_file_of_version_1_is_loaded_in_any_cluster_and_converted(void **state) {
-    (void)state;
+STORES_TEST(a_file_of_version_1_is_loaded_in_any_cluster_and_converted) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     stores_init(1, LIMIT);
     stores.network.options.cluster = "other";
@@ -61,8 +60,7 @@ static void a_file_of_version_1_is_loaded_in_any_cluster_and_converted(void **st
 }
 
 /* Rules: P39.28 */
-static void the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file(void **state) {
-    (void)state;
+STORES_TEST(the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file) {
     for (unsigned is_rewritten = 0; is_rewritten <= 1; is_rewritten++) {
         stores_init(2, LIMIT);
         start_from_legacy_file(0, legacy_file, FIRST_BLOCK_END);
@@ -74,8 +72,7 @@ static void the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file
 }
 
 /* Rules: P39.28 */
-static void a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged(void **state) {
-    (void)state;
+STORES_TEST(a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged) {
     enum { REWRITE_END = 125 };
     for (unsigned is_damaged = 0; is_damaged <= 1; is_damaged++) {
         const struct stores_file file = decode(rewritten_file);
@@ -97,8 +94,7 @@ static void a_version_vector_deletes_only_permanent_values_that_it_covers_and_on
 }
 
 /* Rules: P39.28 */
-static void a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged(void **state) {
-    (void)state;
+STORES_TEST(a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged) {
     const struct stores_file file = decode(legacy_file);
     enum selkie_kv_file loaded;
     for (uint32_t position = 1, denied = 1; denied > 0; position++) {
@@ -112,14 +108,4 @@ static void a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged(v
     }
     assert_int_equal(stores_status(0).entries, 3);
     assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size, true, &loaded), SELKIE_NODE_E_INVALID);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_file_of_version_1_is_loaded_in_any_cluster_and_converted),
-        STORES_TEST(the_deletes_in_a_file_of_version_1_reach_a_member_with_an_older_file),
-        STORES_TEST(a_version_vector_deletes_only_permanent_values_that_it_covers_and_only_if_it_is_undamaged),
-        STORES_TEST(a_file_of_version_1_loads_completely_or_fails_and_cannot_be_merged),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

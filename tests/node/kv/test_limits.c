@@ -15,8 +15,7 @@ static void form_with_small_root(unsigned count) {
 }
 
 /* Rules: P39.11 */
-static void a_member_accepts_twice_its_limit_and_then_stalls_without_harm(void **state) {
-    (void)state;
+STORES_TEST(a_member_accepts_twice_its_limit_and_then_stalls_without_harm) {
     stores_init(2, 10000);
     stores_start(0, 0);
     stores_fill(0, 0, 9, 1000);
@@ -38,8 +37,7 @@ static void a_member_accepts_twice_its_limit_and_then_stalls_without_harm(void *
 }
 
 /* Rules: P39.10 */
-static void both_ends_of_a_link_warn_of_unequal_limits(void **state) {
-    (void)state;
+STORES_TEST(both_ends_of_a_link_warn_of_unequal_limits) {
     form_with_small_root(3);
     assert_int_equal(stores_status(0).other_limit_links, 2);
     assert_int_equal(stores_status(1).other_limit_links, 1);
@@ -50,8 +48,7 @@ static void both_ends_of_a_link_warn_of_unequal_limits(void **state) {
 }
 
 /* Rules: P39.11 */
-static void a_stalled_root_keeps_its_older_value_and_becomes_a_leaf(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_root_keeps_its_older_value_and_becomes_a_leaf) {
     form_with_small_root(3);
     stores_fill(1, 0, 7, 1000);
     stores_run(SELKIE_MS(100));
@@ -67,8 +64,7 @@ static void a_stalled_root_keeps_its_older_value_and_becomes_a_leaf(void **state
 }
 
 /* Rules: P39.11 */
-static void a_stalled_member_is_not_the_parent_of_another_stalled_member(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_member_is_not_the_parent_of_another_stalled_member) {
     stores_init(3, 4000);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -86,8 +82,7 @@ static void a_stalled_member_is_not_the_parent_of_another_stalled_member(void **
 }
 
 /* Rules: P39.11, P39.18 */
-static void nobody_becomes_synced_from_a_stalled_member(void **state) {
-    (void)state;
+STORES_TEST(nobody_becomes_synced_from_a_stalled_member) {
     form_with_small_root(3);
     stores_crash(2);
     stores_fill(1, 0, 8, 1000);
@@ -99,8 +94,7 @@ static void nobody_becomes_synced_from_a_stalled_member(void **state) {
 }
 
 /* Rules: P39.11 */
-static void a_member_that_has_refused_much_retries_late_unless_something_is_deleted(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_has_refused_much_retries_late_unless_something_is_deleted) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_fill(0, 0, 125, 16000);
@@ -116,8 +110,7 @@ static void a_member_that_has_refused_much_retries_late_unless_something_is_dele
 }
 
 /* Rules: P39.11 */
-static void deletes_recover_a_cluster_in_which_all_members_stall(void **state) {
-    (void)state;
+STORES_TEST(deletes_recover_a_cluster_in_which_all_members_stall) {
     enum { COUNT = 4, EACH = 3 };
     stores_init(COUNT, 4000);
     for (unsigned i = 0; i < COUNT; i++) {
@@ -187,8 +180,7 @@ static void write_and_store(void) {
     assert_string_equal(stores_list(0), list);
 }
 
-static void a_write_without_memory_changes_nothing_and_the_file_catches_up(void **state) {
-    (void)state;
+STORES_TEST(a_write_without_memory_changes_nothing_and_the_file_catches_up) {
     fail_each_allocation(write_and_store);
 }
 
@@ -213,8 +205,7 @@ static void load_file(void) {
 }
 
 /* Rules: P39.21 */
-static void a_load_without_memory_fails(void **state) {
-    (void)state;
+STORES_TEST(a_load_without_memory_fails) {
     fail_each_allocation(load_file);
 }
 
@@ -237,8 +228,7 @@ static void merge_file(void) {
 }
 
 /* Rules: P39.23 */
-static void a_merge_without_memory_can_be_repeated(void **state) {
-    (void)state;
+STORES_TEST(a_merge_without_memory_can_be_repeated) {
     fail_each_allocation(merge_file);
 }
 
@@ -273,15 +263,13 @@ static void link_and_wait(void) {
 }
 
 /* Rules: P39.14, P39.18, P39.25 */
-static void a_link_and_a_wait_survive_each_failing_allocation_at_either_end(void **state) {
-    (void)state;
+STORES_TEST(a_link_and_a_wait_survive_each_failing_allocation_at_either_end) {
     for (failing_member = 0; failing_member < 2; failing_member++) {
         fail_each_allocation(link_and_wait);
     }
 }
 
-static void failing_allocations_lose_no_entry(void **state) {
-    (void)state;
+STORES_TEST(failing_allocations_lose_no_entry) {
     bool is_set[200];
     stores_form(4, LIMIT);
     for (unsigned i = 0; i < 200; i++) {
@@ -300,22 +288,4 @@ static void failing_allocations_lose_no_entry(void **state) {
     for (unsigned i = 0; i < 200; i++) {
         assert_string_equal(stores_get(3, stores_key(i)), is_set[i] ? "1" : "-");
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_member_accepts_twice_its_limit_and_then_stalls_without_harm),
-        STORES_TEST(both_ends_of_a_link_warn_of_unequal_limits),
-        STORES_TEST(a_stalled_root_keeps_its_older_value_and_becomes_a_leaf),
-        STORES_TEST(a_stalled_member_is_not_the_parent_of_another_stalled_member),
-        STORES_TEST(nobody_becomes_synced_from_a_stalled_member),
-        STORES_TEST(a_member_that_has_refused_much_retries_late_unless_something_is_deleted),
-        STORES_TEST(deletes_recover_a_cluster_in_which_all_members_stall),
-        STORES_TEST(a_write_without_memory_changes_nothing_and_the_file_catches_up),
-        STORES_TEST(a_load_without_memory_fails),
-        STORES_TEST(a_merge_without_memory_can_be_repeated),
-        STORES_TEST(a_link_and_a_wait_survive_each_failing_allocation_at_either_end),
-        STORES_TEST(failing_allocations_lose_no_entry),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,8 +16,7 @@ static void start_with_entries(unsigned count, uint64_t limit) {
 /* ---- The tree ---- */
 
 /* Rules: P39.12 */
-static void members_form_a_tree_that_survives_its_root(void **state) {
-    (void)state;
+STORES_TEST(members_form_a_tree_that_survives_its_root) {
     stores_init(20, LIMIT);
     for (unsigned i = 0; i < 20; i++) {
         stores_start(i, 0);
@@ -44,8 +43,7 @@ static bool refuse_store_traffic(struct network *network, struct datagram *datag
 }
 
 /* Rules: P39.12 */
-static void a_member_without_the_store_gets_nothing(void **state) {
-    (void)state;
+STORES_TEST(a_member_without_the_store_gets_nothing) {
     stores_init(3, 0);
     stores.network.on_datagram = refuse_store_traffic;
     stores_start(0, 0);
@@ -60,8 +58,7 @@ static void a_member_without_the_store_gets_nothing(void **state) {
 }
 
 /* Rules: P39.13 */
-static void a_member_whose_parent_is_silent_or_full_bypasses_it(void **state) {
-    (void)state;
+STORES_TEST(a_member_whose_parent_is_silent_or_full_bypasses_it) {
     stores_init(4, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -89,8 +86,7 @@ static void a_member_whose_parent_is_silent_or_full_bypasses_it(void **state) {
 }
 
 /* Rules: P39.13 */
-static void a_member_bypasses_a_parent_that_accepts_and_then_is_silent(void **state) {
-    (void)state;
+STORES_TEST(a_member_bypasses_a_parent_that_accepts_and_then_is_silent) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -111,8 +107,7 @@ static bool is_no_segment_of_member_1(struct network *network, struct datagram *
 }
 
 /* Rules: P39.13 */
-static void a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing(void **state) {
-    (void)state;
+STORES_TEST(a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing) {
     for (unsigned waits = 0; waits <= 1; waits++) {
         stores_form(2, LIMIT);
         stores_run(SELKIE_S(1));
@@ -132,8 +127,7 @@ static void a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing(vo
 /* ---- Flooding ---- */
 
 /* Rules: P39.14 */
-static void a_write_is_sent_at_once_and_later_writes_share_frames(void **state) {
-    (void)state;
+STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames) {
     stores_form(2, LIMIT);
     stores_set(1, "a", "1");
     stores_run(SELKIE_MS(2));
@@ -151,8 +145,7 @@ static void a_write_is_sent_at_once_and_later_writes_share_frames(void **state) 
 }
 
 /* Rules: P39.14 */
-static void news_goes_to_the_other_links_and_an_outdated_update_is_answered(void **state) {
-    (void)state;
+STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -169,8 +162,7 @@ static void news_goes_to_the_other_links_and_an_outdated_update_is_answered(void
 }
 
 /* Rules: P39.14 */
-static void a_tombstone_that_is_about_to_end_is_not_relayed(void **state) {
-    (void)state;
+STORES_TEST(a_tombstone_that_is_about_to_end_is_not_relayed) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -183,8 +175,7 @@ static void a_tombstone_that_is_about_to_end_is_not_relayed(void **state) {
 }
 
 /* Rules: P39.14, P39.20. Members drop a tombstone at slightly different times, so reconciliation can bring it back. */
-static void a_tombstone_that_ends_before_the_next_append_causes_no_rewrite(void **state) {
-    (void)state;
+STORES_TEST(a_tombstone_that_ends_before_the_next_append_causes_no_rewrite) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     scripted_start(1, 0, 0);
@@ -197,8 +188,7 @@ static void a_tombstone_that_ends_before_the_next_append_causes_no_rewrite(void 
 }
 
 /* Rules: P39.14 */
-static void a_slow_neighbour_costs_no_memory(void **state) {
-    (void)state;
+STORES_TEST(a_slow_neighbour_costs_no_memory) {
     stores_form(2, LIMIT);
     const size_t bytes = stores.hosts[0].memory.bytes;
     stores.network.members[1].paused_until = stores.network.now + SELKIE_S(2);
@@ -215,8 +205,7 @@ static void hold_message(struct member *member, const struct selkie_node_message
 }
 
 /* Rules: P39.14 */
-static void links_do_not_wait_for_a_program_that_handles_no_messages(void **state) {
-    (void)state;
+STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages) {
     static const char payload[60000];
     const struct selkie_node_message message = {
         .struct_size = sizeof message, .payload = payload, .payload_size = sizeof payload};
@@ -235,8 +224,7 @@ static void links_do_not_wait_for_a_program_that_handles_no_messages(void **stat
 }
 
 /* Rules: P34.22. The network loses nothing, but its delay varies, so many segments overtake others. */
-static void a_member_with_a_small_receive_buffer_gets_the_store_only_once(void **state) {
-    (void)state;
+STORES_TEST(a_member_with_a_small_receive_buffer_gets_the_store_only_once) {
     stores_init(2, LIMIT);
     stores.network.options.max_incoming_bytes = 128 << 10;
     stores.network.delay_us = SELKIE_MS(40);
@@ -249,8 +237,7 @@ static void a_member_with_a_small_receive_buffer_gets_the_store_only_once(void *
 }
 
 /* Rules: P39.14 */
-static void a_link_opens_anew_after_a_lost_frame(void **state) {
-    (void)state;
+STORES_TEST(a_link_opens_anew_after_a_lost_frame) {
     stores_form(2, LIMIT);
     stores_link(0, 1)->session.sent_count++;
     stores_set(0, "a", "1");
@@ -260,8 +247,7 @@ static void a_link_opens_anew_after_a_lost_frame(void **state) {
 }
 
 /* Rules: P39.1 */
-static void a_link_opens_anew_10_s_after_an_invalid_record(void **state) {
-    (void)state;
+STORES_TEST(a_link_opens_anew_10_s_after_an_invalid_record) {
     start_with_entries(0, LIMIT);
     scripted_connect(true, 0);
     SCRIPTED_SEND("\x14\0\x01tag.....\0\x01\x01k1"
@@ -277,8 +263,7 @@ static void a_link_opens_anew_10_s_after_an_invalid_record(void **state) {
 }
 
 /* Rules: P39.14 */
-static void if_both_ends_open_at_once_the_session_of_the_younger_counts(void **state) {
-    (void)state;
+STORES_TEST(if_both_ends_open_at_once_the_session_of_the_younger_counts) {
     stores_form(2, LIMIT);
     for (unsigned i = 0; i < 2; i++) {
         stores_set(i, stores_key(i), "1");
@@ -293,8 +278,7 @@ static void if_both_ends_open_at_once_the_session_of_the_younger_counts(void **s
 }
 
 /* Rules: P39.14. As if member 0 had accepted, and had opened anew before its Accept arrived. */
-static void the_younger_opens_again_if_the_older_has_dropped_its_session(void **state) {
-    (void)state;
+STORES_TEST(the_younger_opens_again_if_the_older_has_dropped_its_session) {
     stores_form(2, LIMIT);
     struct kv_link *link = kv_link_open(stores_node(1), node_self(stores_node(0)));
     link->session.sent_count = 1;
@@ -307,8 +291,7 @@ static void the_younger_opens_again_if_the_older_has_dropped_its_session(void **
 /* ---- Reconciliation ---- */
 
 /* Rules: P39.15, P39.18 */
-static void each_step_of_a_session_waits_for_the_neighbour(void **state) {
-    (void)state;
+STORES_TEST(each_step_of_a_session_waits_for_the_neighbour) {
     start_with_entries(2, LIMIT);
     const struct kv_update known = stores_update(0, stores_key(0));
     const uint64_t hash = kv_mix(known.tag ^ kv_mix(known.time));
@@ -328,8 +311,7 @@ static void each_step_of_a_session_waits_for_the_neighbour(void **state) {
 }
 
 /* Rules: P39.15 */
-static void equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list(void **state) {
-    (void)state;
+STORES_TEST(equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list) {
     start_with_entries(3, LIMIT);
     scripted_connect(false, 0);
     assert_string_equal(scripted.order, "ASEUCY");
@@ -340,8 +322,7 @@ static void equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list(voi
 }
 
 /* Rules: P39.15 */
-static void the_number_of_buckets_follows_the_smaller_store(void **state) {
-    (void)state;
+STORES_TEST(the_number_of_buckets_follows_the_smaller_store) {
     static const struct {
         uint8_t bucket_bits;
         unsigned count, sums;
@@ -361,8 +342,7 @@ static void the_number_of_buckets_follows_the_smaller_store(void **state) {
 }
 
 /* Rules: P39.15 */
-static void a_member_that_returns_gets_only_what_it_has_missed(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_returns_gets_only_what_it_has_missed) {
     stores_form(2, LIMIT);
     stores_fill(0, 0, 2000, 100);
     stores_run(SELKIE_S(1));
@@ -379,8 +359,7 @@ static void a_member_that_returns_gets_only_what_it_has_missed(void **state) {
 }
 
 /* Rules: P39.15 */
-static void lists_of_large_buckets_are_split_without_a_gap(void **state) {
-    (void)state;
+STORES_TEST(lists_of_large_buckets_are_split_without_a_gap) {
     enum { COUNT = 1500 };
     stores_init(2, LIMIT);
     stores_start(0, 0);
@@ -398,8 +377,7 @@ static void lists_of_large_buckets_are_split_without_a_gap(void **state) {
 }
 
 /* Rules: P39.15 */
-static void a_replaced_value_is_never_missing_while_a_member_catches_up(void **state) {
-    (void)state;
+STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up) {
     stores_form(3, LIMIT);
     stores_fill(0, 0, 300, 1);
     stores_run(SELKIE_S(1));
@@ -414,8 +392,7 @@ static void a_replaced_value_is_never_missing_while_a_member_catches_up(void **s
 /* ---- Repairs ---- */
 
 /* Rules: P39.17 */
-static void digests_repair_what_the_tree_has_not_brought(void **state) {
-    (void)state;
+STORES_TEST(digests_repair_what_the_tree_has_not_brought) {
     stores_form(4, LIMIT);
     stores_run(SELKIE_S(20));
     assert_int_equal(stores_stats(0).kv_repairs + stores_stats(3).kv_repairs, 0);
@@ -433,8 +410,7 @@ static void run_repair_timer(unsigned member) {
 }
 
 /* Rules: P39.17. The parent is about to send the whole store, and a repair link would bring a second copy. */
-static void a_new_member_opens_no_repair_link_before_its_parent_has_answered(void **state) {
-    (void)state;
+STORES_TEST(a_new_member_opens_no_repair_link_before_its_parent_has_answered) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -482,8 +458,7 @@ static void start_two_of_three(void) {
 }
 
 /* Rules: P39.12, P39.17. Member 1 would send the whole store, and then the root would send it again. */
-static void a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late(void **state) {
-    (void)state;
+STORES_TEST(a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late) {
     start_two_of_three();
     start_without_data_of_root();
     stores.network.on_datagram = NULL;
@@ -497,8 +472,7 @@ static void a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late(vo
 }
 
 /* Rules: P39.12 */
-static void a_new_member_waits_only_a_second_for_the_data_of_an_older_one(void **state) {
-    (void)state;
+STORES_TEST(a_new_member_waits_only_a_second_for_the_data_of_an_older_one) {
     start_two_of_three();
     start_without_data_of_root();
     STORES_UNTIL(stores_status(2).is_synced, SELKIE_MS(1200));
@@ -506,8 +480,7 @@ static void a_new_member_waits_only_a_second_for_the_data_of_an_older_one(void *
 }
 
 /* Rules: P39.12 */
-static void a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one(void **state) {
-    (void)state;
+STORES_TEST(a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one) {
     stores_form(3, LIMIT);
     stores_run(SELKIE_S(1));
     stores_crash(2);
@@ -516,8 +489,7 @@ static void a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one(void
 }
 
 /* Rules: P39.12, P39.27 */
-static void a_leaving_member_does_not_wait_for_the_data_of_an_older_one(void **state) {
-    (void)state;
+STORES_TEST(a_leaving_member_does_not_wait_for_the_data_of_an_older_one) {
     start_two_of_three();
     start_without_data_of_root();
     stores_set(2, "b", "2");
@@ -527,47 +499,11 @@ static void a_leaving_member_does_not_wait_for_the_data_of_an_older_one(void **s
 }
 
 /* Rules: P39.17 */
-static void members_that_differ_only_in_tombstones_do_not_repair(void **state) {
-    (void)state;
+STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair) {
     stores_form(2, LIMIT);
     kv_set_tombstone_lifetimes(stores_node(1), SELKIE_S(1), SELKIE_S(1));
     stores_set_ttl(0, "a", "1", SELKIE_MS(100));
     stores_run(SELKIE_S(60));
     assert_true(stores_status(0).tombstones == 1 && stores_status(1).tombstones == 0);
     assert_int_equal(stores_stats(0).kv_repairs + stores_stats(1).kv_repairs, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(members_form_a_tree_that_survives_its_root),
-        STORES_TEST(a_member_without_the_store_gets_nothing),
-        STORES_TEST(a_member_whose_parent_is_silent_or_full_bypasses_it),
-        STORES_TEST(a_member_bypasses_a_parent_that_accepts_and_then_is_silent),
-        STORES_TEST(a_link_opens_anew_if_the_parent_keeps_sending_but_handles_nothing),
-        STORES_TEST(a_write_is_sent_at_once_and_later_writes_share_frames),
-        STORES_TEST(news_goes_to_the_other_links_and_an_outdated_update_is_answered),
-        STORES_TEST(a_tombstone_that_is_about_to_end_is_not_relayed),
-        STORES_TEST(a_tombstone_that_ends_before_the_next_append_causes_no_rewrite),
-        STORES_TEST(a_slow_neighbour_costs_no_memory),
-        STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages),
-        STORES_TEST(a_member_with_a_small_receive_buffer_gets_the_store_only_once),
-        STORES_TEST(a_link_opens_anew_after_a_lost_frame),
-        STORES_TEST(a_link_opens_anew_10_s_after_an_invalid_record),
-        STORES_TEST(if_both_ends_open_at_once_the_session_of_the_younger_counts),
-        STORES_TEST(the_younger_opens_again_if_the_older_has_dropped_its_session),
-        STORES_TEST(each_step_of_a_session_waits_for_the_neighbour),
-        STORES_TEST(equal_stores_skip_reconciliation_and_an_empty_store_gets_no_list),
-        STORES_TEST(the_number_of_buckets_follows_the_smaller_store),
-        STORES_TEST(a_member_that_returns_gets_only_what_it_has_missed),
-        STORES_TEST(lists_of_large_buckets_are_split_without_a_gap),
-        STORES_TEST(a_replaced_value_is_never_missing_while_a_member_catches_up),
-        STORES_TEST(digests_repair_what_the_tree_has_not_brought),
-        STORES_TEST(a_new_member_opens_no_repair_link_before_its_parent_has_answered),
-        STORES_TEST(a_new_member_opens_no_link_while_the_data_of_an_older_one_is_late),
-        STORES_TEST(a_new_member_waits_only_a_second_for_the_data_of_an_older_one),
-        STORES_TEST(a_member_with_a_file_does_not_wait_for_the_data_of_an_older_one),
-        STORES_TEST(a_leaving_member_does_not_wait_for_the_data_of_an_older_one),
-        STORES_TEST(members_that_differ_only_in_tombstones_do_not_repair),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

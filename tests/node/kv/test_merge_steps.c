@@ -54,16 +54,16 @@ static void expect_whole_file(void) {
     assert_true(stores_update(0, "deleted").is_tombstone);
 }
 
-static void a_value_that_the_file_deletes_is_never_visible(void **state) {
-    (void)state;
+#define FIXTURE_TEST(name) TEST_WITH(name, make_file, free_file)
+
+FIXTURE_TEST(a_value_that_the_file_deletes_is_never_visible) {
     while (merge_step() == 1) {
         assert_string_equal(stores_get(0, "deleted"), "-");
     }
     expect_whole_file();
 }
 
-static void a_member_becomes_synced_only_after_the_last_step(void **state) {
-    (void)state;
+FIXTURE_TEST(a_member_becomes_synced_only_after_the_last_step) {
     merge_a_part();
     stores_run(SELKIE_S(120));
     assert_false(stores_status(0).is_synced);
@@ -72,8 +72,7 @@ static void a_member_becomes_synced_only_after_the_last_step(void **state) {
 }
 
 /* No entry refers to the certificate of member 1 until the end of the file. */
-static void a_rewrite_between_the_steps_loses_no_certificate(void **state) {
-    (void)state;
+FIXTURE_TEST(a_rewrite_between_the_steps_loses_no_certificate) {
     merge_a_part();
     const unsigned rewrites = stores.hosts[0].rewrites;
     kv_file_rewrite(stores_node(0));
@@ -82,8 +81,7 @@ static void a_rewrite_between_the_steps_loses_no_certificate(void **state) {
     expect_whole_file();
 }
 
-static void only_a_blocking_merge_can_run_between_the_steps(void **state) {
-    (void)state;
+FIXTURE_TEST(only_a_blocking_merge_can_run_between_the_steps) {
     merge_a_part();
     assert_int_equal(selkie_node_kv_merge_step(stores_node(0), "", 0, true, &loaded), SELKIE_NODE_E_BUSY);
     assert_int_equal(selkie_node_kv_merge(stores_node(0), file.bytes, file.size / 2, true, &loaded), 0);
@@ -91,8 +89,7 @@ static void only_a_blocking_merge_can_run_between_the_steps(void **state) {
     expect_whole_file();
 }
 
-static void a_leave_ends_the_merge_and_the_file_stays_aside(void **state) {
-    (void)state;
+FIXTURE_TEST(a_leave_ends_the_merge_and_the_file_stays_aside) {
     selkie_node_kv_set_aside(stores_node(0), true);
     merge_a_part();
     assert_int_equal(selkie_node_leave(stores_node(0), SELKIE_S(1)), 0);
@@ -106,8 +103,7 @@ static void a_leave_ends_the_merge_and_the_file_stays_aside(void **state) {
     assert_false(stores_status(0).is_file_aside);
 }
 
-static void a_merge_can_be_repeated_after_a_failed_allocation(void **state) {
-    (void)state;
+FIXTURE_TEST(a_merge_can_be_repeated_after_a_failed_allocation) {
     struct memory *memory = &stores.hosts[0].memory;
     for (unsigned allocation = 1; allocation <= 6; allocation++) {
         memory->fail_at = memory->asked + allocation;
@@ -115,15 +111,4 @@ static void a_merge_can_be_repeated_after_a_failed_allocation(void **state) {
     }
     assert_int_equal(merge_rest(), 0);
     expect_whole_file();
-}
-
-#define TEST(test) cmocka_unit_test_setup_teardown(test, make_file, free_file)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        TEST(a_value_that_the_file_deletes_is_never_visible),   TEST(a_member_becomes_synced_only_after_the_last_step),
-        TEST(a_rewrite_between_the_steps_loses_no_certificate), TEST(only_a_blocking_merge_can_run_between_the_steps),
-        TEST(a_leave_ends_the_merge_and_the_file_stays_aside),  TEST(a_merge_can_be_repeated_after_a_failed_allocation),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

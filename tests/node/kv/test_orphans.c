@@ -17,8 +17,7 @@ static void start_newcomer(unsigned member) {
 }
 
 /* Rules: P43.8, P43.9 */
-static void after_revoking_the_author_of_all_entries_old_and_new_members_agree(void **state) {
-    (void)state;
+STORES_TEST(after_revoking_the_author_of_all_entries_old_and_new_members_agree) {
     for (unsigned loss = 0; loss <= 10; loss += 10) {
         certified_form(RIGHTS_OF("store-read", "all", "store-read", "store:*"), LIMIT);
         stores.network.loss_percent = loss;
@@ -70,8 +69,7 @@ static void expect_author(unsigned member, const char *key, const char *author, 
 }
 
 /* Rules: P43.9. The second copy claims that its original was unsigned. */
-static void a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later_endorsement(void **state) {
-    (void)state;
+STORES_TEST(a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later_endorsement) {
     const char *const claims[] = {"m0", ""};
     for (unsigned i = 0; i < 2; i++) {
         certified_form(RIGHTS_OF("all", "store-read", "store:a"), LIMIT);
@@ -91,8 +89,7 @@ static void a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later
 }
 
 /* Rules: P43.8 */
-static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
-    (void)state;
+STORES_TEST(an_accomplice_cannot_add_records_of_a_revoked_member) {
     certified_form(RIGHTS_OF("all", "store:*", "store:*"), LIMIT);
     stores_set(0, "a", "1");
     stores_until_equal(SELKIE_S(1));
@@ -109,8 +106,7 @@ static void an_accomplice_cannot_add_records_of_a_revoked_member(void **state) {
 }
 
 /* Rules: P43.10 */
-static void an_endorser_that_is_behind_takes_back_no_write(void **state) {
-    (void)state;
+STORES_TEST(an_endorser_that_is_behind_takes_back_no_write) {
     certified_form(RIGHTS_OF("store-read", "all", "store:*"), LIMIT);
     stores_set(2, "a", "1");
     stores_set(2, "b", "1");
@@ -135,8 +131,7 @@ static void an_endorser_that_is_behind_takes_back_no_write(void **state) {
 }
 
 /* Rules: P43.10 */
-static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **state) {
-    (void)state;
+STORES_TEST(a_copy_replaces_no_later_write_and_an_old_write_no_orphan) {
     certified_form(RIGHTS_OF("all", "all", "store:*"), LIMIT);
     stores_set(1, "b", "old");
     certified_capture(1, "b");
@@ -159,8 +154,7 @@ static void a_copy_replaces_no_later_write_and_an_old_write_no_orphan(void **sta
 }
 
 /* Rules: P43.11 */
-static void an_orphan_from_the_future_pins_no_key(void **state) {
-    (void)state;
+STORES_TEST(an_orphan_from_the_future_pins_no_key) {
     certified_form(RIGHTS_OF("all", "all", "store-read", "store:*"), LIMIT);
     stores.network.partition = 2;
     stores.hosts[3].clock_error_s = YEAR_S;
@@ -183,8 +177,7 @@ static void an_orphan_from_the_future_pins_no_key(void **state) {
 }
 
 /* Rules: P43.10 */
-static void a_valid_copy_replaces_the_copy_of_a_revoked_endorser(void **state) {
-    (void)state;
+STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser) {
     certified_form(RIGHTS_OF("store-read", "all", "all", "store:*"), LIMIT);
     stores_set(3, "a", "1");
     stores_until_equal(SELKIE_S(1));
@@ -204,8 +197,7 @@ static void a_valid_copy_replaces_the_copy_of_a_revoked_endorser(void **state) {
 }
 
 /* Rules: P43.10 */
-static void a_copy_neither_revives_nor_ends_a_value(void **state) {
-    (void)state;
+STORES_TEST(a_copy_neither_revives_nor_ends_a_value) {
     for (unsigned has_expired = 0; has_expired < 2; has_expired++) {
         certified_form(RIGHTS_OF("store-read", "all", "store:*"), LIMIT);
         stores_set_ttl(2, "a", "1", SELKIE_S(3));
@@ -224,8 +216,7 @@ static void a_copy_neither_revives_nor_ends_a_value(void **state) {
 }
 
 /* Rules: P43.12 */
-static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
-    (void)state;
+STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries) {
     certified_form(RIGHTS_OF("all", "store:*"), LIMIT);
     stores_set_ephemeral(1, "kept", "1");
     stores_set_ephemeral(1, "lost", "1");
@@ -239,8 +230,7 @@ static void a_reissued_member_keeps_its_ephemeral_entries(void **state) {
 }
 
 /* Rules: P43.12. The older value has a certificate that is still valid. */
-static void an_ephemeral_orphan_keeps_older_values_out(void **state) {
-    (void)state;
+STORES_TEST(an_ephemeral_orphan_keeps_older_values_out) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     certified_issue(1, 0, "all", 2);
     stores_set_ephemeral(1, "e", "old");
@@ -261,8 +251,7 @@ static void an_ephemeral_orphan_keeps_older_values_out(void **state) {
 }
 
 /* Rules: P43.5, P43.9. By the endorser's clock the write is a day old, which must not count as time that is left. */
-static void a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead) {
     certified_init(RIGHTS_OF("", "store-read", "all"), LIMIT);
     certified_set_key(true);
     certified_start(0, 0);
@@ -295,8 +284,7 @@ static bool is_readable(struct kv_update update) {
 }
 
 /* Rules: P43.9 */
-static void a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl(void **state) {
-    (void)state;
+STORES_TEST(a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl) {
     certified_form(RIGHTS_OF("all"), LIMIT);
     stores_set_ttl(0, "a", "1", HOURS(1));
     struct kv_update update = stores_update(0, "a");
@@ -314,8 +302,7 @@ static void a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl(void **state) 
 }
 
 /* Rules: P43.9. The endorser reads its file with a clock that is 9 hours ahead, and so has one hour left. */
-static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(void **state) {
-    (void)state;
+STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else) {
     certified_init(RIGHTS_OF("", "all", "all"), LIMIT);
     certified_set_key(true);
     certified_start(0, 0);
@@ -336,8 +323,7 @@ static void an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else(vo
 }
 
 /* Rules: P43.9. The write seems a day old to an endorser that has read it from its file. */
-static void a_copy_never_has_a_longer_ttl_than_its_value(void **state) {
-    (void)state;
+STORES_TEST(a_copy_never_has_a_longer_ttl_than_its_value) {
     certified_init(RIGHTS_OF("", "all"), LIMIT);
     certified_set_key(true);
     certified_start(0, -DAY_S);
@@ -353,8 +339,7 @@ static void a_copy_never_has_a_longer_ttl_than_its_value(void **state) {
 }
 
 /* Rules: P43.5. A wrong clock has aged the endorser's value before its last start, so the signed TTL is too short. */
-static void a_writer_returns_a_value_that_its_copy_has_ended_early(void **state) {
-    (void)state;
+STORES_TEST(a_writer_returns_a_value_that_its_copy_has_ended_early) {
     certified_init(RIGHTS_OF("", "all", "all"), LIMIT);
     certified_set_key(true);
     certified_start(0, 0);
@@ -372,8 +357,7 @@ static void a_writer_returns_a_value_that_its_copy_has_ended_early(void **state)
 }
 
 /* Rules: P43.10. The endorser's clock is behind, so it signs only the time that it has left. */
-static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
-    (void)state;
+STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it) {
     certified_init(RIGHTS_OF("", "all"), LIMIT);
     certified_set_key(true);
     certified_start(0, 0);
@@ -389,8 +373,7 @@ static void the_copy_of_an_unsigned_value_does_not_shorten_it(void **state) {
 }
 
 /* Rules: P39.26 */
-static void an_endorsed_early_write_can_still_fail_its_wait(void **state) {
-    (void)state;
+STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait) {
     certified_init(RIGHTS_OF("all", "all"), LIMIT);
     certified_start(0, DAY_S);
     stores_set(0, "a", "future");
@@ -435,8 +418,7 @@ static void write_first_entries(void) {
 }
 
 /* Rules: P43.12, P43.13 */
-static void a_store_survives_the_migration_and_its_rollback(void **state) {
-    (void)state;
+STORES_TEST(a_store_survives_the_migration_and_its_rollback) {
     certified_init(RIGHTS_OF("", "", ""), LIMIT);
     certified_set_key(true);
     for (unsigned i = 0; i < MIGRATING; i++) {
@@ -482,8 +464,7 @@ static void trust_both(unsigned member, unsigned issuer) {
     certified_set_credential(member, credential);
 }
 
-static void a_store_survives_the_replacement_of_its_authority(void **state) {
-    (void)state;
+STORES_TEST(a_store_survives_the_replacement_of_its_authority) {
     certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
     write_first_entries();
     for (unsigned pass = 0; pass < 2; pass++) {
@@ -504,8 +485,7 @@ static void a_store_survives_the_replacement_of_its_authority(void **state) {
 }
 
 /* Rules: P43.12. Member 0 keeps the tombstone for longer than its owner, whose clock is ahead for a while. */
-static void an_ephemeral_orphan_from_the_future_keeps_no_key_deleted(void **state) {
-    (void)state;
+STORES_TEST(an_ephemeral_orphan_from_the_future_keeps_no_key_deleted) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores.hosts[1].clock_error_s = DAY_S;
     stores_set_ephemeral(1, "e", "old");
@@ -528,8 +508,7 @@ static void an_ephemeral_orphan_from_the_future_keeps_no_key_deleted(void **stat
 }
 
 /* Rules: P43.3. Member 1 has signed its entry anew, but member 0 has only its former data. */
-static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **state) {
-    (void)state;
+STORES_TEST(an_ephemeral_entry_is_hidden_with_the_data_of_its_member) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     trust_both(0, 1);
     trust_both(1, 0);
@@ -550,8 +529,7 @@ static void an_ephemeral_entry_is_hidden_with_the_data_of_its_member(void **stat
 }
 
 /* Rules: P43.12. Either member's entries come first in the review. */
-static void ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory(void **state) {
-    (void)state;
+STORES_TEST(ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory) {
     for (unsigned own = 0; own < 2; own++) {
         const unsigned other = 1 - own;
         certified_form(RIGHTS_OF("all", "all"), LIMIT);
@@ -575,8 +553,7 @@ static void ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory(v
 }
 
 /* Rules: P41.5. The member has refuted that it is down, but its data is still revoked. */
-static void a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_listed(void **state) {
-    (void)state;
+STORES_TEST(a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_listed) {
     struct selkie_node_member listed;
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores_set_ephemeral(1, "e", "1");
@@ -594,8 +571,7 @@ static void a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_liste
 }
 
 /* Rules: P43.8 */
-static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_trusts_a_key_has_no_orphans) {
     certified_form(RIGHTS_OF("all", "all", "all"), LIMIT);
     stores_set(2, "a", "1");
     stores_until_equal(SELKIE_S(1));
@@ -608,8 +584,7 @@ static void a_member_that_trusts_a_key_has_no_orphans(void **state) {
     expect_records(0, 0, 0, 1);
 }
 
-static void the_file_of_a_lost_authority_is_merged_and_endorsed(void **state) {
-    (void)state;
+STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed) {
     enum selkie_kv_file loaded;
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores_set(0, "a", "1");
@@ -633,35 +608,4 @@ static void the_file_of_a_lost_authority_is_merged_and_endorsed(void **state) {
     certified_issue(1, 1, "all", 1);
     start_newcomer(1);
     stores_expect_everywhere("a=1 b=2");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(after_revoking_the_author_of_all_entries_old_and_new_members_agree),
-        STORES_TEST(a_restricted_endorser_is_the_author_of_its_copies_also_after_a_later_endorsement),
-        STORES_TEST(an_accomplice_cannot_add_records_of_a_revoked_member),
-        STORES_TEST(an_endorser_that_is_behind_takes_back_no_write),
-        STORES_TEST(a_copy_replaces_no_later_write_and_an_old_write_no_orphan),
-        STORES_TEST(an_orphan_from_the_future_pins_no_key),
-        STORES_TEST(a_valid_copy_replaces_the_copy_of_a_revoked_endorser),
-        STORES_TEST(a_copy_neither_revives_nor_ends_a_value),
-        STORES_TEST(a_reissued_member_keeps_its_ephemeral_entries),
-        STORES_TEST(an_ephemeral_orphan_keeps_older_values_out),
-        STORES_TEST(a_relay_cannot_extend_the_copy_of_an_endorser_whose_clock_is_ahead),
-        STORES_TEST(a_signed_age_is_bounded_and_only_in_a_copy_with_a_ttl),
-        STORES_TEST(an_endorser_whose_clock_has_aged_a_value_shortens_it_nowhere_else),
-        STORES_TEST(a_copy_never_has_a_longer_ttl_than_its_value),
-        STORES_TEST(a_writer_returns_a_value_that_its_copy_has_ended_early),
-        STORES_TEST(the_copy_of_an_unsigned_value_does_not_shorten_it),
-        STORES_TEST(an_endorsed_early_write_can_still_fail_its_wait),
-        STORES_TEST(a_store_survives_the_migration_and_its_rollback),
-        STORES_TEST(a_store_survives_the_replacement_of_its_authority),
-        STORES_TEST(an_ephemeral_orphan_from_the_future_keeps_no_key_deleted),
-        STORES_TEST(an_ephemeral_entry_is_hidden_with_the_data_of_its_member),
-        STORES_TEST(a_member_that_trusts_a_key_has_no_orphans),
-        STORES_TEST(the_file_of_a_lost_authority_is_merged_and_endorsed),
-        STORES_TEST(ephemeral_orphans_are_hidden_while_our_own_entries_wait_for_memory),
-        STORES_TEST(a_shared_key_does_not_show_the_entries_of_a_member_that_is_not_listed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,8 +25,7 @@ static void stall_synced_member(void) {
 }
 
 /* Rules: P39.19 */
-static void a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error(void **state) {
-    (void)state;
+STORES_TEST(a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error) {
     cut_catch_up_short();
     stores_run(SELKIE_S(13));
     assert_false(stores_status(0).is_synced);
@@ -44,8 +43,7 @@ static void a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error(void **st
 }
 
 /* Rules: P39.19, P39.23 */
-static void restarts_do_not_hide_that_a_catch_up_was_cut_short(void **state) {
-    (void)state;
+STORES_TEST(restarts_do_not_hide_that_a_catch_up_was_cut_short) {
     cut_catch_up_short();
     for (unsigned i = 0; i < 2; i++) {
         stores_restart(0, 0);
@@ -57,8 +55,7 @@ static void restarts_do_not_hide_that_a_catch_up_was_cut_short(void **state) {
 }
 
 /* Rules: P39.11 */
-static void a_stall_that_ends_because_its_source_is_gone_is_reported(void **state) {
-    (void)state;
+STORES_TEST(a_stall_that_ends_because_its_source_is_gone_is_reported) {
     stall_synced_member();
     stores_crash(0);
     stores_run(SELKIE_S(40));
@@ -66,8 +63,7 @@ static void a_stall_that_ends_because_its_source_is_gone_is_reported(void **stat
 }
 
 /* Rules: P39.19 */
-static void a_catch_up_in_which_we_stalled_was_cut_short(void **state) {
-    (void)state;
+STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short) {
     stores_init(2, 20000);
     stores_start(0, 0);
     stores_fill(0, 0, 8, 1000);
@@ -83,8 +79,7 @@ static void a_catch_up_in_which_we_stalled_was_cut_short(void **state) {
 }
 
 /* Rules: P39.19 */
-static void another_newcomer_does_not_hide_that_a_catch_up_was_cut_short(void **state) {
-    (void)state;
+STORES_TEST(another_newcomer_does_not_hide_that_a_catch_up_was_cut_short) {
     cut_catch_up_short();
     stores_run(SELKIE_S(10));
     assert_false(stores_status(0).is_synced);
@@ -94,8 +89,7 @@ static void another_newcomer_does_not_hide_that_a_catch_up_was_cut_short(void **
 }
 
 /* Rules: P39.18, P39.19 */
-static void the_return_of_the_source_with_its_file_ends_the_wait(void **state) {
-    (void)state;
+STORES_TEST(the_return_of_the_source_with_its_file_ends_the_wait) {
     cut_catch_up_short();
     scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.was_synced = true});
@@ -106,8 +100,7 @@ static void the_return_of_the_source_with_its_file_ends_the_wait(void **state) {
 }
 
 /* Rules: P39.19 */
-static void a_member_with_a_synced_file_does_not_wait_for_a_source_that_is_gone(void **state) {
-    (void)state;
+STORES_TEST(a_member_with_a_synced_file_does_not_wait_for_a_source_that_is_gone) {
     stores_form(2, LIMIT);
     stores_crash(1);
     stores_restart(0, 0);
@@ -119,8 +112,7 @@ static void a_member_with_a_synced_file_does_not_wait_for_a_source_that_is_gone(
 }
 
 /* Rules: P39.11, P39.19 */
-static void a_stalled_member_holds_up_no_newcomer(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_member_holds_up_no_newcomer) {
     stall_synced_member();
     stores_crash(0);
     stores_put_file(0, NULL, 0);
@@ -130,16 +122,14 @@ static void a_stalled_member_holds_up_no_newcomer(void **state) {
 }
 
 /* Rules: P39.23 */
-static void the_file_of_a_stalled_member_does_not_pass_for_the_whole_store(void **state) {
-    (void)state;
+STORES_TEST(the_file_of_a_stalled_member_does_not_pass_for_the_whole_store) {
     stall_synced_member();
     stores_restart(1, 0);
     assert_false(stores_node(1)->kv->file.has_matched);
 }
 
 /* Rules: P39.11, P39.18 */
-static void a_stalled_member_is_complete_after_deletes_or_a_restart_with_a_larger_limit(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_member_is_complete_after_deletes_or_a_restart_with_a_larger_limit) {
     for (unsigned restarts = 0; restarts <= 1; restarts++) {
         stall_synced_member();
         if (restarts) {
@@ -155,8 +145,7 @@ static void a_stalled_member_is_complete_after_deletes_or_a_restart_with_a_large
 }
 
 /* Rules: P39.18 */
-static void a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file(void **state) {
-    (void)state;
+STORES_TEST(a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file) {
     stores_form(3, LIMIT);
     stores_fill(0, 0, 20, 1000);
     stores_run(SELKIE_S(1));
@@ -170,8 +159,7 @@ static void a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file(vo
 }
 
 /* Rules: P39.21 */
-static void zeros_at_the_end_of_a_file_are_a_torn_append(void **state) {
-    (void)state;
+STORES_TEST(zeros_at_the_end_of_a_file_are_a_torn_append) {
     stores_form(1, LIMIT);
     stores_set(0, "a", "1");
     stores_run(SELKIE_S(1));
@@ -189,22 +177,4 @@ static void zeros_at_the_end_of_a_file_are_a_torn_append(void **state) {
         assert_string_equal(stores_list(0), written < whole.size ? "a=1" : "a=1 b=2");
     }
     free(whole.bytes);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error),
-        STORES_TEST(restarts_do_not_hide_that_a_catch_up_was_cut_short),
-        STORES_TEST(a_stall_that_ends_because_its_source_is_gone_is_reported),
-        STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short),
-        STORES_TEST(another_newcomer_does_not_hide_that_a_catch_up_was_cut_short),
-        STORES_TEST(the_return_of_the_source_with_its_file_ends_the_wait),
-        STORES_TEST(a_member_with_a_synced_file_does_not_wait_for_a_source_that_is_gone),
-        STORES_TEST(a_stalled_member_holds_up_no_newcomer),
-        STORES_TEST(the_file_of_a_stalled_member_does_not_pass_for_the_whole_store),
-        STORES_TEST(a_stalled_member_is_complete_after_deletes_or_a_restart_with_a_larger_limit),
-        STORES_TEST(a_newcomer_can_pass_a_whole_store_to_a_member_with_a_damaged_file),
-        STORES_TEST(zeros_at_the_end_of_a_file_are_a_torn_append),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,8 +24,7 @@ static void note_deleter(unsigned member, const struct selkie_kv_entry *entry) {
 }
 
 /* Rules: P43.1, P43.2 */
-static void records_reach_all_members_and_files_with_their_author(void **state) {
-    (void)state;
+STORES_TEST(records_reach_all_members_and_files_with_their_author) {
     certified_form(RIGHTS_OF("store-read", "store:flags/*", "all"), LIMIT);
     stores.hosts[0].on_changed = note_deleter;
     stores_set(1, "flags/a", "1");
@@ -75,8 +74,7 @@ static const struct {
               {"selkie/lost/web/10.0.0.9:7946/web:80", false, true},
               {"selkie/lost/web2/10.0.0.9:7946/web2:80", false, false}};
 
-static void the_right_to_all_keys_publishes_no_instance(void **state) {
-    (void)state;
+STORES_TEST(the_right_to_all_keys_publishes_no_instance) {
     certified_form(RIGHTS_OF("all", "store:*"), LIMIT);
     assert_int_equal(try_reserved(1, "selkie/services/db/1", true), SELKIE_NODE_E_NOT_ALLOWED);
     certified_disable_own_checks(1);
@@ -85,8 +83,7 @@ static void the_right_to_all_keys_publishes_no_instance(void **state) {
     assert_int_equal(stores_status(0).entries, 0);
 }
 
-static void a_member_writes_only_what_its_rights_cover(void **state) {
-    (void)state;
+STORES_TEST(a_member_writes_only_what_its_rights_cover) {
     certified_form(RIGHTS_OF("all", "store:flags/*,job:a,service:web"), LIMIT);
     uint64_t allowed = 0;
     for (size_t i = 0; i < sizeof writes / sizeof *writes; i++) {
@@ -113,8 +110,7 @@ static void a_member_writes_only_what_its_rights_cover(void **state) {
 }
 
 /* Rules: P43.1, P43.4. Member 1 changes each field of a record that member 2 has missed. */
-static void a_relay_cannot_change_a_signed_field(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_change_a_signed_field) {
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     assert_int_equal(selkie_node_add_key(stores_node(1), (unsigned char[SELKIE_KEY_SIZE]){1}),
                      0); /* to send unsigned ones */
@@ -148,8 +144,7 @@ static void a_relay_cannot_change_a_signed_field(void **state) {
 }
 
 /* Rules: P43.1 */
-static void a_relay_cannot_give_a_value_an_end(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_give_a_value_an_end) {
     for (unsigned is_tombstone = 0; is_tombstone < 2; is_tombstone++) {
         certified_form(RIGHTS_OF("store-read", "store-read", "all"), LIMIT);
         stores_cut(0, 2);
@@ -166,8 +161,7 @@ static void a_relay_cannot_give_a_value_an_end(void **state) {
 }
 
 /* Rules: P43.3, P43.5 */
-static void a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time(void **state) {
-    (void)state;
+STORES_TEST(a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time) {
     certified_form(RIGHTS_OF("all", "store:*", "all"), LIMIT);
     const uint64_t now = stores_wall_clock(0), latest = (UINT64_C(1) << 61) + now;
     certified_forge(1, (struct kv_update){"a", "1", .time = now, .signature.author = "m2"});
@@ -187,8 +181,7 @@ static void a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time(vo
 }
 
 /* Rules: P43.3 */
-static void an_ephemeral_entry_that_was_forged_in_advance_never_appears(void **state) {
-    (void)state;
+STORES_TEST(an_ephemeral_entry_that_was_forged_in_advance_never_appears) {
     certified_form(RIGHTS_OF("all", "store:*", "all"), LIMIT);
     stores_set_ephemeral(2, "real", "1");
     stores_run(SELKIE_MS(100));
@@ -204,8 +197,7 @@ static void an_ephemeral_entry_that_was_forged_in_advance_never_appears(void **s
 }
 
 /* Rules: P39.25 */
-static void waits_fail_once_the_right_to_the_store_is_gone(void **state) {
-    (void)state;
+STORES_TEST(waits_fail_once_the_right_to_the_store_is_gone) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores_crash(0); /* member 1 still lists it as alive */
     stores_set(1, "a", "1");
@@ -217,8 +209,7 @@ static void waits_fail_once_the_right_to_the_store_is_gone(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_revoked_member_does_not_confirm_its_writes_alone(void **state) {
-    (void)state;
+STORES_TEST(a_revoked_member_does_not_confirm_its_writes_alone) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores_set(1, "a", "1");
     certified_revoke(0, 1);
@@ -227,8 +218,7 @@ static void a_revoked_member_does_not_confirm_its_writes_alone(void **state) {
 }
 
 /* Rules: P43.2 */
-static void a_member_without_the_right_gets_no_records(void **state) {
-    (void)state;
+STORES_TEST(a_member_without_the_right_gets_no_records) {
     certified_form(RIGHTS_OF("all", "store-read"), LIMIT);
     certified_issue(1, 0, "service:web", 2);
     assert_int_equal(stores_try(1, "members/m1/a", "1", 0, true), SELKIE_NODE_E_NOT_ALLOWED);
@@ -257,8 +247,7 @@ static void forget_tombstones(void) {
 }
 
 /* Rules: P43.6 */
-static void only_a_writer_can_return_a_value_whose_delete_is_forgotten(void **state) {
-    (void)state;
+STORES_TEST(only_a_writer_can_return_a_value_whose_delete_is_forgotten) {
     certified_form(RIGHTS_OF("store-read", "store:other", "all"), LIMIT);
     stores_set(2, "a", "1");
     certified_capture(2, "a");
@@ -284,8 +273,7 @@ static void only_a_writer_can_return_a_value_whose_delete_is_forgotten(void **st
 }
 
 /* Rules: P43.6 */
-static void a_relay_cannot_revive_an_expired_value(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_revive_an_expired_value) {
     certified_form(RIGHTS_OF("store-read", "store-read", "all"), LIMIT);
     stores_cut(0, 2);
     stores_set_ttl(2, "ban", "1", SELKIE_S(3));
@@ -309,8 +297,7 @@ static void a_relay_cannot_revive_an_expired_value(void **state) {
 }
 
 /* Rules: P43.5 */
-static void a_relay_cannot_shorten_a_value_or_a_delete_for_good(void **state) {
-    (void)state;
+STORES_TEST(a_relay_cannot_shorten_a_value_or_a_delete_for_good) {
     certified_form(RIGHTS_OF("store-read", "store-read", "all"), LIMIT);
     stores_cut(0, 2);
     stores_set_ttl(2, "ban", "1", HOURS(1));
@@ -326,8 +313,7 @@ static void a_relay_cannot_shorten_a_value_or_a_delete_for_good(void **state) {
 }
 
 /* Rules: P43.4. Compare P39.16. */
-static void only_the_horizon_of_an_unrestricted_member_drops_entries(void **state) {
-    (void)state;
+STORES_TEST(only_the_horizon_of_an_unrestricted_member_drops_entries) {
     for (unsigned is_restricted = 0; is_restricted < 2; is_restricted++) {
         certified_form(RIGHTS_OF(is_restricted ? "store:b" : "store:*", "all"), LIMIT);
         stores_set(1, "a", "1");
@@ -346,8 +332,7 @@ static void only_the_horizon_of_an_unrestricted_member_drops_entries(void **stat
 }
 
 /* Rules: P43.14 */
-static void a_writer_cannot_hide_a_record_behind_an_equal_hash(void **state) {
-    (void)state;
+STORES_TEST(a_writer_cannot_hide_a_record_behind_an_equal_hash) {
     certified_form(RIGHTS_OF("all", "store:x"), LIMIT);
     stores_set(0, "a", "1");
     stores_until_equal(SELKIE_S(1));
@@ -364,8 +349,7 @@ static void a_writer_cannot_hide_a_record_behind_an_equal_hash(void **state) {
 }
 
 /* Rules: P43.14. The restored machine has sent another frame with the same count. */
-static void a_link_notices_frames_from_a_lost_past(void **state) {
-    (void)state;
+STORES_TEST(a_link_notices_frames_from_a_lost_past) {
     certified_form(RIGHTS_OF("all", "all"), LIMIT);
     stores_set(1, "a", "1");
     stores_run(SELKIE_MS(100));
@@ -391,8 +375,7 @@ static unsigned seconds_until_stalled_member_is_asked(void) {
 }
 
 /* Rules: P39.17 */
-static void the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on(void **state) {
-    (void)state;
+STORES_TEST(the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on) {
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
     stores_node(2)->kv->limit = 1000;
     stores_fill(1, 0, 1, 3000);
@@ -411,8 +394,7 @@ static void the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_o
 }
 
 /* Rules: P39.17, P43.18. Member 0 is the parent of all, and member 1 takes whatever it relays for a replay. */
-static void the_only_writer_of_a_record_is_found_among_many_stalled_members(void **state) {
-    (void)state;
+STORES_TEST(the_only_writer_of_a_record_is_found_among_many_stalled_members) {
     enum { FIRST_STALLED = 2, COUNT = 8 };
     for (unsigned writer = FIRST_STALLED; writer < COUNT; writer++) {
         certified_form(RIGHTS_OF("store-read", "all", "all", "all", "all", "all", "all", "all"), LIMIT);
@@ -432,8 +414,7 @@ static void the_only_writer_of_a_record_is_found_among_many_stalled_members(void
 /* ---- Limits ---- */
 
 /* Rules: P43.7 */
-static void restricted_writers_leave_a_quarter_of_the_limit(void **state) {
-    (void)state;
+STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit) {
     enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
     char text[SELKIE_ERRMSG_SIZE];
     certified_form(RIGHTS_OF("all", "store:k*", "store:k*", "store:k*", "store:k*"), SMALL_LIMIT);
@@ -457,8 +438,7 @@ static void restricted_writers_leave_a_quarter_of_the_limit(void **state) {
 }
 
 /* Rules: P43.7 */
-static void one_name_cannot_take_the_share_of_all_restricted_writers(void **state) {
-    (void)state;
+STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers) {
     enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
     certified_form(RIGHTS_OF("all", "store:k*", "store:k*"), SMALL_LIMIT);
     stores_fill(1, 0, 2, VALUE);
@@ -483,8 +463,7 @@ static void one_name_cannot_take_the_share_of_all_restricted_writers(void **stat
 }
 
 /* Rules: P43.7 */
-static void the_hidden_entries_of_former_processes_make_way(void **state) {
-    (void)state;
+STORES_TEST(the_hidden_entries_of_former_processes_make_way) {
     enum { SMALL_LIMIT = 8000 };
     char value[1800] = {0};
     memset(value, 'v', sizeof value - 1);
@@ -498,8 +477,7 @@ static void the_hidden_entries_of_former_processes_make_way(void **state) {
 }
 
 /* Rules: P43.7, P43.15. The collected delete raises the horizon of member 2 beyond the time of its value. */
-static void a_relay_can_return_a_hidden_value_that_has_made_way(void **state) {
-    (void)state;
+STORES_TEST(a_relay_can_return_a_hidden_value_that_has_made_way) {
     enum { SMALL_LIMIT = 8000 };
     certified_form(RIGHTS_OF("all", "store-read", "store:k*"), SMALL_LIMIT);
     stores_set_ephemeral(2, "kept", "1");
@@ -526,8 +504,7 @@ static void a_relay_can_return_a_hidden_value_that_has_made_way(void **state) {
 }
 
 /* Rules: P43.7. Each entry takes nearly the quarter of a name. */
-static void a_restart_takes_no_space_from_other_members(void **state) {
-    (void)state;
+STORES_TEST(a_restart_takes_no_space_from_other_members) {
     enum { SMALL_LIMIT = 8000 };
     char value[1800] = {0}, text[SELKIE_ERRMSG_SIZE];
     memset(value, 'v', sizeof value - 1);
@@ -552,8 +529,7 @@ static void a_restart_takes_no_space_from_other_members(void **state) {
 }
 
 /* Rules: P43.7 */
-static void the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certificate(void **state) {
-    (void)state;
+STORES_TEST(the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certificate) {
     enum { SMALL_LIMIT = 8000, VALUE = 1000 - SELKIE_KV_ENTRY_COST - 6 };
     char text[SELKIE_ERRMSG_SIZE];
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "k"};
@@ -565,8 +541,7 @@ static void the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certi
     assert_non_null(strstr(selkie_node_kv_validate(stores_node(0), &entry, text), "gets 2000 bytes, has 2000"));
 }
 
-static void a_flood_of_deletes_evicts_only_its_own(void **state) {
-    (void)state;
+STORES_TEST(a_flood_of_deletes_evicts_only_its_own) {
     char key[SELKIE_KV_KEY_MAX + 1];
     certified_form(RIGHTS_OF("store:k*"), SELKIE_KV_SIZE_MIN);
     stores_delete(0, "kept");
@@ -582,8 +557,7 @@ static void a_flood_of_deletes_evicts_only_its_own(void **state) {
 }
 
 /* Rules: P43.5 */
-static void clocks_at_1970_and_2100_lock_nobody_out(void **state) {
-    (void)state;
+STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out) {
     certified_init(RIGHTS_OF("all", "all", "store:c"), LIMIT);
     certified_start(0, 0);
     certified_start(1, -1700000000 + 10);
@@ -596,36 +570,4 @@ static void clocks_at_1970_and_2100_lock_nobody_out(void **state) {
     stores_set(1, "c", "1");
     stores_until_equal(SELKIE_S(30));
     stores_expect_everywhere("a=0 b=1 c=1");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(records_reach_all_members_and_files_with_their_author),
-        STORES_TEST(a_member_writes_only_what_its_rights_cover),
-        STORES_TEST(the_right_to_all_keys_publishes_no_instance),
-        STORES_TEST(a_relay_cannot_change_a_signed_field),
-        STORES_TEST(a_relay_cannot_give_a_value_an_end),
-        STORES_TEST(a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time),
-        STORES_TEST(an_ephemeral_entry_that_was_forged_in_advance_never_appears),
-        STORES_TEST(waits_fail_once_the_right_to_the_store_is_gone),
-        STORES_TEST(a_revoked_member_does_not_confirm_its_writes_alone),
-        STORES_TEST(a_member_without_the_right_gets_no_records),
-        STORES_TEST(only_a_writer_can_return_a_value_whose_delete_is_forgotten),
-        STORES_TEST(a_relay_cannot_revive_an_expired_value),
-        STORES_TEST(a_relay_cannot_shorten_a_value_or_a_delete_for_good),
-        STORES_TEST(only_the_horizon_of_an_unrestricted_member_drops_entries),
-        STORES_TEST(a_writer_cannot_hide_a_record_behind_an_equal_hash),
-        STORES_TEST(a_link_notices_frames_from_a_lost_past),
-        STORES_TEST(the_pause_before_asking_a_stalled_member_doubles_while_refusals_go_on),
-        STORES_TEST(the_only_writer_of_a_record_is_found_among_many_stalled_members),
-        STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit),
-        STORES_TEST(one_name_cannot_take_the_share_of_all_restricted_writers),
-        STORES_TEST(the_hidden_entries_of_former_processes_make_way),
-        STORES_TEST(a_relay_can_return_a_hidden_value_that_has_made_way),
-        STORES_TEST(a_restart_takes_no_space_from_other_members),
-        STORES_TEST(the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certificate),
-        STORES_TEST(a_flood_of_deletes_evicts_only_its_own),
-        STORES_TEST(clocks_at_1970_and_2100_lock_nobody_out),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

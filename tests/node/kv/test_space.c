@@ -55,8 +55,7 @@ static void form_with_small_members(unsigned count, unsigned small_count) {
 /* ---- Our writes ---- */
 
 /* Rules: P39.10 */
-static void a_full_store_leaves_the_whole_reserved_space(void **state) {
-    (void)state;
+STORES_TEST(a_full_store_leaves_the_whole_reserved_space) {
     stores_form(2, SMALL_LIMIT);
     stores_fill(0, 0, FULL, VALUE);
     assert_int_equal(stores_try(0, "selkie", "", 0, false), SELKIE_NODE_E_KV_FULL);
@@ -70,8 +69,7 @@ static void a_full_store_leaves_the_whole_reserved_space(void **state) {
 }
 
 /* Rules: P39.10 */
-static void a_full_reserved_space_is_logged_and_leaves_the_whole_store(void **state) {
-    (void)state;
+STORES_TEST(a_full_reserved_space_is_logged_and_leaves_the_whole_store) {
     stores_form(2, SMALL_LIMIT);
     set_records(0, 0, FULL);
     for (unsigned i = 0; i < 3; i++) {
@@ -85,8 +83,7 @@ static void a_full_reserved_space_is_logged_and_leaves_the_whole_store(void **st
 }
 
 /* Rules: P43.7 */
-static void credentials_have_the_same_shares_in_each_space(void **state) {
-    (void)state;
+STORES_TEST(credentials_have_the_same_shares_in_each_space) {
     certified_form(RIGHTS_OF("all", WRITER, WRITER, WRITER, WRITER), SMALL_LIMIT);
     for (unsigned member = 1; member <= 3; member++) {
         stores_fill(member, 10 * member, FULL / 4, VALUE);
@@ -106,8 +103,7 @@ static void credentials_have_the_same_shares_in_each_space(void **state) {
 /* ---- The writes of others ---- */
 
 /* Rules: P39.11 */
-static void stalled_members_write_accept_and_relay_reserved_keys(void **state) {
-    (void)state;
+STORES_TEST(stalled_members_write_accept_and_relay_reserved_keys) {
     stores_init(3, SMALL_LIMIT);
     for (unsigned i = 0; i < 3; i++) {
         stores_start(i, 0);
@@ -132,8 +128,7 @@ static void overfill_reserved_space(unsigned member_count) {
 }
 
 /* Rules: P39.11, P43.16 */
-static void a_refused_reserved_key_stalls_nobody_and_fails_only_the_waits_for_it(void **state) {
-    (void)state;
+STORES_TEST(a_refused_reserved_key_stalls_nobody_and_fails_only_the_waits_for_it) {
     overfill_reserved_space(3);
     assert_int_equal(stores_logged(0, "its reserved space is at twice the limit"), 1);
     for (unsigned i = 0; i < 10; i++) {
@@ -150,8 +145,7 @@ static void a_refused_reserved_key_stalls_nobody_and_fails_only_the_waits_for_it
 }
 
 /* Rules: P39.11, P39.17 */
-static void a_refused_reserved_key_arrives_once_there_is_space(void **state) {
-    (void)state;
+STORES_TEST(a_refused_reserved_key_arrives_once_there_is_space) {
     for (unsigned is_busy = 0; is_busy < 2; is_busy++) {
         overfill_reserved_space(2);
         stores_run(SELKIE_S(20));
@@ -165,8 +159,7 @@ static void a_refused_reserved_key_arrives_once_there_is_space(void **state) {
 }
 
 /* Rules: P39.11, P39.13 */
-static void reserved_keys_bypass_a_parent_that_is_too_small_for_them(void **state) {
-    (void)state;
+STORES_TEST(reserved_keys_bypass_a_parent_that_is_too_small_for_them) {
     enum { COUNT = 6 };
     overfill_reserved_space(COUNT);
     for (unsigned number = 100; number < 130; number++) {
@@ -179,8 +172,7 @@ static void reserved_keys_bypass_a_parent_that_is_too_small_for_them(void **stat
 }
 
 /* Rules: P39.17 */
-static void a_member_that_has_refused_many_reserved_keys_rarely_gets_them_again(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_has_refused_many_reserved_keys_rarely_gets_them_again) {
     form_with_small_members(2, 1);
     set_records(1, 0, 3000);
     stores_run(SELKIE_S(70));
@@ -203,8 +195,7 @@ static void expect_flood_to_spare(const char *flooded_prefix, const char *spared
 }
 
 /* Rules: P39.7 */
-static void a_flood_of_deletes_evicts_no_tombstone_of_the_other_space(void **state) {
-    (void)state;
+STORES_TEST(a_flood_of_deletes_evicts_no_tombstone_of_the_other_space) {
     const char *const keys[] = {"ban/", "selkie/a"};
     for (unsigned i = 0; i < 2; i++) {
         stores_start_all(1, SMALL_LIMIT);
@@ -212,19 +203,4 @@ static void a_flood_of_deletes_evicts_no_tombstone_of_the_other_space(void **sta
         certified_form(RIGHTS_OF("all"), SMALL_LIMIT);
         expect_flood_to_spare(keys[i], keys[1 - i]);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_full_store_leaves_the_whole_reserved_space),
-        STORES_TEST(a_full_reserved_space_is_logged_and_leaves_the_whole_store),
-        STORES_TEST(credentials_have_the_same_shares_in_each_space),
-        STORES_TEST(stalled_members_write_accept_and_relay_reserved_keys),
-        STORES_TEST(a_refused_reserved_key_stalls_nobody_and_fails_only_the_waits_for_it),
-        STORES_TEST(a_refused_reserved_key_arrives_once_there_is_space),
-        STORES_TEST(reserved_keys_bypass_a_parent_that_is_too_small_for_them),
-        STORES_TEST(a_member_that_has_refused_many_reserved_keys_rarely_gets_them_again),
-        STORES_TEST(a_flood_of_deletes_evicts_no_tombstone_of_the_other_space),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

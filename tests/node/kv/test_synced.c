@@ -11,8 +11,7 @@ static void start_with_seeds(unsigned member, const char *seeds) {
 /* ---- From another member ---- */
 
 /* Rules: P39.18, P39.19 */
-static void an_empty_store_does_not_pass_for_the_truth(void **state) {
-    (void)state;
+STORES_TEST(an_empty_store_does_not_pass_for_the_truth) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_fill(0, 0, 100, 10000);
@@ -33,8 +32,7 @@ static void an_empty_store_does_not_pass_for_the_truth(void **state) {
 }
 
 /* Rules: P39.18 */
-static void synced_counts_only_after_checked(void **state) {
-    (void)state;
+STORES_TEST(synced_counts_only_after_checked) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     scripted_start(1, 0, 0);
@@ -46,8 +44,7 @@ static void synced_counts_only_after_checked(void **state) {
 }
 
 /* Rules: P39.18 */
-static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file(void **state) {
-    (void)state;
+STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file) {
     for (unsigned was_synced = 0; was_synced <= 1; was_synced++) {
         stores_init(2, LIMIT);
         stores_start(0, 0);
@@ -61,8 +58,7 @@ static void an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file
 }
 
 /* Rules: P39.17, P39.18 */
-static void a_child_becomes_synced_although_its_parent_has_lost_their_idle_link(void **state) {
-    (void)state;
+STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link) {
     stores_start_all(2, LIMIT);
     stores_run(SELKIE_S(1));
     assert_true(stores_status(1).has_met_member && !stores_status(1).is_synced);
@@ -73,8 +69,7 @@ static void a_child_becomes_synced_although_its_parent_has_lost_their_idle_link(
 /* ---- By itself ---- */
 
 /* Rules: P39.19 */
-static void the_oldest_of_a_new_cluster_is_synced_after_a_short_wait(void **state) {
-    (void)state;
+STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -82,8 +77,7 @@ static void the_oldest_of_a_new_cluster_is_synced_after_a_short_wait(void **stat
 }
 
 /* Rules: P39.19 */
-static void the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most_15_s(void **state) {
-    (void)state;
+STORES_TEST(the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most_15_s) {
     stores_init(20, LIMIT);
     stores_start(0, 0);
     for (unsigned i = 1; i <= 15; i++) {
@@ -96,8 +90,7 @@ static void the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most
 }
 
 /* Rules: P39.19 */
-static void the_oldest_waits_until_each_neighbour_has_sent_checked(void **state) {
-    (void)state;
+STORES_TEST(the_oldest_waits_until_each_neighbour_has_sent_checked) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -110,8 +103,7 @@ static void the_oldest_waits_until_each_neighbour_has_sent_checked(void **state)
 }
 
 /* Rules: P39.19 */
-static void an_empty_store_waits_for_its_seeds(void **state) {
-    (void)state;
+STORES_TEST(an_empty_store_waits_for_its_seeds) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_set(0, "a", "1");
@@ -136,8 +128,7 @@ static void an_empty_store_waits_for_its_seeds(void **state) {
 }
 
 /* Rules: P39.19 */
-static void silent_seeds_hold_up_only_an_empty_store(void **state) {
-    (void)state;
+STORES_TEST(silent_seeds_hold_up_only_an_empty_store) {
     stores_init(4, LIMIT);
     for (unsigned i = 1; i <= 3; i++) {
         stores_start(i, 0);
@@ -156,8 +147,7 @@ static void silent_seeds_hold_up_only_an_empty_store(void **state) {
 }
 
 /* Rules: P39.19 */
-static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void **state) {
-    (void)state;
+STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared) {
     stores_init(3, LIMIT);
     start_with_seeds(1, "10.0.0.3");
     start_with_seeds(2, "10.0.0.2");
@@ -177,8 +167,7 @@ static void the_oldest_is_not_synced_if_an_older_member_has_just_appeared(void *
 }
 
 /* Rules: P39.19 */
-static void a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers_one(void **state) {
-    (void)state;
+STORES_TEST(a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers_one) {
     stores_init(2, LIMIT);
     for (unsigned remembers = 0; remembers <= 1; remembers++) {
         stores_start(0, 0);
@@ -193,8 +182,7 @@ static void a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers
 }
 
 /* Rules: P39.19 */
-static void the_members_of_the_snapshot_are_seeds_unless_the_file_matched(void **state) {
-    (void)state;
+STORES_TEST(the_members_of_the_snapshot_are_seeds_unless_the_file_matched) {
     for (unsigned has_file = 0; has_file <= 1; has_file++) {
         stores_form(2, LIMIT);
         stores_run(SELKIE_S(11)); /* for the snapshot */
@@ -251,8 +239,7 @@ static enum selkie_kv_file load_again(void) {
 }
 
 /* Rules: P39.23 */
-static void a_file_matches_if_its_member_could_have_talked_to_us(void **state) {
-    (void)state;
+STORES_TEST(a_file_matches_if_its_member_could_have_talked_to_us) {
     form_and_stop(1);
     use_keys(0, 2);
     assert_int_equal(load_again(), SELKIE_KV_FILE_INTACT);
@@ -275,8 +262,7 @@ static void a_file_matches_if_its_member_could_have_talked_to_us(void **state) {
 }
 
 /* Rules: P39.20, P39.23 */
-static void the_file_follows_a_key_rotation_with_or_without_a_restart(void **state) {
-    (void)state;
+STORES_TEST(the_file_follows_a_key_rotation_with_or_without_a_restart) {
     for (unsigned is_live = 0; is_live <= 1; is_live++) {
         form_and_stop(1);
         use_keys(0, is_live ? 1 : 2);
@@ -293,8 +279,7 @@ static void the_file_follows_a_key_rotation_with_or_without_a_restart(void **sta
 }
 
 /* Rules: P39.23 */
-static void the_empty_file_of_another_cluster_is_replaced(void **state) {
-    (void)state;
+STORES_TEST(the_empty_file_of_another_cluster_is_replaced) {
     stores_form(1, LIMIT);
     use_keys(0, 1);
     stores_restart(0, 0);
@@ -303,8 +288,7 @@ static void the_empty_file_of_another_cluster_is_replaced(void **state) {
 }
 
 /* Rules: P39.23 */
-static void a_staging_machine_cannot_overwrite_production(void **state) {
-    (void)state;
+STORES_TEST(a_staging_machine_cannot_overwrite_production) {
     for (unsigned keeps_file = 0; keeps_file <= 1; keeps_file++) {
         stores_init(2, LIMIT);
         stores_start(0, 0);
@@ -325,8 +309,7 @@ static void a_staging_machine_cannot_overwrite_production(void **state) {
 }
 
 /* Rules: P39.19, P39.23 */
-static void a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest(void **state) {
-    (void)state;
+STORES_TEST(a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest) {
     for (unsigned keeps_file = 0; keeps_file <= 1; keeps_file++) {
         form_and_stop(2);
         use_keys(0, 2);
@@ -371,8 +354,7 @@ static void replace_key_offline(bool keeps_file) {
 }
 
 /* Rules: P39.19, P39.23 */
-static void after_an_offline_change_of_the_key_only_members_with_files_wait_for_a_merge(void **state) {
-    (void)state;
+STORES_TEST(after_an_offline_change_of_the_key_only_members_with_files_wait_for_a_merge) {
     for (unsigned keeps_file = 0; keeps_file <= 1; keeps_file++) {
         enum selkie_kv_file loaded;
         form_and_stop(3);
@@ -390,8 +372,7 @@ static void after_an_offline_change_of_the_key_only_members_with_files_wait_for_
 }
 
 /* Rules: P39.18, P39.23 */
-static void a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor(void **state) {
-    (void)state;
+STORES_TEST(a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor) {
     enum selkie_kv_file loaded;
     form_and_stop(3);
     stores_put_file(0, NULL, 0);
@@ -410,8 +391,7 @@ static void a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor(voi
 }
 
 /* Rules: P39.19, P39.23 */
-static void a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled(void **state) {
-    (void)state;
+STORES_TEST(a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled) {
     stores_init(2, 20000);
     stores_start(0, 0);
     stores.network.options.kv_size = 2000;
@@ -436,8 +416,7 @@ static void a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled
 }
 
 /* Rules: P39.23 */
-static void the_host_can_end_the_state_of_a_file_that_it_has_discarded(void **state) {
-    (void)state;
+STORES_TEST(the_host_can_end_the_state_of_a_file_that_it_has_discarded) {
     form_and_stop(3);
     replace_key_offline(true);
     selkie_node_kv_set_aside(stores_node(1), false);
@@ -448,8 +427,7 @@ static void the_host_can_end_the_state_of_a_file_that_it_has_discarded(void **st
 }
 
 /* Rules: P39.23 */
-static void a_file_that_the_host_has_not_kept_is_never_overwritten(void **state) {
-    (void)state;
+STORES_TEST(a_file_that_the_host_has_not_kept_is_never_overwritten) {
     form_and_stop(1);
     use_keys(1, 1);
     start_with_mismatch(0, false);
@@ -468,8 +446,7 @@ static void a_file_that_the_host_has_not_kept_is_never_overwritten(void **state)
 }
 
 /* Rules: P39.19, P39.23 */
-static void a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced(void **state) {
-    (void)state;
+STORES_TEST(a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced) {
     enum { MATCHED, NEVER_SYNCED, DAMAGED, KINDS };
     for (unsigned kind = 0; kind < KINDS; kind++) {
         stores_init(2, LIMIT);
@@ -484,33 +461,4 @@ static void a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced(voi
         stores_run(SELKIE_S(12));
         assert_int_equal(stores_status(0).is_synced, kind == MATCHED);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(an_empty_store_does_not_pass_for_the_truth),
-        STORES_TEST(synced_counts_only_after_checked),
-        STORES_TEST(an_opening_says_whether_the_member_was_synced_in_the_run_of_its_file),
-        STORES_TEST(a_child_becomes_synced_although_its_parent_has_lost_their_idle_link),
-        STORES_TEST(the_oldest_of_a_new_cluster_is_synced_after_a_short_wait),
-        STORES_TEST(the_oldest_gives_each_new_member_time_for_its_link_but_waits_at_most_15_s),
-        STORES_TEST(the_oldest_waits_until_each_neighbour_has_sent_checked),
-        STORES_TEST(an_empty_store_waits_for_its_seeds),
-        STORES_TEST(silent_seeds_hold_up_only_an_empty_store),
-        STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared),
-        STORES_TEST(a_node_that_expects_no_cluster_is_synced_at_once_unless_it_remembers_one),
-        STORES_TEST(the_members_of_the_snapshot_are_seeds_unless_the_file_matched),
-        STORES_TEST(a_file_matches_if_its_member_could_have_talked_to_us),
-        STORES_TEST(the_file_follows_a_key_rotation_with_or_without_a_restart),
-        STORES_TEST(the_empty_file_of_another_cluster_is_replaced),
-        STORES_TEST(a_staging_machine_cannot_overwrite_production),
-        STORES_TEST(a_machine_that_missed_a_key_rotation_catches_up_even_if_it_is_the_oldest),
-        STORES_TEST(after_an_offline_change_of_the_key_only_members_with_files_wait_for_a_merge),
-        STORES_TEST(a_file_aside_outlasts_a_new_cluster_and_a_merge_of_its_successor),
-        STORES_TEST(a_file_stays_aside_until_the_only_synced_member_is_no_longer_stalled),
-        STORES_TEST(the_host_can_end_the_state_of_a_file_that_it_has_discarded),
-        STORES_TEST(a_file_that_the_host_has_not_kept_is_never_overwritten),
-        STORES_TEST(a_file_has_matched_only_if_it_is_whole_and_its_member_was_synced),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

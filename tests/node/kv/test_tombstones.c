@@ -23,8 +23,7 @@ static struct kv_update expiry_of(struct kv_update value) {
 /* ---- Deletes and TTLs ---- */
 
 /* Rules: P39.5 */
-static void a_delete_of_a_key_that_we_lack_beats_a_write_that_arrives_later(void **state) {
-    (void)state;
+STORES_TEST(a_delete_of_a_key_that_we_lack_beats_a_write_that_arrives_later) {
     start_with_scripted_child();
     const uint64_t before = stores_wall_clock(0) - 1;
     stores_delete(0, "a");
@@ -34,8 +33,7 @@ static void a_delete_of_a_key_that_we_lack_beats_a_write_that_arrives_later(void
 }
 
 /* Rules: P39.5 */
-static void an_entry_cannot_be_read_after_its_ttl_even_before_the_timer_runs(void **state) {
-    (void)state;
+STORES_TEST(an_entry_cannot_be_read_after_its_ttl_even_before_the_timer_runs) {
     stores_start_all(1, LIMIT);
     stores_set_ttl(0, "a", "1", SELKIE_S(2));
     stores_run(SELKIE_MS(1500));
@@ -49,8 +47,7 @@ static void an_entry_cannot_be_read_after_its_ttl_even_before_the_timer_runs(voi
 }
 
 /* Rules: P39.5 */
-static void a_ttl_needs_no_common_clock_and_leaves_a_tombstone_with_its_version(void **state) {
-    (void)state;
+STORES_TEST(a_ttl_needs_no_common_clock_and_leaves_a_tombstone_with_its_version) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_set_ttl(0, "a", "1", SELKIE_S(20));
@@ -70,8 +67,7 @@ static void a_ttl_needs_no_common_clock_and_leaves_a_tombstone_with_its_version(
 /* ---- Expiry that is only an estimate ---- */
 
 /* Rules: P39.6 */
-static void the_tombstone_of_an_expiry_elsewhere_gets_the_value_in_return(void **state) {
-    (void)state;
+STORES_TEST(the_tombstone_of_an_expiry_elsewhere_gets_the_value_in_return) {
     start_with_scripted_child();
     stores_set_ttl(0, "a", "1", SELKIE_S(100));
     stores_run(SELKIE_MS(50));
@@ -82,8 +78,7 @@ static void the_tombstone_of_an_expiry_elsewhere_gets_the_value_in_return(void *
 }
 
 /* Rules: P39.6 */
-static void a_value_replaces_only_an_estimated_tombstone_and_only_with_time_left(void **state) {
-    (void)state;
+STORES_TEST(a_value_replaces_only_an_estimated_tombstone_and_only_with_time_left) {
     struct kv_update value = {"a", "1", 1, 1, .time = 5, .tag = 6, .ttl_us = SELKIE_S(1)};
     start_with_scripted_child();
     scripted_send_update(expiry_of(value));
@@ -101,8 +96,7 @@ static void a_value_replaces_only_an_estimated_tombstone_and_only_with_time_left
 }
 
 /* Rules: P39.6, P39.21 */
-static void one_wrong_wall_clock_does_not_expire_an_entry_for_anybody(void **state) {
-    (void)state;
+STORES_TEST(one_wrong_wall_clock_does_not_expire_an_entry_for_anybody) {
     static const int64_t errors_s[][2] = {{0, YEAR_S}, {0, 80}, {-YEAR_S, 0}, {0, -YEAR_S}}; /* in two runs */
     for (unsigned i = 0; i < 4; i++) {
         stores_init(2, LIMIT);
@@ -123,8 +117,7 @@ static void one_wrong_wall_clock_does_not_expire_an_entry_for_anybody(void **sta
 }
 
 /* Rules: P39.6, P39.21 */
-static void a_member_whose_clock_is_off_by_hours_or_decades_changes_no_ttl(void **state) {
-    (void)state;
+STORES_TEST(a_member_whose_clock_is_off_by_hours_or_decades_changes_no_ttl) {
     static const int64_t errors_s[] = {7200, -7200, 70 * YEAR_S, -53 * YEAR_S, 0};
     stores_form(3, LIMIT);
     stores_set(0, "keep", "1");
@@ -145,8 +138,7 @@ static void a_member_whose_clock_is_off_by_hours_or_decades_changes_no_ttl(void 
 /* ---- The lifetime of tombstones ---- */
 
 /* Rules: P39.7 */
-static void a_delete_is_kept_for_30_days_and_an_expiry_for_an_hour(void **state) {
-    (void)state;
+STORES_TEST(a_delete_is_kept_for_30_days_and_an_expiry_for_an_hour) {
     stores_form(2, LIMIT);
     stores_delete(0, "deleted");
     const uint64_t deleted_at = stores_wall_clock(0);
@@ -170,8 +162,7 @@ static void a_delete_is_kept_for_30_days_and_an_expiry_for_an_hour(void **state)
 }
 
 /* Rules: P39.7 */
-static void an_expiry_is_lasting_if_an_older_value_may_outlive_it(void **state) {
-    (void)state;
+STORES_TEST(an_expiry_is_lasting_if_an_older_value_may_outlive_it) {
     stores_start_all(1, LIMIT);
     stores_set_ttl(0, "early", "", SELKIE_S(30));
     stores_until_equal(SELKIE_S(20));
@@ -193,8 +184,7 @@ static void an_expiry_is_lasting_if_an_older_value_may_outlive_it(void **state) 
 }
 
 /* Rules: P39.7 */
-static void an_update_becomes_lasting_where_it_replaces_what_its_writer_had_not_seen(void **state) {
-    (void)state;
+STORES_TEST(an_update_becomes_lasting_where_it_replaces_what_its_writer_had_not_seen) {
     struct kv_update update = {"a", "2", 1, 1, .time = KV_TIME_END / 2, .ttl_us = SELKIE_S(1)};
     start_with_scripted_child();
     stores_set(0, "a", "1");
@@ -208,8 +198,7 @@ static void an_update_becomes_lasting_where_it_replaces_what_its_writer_had_not_
 }
 
 /* Rules: P39.7, P39.21 */
-static void only_running_time_ages_a_tombstone(void **state) {
-    (void)state;
+STORES_TEST(only_running_time_ages_a_tombstone) {
     stores_start_all(1, LIMIT);
     stores_delete(0, "a");
     stores_run(SELKIE_S(16));
@@ -221,8 +210,7 @@ static void only_running_time_ages_a_tombstone(void **state) {
 }
 
 /* Rules: P39.2, P39.7 */
-static void a_tombstone_from_the_future_stays_until_its_time_has_come(void **state) {
-    (void)state;
+STORES_TEST(a_tombstone_from_the_future_stays_until_its_time_has_come) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_start(1, 100 * DAY_S);
@@ -242,8 +230,7 @@ static void a_tombstone_from_the_future_stays_until_its_time_has_come(void **sta
 }
 
 /* Rules: P39.7 */
-static void tombstones_beyond_their_space_are_evicted_nearest_end_first(void **state) {
-    (void)state;
+STORES_TEST(tombstones_beyond_their_space_are_evicted_nearest_end_first) {
     enum { COST = SELKIE_KV_ENTRY_COST + 6, CAPACITY = (1 << 20) / COST };
     stores_init(1, 1 << 20);
     stores.hosts[0].has_no_file = true;
@@ -268,8 +255,7 @@ static void tombstones_beyond_their_space_are_evicted_nearest_end_first(void **s
 }
 
 /* Rules: P39.7 */
-static void the_horizon_comes_only_from_a_synced_neighbour_and_is_never_in_the_future(void **state) {
-    (void)state;
+STORES_TEST(the_horizon_comes_only_from_a_synced_neighbour_and_is_never_in_the_future) {
     start_with_scripted_child();
     scripted_connect(false, 1000);
     scripted_send(KV_SYNCED); /* it may have become synced by itself, with less than it had */
@@ -287,8 +273,7 @@ static void the_horizon_comes_only_from_a_synced_neighbour_and_is_never_in_the_f
 /* ---- Ephemeral entries ---- */
 
 /* Rules: P39.8 */
-static void ephemeral_entries_follow_their_member(void **state) {
-    (void)state;
+STORES_TEST(ephemeral_entries_follow_their_member) {
     enum { COST = SELKIE_KV_ENTRY_COST + 2 };
     stores_form(3, LIMIT);
     stores_set(0, "a", "0");
@@ -313,8 +298,7 @@ static void ephemeral_entries_follow_their_member(void **state) {
 }
 
 /* Rules: P39.8 */
-static void the_entry_of_an_unknown_member_is_hidden_and_left_out_of_reconciliation(void **state) {
-    (void)state;
+STORES_TEST(the_entry_of_an_unknown_member_is_hidden_and_left_out_of_reconciliation) {
     struct kv_update update = {
         "a", "1", 1, 1, .time = 5, .member = network_address("10.0.0.9:1"), .is_ephemeral = true};
     update.tag = kv_ephemeral_tag(&update.member, 0);
@@ -332,8 +316,7 @@ static void the_entry_of_an_unknown_member_is_hidden_and_left_out_of_reconciliat
 }
 
 /* Rules: P39.8 */
-static void a_member_overwrites_unknown_versions_of_its_own_entries(void **state) {
-    (void)state;
+STORES_TEST(a_member_overwrites_unknown_versions_of_its_own_entries) {
     start_with_scripted_child();
     stores_set_ephemeral(0, "a", "ours");
     struct kv_update update = {
@@ -350,8 +333,7 @@ static void a_member_overwrites_unknown_versions_of_its_own_entries(void **state
 }
 
 /* Rules: P39.8 */
-static void ephemeral_entries_move_with_their_member_even_if_memory_is_short(void **state) {
-    (void)state;
+STORES_TEST(ephemeral_entries_move_with_their_member_even_if_memory_is_short) {
     stores_form(2, LIMIT);
     stores_set_ephemeral(1, "a", "1");
     assert_int_equal(stores_try(1, "b", "2", SELKIE_S(30), true), 0);
@@ -370,8 +352,7 @@ static void ephemeral_entries_move_with_their_member_even_if_memory_is_short(voi
 }
 
 /* Rules: P39.8 */
-static void a_member_that_has_moved_refuses_old_values_of_its_former_identity(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_has_moved_refuses_old_values_of_its_former_identity) {
     stores_form(2, LIMIT);
     selkie_node *node = stores_node(1);
     const struct kv_update old = {.key = "a",
@@ -390,29 +371,4 @@ static void a_member_that_has_moved_refuses_old_values_of_its_former_identity(vo
     stores_run(SELKIE_S(70));
     assert_null(kv_entries_find_for(node, &old));
     stores_expect_everywhere("a@7=1");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_delete_of_a_key_that_we_lack_beats_a_write_that_arrives_later),
-        STORES_TEST(an_entry_cannot_be_read_after_its_ttl_even_before_the_timer_runs),
-        STORES_TEST(a_ttl_needs_no_common_clock_and_leaves_a_tombstone_with_its_version),
-        STORES_TEST(the_tombstone_of_an_expiry_elsewhere_gets_the_value_in_return),
-        STORES_TEST(a_value_replaces_only_an_estimated_tombstone_and_only_with_time_left),
-        STORES_TEST(one_wrong_wall_clock_does_not_expire_an_entry_for_anybody),
-        STORES_TEST(a_member_whose_clock_is_off_by_hours_or_decades_changes_no_ttl),
-        STORES_TEST(a_delete_is_kept_for_30_days_and_an_expiry_for_an_hour),
-        STORES_TEST(an_expiry_is_lasting_if_an_older_value_may_outlive_it),
-        STORES_TEST(an_update_becomes_lasting_where_it_replaces_what_its_writer_had_not_seen),
-        STORES_TEST(only_running_time_ages_a_tombstone),
-        STORES_TEST(a_tombstone_from_the_future_stays_until_its_time_has_come),
-        STORES_TEST(tombstones_beyond_their_space_are_evicted_nearest_end_first),
-        STORES_TEST(the_horizon_comes_only_from_a_synced_neighbour_and_is_never_in_the_future),
-        STORES_TEST(ephemeral_entries_follow_their_member),
-        STORES_TEST(the_entry_of_an_unknown_member_is_hidden_and_left_out_of_reconciliation),
-        STORES_TEST(a_member_overwrites_unknown_versions_of_its_own_entries),
-        STORES_TEST(ephemeral_entries_move_with_their_member_even_if_memory_is_short),
-        STORES_TEST(a_member_that_has_moved_refuses_old_values_of_its_former_identity),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

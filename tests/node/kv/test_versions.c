@@ -37,8 +37,7 @@ static void expect_format(const char *sample, size_t size, size_t hash_count, st
 }
 
 /* Rules: P39.1 */
-static void records_have_the_documented_format(void **state) {
-    (void)state;
+STORES_TEST(records_have_the_documented_format) {
     EXPECT_FORMAT("\x03", 0, .type = KV_CLOSE);
     EXPECT_FORMAT("\x12\x01\x04\x80\x08\x05\x06" TAG, 0, KV_OPEN,
                   .opening = {true, false, false, 4, 1024, 5, 6, TAG_NUMBER, 0, 0});
@@ -62,8 +61,7 @@ static void records_have_the_documented_format(void **state) {
 }
 
 /* Rules: P39.1 */
-static void records_beyond_the_limits_are_invalid(void **state) {
-    (void)state;
+STORES_TEST(records_beyond_the_limits_are_invalid) {
     static char large[KV_RECORD_MAX] = "\x14\0\x01" TAG "\0\x01\x80\x80\x01k";
     enum { HEAD_SIZE = 17, SIZE_OFFSET = 13 };
     assert_true(IS_RECORD("\x14\0\xff\xff\xff\xff\xff\xff\xff\xff\x3f" TAG "\0\x01\0k"));
@@ -98,8 +96,7 @@ static uint64_t siphash(uint64_t key, const char *text) {
 }
 
 /* Rules: P39.1, P39.3 */
-static void tags_and_hashes_are_as_documented(void **state) {
-    (void)state;
+STORES_TEST(tags_and_hashes_are_as_documented) {
     stores_start_all(1, LIMIT);
     stores_set_ttl(0, "key", "value", SELKIE_S(9));
     stores_delete(0, "gone");
@@ -116,8 +113,7 @@ static void tags_and_hashes_are_as_documented(void **state) {
 /* ---- Times ---- */
 
 /* Rules: P39.2 */
-static void a_write_replaces_what_its_member_has_seen_whatever_the_clocks_say(void **state) {
-    (void)state;
+STORES_TEST(a_write_replaces_what_its_member_has_seen_whatever_the_clocks_say) {
     stores_init(2, LIMIT);
     stores_start(0, -20 * YEAR_S);
     stores_start(1, 20 * YEAR_S);
@@ -141,8 +137,7 @@ static void a_write_replaces_what_its_member_has_seen_whatever_the_clocks_say(vo
 }
 
 /* Rules: P39.2 */
-static void writes_follow_a_wall_clock_that_is_set_after_the_start(void **state) {
-    (void)state;
+STORES_TEST(writes_follow_a_wall_clock_that_is_set_after_the_start) {
     stores_init(2, LIMIT);
     stores.hosts[1].has_no_wall_clock = true;
     for (unsigned i = 0; i < 2; i++) {
@@ -157,8 +152,7 @@ static void writes_follow_a_wall_clock_that_is_set_after_the_start(void **state)
 }
 
 /* Rules: P39.1, P39.2 */
-static void the_last_valid_time_blocks_only_its_own_key(void **state) {
-    (void)state;
+STORES_TEST(the_last_valid_time_blocks_only_its_own_key) {
     stores_form(2, LIMIT);
     stores_crash(1);
     scripted_start(1, 0, 0);
@@ -175,8 +169,7 @@ static void the_last_valid_time_blocks_only_its_own_key(void **state) {
 /* ---- Conflicts ---- */
 
 /* Rules: P39.4 */
-static void of_concurrent_writes_the_later_wins(void **state) {
-    (void)state;
+STORES_TEST(of_concurrent_writes_the_later_wins) {
     stores_form(4, LIMIT);
     stores_partition(2, SELKIE_S(40));
     stores_set(0, "a", "earlier");
@@ -192,8 +185,7 @@ static void of_concurrent_writes_the_later_wins(void **state) {
 }
 
 /* Rules: P39.4 */
-static void the_higher_time_and_then_the_higher_tag_wins_in_any_order(void **state) {
-    (void)state;
+STORES_TEST(the_higher_time_and_then_the_higher_tag_wins_in_any_order) {
     static const char *const orders[] = {"012", "021", "102", "120", "201", "210"};
     static const uint64_t times[] = {6, 7, 7}, tags[] = {UINT64_MAX, 1, UINT64_C(1) << 63};
     stores_init(2, LIMIT);
@@ -209,8 +201,7 @@ static void the_higher_time_and_then_the_higher_tag_wins_in_any_order(void **sta
 }
 
 /* Rules: P39.3, P39.4 */
-static void clones_that_write_a_key_in_the_same_microsecond_agree(void **state) {
-    (void)state;
+STORES_TEST(clones_that_write_a_key_in_the_same_microsecond_agree) {
     stores_form(3, LIMIT);
     stores_set(0, "before", "1");
     stores_run(SELKIE_MS(200));
@@ -235,8 +226,7 @@ static void clones_that_write_a_key_in_the_same_microsecond_agree(void **state) 
 }
 
 /* Rules: P39.3 */
-static void a_write_keeps_its_version_through_syncing_and_restarts(void **state) {
-    (void)state;
+STORES_TEST(a_write_keeps_its_version_through_syncing_and_restarts) {
     stores_init(2, LIMIT);
     stores_start(1, 0);
     stores_set(1, "a", "1");
@@ -301,8 +291,7 @@ static void live_and_restore(bool has_keys, uint64_t life_us) {
 }
 
 /* Rules: P39.3, P39.8, P39.24 */
-static void a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale(void **state) {
-    (void)state;
+STORES_TEST(a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale) {
     for (unsigned variant = 0; variant < 4; variant++) {
         live_and_restore(variant % 2 == 0, variant < 2 ? SELKIE_S(1) : SELKIE_S(7));
         stores_set(1, "new", "6");
@@ -316,8 +305,7 @@ static void a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale(void *
 }
 
 /* Rules: P39.24 */
-static void a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark(void **state) {
-    (void)state;
+STORES_TEST(a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark) {
     take_vm_snapshot(false);
     stores.hosts[1].clock_error_s = -DAY_S;
     assert_int_equal(stores_wait(1, 0), 0);
@@ -328,22 +316,4 @@ static void a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark(v
     STORES_UNTIL(stores.hosts[1].waits == 3, SELKIE_S(30));
     assert_int_equal(stores.hosts[1].waited.error, 0);
     assert_string_equal(stores_list(0), "deleted=1 here@1=2 new@1=3");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(records_have_the_documented_format),
-        STORES_TEST(records_beyond_the_limits_are_invalid),
-        STORES_TEST(tags_and_hashes_are_as_documented),
-        STORES_TEST(a_write_replaces_what_its_member_has_seen_whatever_the_clocks_say),
-        STORES_TEST(writes_follow_a_wall_clock_that_is_set_after_the_start),
-        STORES_TEST(the_last_valid_time_blocks_only_its_own_key),
-        STORES_TEST(of_concurrent_writes_the_later_wins),
-        STORES_TEST(the_higher_time_and_then_the_higher_tag_wins_in_any_order),
-        STORES_TEST(clones_that_write_a_key_in_the_same_microsecond_agree),
-        STORES_TEST(a_write_keeps_its_version_through_syncing_and_restarts),
-        STORES_TEST(a_machine_that_is_restored_from_a_vm_snapshot_is_merely_stale),
-        STORES_TEST(a_restored_machine_whose_clock_was_set_back_does_not_repeat_a_mark),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,8 +36,7 @@ static void send_mark(struct selkie_inet member, uint64_t origin) {
 }
 
 /* Rules: P39.24 */
-static void a_mark_follows_checked_and_all_updates(void **state) {
-    (void)state;
+STORES_TEST(a_mark_follows_checked_and_all_updates) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_fill(0, 0, 10, 10000);
@@ -57,8 +56,7 @@ static void a_mark_follows_checked_and_all_updates(void **state) {
 }
 
 /* Rules: P39.24 */
-static void a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_is_forgotten(void **state) {
-    (void)state;
+STORES_TEST(a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_is_forgotten) {
     stores_init(3, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -79,8 +77,7 @@ static void a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_i
 }
 
 /* Rules: P39.11, P39.24 */
-static void a_stalled_member_confirms_no_wait_until_it_has_caught_up(void **state) {
-    (void)state;
+STORES_TEST(a_stalled_member_confirms_no_wait_until_it_has_caught_up) {
     stores_init(3, 20000);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -100,8 +97,7 @@ static void a_stalled_member_confirms_no_wait_until_it_has_caught_up(void **stat
 }
 
 /* Rules: P39.24 */
-static void a_mark_that_members_have_from_a_lost_past_confirms_nothing(void **state) {
-    (void)state;
+STORES_TEST(a_mark_that_members_have_from_a_lost_past_confirms_nothing) {
     stores_form(2, LIMIT);
     const struct kv_mark_record lost = {
         *node_self(stores_node(1)), stores_node(1)->kv->confirmations.origin, INT64_MAX, {0}};
@@ -113,8 +109,7 @@ static void a_mark_that_members_have_from_a_lost_past_confirms_nothing(void **st
 }
 
 /* Rules: P39.24 */
-static void a_pause_of_5_s_and_a_new_identity_draw_a_new_origin(void **state) {
-    (void)state;
+STORES_TEST(a_pause_of_5_s_and_a_new_identity_draw_a_new_origin) {
     stores_form(2, LIMIT);
     const uint64_t *origin = &stores_node(1)->kv->confirmations.origin;
     uint64_t former = *origin;
@@ -136,8 +131,7 @@ static void a_pause_of_5_s_and_a_new_identity_draw_a_new_origin(void **state) {
 /* ---- Members ---- */
 
 /* Rules: P39.24, P39.25 */
-static void a_wait_ends_when_the_file_and_all_members_have_the_writes(void **state) {
-    (void)state;
+STORES_TEST(a_wait_ends_when_the_file_and_all_members_have_the_writes) {
     stores_form(12, LIMIT);
     assert_int_equal(stores_wait(11, 0), 0);
     stores.network.loss_percent = 5;
@@ -154,8 +148,7 @@ static void a_wait_ends_when_the_file_and_all_members_have_the_writes(void **sta
 }
 
 /* Rules: P39.25 */
-static void a_wait_names_what_is_missing(void **state) {
-    (void)state;
+STORES_TEST(a_wait_names_what_is_missing) {
     stores_form(3, LIMIT);
     struct stores_host *host = &stores.hosts[1];
     host->disk_error = "no space left";
@@ -182,8 +175,7 @@ static void a_wait_names_what_is_missing(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_wait_does_not_succeed_before_the_node_has_joined(void **state) {
-    (void)state;
+STORES_TEST(a_wait_does_not_succeed_before_the_node_has_joined) {
     stores_init(2, LIMIT);
     stores_start(1, 0);
     stores_set(1, "a", "1");
@@ -197,8 +189,7 @@ static void a_wait_does_not_succeed_before_the_node_has_joined(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_wait_goes_on_without_a_member_that_has_failed(void **state) {
-    (void)state;
+STORES_TEST(a_wait_goes_on_without_a_member_that_has_failed) {
     stores_form(3, LIMIT);
     stores_crash(0);
     stores_set(2, "a", "1");
@@ -210,8 +201,7 @@ static void a_wait_goes_on_without_a_member_that_has_failed(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives(void **state) {
-    (void)state;
+STORES_TEST(a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives) {
     stores_form(3, LIMIT);
     stores_cut(1, 2);
     for (unsigned end = 1; end <= 2; end++) {
@@ -227,8 +217,7 @@ static void a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives(v
 /* ---- Disks ---- */
 
 /* Rules: P39.25 */
-static void a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_exist(void **state) {
-    (void)state;
+STORES_TEST(a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_exist) {
     static const unsigned file_counts[] = {0, 1, 1, 2, 1, 2, 2, 3};
     for (unsigned has_file = 0; has_file < 8; has_file++) {
         form_with_files(3, has_file);
@@ -241,8 +230,7 @@ static void a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_e
 }
 
 /* Rules: P39.25 */
-static void a_wait_can_require_more_disks(void **state) {
-    (void)state;
+STORES_TEST(a_wait_can_require_more_disks) {
     form_with_files(5, 0x0f);
     stores_set(0, "a", "1");
     assert_int_equal(selkie_node_kv_wait_disks(stores_node(0), SELKIE_KV_DISKS_MAX + 1, 0, NULL),
@@ -258,8 +246,7 @@ static void a_wait_can_require_more_disks(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_count(void **state) {
-    (void)state;
+STORES_TEST(a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_count) {
     form_with_files(2, 0x03);
     stores.hosts[0].is_disk_slow = true;
     stores_set(1, "a", "1");
@@ -296,8 +283,7 @@ static void confirm_writes_every_10_ms(unsigned member, unsigned count) {
 }
 
 /* Rules: P39.25 */
-static void a_stream_of_waits_passes_over_a_hung_disk(void **state) {
-    (void)state;
+STORES_TEST(a_stream_of_waits_passes_over_a_hung_disk) {
     for (unsigned hung = 0; hung < 4; hung++) {
         form_with_files(5, 0x1f);
         stores.hosts[hung].is_disk_slow = true;
@@ -309,8 +295,7 @@ static void a_stream_of_waits_passes_over_a_hung_disk(void **state) {
 }
 
 /* Rules: P39.25. The waits last long because a member does not answer, and not for lack of disks. */
-static void waits_for_a_crashed_member_do_not_make_all_members_flush(void **state) {
-    (void)state;
+STORES_TEST(waits_for_a_crashed_member_do_not_make_all_members_flush) {
     enum { COUNT = 8, WRITES = 150 };
     for (unsigned crashed = 1; crashed < 3; crashed++) {
         form_with_files(COUNT, 0xff);
@@ -325,8 +310,7 @@ static void waits_for_a_crashed_member_do_not_make_all_members_flush(void **stat
 }
 
 /* Rules: P39.25 */
-static void ephemeral_writes_need_no_disk(void **state) {
-    (void)state;
+STORES_TEST(ephemeral_writes_need_no_disk) {
     form_with_files(2, 0x03);
     stores.hosts[0].is_disk_slow = stores.hosts[1].is_disk_slow = true;
     stores_set(0, "a", "1");
@@ -336,8 +320,7 @@ static void ephemeral_writes_need_no_disk(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_member_that_has_loaded_unsynced_data_syncs_it_before_it_confirms(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_has_loaded_unsynced_data_syncs_it_before_it_confirms) {
     form_with_files(2, 0x03);
     stores_set(1, "a", "1");
     stores_run(SELKIE_MS(200));
@@ -363,8 +346,7 @@ static void write_before_catching_up(int64_t lead_s) {
 }
 
 /* Rules: P39.26 */
-static void a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated(void **state) {
-    (void)state;
+STORES_TEST(a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated) {
     for (unsigned is_wait_late = 0; is_wait_late <= 1; is_wait_late++) {
         write_before_catching_up(DAY_S);
         stores_run(is_wait_late ? SELKIE_S(5) : 0);
@@ -378,8 +360,7 @@ static void a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_w
 }
 
 /* Rules: P39.26 */
-static void a_write_that_expires_before_it_loses_fails_the_wait(void **state) {
-    (void)state;
+STORES_TEST(a_write_that_expires_before_it_loses_fails_the_wait) {
     write_before_catching_up(DAY_S);
     stores.network.delay_us = SELKIE_MS(20);
     stores_set_ttl(1, "flag", "off", SELKIE_MS(10));
@@ -388,16 +369,14 @@ static void a_write_that_expires_before_it_loses_fails_the_wait(void **state) {
 }
 
 /* Rules: P39.26 */
-static void a_write_that_loses_to_a_concurrent_write_is_confirmed(void **state) {
-    (void)state;
+STORES_TEST(a_write_that_loses_to_a_concurrent_write_is_confirmed) {
     write_before_catching_up(1);
     assert_int_equal(stores_wait(1, 0), 0);
     stores_expect_everywhere("flag=on");
 }
 
 /* Rules: P39.26 */
-static void a_wait_for_an_early_write_lasts_until_the_member_has_caught_up(void **state) {
-    (void)state;
+STORES_TEST(a_wait_for_an_early_write_lasts_until_the_member_has_caught_up) {
     write_before_catching_up(DAY_S);
     stores_fill(0, 0, 100, 10000);
     stores_set(0, "flag", "on");
@@ -416,8 +395,7 @@ static void a_wait_for_an_early_write_lasts_until_the_member_has_caught_up(void 
 }
 
 /* Rules: P39.26 */
-static void a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write(void **state) {
-    (void)state;
+STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write) {
     for (unsigned is_confirmed = 0; is_confirmed <= 1; is_confirmed++) {
         stores_init(2, LIMIT);
         stores_start(0, 0);
@@ -445,8 +423,7 @@ static void form_with_early_write(void) {
 }
 
 /* Rules: P39.24, P39.26 */
-static void confirmations_do_not_overtake_the_update_that_supersedes_an_early_write(void **state) {
-    (void)state;
+STORES_TEST(confirmations_do_not_overtake_the_update_that_supersedes_an_early_write) {
     form_with_early_write();
     stores_fill(2, 0, 500, 10000);
     stores_set(2, "flag", "on"); /* it is queued behind the others */
@@ -456,8 +433,7 @@ static void confirmations_do_not_overtake_the_update_that_supersedes_an_early_wr
 }
 
 /* Rules: P39.26 */
-static void a_stream_of_waits_does_not_hold_up_the_echo(void **state) {
-    (void)state;
+STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo) {
     form_with_early_write();
     for (unsigned i = 0; i < 100; i++) {
         assert_int_equal(selkie_node_kv_wait(stores_node(1), 0, NULL), 0);
@@ -469,8 +445,7 @@ static void a_stream_of_waits_does_not_hold_up_the_echo(void **state) {
 }
 
 /* Rules: P39.25 */
-static void a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent(void **state) {
-    (void)state;
+STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent) {
     for (unsigned has_file = 0; has_file <= 1; has_file++) {
         stores_init(2, LIMIT);
         stores.hosts[1].has_no_file = !has_file;
@@ -488,8 +463,7 @@ static bool drop_signed_data(struct network *network, struct datagram *datagram)
 }
 
 /* Rules: P39.25. Member 2 has no store, or no right to it, and its data does not arrive. The seed is silent. */
-static void a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy(void **state) {
-    (void)state;
+STORES_TEST(a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy) {
     for (unsigned lacks_right = 0; lacks_right < 2; lacks_right++) {
         certified_init(RIGHTS_OF("", "", "all"), LIMIT);
         certified_set_key(true);
@@ -515,8 +489,7 @@ static void a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy(
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
-static void a_member_that_leaves_at_once_stores_and_passes_on_its_writes(void **state) {
-    (void)state;
+STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_start(1, 0);
@@ -532,8 +505,7 @@ static void a_member_that_leaves_at_once_stores_and_passes_on_its_writes(void **
 }
 
 /* Rules: P39.25, P39.27 */
-static void a_leaving_member_finishes_its_waits_and_starts_no_other(void **state) {
-    (void)state;
+STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other) {
     stores_form(3, LIMIT);
     stores.network.members[2].paused_until = stores.network.now + SELKIE_S(1);
     stores_set(1, "a", "1");
@@ -546,8 +518,7 @@ static void a_leaving_member_finishes_its_waits_and_starts_no_other(void **state
 }
 
 /* Rules: P39.27 */
-static void a_leaving_member_first_serves_a_neighbour_that_is_catching_up(void **state) {
-    (void)state;
+STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up) {
     stores_init(2, LIMIT);
     stores_start(0, 0);
     stores_fill(0, 0, 100, 10000);
@@ -560,39 +531,4 @@ static void a_leaving_member_first_serves_a_neighbour_that_is_catching_up(void *
     assert_int_equal(selkie_node_leave(stores_node(0), SELKIE_S(60)), 0);
     STORES_UNTIL(stores.network.members[0].left, SELKIE_S(30));
     assert_true(stores_status(1).entries == 100 && stores_status(1).is_synced);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        STORES_TEST(a_mark_follows_checked_and_all_updates),
-        STORES_TEST(a_mark_counts_after_checked_goes_on_while_its_member_is_active_and_is_forgotten),
-        STORES_TEST(a_stalled_member_confirms_no_wait_until_it_has_caught_up),
-        STORES_TEST(a_mark_that_members_have_from_a_lost_past_confirms_nothing),
-        STORES_TEST(a_pause_of_5_s_and_a_new_identity_draw_a_new_origin),
-        STORES_TEST(a_wait_ends_when_the_file_and_all_members_have_the_writes),
-        STORES_TEST(a_wait_names_what_is_missing),
-        STORES_TEST(a_wait_does_not_succeed_before_the_node_has_joined),
-        STORES_TEST(a_wait_goes_on_without_a_member_that_has_failed),
-        STORES_TEST(a_wait_fails_at_both_ends_of_a_cut_path_although_the_write_arrives),
-        STORES_TEST(a_confirmed_write_survives_a_power_cut_on_two_disks_or_on_all_that_exist),
-        STORES_TEST(a_wait_can_require_more_disks),
-        STORES_TEST(a_slow_disk_is_named_or_passed_over_and_a_failing_disk_does_not_count),
-        STORES_TEST(a_stream_of_waits_passes_over_a_hung_disk),
-        STORES_TEST(waits_for_a_crashed_member_do_not_make_all_members_flush),
-        STORES_TEST(ephemeral_writes_need_no_disk),
-        STORES_TEST(a_member_that_has_loaded_unsynced_data_syncs_it_before_it_confirms),
-        STORES_TEST(a_write_that_loses_to_a_time_in_the_future_fails_one_wait_and_wins_when_repeated),
-        STORES_TEST(a_write_that_expires_before_it_loses_fails_the_wait),
-        STORES_TEST(a_write_that_loses_to_a_concurrent_write_is_confirmed),
-        STORES_TEST(a_wait_for_an_early_write_lasts_until_the_member_has_caught_up),
-        STORES_TEST(a_loss_after_the_sync_is_reported_unless_a_wait_has_confirmed_the_write),
-        STORES_TEST(confirmations_do_not_overtake_the_update_that_supersedes_an_early_write),
-        STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo),
-        STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent),
-        STORES_TEST(a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy),
-        STORES_TEST(a_member_that_leaves_at_once_stores_and_passes_on_its_writes),
-        STORES_TEST(a_leaving_member_finishes_its_waits_and_starts_no_other),
-        STORES_TEST(a_leaving_member_first_serves_a_neighbour_that_is_catching_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,8 +61,7 @@ static struct record starve_favourite(void) {
 }
 
 /* Rules: P44.10 */
-static void a_starved_leader_is_not_elected_again(void **state) {
-    (void)state;
+ELECTION_TEST(a_starved_leader_is_not_elected_again) {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         settle(16, seed);
         const struct record record = starve_favourite();
@@ -73,8 +72,7 @@ static void a_starved_leader_is_not_elected_again(void **state) {
 }
 
 /* Rules: P44.10 */
-static void the_only_candidate_does_not_wait(void **state) {
-    (void)state;
+ELECTION_TEST(the_only_candidate_does_not_wait) {
     settle(VOTERS, 1);
     assert_int_equal(selkie_node_set_candidate(election_node(0), "db", false), 0);
     assert_int_equal(selkie_node_set_candidate(election_node(1), "db", false), 0);
@@ -97,8 +95,7 @@ static unsigned elect_another(uint64_t within_us) {
 }
 
 /* Rules: P44.10 */
-static void a_voter_is_doubtful_for_a_minute_after_its_lease_has_run_out(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_is_doubtful_for_a_minute_after_its_lease_has_run_out) {
     settle(VOTERS, 1);
     const uint64_t term = current_term();
     cluster.members[FAVOURITE].paused_until = cluster.now + SELKIE_S(4);
@@ -111,8 +108,7 @@ static void a_voter_is_doubtful_for_a_minute_after_its_lease_has_run_out(void **
 }
 
 /* Rules: P44.10, P44.11 */
-static void an_impaired_leader_keeps_its_lease_and_then_campaigns_last(void **state) {
-    (void)state;
+ELECTION_TEST(an_impaired_leader_keeps_its_lease_and_then_campaigns_last) {
     settle(16, 1);
     const uint64_t term = current_term();
     impair(FAVOURITE);
@@ -123,8 +119,7 @@ static void an_impaired_leader_keeps_its_lease_and_then_campaigns_last(void **st
 }
 
 /* Rules: P44.10 */
-static void impaired_candidates_elect_a_leader_three_seconds_later(void **state) {
-    (void)state;
+ELECTION_TEST(impaired_candidates_elect_a_leader_three_seconds_later) {
     settle(16, 1);
     impair(0);
     impair(1);
@@ -134,8 +129,7 @@ static void impaired_candidates_elect_a_leader_three_seconds_later(void **state)
 }
 
 /* Rules: P44.10 */
-static void a_leave_takes_three_seconds_if_only_doubtful_candidates_remain(void **state) {
-    (void)state;
+ELECTION_TEST(a_leave_takes_three_seconds_if_only_doubtful_candidates_remain) {
     settle(16, 1);
     impair(0);
     impair(1);
@@ -147,8 +141,7 @@ static void a_leave_takes_three_seconds_if_only_doubtful_candidates_remain(void 
 }
 
 /* Rules: P44.11 */
-static void a_handover_prefers_a_healthy_successor_unless_it_names_one(void **state) {
-    (void)state;
+ELECTION_TEST(a_handover_prefers_a_healthy_successor_unless_it_names_one) {
     settle(16, 1);
     impair(1);
     uint64_t term = current_term();
@@ -157,17 +150,4 @@ static void a_handover_prefers_a_healthy_successor_unless_it_names_one(void **st
     term = current_term();
     assert_int_equal(selkie_node_transfer_leader(election_node(5), "db", &cluster.members[1].address), 0);
     assert_int_equal(named_wait("db", term, SELKIE_S(1)), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ELECTION_TEST(a_starved_leader_is_not_elected_again),
-        ELECTION_TEST(the_only_candidate_does_not_wait),
-        ELECTION_TEST(a_voter_is_doubtful_for_a_minute_after_its_lease_has_run_out),
-        ELECTION_TEST(an_impaired_leader_keeps_its_lease_and_then_campaigns_last),
-        ELECTION_TEST(impaired_candidates_elect_a_leader_three_seconds_later),
-        ELECTION_TEST(a_leave_takes_three_seconds_if_only_doubtful_candidates_remain),
-        ELECTION_TEST(a_handover_prefers_a_healthy_successor_unless_it_names_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

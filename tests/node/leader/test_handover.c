@@ -48,8 +48,7 @@ static int end_voluntarily(enum ending ending) {
 }
 
 /* Rules: P36.34 */
-static void every_voluntary_end_waits_for_the_host(void **state) {
-    (void)state;
+ELECTION_TEST(every_voluntary_end_waits_for_the_host) {
     for (enum ending ending = 0; ending < ENDING_COUNT; ending++) {
         settle("db", 2, UINT64_MAX);
         selkie_node_confirm_stop(election_node(LEADER), "db", first_term); /* it was not told to stop */
@@ -70,8 +69,7 @@ static void every_voluntary_end_waits_for_the_host(void **state) {
 }
 
 /* Rules: P36.34 */
-static void a_term_that_is_ending_does_not_resume(void **state) {
-    (void)state;
+ELECTION_TEST(a_term_that_is_ending_does_not_resume) {
     settle("", 2, SELKIE_S(30));
     assert_int_equal(selkie_node_set_can_lead(election_node(LEADER), false, 0), 0);
     assert_int_equal(NAMED_JOIN(LEADER, .quorum = 2, .priority = 9, .stop_timeout_us = SELKIE_S(30)), 0);
@@ -87,8 +85,7 @@ static void confirm_at_once(struct member *member, const struct selkie_node_elec
     }
 }
 
-static void the_host_may_confirm_in_the_callback(void **state) {
-    (void)state;
+ELECTION_TEST(the_host_may_confirm_in_the_callback) {
     settle("db", 2, UINT64_MAX);
     cluster.on_election = confirm_at_once;
     assert_int_equal(end_voluntarily(LEAVE_ELECTION), 0);
@@ -101,8 +98,7 @@ static void crash_at_once(struct member *member, const struct selkie_node_electi
     }
 }
 
-static void the_host_may_free_the_node_in_the_callback(void **state) {
-    (void)state;
+ELECTION_TEST(the_host_may_free_the_node_in_the_callback) {
     settle("db", 2, UINT64_MAX);
     cluster.on_election = crash_at_once;
     assert_int_equal(end_voluntarily(SUSPEND), 0);
@@ -134,8 +130,7 @@ static uint64_t lose_term(enum loss loss) {
 }
 
 /* Rules: P36.35 */
-static void the_votes_of_a_lost_term_are_kept_until_the_host_has_stopped(void **state) {
-    (void)state;
+ELECTION_TEST(the_votes_of_a_lost_term_are_kept_until_the_host_has_stopped) {
     for (unsigned run = 0; run < 2 * LOSS_COUNT; run++) {
         bool confirms = run % 2 == 1;
         settle("db", 2, SELKIE_S(5));
@@ -159,8 +154,7 @@ static void count_terms_without_gap(struct member *member, const struct selkie_n
 }
 
 /* Rules: P36.24 */
-static void the_host_learns_of_the_end_of_a_term_before_the_next_begins(void **state) {
-    (void)state;
+ELECTION_TEST(the_host_learns_of_the_end_of_a_term_before_the_next_begins) {
     named_form(1, 2);
     cluster.on_election = count_terms_without_gap;
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
@@ -173,8 +167,7 @@ static void the_host_learns_of_the_end_of_a_term_before_the_next_begins(void **s
 /* ---- Handovers ---- */
 
 /* Rules: P36.36, P36.37 */
-static void any_member_can_hand_the_lead_to_any_candidate(void **state) {
-    (void)state;
+ELECTION_TEST(any_member_can_hand_the_lead_to_any_candidate) {
     for (unsigned run = 0; run < 8; run++) {
         const char *name = run % 3 == 0 ? "" : "db";
         uint32_t quorum = run < 4 ? 2 : 0;
@@ -192,8 +185,7 @@ static void any_member_can_hand_the_lead_to_any_candidate(void **state) {
 }
 
 /* Rules: P36.36 */
-static void a_handover_needs_a_leader_and_another_candidate(void **state) {
-    (void)state;
+ELECTION_TEST(a_handover_needs_a_leader_and_another_candidate) {
     settle("db", 2, 0);
     assert_int_equal(transfer(0, "db", LEADER), 0);
     assert_int_equal(transfer(0, "db", OBSERVER), SELKIE_NODE_E_NOT_CANDIDATE);
@@ -224,8 +216,7 @@ static bool drop_the_first_requests(struct network *network, struct datagram *da
 }
 
 /* Rules: P36.36, P36.37 */
-static void lost_requests_are_repeated_and_late_ones_ignored(void **state) {
-    (void)state;
+ELECTION_TEST(lost_requests_are_repeated_and_late_ones_ignored) {
     settle("db", 2, 0);
     cluster.on_datagram = drop_the_first_requests;
     assert_int_equal(transfer(OBSERVER, "db", 0), 0);
@@ -239,8 +230,7 @@ static void lost_requests_are_repeated_and_late_ones_ignored(void **state) {
 }
 
 /* Rules: P36.37 */
-static void another_candidate_leads_if_the_successor_does_not(void **state) {
-    (void)state;
+ELECTION_TEST(another_candidate_leads_if_the_successor_does_not) {
     for (unsigned has_crashed = 0; has_crashed < 2; has_crashed++) {
         settle("db", 2, UINT64_MAX);
         assert_int_equal(transfer(LEADER, "db", 0), 0);
@@ -261,8 +251,7 @@ static bool cut_off_the_leader(struct network *network, struct datagram *datagra
 }
 
 /* Rules: P36.37 */
-static void a_superseded_handover_does_not_spoil_the_next(void **state) {
-    (void)state;
+ELECTION_TEST(a_superseded_handover_does_not_spoil_the_next) {
     settle("db", 0, UINT64_MAX);
     assert_int_equal(transfer(LEADER, "db", 1), 0);
     cluster.on_election = NULL; /* it would fail the test, because there will be two leaders */
@@ -276,21 +265,4 @@ static void a_superseded_handover_does_not_spoil_the_next(void **state) {
     selkie_node_confirm_stop(election_node(1), "db", term);
     network_run(&cluster, SELKIE_S(3));
     assert_true(named_at(0, "db").is_self);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ELECTION_TEST(every_voluntary_end_waits_for_the_host),
-        ELECTION_TEST(a_term_that_is_ending_does_not_resume),
-        ELECTION_TEST(the_host_may_confirm_in_the_callback),
-        ELECTION_TEST(the_host_may_free_the_node_in_the_callback),
-        ELECTION_TEST(the_votes_of_a_lost_term_are_kept_until_the_host_has_stopped),
-        ELECTION_TEST(the_host_learns_of_the_end_of_a_term_before_the_next_begins),
-        ELECTION_TEST(any_member_can_hand_the_lead_to_any_candidate),
-        ELECTION_TEST(a_handover_needs_a_leader_and_another_candidate),
-        ELECTION_TEST(lost_requests_are_repeated_and_late_ones_ignored),
-        ELECTION_TEST(another_candidate_leads_if_the_successor_does_not),
-        ELECTION_TEST(a_superseded_handover_does_not_spoil_the_next),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

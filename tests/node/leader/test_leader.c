@@ -21,8 +21,7 @@ static void leave(unsigned member) {
 }
 
 /* Rules: P36.2, P36.16 */
-static void the_first_in_the_order_leads(void **state) {
-    (void)state;
+ELECTION_TEST(the_first_in_the_order_leads) {
     for (uint32_t quorum = 0; quorum <= 3; quorum += 3) {
         struct selkie_inet order[2];
         unsigned leader = election_settle(5, quorum, 1);
@@ -38,22 +37,19 @@ static void the_first_in_the_order_leads(void **state) {
 }
 
 /* Rules: P36.16 */
-static void a_member_that_is_alone_waits_for_its_seeds(void **state) {
-    (void)state;
+ELECTION_TEST(a_member_that_is_alone_waits_for_its_seeds) {
     election_form(1, 0, 1);
     network_run(&cluster, SELKIE_S(15));
     assert_false(election_leads(0));
     (void)election_wait(0, 1, SELKIE_S(1));
 }
 
-static void many_voters_elect_a_leader(void **state) {
-    (void)state;
+ELECTION_TEST(many_voters_elect_a_leader) {
     assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
 }
 
 /* Rules: P36.1 */
-static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
-    (void)state;
+ELECTION_TEST(changes_of_tags_and_services_leave_the_leader_alone) {
     unsigned leader = election_settle(3, 2, 3);
     const struct election_record before = elected;
     selkie_node *node = election_node(leader);
@@ -67,8 +63,7 @@ static void changes_of_tags_and_services_leave_the_leader_alone(void **state) {
 }
 
 /* Rules: P36.1 */
-static void tags_cannot_displace_the_term(void **state) {
-    (void)state;
+ELECTION_TEST(tags_cannot_displace_the_term) {
     static const char expected[] = "\1\0\0\xfb\0"; /* no name, no tags, the flags, no services */
     char value[SELKIE_DATA_MAX] = "";
     size_t size;
@@ -86,8 +81,7 @@ static void tags_cannot_displace_the_term(void **state) {
     assert_stays(leader, SELKIE_S(5));
 }
 
-static void only_the_side_with_the_quorum_has_a_leader(void **state) {
-    (void)state;
+ELECTION_TEST(only_the_side_with_the_quorum_has_a_leader) {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         (void)election_settle(5, 3, seed);
         cluster.partition = 2 + seed % 2;
@@ -105,8 +99,7 @@ static void only_the_side_with_the_quorum_has_a_leader(void **state) {
 }
 
 /* Rules: P36.22 */
-static void a_leader_that_lost_its_quorum_steps_down(void **state) {
-    (void)state;
+ELECTION_TEST(a_leader_that_lost_its_quorum_steps_down) {
     (void)election_settle(3, 3, 5);
     cluster.partition = 2;
     network_run(&cluster, SELKIE_S(30));
@@ -119,8 +112,7 @@ static void a_leader_that_lost_its_quorum_steps_down(void **state) {
 
 /* When it returns, it knows the members before it knows which of them leads. */
 /* Rules: P36.10, P36.17 */
-static void a_member_that_was_cut_off_leaves_the_leader_alone(void **state) {
-    (void)state;
+ELECTION_TEST(a_member_that_was_cut_off_leaves_the_leader_alone) {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         unsigned leader = election_settle(20, 11, seed);
         assert_int_not_equal(leader, 19);
@@ -134,8 +126,7 @@ static void a_member_that_was_cut_off_leaves_the_leader_alone(void **state) {
     }
 }
 
-static void the_leader_stays_while_the_others_restart_in_turn(void **state) {
-    (void)state;
+ELECTION_TEST(the_leader_stays_while_the_others_restart_in_turn) {
     unsigned leader = election_settle(3, 2, 6);
     for (unsigned i = 1; i <= 4; i++) {
         unsigned follower = (leader + 1 + i % 2) % 3;
@@ -148,8 +139,7 @@ static void the_leader_stays_while_the_others_restart_in_turn(void **state) {
 }
 
 /* Rules: P36.23 */
-static void a_leader_steps_down_when_it_moves_or_drops_its_quorum(void **state) {
-    (void)state;
+ELECTION_TEST(a_leader_steps_down_when_it_moves_or_drops_its_quorum) {
     unsigned leader = election_settle(3, 2, 7);
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 3), 0);
     assert_stays(leader, SELKIE_S(5));
@@ -162,16 +152,14 @@ static void a_leader_steps_down_when_it_moves_or_drops_its_quorum(void **state) 
 }
 
 /* Rules: P36.23 */
-static void a_leader_without_votes_steps_down_when_it_gets_a_quorum(void **state) {
-    (void)state;
+ELECTION_TEST(a_leader_without_votes_steps_down_when_it_gets_a_quorum) {
     unsigned leader = election_settle(3, 0, 8);
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 2), 0);
     assert_false(election_leads(leader));
 }
 
 /* Rules: P36.23, P36.25 */
-static void without_a_quorum_each_side_has_a_leader(void **state) {
-    (void)state;
+ELECTION_TEST(without_a_quorum_each_side_has_a_leader) {
     (void)election_settle(4, 0, 9);
     cluster.partition = 2;
     network_run(&cluster, SELKIE_S(30));
@@ -185,8 +173,7 @@ static void without_a_quorum_each_side_has_a_leader(void **state) {
 }
 
 /* Rules: P36.25 */
-static void without_a_quorum_a_long_pause_ends_the_term(void **state) {
-    (void)state;
+ELECTION_TEST(without_a_quorum_a_long_pause_ends_the_term) {
     unsigned leader = election_settle(3, 0, 10);
     cluster.members[leader].paused_until = cluster.now + SELKIE_S(2);
     assert_stays(leader, SELKIE_S(10));
@@ -205,8 +192,7 @@ static bool isolate_the_first_leader(struct network *network, struct datagram *d
 
 /* Another member leads and leaves while the first leader is paused or cut off. */
 /* Rules: P36.14 */
-static void a_leader_that_returns_does_not_keep_its_old_term(void **state) {
-    (void)state;
+ELECTION_TEST(a_leader_that_returns_does_not_keep_its_old_term) {
     for (unsigned run = 0; run < 4; run++) {
         unsigned first = election_settle(5, run % 2 ? 3 : 0, 11 + run), second = first;
         cluster.members[first].paused_until = run < 2 ? cluster.now + SELKIE_S(20) : 0;
@@ -241,8 +227,7 @@ static void restart_all(bool keeps_snapshots, uint64_t wall_clock_ms) {
 }
 
 /* Rules: P36.11, P36.12, P36.13 */
-static void terms_rise_with_snapshots_or_with_right_clocks(void **state) {
-    (void)state;
+ELECTION_TEST(terms_rise_with_snapshots_or_with_right_clocks) {
     for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
         unsigned leader = election_settle(3, quorum, 15);
         uint64_t start_ms = selkie_inet_generation(&cluster.members[0].address), term = election_term_at(leader);
@@ -258,8 +243,7 @@ static void terms_rise_with_snapshots_or_with_right_clocks(void **state) {
 }
 
 /* Rules: P36.14, P36.15 */
-static void any_member_can_raise_the_term(void **state) {
-    (void)state;
+ELECTION_TEST(any_member_can_raise_the_term) {
     for (unsigned run = 0; run < 8; run++) {
         unsigned member = run / 2;
         election_form(4, run % 2 ? 2 : 0, 16 + run);
@@ -280,8 +264,7 @@ static void any_member_can_raise_the_term(void **state) {
 
 /* ---- Voters ---- */
 
-static void members_that_can_lead_are_counted(void **state) {
-    (void)state;
+ELECTION_TEST(members_that_can_lead_are_counted) {
     (void)election_settle(3, 0, 3);
     for (unsigned expected = 3; expected > 0; expected--) {
         for (unsigned i = 0; i < 3; i++) {
@@ -302,8 +285,7 @@ static unsigned warnings_within(uint64_t duration_us) {
 }
 
 /* Rules: P36.26 */
-static void a_quorum_that_is_no_majority_is_reported(void **state) {
-    (void)state;
+ELECTION_TEST(a_quorum_that_is_no_majority_is_reported) {
     election_form(4, 2, 24);
     network_crash(&cluster, 3);
     assert_int_equal(warnings_within(SELKIE_S(60)), 0);
@@ -322,35 +304,9 @@ static void a_quorum_that_is_no_majority_is_reported(void **state) {
 }
 
 /* Rules: P36.26 */
-static void a_voter_that_lacks_the_quorum_of_the_others_is_reported(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_that_lacks_the_quorum_of_the_others_is_reported) {
     unsigned follower = (election_settle(3, 2, 25) + 1) % 3;
     assert_int_equal(selkie_node_set_can_lead(election_node(follower), true, 0), 0);
     network_run(&cluster, SELKIE_S(3));
     assert_int_not_equal(network_logged(&cluster, follower, "this voter has none"), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ELECTION_TEST(the_first_in_the_order_leads),
-        ELECTION_TEST(a_member_that_is_alone_waits_for_its_seeds),
-        ELECTION_TEST(many_voters_elect_a_leader),
-        ELECTION_TEST(changes_of_tags_and_services_leave_the_leader_alone),
-        ELECTION_TEST(tags_cannot_displace_the_term),
-        ELECTION_TEST(only_the_side_with_the_quorum_has_a_leader),
-        ELECTION_TEST(a_leader_that_lost_its_quorum_steps_down),
-        ELECTION_TEST(a_member_that_was_cut_off_leaves_the_leader_alone),
-        ELECTION_TEST(the_leader_stays_while_the_others_restart_in_turn),
-        ELECTION_TEST(a_leader_steps_down_when_it_moves_or_drops_its_quorum),
-        ELECTION_TEST(a_leader_without_votes_steps_down_when_it_gets_a_quorum),
-        ELECTION_TEST(without_a_quorum_each_side_has_a_leader),
-        ELECTION_TEST(without_a_quorum_a_long_pause_ends_the_term),
-        ELECTION_TEST(a_leader_that_returns_does_not_keep_its_old_term),
-        ELECTION_TEST(terms_rise_with_snapshots_or_with_right_clocks),
-        ELECTION_TEST(any_member_can_raise_the_term),
-        ELECTION_TEST(members_that_can_lead_are_counted),
-        ELECTION_TEST(a_quorum_that_is_no_majority_is_reported),
-        ELECTION_TEST(a_voter_that_lacks_the_quorum_of_the_others_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

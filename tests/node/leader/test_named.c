@@ -34,8 +34,7 @@ static void restart(unsigned member) {
 /* ---- Several elections ---- */
 
 /* Rules: P36.28, P36.29 */
-static void each_election_has_its_own_voters_leader_and_terms(void **state) {
-    (void)state;
+ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms) {
     named_form(4, 1);
     join_by_priority("DB", NULL);
     assert_int_equal(NAMED_JOIN(0, .name = "d", .quorum = 1), 0);
@@ -73,8 +72,7 @@ static void each_election_has_its_own_voters_leader_and_terms(void **state) {
 }
 
 /* Rules: P36.29 */
-static void a_voter_of_one_election_is_no_voter_of_another(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_of_one_election_is_no_voter_of_another) {
     named_form(3, 2);
     join_by_priority("web", NULL);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 2), 0);
@@ -86,8 +84,7 @@ static void a_voter_of_one_election_is_no_voter_of_another(void **state) {
     (void)named_wait("db", 0, SELKIE_S(2));
 }
 
-static void an_election_is_listed_while_it_has_voters(void **state) {
-    (void)state;
+ELECTION_TEST(an_election_is_listed_while_it_has_voters) {
     struct selkie_node_election election;
     named_form(2, 3);
     assert_false(selkie_node_next_election(election_node(0), &(struct selkie_cursor){0}, &election));
@@ -106,8 +103,7 @@ static void an_election_is_listed_while_it_has_voters(void **state) {
     assert_true(election.term == 0 && election.voters == 1 && election.candidates == 0);
 }
 
-static void invalid_calls_are_refused(void **state) {
-    (void)state;
+ELECTION_TEST(invalid_calls_are_refused) {
     static const char *const invalid[] = {"a.b", "a b", "*", LONGEST_NAME "x"};
     named_form(1, 4);
     selkie_node *node = election_node(0);
@@ -143,8 +139,7 @@ static void fill_member_data(unsigned member) {
 }
 
 /* Rules: P36.28 */
-static void a_voter_with_full_member_data_leads_and_steps_down(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_with_full_member_data_leads_and_steps_down) {
     named_form(2, 5);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
     assert_int_equal(selkie_node_set_can_lead(election_node(0), true, 1), 0);
@@ -162,8 +157,7 @@ static void a_voter_with_full_member_data_leads_and_steps_down(void **state) {
 }
 
 /* Rules: P36.28 */
-static void an_invalid_entry_ends_the_section(void **state) {
-    (void)state;
+ELECTION_TEST(an_invalid_entry_ends_the_section) {
     static const unsigned char valid[] = {'d', 'b', 0, 'S', 0, 0xff, 9, 2, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0};
     static const unsigned char damage[][2] = {{0, 'D'}, {1, '.'}, {3, ' '}, {18, 1}};
     unsigned char bytes[sizeof valid];
@@ -194,8 +188,7 @@ static void pass_through_elections(unsigned member, unsigned count) {
 }
 
 /* Rules: P36.30 */
-static void terms_rise_after_an_election_was_left_or_dropped(void **state) {
-    (void)state;
+ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped) {
     for (unsigned others = 0; others <= SELKIE_NODE_CLUSTER_ELECTIONS_MAX;
          others += SELKIE_NODE_CLUSTER_ELECTIONS_MAX) {
         named_form(1, 6);
@@ -238,8 +231,7 @@ static void add_elections_of(unsigned member) {
 }
 
 /* Rules: P36.30 */
-static void too_many_elections_are_logged_and_do_not_crowd_out_our_own(void **state) {
-    (void)state;
+ELECTION_TEST(too_many_elections_are_logged_and_do_not_crowd_out_our_own) {
     enum { MEMBERS = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / SELKIE_NODE_ELECTIONS_MAX + 2 };
     network_init(&cluster, MEMBERS, 7);
     cluster.options.failed_after_us = SELKIE_S(600); /* the elections of failed voters would give way */
@@ -269,8 +261,7 @@ static void add_failed_voter_of(unsigned member, const char *name) {
 }
 
 /* Rules: P36.30 */
-static void the_elections_of_voters_that_failed_longest_ago_give_way(void **state) {
-    (void)state;
+ELECTION_TEST(the_elections_of_voters_that_failed_longest_ago_give_way) {
     enum { WORKERS = SELKIE_NODE_CLUSTER_ELECTIONS_MAX / SELKIE_NODE_ELECTIONS_MAX, DB = WORKERS + 1, CACHE };
     network_init(&cluster, CACHE + 1, 7);
     network_start(&cluster, 0, NULL);
@@ -288,8 +279,7 @@ static void the_elections_of_voters_that_failed_longest_ago_give_way(void **stat
     assert_int_equal(network_logged(&cluster, 0, "more than 256 elections"), 0);
 }
 
-static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
-    (void)state;
+ELECTION_TEST(a_leader_that_rejoins_is_not_told_to_start_again) {
     named_form(4, 12);
     join_by_priority("db", NULL);
     assert_int_equal(named_wait("db", 0, SELKIE_S(5)), 2);
@@ -305,8 +295,7 @@ static void a_leader_that_rejoins_is_not_told_to_start_again(void **state) {
 /* ---- Priorities ---- */
 
 /* Rules: P36.32 */
-static void priority_fills_a_vacancy_and_unseats_nobody(void **state) {
-    (void)state;
+ELECTION_TEST(priority_fills_a_vacancy_and_unseats_nobody) {
     for (uint64_t seed = 1; seed <= 4; seed++) {
         unsigned best = (unsigned)seed, second = (best + 1) % 5;
         named_form(5, seed);
@@ -330,8 +319,7 @@ static void priority_fills_a_vacancy_and_unseats_nobody(void **state) {
 /* ---- Candidates ---- */
 
 /* Rules: P36.31, P36.32 */
-static void a_suspended_candidate_still_votes(void **state) {
-    (void)state;
+ELECTION_TEST(a_suspended_candidate_still_votes) {
     for (unsigned run = 0; run < 2; run++) {
         const char *name = run == 0 ? "db" : "";
         named_form(4, 8);
@@ -366,8 +354,7 @@ static void assert_candidacy(unsigned member, const char *expected) {
 }
 
 /* Rules: P36.31 */
-static void a_candidate_needs_exactly_one_healthy_instance(void **state) {
-    (void)state;
+ELECTION_TEST(a_candidate_needs_exactly_one_healthy_instance) {
     struct selkie_node_instance instance;
     named_form(4, 9);
     join_by_priority("db", "redis");
@@ -412,8 +399,7 @@ static void assert_backoff_after_failure(uint64_t expected_us) {
 }
 
 /* Rules: P36.33 */
-static void the_backoff_grows_with_each_failure(void **state) {
-    (void)state;
+ELECTION_TEST(the_backoff_grows_with_each_failure) {
     static const unsigned seconds[] = {5, 10, 20, 40, 80, 160, 300, 300, 300};
     named_form(1, 10);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
@@ -425,8 +411,7 @@ static void the_backoff_grows_with_each_failure(void **state) {
 }
 
 /* Rules: P36.26 */
-static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state) {
-    (void)state;
+ELECTION_TEST(each_quorum_that_is_lowered_too_far_is_reported_at_once) {
     named_form(2, 11);
     cluster.on_election = NULL; /* both may lead */
     for (unsigned i = 0; i < 2; i++) {
@@ -439,25 +424,4 @@ static void each_quorum_that_is_lowered_too_far_is_reported_at_once(void **state
     network_run(&cluster, SELKIE_S(2));
     assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
     assert_int_equal(network_logged(&cluster, 0, "in the election jobs, the quorum is 1"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms),
-        ELECTION_TEST(a_voter_of_one_election_is_no_voter_of_another),
-        ELECTION_TEST(an_election_is_listed_while_it_has_voters),
-        ELECTION_TEST(invalid_calls_are_refused),
-        ELECTION_TEST(a_voter_with_full_member_data_leads_and_steps_down),
-        ELECTION_TEST(an_invalid_entry_ends_the_section),
-        ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped),
-        ELECTION_TEST(too_many_elections_are_logged_and_do_not_crowd_out_our_own),
-        ELECTION_TEST(the_elections_of_voters_that_failed_longest_ago_give_way),
-        ELECTION_TEST(a_leader_that_rejoins_is_not_told_to_start_again),
-        ELECTION_TEST(priority_fills_a_vacancy_and_unseats_nobody),
-        ELECTION_TEST(a_suspended_candidate_still_votes),
-        ELECTION_TEST(a_candidate_needs_exactly_one_healthy_instance),
-        ELECTION_TEST(the_backoff_grows_with_each_failure),
-        ELECTION_TEST(each_quorum_that_is_lowered_too_far_is_reported_at_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

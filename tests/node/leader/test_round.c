@@ -70,8 +70,7 @@ static void assert_lease_was_renewed(unsigned leader, bool is_renewed) {
 }
 
 /* Rules: P36.21 */
-static void the_lease_counts_from_the_request_and_not_from_the_reply(void **state) {
-    (void)state;
+ELECTION_TEST(the_lease_counts_from_the_request_and_not_from_the_reply) {
     unsigned leader = election_settle(3, 2, 1);
     hold_next_renewal();
     network_run(&cluster, SELKIE_MS(1500));
@@ -80,8 +79,7 @@ static void the_lease_counts_from_the_request_and_not_from_the_reply(void **stat
 }
 
 /* Rules: P36.18, P36.21 */
-static void a_voter_counts_once(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_counts_once) {
     for (unsigned voters = 1; voters <= 2; voters++) {
         unsigned leader = election_settle(5, 3, 2);
         hold_next_renewal();
@@ -94,8 +92,7 @@ static void a_voter_counts_once(void **state) {
 }
 
 /* Rules: P36.18 */
-static void a_reply_counts_only_for_the_address_that_was_asked(void **state) {
-    (void)state;
+ELECTION_TEST(a_reply_counts_only_for_the_address_that_was_asked) {
     unsigned leader = election_settle(5, 3, 3);
     hold_next_renewal();
     deliver(leader, &held[0]);
@@ -105,8 +102,7 @@ static void a_reply_counts_only_for_the_address_that_was_asked(void **state) {
 }
 
 /* Rules: P36.18 */
-static void a_reply_counts_only_in_its_round(void **state) {
-    (void)state;
+ELECTION_TEST(a_reply_counts_only_in_its_round) {
     unsigned leader = election_settle(3, 2, 4);
     hold_next_renewal();
     const struct datagram earlier = held[0];
@@ -117,8 +113,7 @@ static void a_reply_counts_only_in_its_round(void **state) {
 }
 
 /* Rules: P36.18 */
-static void a_refusal_is_no_vote(void **state) {
-    (void)state;
+ELECTION_TEST(a_refusal_is_no_vote) {
     unsigned leader = election_settle(3, 2, 5);
     hold_next_renewal();
     held[0].bytes[AT_TYPE] &= (unsigned char)~IS_GRANTED;
@@ -127,8 +122,7 @@ static void a_refusal_is_no_vote(void **state) {
 }
 
 /* Rules: P36.18 */
-static void a_voter_that_was_forgotten_no_longer_counts(void **state) {
-    (void)state;
+ELECTION_TEST(a_voter_that_was_forgotten_no_longer_counts) {
     unsigned leader = election_settle(5, 3, 6);
     struct selkie_notification removed = {.struct_size = sizeof removed, .kind = SELKIE_NOTIFY_MEMBER_REMOVED};
     hold_next_renewal();
@@ -140,8 +134,7 @@ static void a_voter_that_was_forgotten_no_longer_counts(void **state) {
 }
 
 /* Rules: P36.22 */
-static void a_lease_that_expired_during_a_pause_does_not_resume(void **state) {
-    (void)state;
+ELECTION_TEST(a_lease_that_expired_during_a_pause_does_not_resume) {
     unsigned leader = election_settle(3, 2, 7);
     hold_next_renewal();
     cluster.members[leader].paused_until = cluster.now + SELKIE_S(2);
@@ -155,8 +148,7 @@ static void a_lease_that_expired_during_a_pause_does_not_resume(void **state) {
 }
 
 /* Rules: P36.17 */
-static void a_member_that_cannot_win_asks_for_no_votes(void **state) {
-    (void)state;
+ELECTION_TEST(a_member_that_cannot_win_asks_for_no_votes) {
     election_form(3, 4, 8);
     watch(count_requests);
     network_run(&cluster, SELKIE_S(30));
@@ -189,8 +181,7 @@ static void start_campaign(unsigned members, uint32_t quorum, uint64_t seed) {
 }
 
 /* Rules: P36.19, P36.13 */
-static void a_candidate_needs_a_quorum_of_votes(void **state) {
-    (void)state;
+ELECTION_TEST(a_candidate_needs_a_quorum_of_votes) {
     start_campaign(5, 3, 9);
     deliver(0, &held[0]);
     assert_false(election_leads(0));
@@ -202,8 +193,7 @@ static void a_candidate_needs_a_quorum_of_votes(void **state) {
 }
 
 /* Rules: P36.19, P36.5 */
-static void a_candidate_and_a_leader_are_bound_by_their_own_vote(void **state) {
-    (void)state;
+ELECTION_TEST(a_candidate_and_a_leader_are_bound_by_their_own_vote) {
     struct datagram rival = election_request(VOTE, 77, SELKIE_NODE_RAISED_TERM_MAX);
     start_campaign(3, 2, 10);
     rival.from = cluster.members[1].address;
@@ -219,8 +209,7 @@ static void a_candidate_and_a_leader_are_bound_by_their_own_vote(void **state) {
 }
 
 /* Rules: P36.19 */
-static void votes_that_come_after_a_pause_elect_nobody(void **state) {
-    (void)state;
+ELECTION_TEST(votes_that_come_after_a_pause_elect_nobody) {
     start_campaign(3, 2, 11);
     election_node(0)->leader.unnamed.campaign.gives_up_at = NEVER; /* as after many timeouts */
     cluster.members[0].paused_until = cluster.now + SELKIE_S(10);
@@ -230,8 +219,7 @@ static void votes_that_come_after_a_pause_elect_nobody(void **state) {
 }
 
 /* Rules: P36.19, P36.20 */
-static void a_candidate_with_a_stuck_disk_makes_way(void **state) {
-    (void)state;
+ELECTION_TEST(a_candidate_with_a_stuck_disk_makes_way) {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         unsigned first = election_settle(3, 2, seed);
         network_free(&cluster);
@@ -243,8 +231,7 @@ static void a_candidate_with_a_stuck_disk_makes_way(void **state) {
 }
 
 /* Rules: P36.20 */
-static void voters_with_slow_disks_elect_a_leader(void **state) {
-    (void)state;
+ELECTION_TEST(voters_with_slow_disks_elect_a_leader) {
     uint64_t given[3] = {0}, done_at[3] = {0};
     election_form(3, 2, 12);
     for (unsigned step = 0; step < 30000 && election_agreed(0, 3) == NOBODY; step++) {
@@ -271,32 +258,11 @@ static bool note_release(struct network *network, struct datagram *datagram) {
 }
 
 /* Rules: P36.24 */
-static void votes_are_released_after_the_host_was_told(void **state) {
-    (void)state;
+ELECTION_TEST(votes_are_released_after_the_host_was_told) {
     unsigned leader = election_settle(3, 2, 13);
     watch(note_release);
     assert_int_equal(selkie_node_set_can_lead(election_node(leader), false, 0), 0);
     assert_int_equal(requests[RELEASE], 2);
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        ELECTION_TEST(the_lease_counts_from_the_request_and_not_from_the_reply),
-        ELECTION_TEST(a_voter_counts_once),
-        ELECTION_TEST(a_reply_counts_only_for_the_address_that_was_asked),
-        ELECTION_TEST(a_reply_counts_only_in_its_round),
-        ELECTION_TEST(a_refusal_is_no_vote),
-        ELECTION_TEST(a_voter_that_was_forgotten_no_longer_counts),
-        ELECTION_TEST(a_lease_that_expired_during_a_pause_does_not_resume),
-        ELECTION_TEST(a_member_that_cannot_win_asks_for_no_votes),
-        ELECTION_TEST(a_candidate_needs_a_quorum_of_votes),
-        ELECTION_TEST(a_candidate_and_a_leader_are_bound_by_their_own_vote),
-        ELECTION_TEST(votes_that_come_after_a_pause_elect_nobody),
-        ELECTION_TEST(a_candidate_with_a_stuck_disk_makes_way),
-        ELECTION_TEST(voters_with_slow_disks_elect_a_leader),
-        ELECTION_TEST(votes_are_released_after_the_host_was_told),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

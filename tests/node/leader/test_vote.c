@@ -70,9 +70,10 @@ static void check_quarantine(uint64_t term) {
     (void)ask(RELEASE, SECOND, 0);
 }
 
+#define VOTER_TEST(name) TEST_WITH(name, start_voter, end_voter)
+
 /* Rules: P36.3 */
-static void a_reply_has_the_format_of_the_protocol(void **state) {
-    (void)state;
+VOTER_TEST(a_reply_has_the_format_of_the_protocol) {
     static const unsigned char expected[] = "\x2f\x02\0\x88\x77\x66\x55\x44\x33\x22\x11"
                                             "\x00\x00\x1a\x93\xfa\x35\x0e\x00\x00\x00\x1a\x93\xfa\x35\x0e\x00"
                                             "\x0a\0\0\x01\x1f\x0a";
@@ -82,8 +83,7 @@ static void a_reply_has_the_format_of_the_protocol(void **state) {
 }
 
 /* Rules: P36.3 */
-static void requests_that_are_not_valid_get_no_reply(void **state) {
-    (void)state;
+VOTER_TEST(requests_that_are_not_valid_get_no_reply) {
     struct datagram request = election_request(VOTE, FIRST, TERM);
     for (request.size = AT_TYPE; request.size < ELECTION_DATAGRAM_SIZE; request.size++) {
         assert_int_equal(deliver(&request), SILENT);
@@ -102,8 +102,7 @@ static void requests_that_are_not_valid_get_no_reply(void **state) {
 }
 
 /* Rules: P36.4 */
-static void a_member_that_cannot_lead_does_not_vote(void **state) {
-    (void)state;
+VOTER_TEST(a_member_that_cannot_lead_does_not_vote) {
     assert_int_equal(selkie_node_set_can_lead(election_node(0), false, 0), 0);
     network_run(&cluster, SELKIE_S(10));
     assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
@@ -112,24 +111,21 @@ static void a_member_that_cannot_lead_does_not_vote(void **state) {
 }
 
 /* Rules: P36.4 */
-static void a_voter_waits_after_a_restart(void **state) {
-    (void)state;
+VOTER_TEST(a_voter_waits_after_a_restart) {
     assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
     restart_voter();
     check_quarantine(TERM + 2);
 }
 
 /* Rules: P36.4 */
-static void a_voter_waits_after_a_move(void **state) {
-    (void)state;
+VOTER_TEST(a_voter_waits_after_a_move) {
     cluster.members[0].address = network_address("10.0.0.7:7946");
     assert_int_equal(selkie_node_move(election_node(0), &cluster.members[0].address), 0);
     check_quarantine(TERM);
 }
 
 /* Rules: P36.5 */
-static void a_vote_binds_for_longer_than_the_lease(void **state) {
-    (void)state;
+VOTER_TEST(a_vote_binds_for_longer_than_the_lease) {
     assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
     network_run(&cluster, SELKIE_S(1));
     assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
@@ -142,8 +138,7 @@ static void a_vote_binds_for_longer_than_the_lease(void **state) {
 }
 
 /* Rules: P36.6 */
-static void a_term_gets_one_vote(void **state) {
-    (void)state;
+VOTER_TEST(a_term_gets_one_vote) {
     assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
     assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
     assert_int_equal(ask(VOTE, FIRST, TERM - 1), REFUSED);
@@ -155,8 +150,7 @@ static void a_term_gets_one_vote(void **state) {
 }
 
 /* Rules: P36.7, P36.11, P33.11 */
-static void a_vote_is_stored_before_it_is_sent(void **state) {
-    (void)state;
+VOTER_TEST(a_vote_is_stored_before_it_is_sent) {
     unsigned stored = cluster.members[0].stored;
     assert_int_equal(ask(RENEW, THIRD, TERM - 5), GRANTED);
     (void)ask(RELEASE, THIRD, 0);
@@ -170,8 +164,7 @@ static void a_vote_is_stored_before_it_is_sent(void **state) {
 }
 
 /* Rules: P36.7 */
-static void a_vote_waits_for_a_slow_disk(void **state) {
-    (void)state;
+VOTER_TEST(a_vote_waits_for_a_slow_disk) {
     election_node(0)->host.confirms_stores = true;
     assert_int_equal(ask(VOTE, FIRST, TERM), SILENT);
     network_run(&cluster, SELKIE_S(1));
@@ -187,8 +180,7 @@ static void *refuse_memory(void *ctx, void *memory, size_t old_size, size_t new_
 }
 
 /* Rules: P36.7 */
-static void a_vote_waits_for_memory_for_the_snapshot(void **state) {
-    (void)state;
+VOTER_TEST(a_vote_waits_for_memory_for_the_snapshot) {
     struct selkie_allocator real = election_node(0)->allocator;
     election_node(0)->allocator.resize = refuse_memory;
     election_node(0)->allocator.ctx = &real;
@@ -199,8 +191,7 @@ static void a_vote_waits_for_memory_for_the_snapshot(void **state) {
 }
 
 /* Rules: P36.8 */
-static void a_failed_campaign_does_not_keep_the_leader_from_renewing(void **state) {
-    (void)state;
+VOTER_TEST(a_failed_campaign_does_not_keep_the_leader_from_renewing) {
     assert_int_equal(ask(VOTE, SECOND, TERM + 5), GRANTED);
     network_run(&cluster, BINDS_US);
     assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
@@ -210,8 +201,7 @@ static void a_failed_campaign_does_not_keep_the_leader_from_renewing(void **stat
 }
 
 /* Rules: P36.9 */
-static void a_release_frees_only_the_vote_for_its_campaign(void **state) {
-    (void)state;
+VOTER_TEST(a_release_frees_only_the_vote_for_its_campaign) {
     assert_int_equal(ask(VOTE, FIRST, TERM), GRANTED);
     assert_int_equal(ask(RELEASE, SECOND, 0), SILENT);
     assert_int_equal(ask(RELEASE, 0, 0), SILENT);
@@ -222,8 +212,7 @@ static void a_release_frees_only_the_vote_for_its_campaign(void **state) {
 }
 
 /* Rules: P36.10 */
-static void a_pre_vote_binds_nothing(void **state) {
-    (void)state;
+VOTER_TEST(a_pre_vote_binds_nothing) {
     unsigned stored = cluster.members[0].stored;
     assert_int_equal(ask(PRE_VOTE, FIRST, TERM + 5), GRANTED);
     assert_int_equal(cluster.members[0].stored, stored);
@@ -231,8 +220,7 @@ static void a_pre_vote_binds_nothing(void **state) {
 }
 
 /* Rules: P36.12 */
-static void the_wall_clock_of_the_start_replaces_a_lost_snapshot(void **state) {
-    (void)state;
+VOTER_TEST(the_wall_clock_of_the_start_replaces_a_lost_snapshot) {
     uint64_t start_us = selkie_inet_generation(&cluster.members[0].address) * 1000;
     assert_int_equal(ask(VOTE, FIRST, start_us), REFUSED);
     assert_int_equal(ask(VOTE, FIRST, start_us + 1), GRANTED);
@@ -246,33 +234,9 @@ static void the_wall_clock_of_the_start_replaces_a_lost_snapshot(void **state) {
 }
 
 /* Rules: P36.12 */
-static void a_clock_that_is_wrong_by_centuries_leaves_terms(void **state) {
-    (void)state;
+VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms) {
     selkie_inet_set_generation(&cluster.members[0].address, UINT64_C(1) << 47);
     restart_voter();
     network_run(&cluster, BINDS_US);
     assert_int_equal(ask(VOTE, FIRST, 1), GRANTED);
-}
-
-#define VOTER_TEST(test) cmocka_unit_test_setup_teardown(test, start_voter, end_voter)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        VOTER_TEST(a_reply_has_the_format_of_the_protocol),
-        VOTER_TEST(requests_that_are_not_valid_get_no_reply),
-        VOTER_TEST(a_member_that_cannot_lead_does_not_vote),
-        VOTER_TEST(a_voter_waits_after_a_restart),
-        VOTER_TEST(a_voter_waits_after_a_move),
-        VOTER_TEST(a_vote_binds_for_longer_than_the_lease),
-        VOTER_TEST(a_term_gets_one_vote),
-        VOTER_TEST(a_vote_is_stored_before_it_is_sent),
-        VOTER_TEST(a_vote_waits_for_a_slow_disk),
-        VOTER_TEST(a_vote_waits_for_memory_for_the_snapshot),
-        VOTER_TEST(a_failed_campaign_does_not_keep_the_leader_from_renewing),
-        VOTER_TEST(a_release_frees_only_the_vote_for_its_campaign),
-        VOTER_TEST(a_pre_vote_binds_nothing),
-        VOTER_TEST(the_wall_clock_of_the_start_replaces_a_lost_snapshot),
-        VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,8 +42,7 @@ static unsigned form(void) {
     return wait_for_leader(0);
 }
 
-static void calls_name_the_missing_right(void **state) {
-    (void)state;
+NETWORK_TEST(calls_name_the_missing_right) {
     form();
     assert_int_equal(join(HOSTILE, "db"), SELKIE_NODE_E_NOT_ALLOWED);
     assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "vote:db");
@@ -56,8 +55,7 @@ static void calls_name_the_missing_right(void **state) {
 }
 
 /* Rules: P42.17 */
-static void requests_without_the_right_have_no_effect(void **state) {
-    (void)state;
+NETWORK_TEST(requests_without_the_right_have_no_effect) {
     const unsigned leader = form();
     const uint64_t term = seen_by(leader).term;
     signers_disable_own_checks(HOSTILE);
@@ -79,8 +77,7 @@ static void requests_without_the_right_have_no_effect(void **state) {
 }
 
 /* Rules: P42.17 */
-static void a_reply_counts_only_from_the_voter_itself_and_with_the_right(void **state) {
-    (void)state;
+NETWORK_TEST(a_reply_counts_only_from_the_voter_itself_and_with_the_right) {
     const unsigned leader = form(), voter = (leader + 1) % VOTERS, other = (leader + 2) % VOTERS;
     network_crash(&network, voter);
     network.members[other].paused_until = UINT64_MAX / 2;
@@ -101,8 +98,7 @@ static void a_reply_counts_only_from_the_voter_itself_and_with_the_right(void **
 }
 
 /* Rules: P42.19 */
-static void the_log_names_the_operator(void **state) {
-    (void)state;
+NETWORK_TEST(the_log_names_the_operator) {
     const unsigned first = form();
     uint64_t term = seen_by(first).term;
     assert_int_equal(selkie_node_transfer_leader(node_of(OPERATOR), "db", NULL), 0);
@@ -119,8 +115,7 @@ static void the_log_names_the_operator(void **state) {
 }
 
 /* Rules: P42.18 */
-static void a_revoked_leader_steps_down_at_once(void **state) {
-    (void)state;
+NETWORK_TEST(a_revoked_leader_steps_down_at_once) {
     const unsigned first = form();
     const uint64_t term = seen_by(first).term;
     char name[8];
@@ -135,8 +130,7 @@ static void a_revoked_leader_steps_down_at_once(void **state) {
 }
 
 /* Rules: P42.19 */
-static void no_form_of_request_raises_a_term_without_a_line_in_the_log(void **state) {
-    (void)state;
+NETWORK_TEST(no_form_of_request_raises_a_term_without_a_line_in_the_log) {
     const unsigned voter = form(), observer = (voter + 1) % VOTERS;
     const uint64_t term = seen_by(voter).term;
     const struct leader_request requests[] = {{.type = REQUEST_RELEASE, .successor = 1, .term = term + 100},
@@ -169,8 +163,7 @@ static void announce_elections(unsigned first, unsigned count) {
 }
 
 /* Rules: P42.20 */
-static void the_right_to_some_elections_takes_neither_the_places_nor_the_terms_of_others(void **state) {
-    (void)state;
+NETWORK_TEST(the_right_to_some_elections_takes_neither_the_places_nor_the_terms_of_others) {
     signers_init(MEMBERS, 1, false);
     signers_issue(HOSTILE, 0, "vote:web-*");
     signers_start();
@@ -189,17 +182,4 @@ static void the_right_to_some_elections_takes_neither_the_places_nor_the_terms_o
     }
     wait_for_leader(0);
     assert_true(seen_by(OPERATOR).term < SELKIE_NODE_RAISED_TERM_MAX);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(calls_name_the_missing_right),
-        NETWORK_TEST(requests_without_the_right_have_no_effect),
-        NETWORK_TEST(a_reply_counts_only_from_the_voter_itself_and_with_the_right),
-        NETWORK_TEST(the_log_names_the_operator),
-        NETWORK_TEST(a_revoked_leader_steps_down_at_once),
-        NETWORK_TEST(no_form_of_request_raises_a_term_without_a_line_in_the_log),
-        NETWORK_TEST(the_right_to_some_elections_takes_neither_the_places_nor_the_terms_of_others),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

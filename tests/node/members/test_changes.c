@@ -37,8 +37,7 @@ static void set_round(const char *value) {
 }
 
 /* Rules: P31.47 */
-static void each_change_of_tags_is_reported_once(void **state) {
-    (void)state;
+NETWORK_TEST(each_change_of_tags_is_reported_once) {
     form(12, 1, 1);
     expect_updates(0);
     set_round("1");
@@ -53,8 +52,7 @@ static void each_change_of_tags_is_reported_once(void **state) {
 }
 
 /* Rules: P31.47 */
-static void a_partition_or_a_pause_changes_no_tags(void **state) {
-    (void)state;
+NETWORK_TEST(a_partition_or_a_pause_changes_no_tags) {
     form(12, 1, 2);
     network.partition = 6;
     network_run(&network, SELKIE_S(60));
@@ -80,8 +78,7 @@ static void count_names(struct member *member, enum selkie_node_change change) {
 
 /* The data takes seconds to arrive: it is large, and the network is slow and lossy. */
 /* Rules: P31.46 */
-static void all_members_join_with_their_names(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_join_with_their_names) {
     form(100, 15, 3);
     network.delay_us = SELKIE_MS(50);
     network.loss_percent = 10;
@@ -108,8 +105,7 @@ static void hear(enum selkie_state said, uint16_t incarnation) {
 }
 
 /* Rules: P31.46 */
-static void a_suspicion_waits_for_the_name_too(void **state) {
-    (void)state;
+NETWORK_TEST(a_suspicion_waits_for_the_name_too) {
     for (int refuted = 0; refuted < 2; refuted++) {
         network_init(&network, 2, 4);
         joined = nameless = 0;
@@ -187,8 +183,7 @@ static void disturb(unsigned member, unsigned how) {
 }
 
 /* Rules: P31.49, P31.51 */
-static void the_changes_add_up_to_the_list_even_after_a_lack_of_memory(void **state) {
-    (void)state;
+NETWORK_TEST(the_changes_add_up_to_the_list_even_after_a_lack_of_memory) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
     uint64_t random = 1;
     network_init(&network, LEDGER_MEMBERS, 5);
@@ -241,8 +236,7 @@ static void force_leave_without_memory(void) {
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted) {
     for (unsigned delay_ms = 0; delay_ms < 1000; delay_ms += 900) {
         start_ledger();
         force_leave_without_memory();
@@ -257,8 +251,7 @@ static void a_member_that_is_back_before_its_absence_was_reported_has_restarted(
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined) {
     start_ledger();
     network_run(&network, SELKIE_S(15));
     selkie_node *node = network.members[0].node;
@@ -292,8 +285,7 @@ static void list_as_absent_without_memory(bool was_alive_in_snapshot) {
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_absent(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_absent) {
     list_as_absent_without_memory(true);
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -302,16 +294,14 @@ static void a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_failure_in_the_snapshot_does_not_hide_one_of_this_run(void **state) {
-    (void)state;
+NETWORK_TEST(a_failure_in_the_snapshot_does_not_hide_one_of_this_run) {
     list_as_absent_without_memory(false);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(ledger[1], SELKIE_MEMBER_FAILED);
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined) {
     network_init(&network, 3, 7);
     memset(ledger, UNLISTED, sizeof ledger);
     network_start(&network, 0, "");
@@ -333,8 +323,7 @@ static void a_member_that_moved_is_not_updated_before_it_has_joined(void **state
 }
 
 /* Rules: P31.49, P31.51 */
-static void a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect(void **state) {
-    (void)state;
+NETWORK_TEST(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect) {
     start_ledger();
     hear(SELKIE_SUSPECT, 0);
     network_run(&network, SELKIE_MS(300));
@@ -378,8 +367,7 @@ static void expect_in_parts(enum selkie_node_change change) {
     }
 }
 
-static void a_mass_change_is_reported_over_several_calls(void **state) {
-    (void)state;
+NETWORK_TEST(a_mass_change_is_reported_over_several_calls) {
     network_init(&network, 1, 1);
     network_start(&network, 0, "");
     hear_of_many(SELKIE_ALIVE);
@@ -390,22 +378,4 @@ static void a_mass_change_is_reported_over_several_calls(void **state) {
     hear_of_many(SELKIE_DOWN);
     selkie_node_wake(network.members[0].node);
     expect_in_parts(SELKIE_NODE_FAILED);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(each_change_of_tags_is_reported_once),
-        NETWORK_TEST(a_partition_or_a_pause_changes_no_tags),
-        NETWORK_TEST(all_members_join_with_their_names),
-        NETWORK_TEST(a_suspicion_waits_for_the_name_too),
-        NETWORK_TEST(the_changes_add_up_to_the_list_even_after_a_lack_of_memory),
-        NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted),
-        NETWORK_TEST(a_member_of_the_snapshot_that_is_back_before_its_failure_was_reported_has_joined),
-        NETWORK_TEST(a_member_that_has_joined_does_not_join_again_after_it_was_taken_for_absent),
-        NETWORK_TEST(a_failure_in_the_snapshot_does_not_hide_one_of_this_run),
-        NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined),
-        NETWORK_TEST(a_suspect_that_restarts_and_is_suspected_again_is_reported_as_suspect),
-        NETWORK_TEST(a_mass_change_is_reported_over_several_calls),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,7 +64,7 @@ static void run_with_a_duplicate(const char *name, unsigned arp_s) {
 }
 
 /* Rules: P31.56 */
-static void two_machines_with_one_address_warn_and_so_do_others(void **state) {
+NETWORK_TEST(two_machines_with_one_address_warn_and_so_do_others) {
     for (unsigned seed = 0; seed < 12; seed++) {
         form(seed, seed % 2 == 0);
         run_with_a_duplicate("second", seed % 3 == 0 ? 60 : 5);
@@ -75,7 +75,7 @@ static void two_machines_with_one_address_warn_and_so_do_others(void **state) {
 }
 
 /* Rules: P31.56 */
-static void clones_with_one_name_and_one_address_warn(void **state) {
+NETWORK_TEST(clones_with_one_name_and_one_address_warn) {
     for (unsigned seed = 0; seed < 12; seed++) {
         form(seed, seed % 2 == 0);
         run_with_a_duplicate("first", seed % 3 == 0 ? 60 : 5);
@@ -104,7 +104,7 @@ static void crash_repeatedly(enum loop loop, uint64_t period_us) {
 }
 
 /* Rules: P31.56 */
-static void a_crash_loop_causes_no_warning(void **state) {
+NETWORK_TEST(a_crash_loop_causes_no_warning) {
     static const uint64_t periods_us[] = {SELKIE_MS(5), SELKIE_MS(100), SELKIE_S(1), SELKIE_S(20)};
     for (enum loop loop = 0; loop < LOOP_COUNT; loop++) {
         for (unsigned i = 0; i < 8; i++) {
@@ -117,8 +117,7 @@ static void a_crash_loop_causes_no_warning(void **state) {
 }
 
 /* Rules: P31.56 */
-static void a_member_that_keeps_failing_or_being_evicted_causes_no_warning(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_keeps_failing_or_being_evicted_causes_no_warning) {
     form(1, true);
     for (unsigned i = 0; i < 20; i++) {
         network.partition = i % 2 == 0 ? FIRST : 0;
@@ -137,14 +136,4 @@ static void a_member_that_keeps_failing_or_being_evicted_causes_no_warning(void 
         assert_int_equal(network_status(&network, 0, FIRST), SELKIE_MEMBER_ALIVE);
     }
     assert_int_equal(conflicts_at(0) + conflicts_at(FIRST), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(two_machines_with_one_address_warn_and_so_do_others),
-        NETWORK_TEST(clones_with_one_name_and_one_address_warn),
-        NETWORK_TEST(a_crash_loop_causes_no_warning),
-        NETWORK_TEST(a_member_that_keeps_failing_or_being_evicted_causes_no_warning),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,8 +118,7 @@ static void crash_loop(uint64_t runs_us, uint64_t pause_us) {
 }
 
 /* Rules: P31.50 */
-static void a_member_that_is_back_before_it_failed_has_moved(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_back_before_it_failed_has_moved) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         for (int wants_moves = 0; wants_moves < 2; wants_moves++) {
             form(seed, wants_moves == 1);
@@ -131,8 +130,7 @@ static void a_member_that_is_back_before_it_failed_has_moved(void **state) {
     }
 }
 
-static void replaced_members_are_forgotten_after_some_minutes(void **state) {
-    (void)state;
+NETWORK_TEST(replaced_members_are_forgotten_after_some_minutes) {
     form(1, false);
     crash_loop(SELKIE_S(5), SELKIE_S(2));
     assert_true(selkie_member_count(selkie_node_engine(network.members[0].node)) > OTHERS);
@@ -141,8 +139,7 @@ static void replaced_members_are_forgotten_after_some_minutes(void **state) {
     expect_webs(1, 0);
 }
 
-static void a_member_that_is_back_after_it_failed_joins(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_back_after_it_failed_joins) {
     form(1, true);
     crash_loop(SELKIE_S(60), SELKIE_S(60));
     assert_int_equal(failures, OTHERS * (LAST - OTHERS));
@@ -150,8 +147,7 @@ static void a_member_that_is_back_after_it_failed_joins(void **state) {
 }
 
 /* Rules: P31.50 */
-static void of_two_live_members_with_one_name_either_can_fail(void **state) {
-    (void)state;
+NETWORK_TEST(of_two_live_members_with_one_name_either_can_fail) {
     for (unsigned crashed = 5; crashed <= 6; crashed++) {
         form(crashed, true);
         start_web(5);
@@ -170,8 +166,7 @@ static void of_two_live_members_with_one_name_either_can_fail(void **state) {
     }
 }
 
-static void a_member_that_was_only_partitioned_returns(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_was_only_partitioned_returns) {
     form(1, true);
     start_web(11);
     network_run(&network, SELKIE_S(5));
@@ -186,8 +181,7 @@ static void a_member_that_was_only_partitioned_returns(void **state) {
     expect_webs(2, 0);
 }
 
-static void a_node_reports_that_it_replaced_its_previous_identity(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_reports_that_it_replaced_its_previous_identity) {
     for (int wants_moves = 0; wants_moves < 2; wants_moves++) {
         form(1, wants_moves == 1);
         start_web(5);
@@ -204,8 +198,7 @@ static void a_node_reports_that_it_replaced_its_previous_identity(void **state) 
     }
 }
 
-static void an_older_member_with_the_same_name_is_reported_after_a_while(void **state) {
-    (void)state;
+NETWORK_TEST(an_older_member_with_the_same_name_is_reported_after_a_while) {
     form(1, false);
     start_web(5);
     network_run(&network, SELKIE_S(20));
@@ -216,17 +209,4 @@ static void an_older_member_with_the_same_name_is_reported_after_a_while(void **
     network_run(&network, SELKIE_S(10));
     assert_int_equal(network.members[6].changes[SELKIE_NODE_NAME_TAKEN], 1);
     assert_int_equal(network_logged(&network, 6, "has the name of this node: 10.0.0.6:7946: web"), 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_that_is_back_before_it_failed_has_moved),
-        NETWORK_TEST(replaced_members_are_forgotten_after_some_minutes),
-        NETWORK_TEST(a_member_that_is_back_after_it_failed_joins),
-        NETWORK_TEST(of_two_live_members_with_one_name_either_can_fail),
-        NETWORK_TEST(a_member_that_was_only_partitioned_returns),
-        NETWORK_TEST(a_node_reports_that_it_replaced_its_previous_identity),
-        NETWORK_TEST(an_older_member_with_the_same_name_is_reported_after_a_while),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

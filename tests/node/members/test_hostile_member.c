@@ -37,8 +37,7 @@ static void take_identity(unsigned member, struct selkie_inet identity) {
 }
 
 /* Rules: P41.4 */
-static void an_identity_keeps_its_first_certified_name(void **state) {
-    (void)state;
+NETWORK_TEST(an_identity_keeps_its_first_certified_name) {
     signers_form(3, "all", 0);
     const struct forged_data data = data_forge(node_of(HOSTILE), *node_self(node_of(VICTIM)), 99, "m2", NULL);
     data_relay(HOSTILE, 0, NULL, &data);
@@ -52,8 +51,7 @@ static bool is_not_for_victim(struct network *where, struct datagram *datagram) 
 }
 
 /* Rules: P41.4, P41.6 */
-static void a_member_whose_identity_is_occupied_renews_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_whose_identity_is_occupied_renews_it) {
     signers_form(3, "all", 0);
     network_crash(&network, VICTIM);
     network_start(&network, VICTIM, "");
@@ -78,8 +76,7 @@ static void a_member_whose_identity_is_occupied_renews_it(void **state) {
 }
 
 /* Rules: P41.6 */
-static void a_packet_with_the_identity_of_another_name_is_dropped(void **state) {
-    (void)state;
+NETWORK_TEST(a_packet_with_the_identity_of_another_name_is_dropped) {
     signers_form(3, "all", 0);
     const struct selkie_inet victim = *node_self(node_of(VICTIM));
     network_crash(&network, VICTIM);
@@ -95,8 +92,7 @@ static void a_packet_with_the_identity_of_another_name_is_dropped(void **state) 
 }
 
 /* Rules: P41.7 */
-static void a_generation_that_cannot_be_outbid_is_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(a_generation_that_cannot_be_outbid_is_ignored) {
     signers_form(3, "all", 0);
     const uint64_t generation = generation_held(0, VICTIM);
     for (unsigned to = 0; to < HOSTILE; to++) {
@@ -115,8 +111,7 @@ static void a_generation_that_cannot_be_outbid_is_ignored(void **state) {
 }
 
 /* Rules: P41.7 */
-static void a_victim_outbids_the_highest_generation_and_keeps_its_clock(void **state) {
-    (void)state;
+NETWORK_TEST(a_victim_outbids_the_highest_generation_and_keeps_its_clock) {
     signers_form(3, "all", 0);
     const uint64_t forged = highest_generation(0);
     update_relay(HOSTILE, 0, with_generation(VICTIM, forged));
@@ -131,8 +126,7 @@ static void a_victim_outbids_the_highest_generation_and_keeps_its_clock(void **s
 }
 
 /* Rules: P41.7 */
-static void the_last_generation_does_not_block_an_address_for_its_next_member(void **state) {
-    (void)state;
+NETWORK_TEST(the_last_generation_does_not_block_an_address_for_its_next_member) {
     signers_form(3, "all", 0);
     take_identity(HOSTILE, with_generation(HOSTILE, CODEC_GENERATION_MAX));
     assert_int_equal(selkie_node_join(node_of(HOSTILE), "10.0.0.1 10.0.0.2"), 0);
@@ -145,8 +139,7 @@ static void the_last_generation_does_not_block_an_address_for_its_next_member(vo
 }
 
 /* Rules: P41.7 */
-static void clocks_at_1970_and_2100_lock_nobody_out(void **state) {
-    (void)state;
+NETWORK_TEST(clocks_at_1970_and_2100_lock_nobody_out) {
     static const uint64_t clocks_ms[] = {1, UINT64_C(1800000000000), UINT64_C(4102444800000)};
     network_init(&network, 3, 1);
     for (unsigned i = 0; i < 3; i++) {
@@ -158,8 +151,7 @@ static void clocks_at_1970_and_2100_lock_nobody_out(void **state) {
 }
 
 /* Rules: P41.11 */
-static void a_forged_status_names_the_peer_that_reported_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_forged_status_names_the_peer_that_reported_it) {
     signers_form(3, "none", 0);
     network.members[VICTIM].paused_until = network.now + SELKIE_S(1);
     assert_int_equal(selkie_node_force_leave(node_of(HOSTILE), &network.members[VICTIM].address), 0);
@@ -185,8 +177,7 @@ static void attack_all(unsigned round) {
     }
 }
 
-static void members_recover_within_a_minute_of_the_revocation(void **state) {
-    (void)state;
+NETWORK_TEST(members_recover_within_a_minute_of_the_revocation) {
     for (unsigned loss = 0; loss <= 10; loss += 10) {
         signers_form(6, "none", loss);
         for (unsigned round = 0; round < 5; round++) {
@@ -261,8 +252,7 @@ static void respond(unsigned member, uint64_t request) {
 }
 
 /* Rules: P42.21 */
-static void only_a_member_that_was_asked_can_respond(void **state) {
-    (void)state;
+NETWORK_TEST(only_a_member_that_was_asked_can_respond) {
     const struct selkie_node_message hello = {.struct_size = sizeof hello, .name = "hello"};
     uint64_t ids[2];
     form_without_answers();
@@ -277,8 +267,7 @@ static void only_a_member_that_was_asked_can_respond(void **state) {
 }
 
 /* Rules: P42.21 */
-static void a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "q", .names = "m1\0"};
     unsigned char answer[64] = {PAYLOAD_ANSWER};
     struct selkie_writer writer = {answer + 2, sizeof answer - 2, false};
@@ -306,8 +295,7 @@ static void a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it(
 }
 
 /* Rules: P41.7 */
-static void a_forged_generation_does_not_use_up_the_terms_of_elections(void **state) {
-    (void)state;
+NETWORK_TEST(a_forged_generation_does_not_use_up_the_terms_of_elections) {
     signers_form(3, "all", 0);
     update_relay(HOSTILE, 0, with_generation(VICTIM, SELKIE_NODE_RAISED_TERM_MAX / 1000 - 10));
     network_run(&network, SELKIE_S(10));
@@ -316,22 +304,4 @@ static void a_forged_generation_does_not_use_up_the_terms_of_elections(void **st
     const selkie_node *victim = node_of(VICTIM);
     assert_true(selkie_inet_generation(node_self(victim)) > SELKIE_NODE_RAISED_TERM_MAX / 2000);
     assert_true(terms_floor(victim, &victim->leader.unnamed) <= node_date(victim, network.now) * 1000);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(an_identity_keeps_its_first_certified_name),
-        NETWORK_TEST(a_member_whose_identity_is_occupied_renews_it),
-        NETWORK_TEST(a_packet_with_the_identity_of_another_name_is_dropped),
-        NETWORK_TEST(a_generation_that_cannot_be_outbid_is_ignored),
-        NETWORK_TEST(a_victim_outbids_the_highest_generation_and_keeps_its_clock),
-        NETWORK_TEST(the_last_generation_does_not_block_an_address_for_its_next_member),
-        NETWORK_TEST(clocks_at_1970_and_2100_lock_nobody_out),
-        NETWORK_TEST(a_forged_status_names_the_peer_that_reported_it),
-        NETWORK_TEST(members_recover_within_a_minute_of_the_revocation),
-        NETWORK_TEST(only_a_member_that_was_asked_can_respond),
-        NETWORK_TEST(a_member_that_occupies_the_address_of_a_target_cannot_answer_for_it),
-        NETWORK_TEST(a_forged_generation_does_not_use_up_the_terms_of_elections),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

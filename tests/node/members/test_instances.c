@@ -85,8 +85,7 @@ static const char *services_of(unsigned member) {
     return text;
 }
 
-static void all_members_see_each_instance_with_its_properties(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_see_each_instance_with_its_properties) {
     form(3, 1);
     struct selkie_node_instance instance = instance_at("web", "[fd00::5]:8080");
     instance.tags = "canary,v2";
@@ -115,8 +114,7 @@ static void all_members_see_each_instance_with_its_properties(void **state) {
     assert_false(selkie_node_instance_has_tag(&instance, "v") || selkie_node_instance_has_tag(&instance, "canary,v2"));
 }
 
-static void a_name_alone_means_all_instances(void **state) {
-    (void)state;
+NETWORK_TEST(a_name_alone_means_all_instances) {
     form(1, 2);
     selkie_node *node = node_of(0);
     set(0, "web", "0.0.0.0:80", SELKIE_HEALTH_PASSING);
@@ -134,8 +132,7 @@ static void a_name_alone_means_all_instances(void **state) {
     assert_string_equal(seen_by(0, 0), "");
 }
 
-static void the_service_in_the_tags_is_an_instance(void **state) {
-    (void)state;
+NETWORK_TEST(the_service_in_the_tags_is_an_instance) {
     form(1, 3);
     selkie_node *node = node_of(0);
     assert_int_equal(selkie_node_set_tag(node, "service", "web") | selkie_node_set_tag(node, "port", "80"), 0);
@@ -146,8 +143,7 @@ static void the_service_in_the_tags_is_an_instance(void **state) {
     assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 draining, web 172.17.0.2:80 passing");
 }
 
-static void a_service_is_its_most_usable_instance_at_the_members_address(void **state) {
-    (void)state;
+NETWORK_TEST(a_service_is_its_most_usable_instance_at_the_members_address) {
     form(1, 4);
     set(0, "db", "172.17.0.3:5432", SELKIE_HEALTH_PASSING);
     set(0, "web", "172.17.0.2:79", SELKIE_HEALTH_PASSING);
@@ -161,8 +157,7 @@ static void a_service_is_its_most_usable_instance_at_the_members_address(void **
 }
 
 /* Rules: P31.45 */
-static void maintenance_drains_every_instance(void **state) {
-    (void)state;
+NETWORK_TEST(maintenance_drains_every_instance) {
     form(2, 5);
     selkie_node *node = node_of(1);
     set(1, "web", "0.0.0.0:80", SELKIE_HEALTH_PASSING);
@@ -187,8 +182,7 @@ static void maintenance_drains_every_instance(void **state) {
 }
 
 /* Rules: P33.12 */
-static void draining_and_maintenance_survive_a_restart(void **state) {
-    (void)state;
+NETWORK_TEST(draining_and_maintenance_survive_a_restart) {
     form(2, 6);
     set(1, "web", "172.17.0.2:80", SELKIE_HEALTH_PASSING);
     set(1, "web", "172.17.0.3:80", SELKIE_HEALTH_PASSING);
@@ -210,8 +204,7 @@ static void draining_and_maintenance_survive_a_restart(void **state) {
     assert_string_equal(seen_by(1, 1), "web 172.17.0.3:80 passing");
 }
 
-static void a_later_container_does_not_inherit_the_draining_of_its_address(void **state) {
-    (void)state;
+NETWORK_TEST(a_later_container_does_not_inherit_the_draining_of_its_address) {
     form(1, 7);
     set(0, "web", "172.17.0.2:80", SELKIE_HEALTH_PASSING);
     set(0, "web", "172.17.0.3:80", SELKIE_HEALTH_PASSING);
@@ -240,8 +233,7 @@ static unsigned fill(bool has_one_name) {
     }
 }
 
-static void a_full_member_can_still_fail_drain_and_begin_maintenance(void **state) {
-    (void)state;
+NETWORK_TEST(a_full_member_can_still_fail_drain_and_begin_maintenance) {
     char reason[SELKIE_NODE_REASON_MAX + 1] = "";
     memset(reason, 'x', SELKIE_NODE_REASON_MAX);
     for (unsigned has_one_name = 0; has_one_name < 2; has_one_name++) {
@@ -259,8 +251,7 @@ static void a_full_member_can_still_fail_drain_and_begin_maintenance(void **stat
     }
 }
 
-static void invalid_instances_are_refused(void **state) {
-    (void)state;
+NETWORK_TEST(invalid_instances_are_refused) {
     static const char *const bad_tags[] = {",", "a,", ",a", "a,,b", "a b", "a.b", "-a"};
     form(1, 9);
     struct selkie_node_instance instance = instance_at("web", "172.17.0.2:80");
@@ -280,8 +271,7 @@ static void invalid_instances_are_refused(void **state) {
 }
 
 /* Rules: P31.38 P31.43 P31.44 */
-static void the_format_of_instances_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_instances_is_stable) {
     char sample[] = "\1name\0\0\x8b"
                     "\0"
                     "\1\x17\0\1m\0"
@@ -311,8 +301,7 @@ static void the_format_of_instances_is_stable(void **state) {
 }
 
 /* Rules: P31.38 */
-static void unknown_sections_are_skipped_and_known_ones_survive_changes(void **state) {
-    (void)state;
+NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes) {
     static const char later[] = "\1\0\0\x0b\0"
                                 "\x7f\2\0\1\1"
                                 "\2\1\0x";
@@ -327,8 +316,7 @@ static void unknown_sections_are_skipped_and_known_ones_survive_changes(void **s
 }
 
 /* Rules: P31.52 */
-static void marks_and_the_digest_survive_other_changes(void **state) {
-    (void)state;
+NETWORK_TEST(marks_and_the_digest_survive_other_changes) {
     form(2, 12);
     struct selkie_node_instance instance = instance_at("web", "0.0.0.0:81");
     instance.has_record = 1;
@@ -361,8 +349,7 @@ static size_t fill_with_tag(selkie_node *node) {
 }
 
 /* Rules: P31.57 */
-static void the_state_of_the_records_gives_way_to_tags(void **state) {
-    (void)state;
+NETWORK_TEST(the_state_of_the_records_gives_way_to_tags) {
     form(2, 13);
     selkie_node *node = node_of(0);
     const struct selkie_inet address = find(0, 0).address;
@@ -375,23 +362,4 @@ static void the_state_of_the_records_gives_way_to_tags(void **state) {
     assert_int_equal(selkie_node_record_state(node, &address), 2);
     assert_int_equal(fill_with_tag(node), length_without_state);
     assert_int_equal(selkie_node_record_state(node, &address), 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_members_see_each_instance_with_its_properties),
-        NETWORK_TEST(a_name_alone_means_all_instances),
-        NETWORK_TEST(the_service_in_the_tags_is_an_instance),
-        NETWORK_TEST(a_service_is_its_most_usable_instance_at_the_members_address),
-        NETWORK_TEST(maintenance_drains_every_instance),
-        NETWORK_TEST(draining_and_maintenance_survive_a_restart),
-        NETWORK_TEST(a_later_container_does_not_inherit_the_draining_of_its_address),
-        NETWORK_TEST(a_full_member_can_still_fail_drain_and_begin_maintenance),
-        NETWORK_TEST(invalid_instances_are_refused),
-        NETWORK_TEST(the_format_of_instances_is_stable),
-        NETWORK_TEST(marks_and_the_digest_survive_other_changes),
-        NETWORK_TEST(the_state_of_the_records_gives_way_to_tags),
-        NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

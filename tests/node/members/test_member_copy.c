@@ -5,12 +5,11 @@
 
 #include "common/test.h"
 
-static void a_copy_keeps_all_fields_of_the_member(void **state) {
+TEST(a_copy_keeps_all_fields_of_the_member) {
     struct selkie_node_member member, copy = {0};
     struct selkie_cursor cursor = {0};
     struct selkie_node_service service;
     char room[100];
-    (void)state;
     network_init(&network, 1, 1);
     network.options.name = "one";
     network_start_all(&network, "10.0.0.1");
@@ -35,11 +34,4 @@ static void a_copy_keeps_all_fields_of_the_member(void **state) {
     assert_string_equal(service.name, "web");
     assert_int_equal(service.port, 80);
     assert_false(selkie_node_next_service(&copy, &cursor, &service));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_copy_keeps_all_fields_of_the_member),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

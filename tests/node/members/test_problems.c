@@ -51,8 +51,7 @@ static size_t fill_data(unsigned member, size_t spare) {
 /* ---- Problems ---- */
 
 /* Rules: P31.60 P31.61 */
-static void a_problem_reaches_all_members_without_a_change_or_a_log_line(void **state) {
-    (void)state;
+NETWORK_TEST(a_problem_reaches_all_members_without_a_change_or_a_log_line) {
     static const uint8_t codes[] = {CODE, LATER_CODE, 0};
     start_agents(5, 1);
     unsigned changes[SELKIE_NODE_CHANGE_COUNT];
@@ -71,8 +70,7 @@ static void a_problem_reaches_all_members_without_a_change_or_a_log_line(void **
 }
 
 /* Rules: P31.60 */
-static void the_section_is_stable_and_absent_without_a_problem(void **state) {
-    (void)state;
+NETWORK_TEST(the_section_is_stable_and_absent_without_a_problem) {
     start_agents(1, 2);
     const selkie *engine = selkie_node_engine(node_of(0));
     size_t size_before, size;
@@ -86,8 +84,7 @@ static void the_section_is_stable_and_absent_without_a_problem(void **state) {
 }
 
 /* Rules: P31.60 */
-static void the_problem_gives_way_to_tags_and_returns_when_there_is_space(void **state) {
-    (void)state;
+NETWORK_TEST(the_problem_gives_way_to_tags_and_returns_when_there_is_space) {
     start_agents(2, 3);
     /* The state of the records is optional too, but matters more. */
     assert_int_equal(selkie_node_announce_records(node_of(0), 1, 2), 0);
@@ -121,8 +118,7 @@ static unsigned fill_with_instances(unsigned member) {
 }
 
 /* Rules: P31.60 */
-static void the_problem_costs_no_instance_and_uses_the_reserve_for_maintenance(void **state) {
-    (void)state;
+NETWORK_TEST(the_problem_costs_no_instance_and_uses_the_reserve_for_maintenance) {
     for (size_t padding = 0; padding < 8; padding++) { /* an instance takes 8 bytes, so one of these is the limit */
         start_agents(2, 4);
         assert_int_equal(selkie_node_set_tag(node_of(0), "pad", &"xxxxxxxx"[padding]), 0);
@@ -135,8 +131,7 @@ static void the_problem_costs_no_instance_and_uses_the_reserve_for_maintenance(v
 }
 
 /* Rules: P31.61 */
-static void the_problem_of_a_failed_departed_or_restarted_member_is_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(the_problem_of_a_failed_departed_or_restarted_member_is_ignored) {
     start_agents(5, 5);
     for (unsigned i = 1; i <= 3; i++) {
         assert_int_equal(selkie_node_set_problem(node_of(i), CODE), 0);
@@ -158,8 +153,7 @@ static void the_problem_of_a_failed_departed_or_restarted_member_is_ignored(void
 
 /* ---- Departures ---- */
 
-static void only_an_agent_that_left_by_itself_outside_maintenance_is_expected_back(void **state) {
-    (void)state;
+NETWORK_TEST(only_an_agent_that_left_by_itself_outside_maintenance_is_expected_back) {
     enum { OBSERVER, RUNNING, STOPPED, IN_MAINTENANCE, PROGRAM, FAILED, FORCED_FAILED, FORCED_SUSPECT, COUNT };
     start_agents(COUNT, 6);
     network_crash(&network, PROGRAM);
@@ -194,8 +188,7 @@ static void join_election(unsigned member, const char *name) {
     assert_int_equal(selkie_node_join_election(node_of(member), &options), 0);
 }
 
-static void an_election_is_named_once_its_last_voter_has_left(void **state) {
-    (void)state;
+NETWORK_TEST(an_election_is_named_once_its_last_voter_has_left) {
     const char *election = "";
     start_agents(3, 7);
     join_election(0, "cron");
@@ -215,8 +208,7 @@ static bool was_voter(unsigned other, const char *election) {
     return selkie_node_was_voter(node_of(0), &network.members[other].address, election);
 }
 
-static void a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections) {
     start_agents(4, 8);
     join_election(1, "db");
     join_election(2, "cron");
@@ -230,18 +222,4 @@ static void a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections(v
     assert_true(was_voter(2, "cron"));
     assert_false(was_voter(2, ""));
     assert_false(was_voter(3, "db")); /* it still is one */
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_problem_reaches_all_members_without_a_change_or_a_log_line),
-        NETWORK_TEST(the_section_is_stable_and_absent_without_a_problem),
-        NETWORK_TEST(the_problem_gives_way_to_tags_and_returns_when_there_is_space),
-        NETWORK_TEST(the_problem_costs_no_instance_and_uses_the_reserve_for_maintenance),
-        NETWORK_TEST(the_problem_of_a_failed_departed_or_restarted_member_is_ignored),
-        NETWORK_TEST(only_an_agent_that_left_by_itself_outside_maintenance_is_expected_back),
-        NETWORK_TEST(an_election_is_named_once_its_last_voter_has_left),
-        NETWORK_TEST(a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

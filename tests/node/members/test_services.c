@@ -53,9 +53,8 @@ static uint64_t spread(unsigned other, const char *service) {
     return network.now - begin;
 }
 
-static void all_members_know_a_change_within_a_second(void **state) {
+NETWORK_TEST(all_members_know_a_change_within_a_second) {
     static const unsigned counts[] = {5, 100};
-    (void)state;
     for (unsigned i = 0; i < 2; i++) {
         form(counts[i], 7 + i);
         for (unsigned change = 0; change < 20; change++) {
@@ -70,8 +69,7 @@ static void all_members_know_a_change_within_a_second(void **state) {
 }
 
 /* Rules: P31.48 */
-static void a_change_of_services_alone_is_reported(void **state) {
-    (void)state;
+NETWORK_TEST(a_change_of_services_alone_is_reported) {
     form(2, 2);
     const unsigned *changes = network.members[0].changes;
     assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
@@ -85,8 +83,7 @@ static void a_change_of_services_alone_is_reported(void **state) {
     assert_string_equal(seen_by(0, 1), "web:8080 passing");
 }
 
-static void a_service_shows_its_health_when_draining_ends(void **state) {
-    (void)state;
+NETWORK_TEST(a_service_shows_its_health_when_draining_ends) {
     form(2, 3);
     selkie_node *node = node_of(1);
     assert_int_equal(selkie_node_drain_service(node, "web", true), SELKIE_NODE_E_UNKNOWN_SERVICE);
@@ -102,8 +99,7 @@ static void a_service_shows_its_health_when_draining_ends(void **state) {
 }
 
 /* Rules: P31.42 */
-static void tags_describe_a_service(void **state) {
-    (void)state;
+NETWORK_TEST(tags_describe_a_service) {
     form(1, 4);
     selkie_node *node = node_of(0);
     assert_int_equal(selkie_node_set_tag(node, "service", "not a name"), 0);
@@ -135,8 +131,7 @@ static bool is_stored(unsigned member, const void *bytes, size_t size) {
 }
 
 /* Rules: P33.10 */
-static void a_service_still_drains_after_a_restart(void **state) {
-    (void)state;
+NETWORK_TEST(a_service_still_drains_after_a_restart) {
     form(2, 5);
     assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
     assert_int_equal(selkie_node_set_service(node_of(1), "db", 5432, true), 0);
@@ -160,8 +155,7 @@ static void a_service_still_drains_after_a_restart(void **state) {
 }
 
 /* Rules: P31.40 */
-static void service_names_are_dns_labels(void **state) {
-    (void)state;
+NETWORK_TEST(service_names_are_dns_labels) {
     static const char *const bad[] = {
         "",         "-a",   "a-",
         "a.b",      "a b",  "_a",
@@ -177,8 +171,7 @@ static void service_names_are_dns_labels(void **state) {
     }
 }
 
-static void a_change_that_does_not_fit_changes_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(a_change_that_does_not_fit_changes_nothing) {
     char tag[900], name[3] = "aa";
     memset(tag, 'x', sizeof tag);
     tag[sizeof tag - 1] = '\0';
@@ -200,8 +193,7 @@ static void a_change_that_does_not_fit_changes_nothing(void **state) {
 }
 
 /* Rules: P31.39 */
-static void the_format_of_services_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_services_is_stable) {
     static const char sample[] = "\1name\0a=b\0\0\x8b"
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
     network_init(&network, 1, 8);
@@ -225,8 +217,7 @@ static void the_format_of_services_is_stable(void **state) {
 }
 
 /* Rules: P31.41 */
-static void an_invalid_list_reads_as_empty(void **state) {
-    (void)state;
+NETWORK_TEST(an_invalid_list_reads_as_empty) {
 #define CHECK_LIST(bytes) service_list_check(bytes, sizeof(bytes))
     assert_string_equal(CHECK_LIST("a\0\0\0\1b\0\xff\0\1\0what a later version adds"), "a");
     assert_string_equal(CHECK_LIST("b\0\0\0\1a\0\0\0\1"), "");
@@ -236,19 +227,4 @@ static void an_invalid_list_reads_as_empty(void **state) {
 #undef CHECK_LIST
     assert_string_equal(service_list_check("a\0\0\0\1", 5), "");
     assert_string_equal(service_list_check(NULL, 0), "");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_members_know_a_change_within_a_second),
-        NETWORK_TEST(a_change_of_services_alone_is_reported),
-        NETWORK_TEST(a_service_shows_its_health_when_draining_ends),
-        NETWORK_TEST(tags_describe_a_service),
-        NETWORK_TEST(a_service_still_drains_after_a_restart),
-        NETWORK_TEST(service_names_are_dns_labels),
-        NETWORK_TEST(a_change_that_does_not_fit_changes_nothing),
-        NETWORK_TEST(the_format_of_services_is_stable),
-        NETWORK_TEST(an_invalid_list_reads_as_empty),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,8 +34,7 @@ static void note_certified_name(struct member *member, enum selkie_node_change c
     }
 }
 
-static void members_and_their_copies_have_the_certified_name(void **state) {
-    (void)state;
+NETWORK_TEST(members_and_their_copies_have_the_certified_name) {
     struct selkie_node_member copy;
     char buffer[200];
     network_init(&network, 2, 1);
@@ -58,8 +57,7 @@ static void members_and_their_copies_have_the_certified_name(void **state) {
 }
 
 /* Rules: P41.3 */
-static void own_calls_name_the_missing_right(void **state) {
-    (void)state;
+NETWORK_TEST(own_calls_name_the_missing_right) {
     signers_form(2, "service:web*,tag:zone=*,tag:*,vote:db", 0);
     expect_missing_right(set_service(0, "db"), "service:db");
     expect_missing_right(selkie_node_set_tag(node_of(0), "service", "db"), "service:db");
@@ -75,8 +73,7 @@ static void own_calls_name_the_missing_right(void **state) {
 }
 
 /* Rules: P41.3 */
-static void weight_and_maintenance_need_no_right(void **state) {
-    (void)state;
+NETWORK_TEST(weight_and_maintenance_need_no_right) {
     signers_form(2, "none", 0);
     expect_missing_right(selkie_node_set_tag(node_of(0), "port", "80"), "service:*");
     expect_missing_right(selkie_node_set_tag(node_of(0), "weights", "2"), "tag:weights=2");
@@ -87,8 +84,7 @@ static void weight_and_maintenance_need_no_right(void **state) {
 }
 
 /* Rules: P41.3 */
-static void the_section_of_the_store_needs_its_right(void **state) {
-    (void)state;
+TEST(the_section_of_the_store_needs_its_right) {
     static const char current[] = "\1a\0\0\3\0\5\1\0\0", legacy[] = "\1a\0\0\3\0\4\1\0\0";
     struct needed_right needed;
     assert_false(data_rights_allow("none", current, sizeof current - 1, &needed));
@@ -96,8 +92,7 @@ static void the_section_of_the_store_needs_its_right(void **state) {
     assert_true(data_rights_allow("store-read", current, sizeof current - 1, &needed));
 }
 
-static void setting_the_same_tag_again_sends_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(setting_the_same_tag_again_sends_nothing) {
     signers_form(2, "all", 0);
     assert_int_equal(selkie_node_set_tag(node_of(0), "zone", "a"), 0);
     const uint32_t version = data_record(0).version;
@@ -134,8 +129,7 @@ static bool holds(unsigned member, const struct forged_data *data) {
 }
 
 /* Rules: P41.2, P41.3 */
-static void nobody_accepts_data_that_exceeds_its_rights_or_name(void **state) {
-    (void)state;
+NETWORK_TEST(nobody_accepts_data_that_exceeds_its_rights_or_name) {
     for (unsigned how = 0; how <= 6; how++) {
         signers_form(3, "service:web", how % 2 * 10);
         const struct forged_data valid = data_record(HOSTILE);
@@ -153,8 +147,7 @@ static void nobody_accepts_data_that_exceeds_its_rights_or_name(void **state) {
 }
 
 /* Rules: P41.1 */
-static void the_format_of_signed_data_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_signed_data_is_stable) {
     signers_form(3, "all", 0);
     const struct forged_data data = data_forge(node_of(1), *node_self(node_of(1)), 9, "m1", "zone=a");
     data_relay(HOSTILE, 0, NULL, &data);
@@ -171,8 +164,7 @@ static void expect_no_effect(const struct forged_data *data, const struct forged
 }
 
 /* Rules: P41.1, P41.2 */
-static void relayed_data_that_is_old_or_changed_has_no_effect(void **state) {
-    (void)state;
+NETWORK_TEST(relayed_data_that_is_old_or_changed_has_no_effect) {
     signers_form(3, "all", 0);
     const struct forged_data old = data_record(1);
     assert_int_equal(selkie_node_set_tag(node_of(1), "zone", "a"), 0);
@@ -208,8 +200,7 @@ static uint64_t data_bytes_sent(unsigned member) {
 }
 
 /* Rules: P41.5 */
-static void a_member_without_valid_data_is_not_reported_and_rarely_asked(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_without_valid_data_is_not_reported_and_rarely_asked) {
     struct selkie_inet owners[3];
     network_init(&network, 4, 1);
     network.options.join_timeout_us = SELKIE_S(600);
@@ -242,8 +233,7 @@ static void a_member_without_valid_data_is_not_reported_and_rarely_asked(void **
 }
 
 /* Rules: P41.5 */
-static void a_member_that_restarts_with_invalid_data_is_withdrawn(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_restarts_with_invalid_data_is_withdrawn) {
     signers_form(3, "none", 0);
     network_crash(&network, HOSTILE);
     network_start(&network, HOSTILE, "");
@@ -277,8 +267,7 @@ static unsigned owners_at(unsigned member, const char *job) {
 }
 
 /* Rules: P41.12 */
-static void all_members_agree_on_the_owners_that_have_the_right(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_agree_on_the_owners_that_have_the_right) {
     static const char *const rights[] = {"none", "owner,job:backup", "job:*", "all"};
     network_init(&network, 4, 1);
     network.options.runs_jobs = true;
@@ -305,8 +294,7 @@ static void count_message(struct member *member, const struct selkie_node_messag
 }
 
 /* Rules: P41.12 */
-static void a_member_that_is_no_owner_gets_only_direct_messages(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_is_no_owner_gets_only_direct_messages) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "m"};
     network_init(&network, 2, 1);
     network.on_message = count_message;
@@ -324,8 +312,7 @@ static void a_member_that_is_no_owner_gets_only_direct_messages(void **state) {
 }
 
 /* One wake ends the waits of at most 128 members. */
-static void a_node_sleeps_while_many_members_lack_signed_data(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_sleeps_while_many_members_lack_signed_data) {
     enum { WITHOUT_DATA = 200, WAKES_MAX = 1000 };
     signers_form(1, "none", 0);
     for (unsigned i = 0; i < WITHOUT_DATA; i++) {
@@ -344,23 +331,4 @@ static void a_node_sleeps_while_many_members_lack_signed_data(void **state) {
     }
     assert_in_range(selkie_active_count(node_of(0)->engine), 129, WITHOUT_DATA);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(members_and_their_copies_have_the_certified_name),
-        NETWORK_TEST(own_calls_name_the_missing_right),
-        NETWORK_TEST(weight_and_maintenance_need_no_right),
-        cmocka_unit_test(the_section_of_the_store_needs_its_right),
-        NETWORK_TEST(setting_the_same_tag_again_sends_nothing),
-        NETWORK_TEST(nobody_accepts_data_that_exceeds_its_rights_or_name),
-        NETWORK_TEST(the_format_of_signed_data_is_stable),
-        NETWORK_TEST(relayed_data_that_is_old_or_changed_has_no_effect),
-        NETWORK_TEST(a_member_without_valid_data_is_not_reported_and_rarely_asked),
-        NETWORK_TEST(a_node_sleeps_while_many_members_lack_signed_data),
-        NETWORK_TEST(a_member_that_restarts_with_invalid_data_is_withdrawn),
-        NETWORK_TEST(all_members_agree_on_the_owners_that_have_the_right),
-        NETWORK_TEST(a_member_that_is_no_owner_gets_only_direct_messages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

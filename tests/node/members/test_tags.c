@@ -29,8 +29,7 @@ static void check_joined(struct member *member, enum selkie_node_change change) 
     }
 }
 
-static void a_member_joins_with_its_name_and_tags(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_joins_with_its_name_and_tags) {
     char name[20];
     joined_without_role = 0;
     network_init(&network, 20, 1);
@@ -52,8 +51,7 @@ static void a_member_joins_with_its_name_and_tags(void **state) {
     assert_string_equal(self.name, "node 7");
 }
 
-static void a_member_that_failed_keeps_its_name(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_failed_keeps_its_name) {
     network_init(&network, 3, 3);
     start(0, "first", "a");
     start(1, "second", "b");
@@ -69,8 +67,7 @@ static void a_member_that_failed_keeps_its_name(void **state) {
     assert_string_equal(find(0, 1).name, "renamed");
 }
 
-static void both_nodes_report_a_duplicate_name(void **state) {
-    (void)state;
+NETWORK_TEST(both_nodes_report_a_duplicate_name) {
     network_init(&network, 3, 4);
     start(0, "same", "a");
     start(1, "same", "b");
@@ -83,8 +80,7 @@ static void both_nodes_report_a_duplicate_name(void **state) {
 }
 
 /* Rules: P31.46 */
-static void a_member_without_data_joins_after_a_second(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_without_data_joins_after_a_second) {
     network_init(&network, 2, 5);
     network.on_datagram = drop_member_data;
     network_start(&network, 0, "");
@@ -108,8 +104,7 @@ static int set(const char *key, const char *value) {
 }
 
 /* Rules: P31.37 */
-static void names_and_tags_that_are_not_text_are_refused(void **state) {
-    (void)state;
+NETWORK_TEST(names_and_tags_that_are_not_text_are_refused) {
     static const char *const bad[] = {"\n",       "a\tb",         "\x7f",         "\xff",         "\xc3",
                                       "\xc3(",    "\xc0\x80",     "\xe0\x80\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80",
                                       "\xc2\x85", "\xf0\x80\x80", "\x80"};
@@ -131,8 +126,7 @@ static void names_and_tags_that_are_not_text_are_refused(void **state) {
 }
 
 /* Rules: P31.37 */
-static void name_and_tags_take_up_to_1000_bytes(void **state) {
-    (void)state;
+NETWORK_TEST(name_and_tags_take_up_to_1000_bytes) {
     char value[SELKIE_DATA_MAX + 1];
     network_init(&network, 1, 7);
     network.options.name = "name";
@@ -150,8 +144,7 @@ static void name_and_tags_take_up_to_1000_bytes(void **state) {
 }
 
 /* Rules: P31.36 */
-static void the_format_of_member_data_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_format_of_member_data_is_stable) {
     static const char sample[] = "\1name\0key=value\0other=\0\0\x8b";
     network_init(&network, 1, 8);
     network.options.name = "name";
@@ -174,17 +167,4 @@ static void the_format_of_member_data_is_stable(void **state) {
     assert_string_equal(tags_read("\2name\0", 8).name, "");
     assert_string_equal(tags_read("\1na\nme\0", 9).name, "");
     assert_string_equal(tags_read("\1name\0key\0", 12).name, "");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_joins_with_its_name_and_tags),
-        NETWORK_TEST(a_member_that_failed_keeps_its_name),
-        NETWORK_TEST(both_nodes_report_a_duplicate_name),
-        NETWORK_TEST(a_member_without_data_joins_after_a_second),
-        NETWORK_TEST(names_and_tags_that_are_not_text_are_refused),
-        NETWORK_TEST(name_and_tags_take_up_to_1000_bytes),
-        NETWORK_TEST(the_format_of_member_data_is_stable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

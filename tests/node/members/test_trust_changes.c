@@ -45,8 +45,7 @@ static void form_with_key(unsigned count, unsigned loss_percent) {
 
 /* ---- Our own credential ---- */
 
-static void a_credential_that_the_data_exceeds_is_refused_without_an_effect(void **state) {
-    (void)state;
+NETWORK_TEST(a_credential_that_the_data_exceeds_is_refused_without_an_effect) {
     char value[700] = "", rights[300] = "tag:*,event:";
     signers_form(2, "all", 0);
     memset(value, 'x', sizeof value - 1);
@@ -60,8 +59,7 @@ static void a_credential_that_the_data_exceeds_is_refused_without_an_effect(void
     assert_memory_equal(data_record(0).bytes, before.bytes, before.size);
 }
 
-static void a_node_takes_the_certified_name(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_takes_the_certified_name) {
     network_init(&network, 2, 1);
     network.options.keys = key;
     network.options.key_count = 1;
@@ -78,8 +76,7 @@ static void a_node_takes_the_certified_name(void **state) {
 }
 
 /* Rules: P41.3 */
-static void a_running_store_does_not_block_a_credential_without_its_right(void **state) {
-    (void)state;
+NETWORK_TEST(a_running_store_does_not_block_a_credential_without_its_right) {
     network_init(&network, 2, 1);
     network.options.kv_size = 1 << 20;
     signer_issue(0, "all");
@@ -92,8 +89,7 @@ static void a_running_store_does_not_block_a_credential_without_its_right(void *
 }
 
 /* Rules: P41.4, P41.10 */
-static void reissuing_and_revoking_the_old_certificate_keeps_the_member(void **state) {
-    (void)state;
+NETWORK_TEST(reissuing_and_revoking_the_old_certificate_keeps_the_member) {
     for (unsigned loss = 0; loss <= 10; loss += 10) {
         signers_form(4, "all", loss);
         assert_int_equal(install(1, "m1", "owner", SERIAL + 1), 0);
@@ -119,8 +115,7 @@ static bool reaches_member_3_only_from_member_1(struct network *where, struct da
 }
 
 /* Rules: P41.9 */
-static void a_member_that_gets_the_revocation_before_the_new_data_expels_nobody(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_gets_the_revocation_before_the_new_data_expels_nobody) {
     for (unsigned lag_ms = 500; lag_ms <= 900; lag_ms += 100) {
         signers_form(5, "all", 0);
         network.on_datagram = is_not_for_member_3;
@@ -139,8 +134,7 @@ static void a_member_that_gets_the_revocation_before_the_new_data_expels_nobody(
 }
 
 /* Rules: P41.9 */
-static void a_member_without_the_kept_certificate_has_left_after_two_seconds(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_without_the_kept_certificate_has_left_after_two_seconds) {
     signers_form(3, "all", 0);
     revoke(0, "m1", SELKIE_SERIAL_STEP);
     network_run(&network, SELKIE_S(1));
@@ -151,8 +145,7 @@ static void a_member_without_the_kept_certificate_has_left_after_two_seconds(voi
 }
 
 /* Rules: P41.4 */
-static void another_certified_name_renews_the_identity(void **state) {
-    (void)state;
+NETWORK_TEST(another_certified_name_renews_the_identity) {
     signers_form(3, "all", 0);
     const struct selkie_inet former = signer_seen(0, 1).address;
     assert_int_equal(install(1, "db", "all", SERIAL), 0);
@@ -164,8 +157,7 @@ static void another_certified_name_renews_the_identity(void **state) {
 }
 
 /* Rules: P41.1 */
-static void a_member_that_moves_signs_for_its_new_identity(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_moves_signs_for_its_new_identity) {
     signers_form(3, "all", 0);
     network.members[1].address = network_address("10.0.5.5:7946");
     assert_int_equal(selkie_node_move(node_of(1), &network.members[1].address), 0);
@@ -176,8 +168,7 @@ static void a_member_that_moves_signs_for_its_new_identity(void **state) {
 /* ---- Revocations ---- */
 
 /* Rules: P41.9, P41.10 */
-static void a_revoked_member_has_left_until_it_gets_a_newer_certificate(void **state) {
-    (void)state;
+NETWORK_TEST(a_revoked_member_has_left_until_it_gets_a_newer_certificate) {
     signers_form(4, "all", 0);
     const struct forged_data recorded = data_record(1);
     revoke(0, "m1", SERIAL + 1);
@@ -209,8 +200,7 @@ static void a_revoked_member_has_left_until_it_gets_a_newer_certificate(void **s
 }
 
 /* Rules: P41.9 */
-static void a_revoked_member_that_is_gossiped_as_alive_is_no_voter(void **state) {
-    (void)state;
+NETWORK_TEST(a_revoked_member_that_is_gossiped_as_alive_is_no_voter) {
     const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db"};
     struct selkie_node_election election;
     signers_form(3, "all", 0);
@@ -230,8 +220,7 @@ static void a_revoked_member_that_is_gossiped_as_alive_is_no_voter(void **state)
 }
 
 /* Rules: P41.8, P41.9 */
-static void a_failed_member_that_is_revoked_has_left(void **state) {
-    (void)state;
+NETWORK_TEST(a_failed_member_that_is_revoked_has_left) {
     signers_form(3, "all", 0);
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(30));
@@ -242,8 +231,7 @@ static void a_failed_member_that_is_revoked_has_left(void **state) {
 }
 
 /* Rules: P41.8 */
-static void data_from_the_snapshot_is_checked(void **state) {
-    (void)state;
+NETWORK_TEST(data_from_the_snapshot_is_checked) {
     form_with_key(4, 0); /* 1 stays valid, 2 is revoked, and 3 does not sign */
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(install(i, signer_name(i), "all", SERIAL), 0);
@@ -276,8 +264,7 @@ static void revoke_behind_member_2(void) {
 }
 
 /* Rules: P33.8, P41.9 */
-static void a_revoked_member_is_not_missed_after_a_restart(void **state) {
-    (void)state;
+NETWORK_TEST(a_revoked_member_is_not_missed_after_a_restart) {
     revoke_behind_member_2();
     network_crash(&network, 1);
     network_start(&network, 0, "");
@@ -291,8 +278,7 @@ static void a_revoked_member_is_not_missed_after_a_restart(void **state) {
 }
 
 /* Rules: P31.8, P33.8, P41.9 */
-static void a_revocation_does_not_become_a_leave_by_a_restart(void **state) {
-    (void)state;
+NETWORK_TEST(a_revocation_does_not_become_a_leave_by_a_restart) {
     revoke_behind_member_2();
     assert_int_equal(install(1, "m1", "all", SERIAL + 2), 0);
     network_start(&network, 2, "10.0.0.2");
@@ -310,8 +296,7 @@ static void a_revocation_does_not_become_a_leave_by_a_restart(void **state) {
 /* ---- Migration ---- */
 
 /* Rules: P41.2, P41.8 */
-static void migration_and_rollback_lose_no_member(void **state) {
-    (void)state;
+NETWORK_TEST(migration_and_rollback_lose_no_member) {
     for (unsigned loss = 0; loss <= 10; loss += 10) {
         form_with_key(3, loss);
         for (unsigned step = 0; step < 5 * 3; step++) {
@@ -336,8 +321,7 @@ static void migration_and_rollback_lose_no_member(void **state) {
 }
 
 /* Rules: P41.8 */
-static void data_that_arrived_before_its_authority_was_trusted_is_verified(void **state) {
-    (void)state;
+NETWORK_TEST(data_that_arrived_before_its_authority_was_trusted_is_verified) {
     struct selkie_inet owners[4];
     form_with_key(4, 0); /* 1 is valid, 2 exceeds its rights, and 3 is down */
     for (unsigned i = 1; i < 4; i++) {
@@ -359,8 +343,7 @@ static void data_that_arrived_before_its_authority_was_trusted_is_verified(void 
 }
 
 /* Rules: P41.5, P41.8 */
-static void removing_the_key_drops_unsigned_data(void **state) {
-    (void)state;
+NETWORK_TEST(removing_the_key_drops_unsigned_data) {
     form_with_key(4, 0); /* 2 and 3 do not sign, and 3 is down */
     assert_int_equal(install(0, "m0", "all", SERIAL), 0);
     assert_int_equal(install(1, "m1", "all", SERIAL), 0);
@@ -378,8 +361,7 @@ static void removing_the_key_drops_unsigned_data(void **state) {
 }
 
 /* Rules: P41.8 */
-static void data_of_an_authority_that_is_no_longer_trusted_is_dropped(void **state) {
-    (void)state;
+NETWORK_TEST(data_of_an_authority_that_is_no_longer_trusted_is_dropped) {
     signers_form(2, "all", 0);
     assert_int_equal(selkie_node_set_credential(node_of(0), authority_credential(AUTHORITY + 1, "m0", "all", 1)), 0);
     assert_int_equal(network_status(&network, 0, 1), -1);
@@ -421,8 +403,7 @@ static bool change_trust_without_memory(uint32_t first_denied) {
     return memory.denied > 0;
 }
 
-static void a_change_of_trust_is_completed_after_a_lack_of_memory(void **state) {
-    (void)state;
+NETWORK_TEST(a_change_of_trust_is_completed_after_a_lack_of_memory) {
     uint32_t first_denied = 1;
     while (change_trust_without_memory(first_denied)) {
         first_denied++;
@@ -431,8 +412,7 @@ static void a_change_of_trust_is_completed_after_a_lack_of_memory(void **state) 
 }
 
 /* Rules: P41.5 */
-static void a_message_to_all_skips_a_member_that_was_withdrawn(void **state) {
-    (void)state;
+NETWORK_TEST(a_message_to_all_skips_a_member_that_was_withdrawn) {
     const struct selkie_node_message message = {.struct_size = sizeof message};
     struct selkie_node_stats stats;
     form_with_key(3, 0);
@@ -447,8 +427,7 @@ static void a_message_to_all_skips_a_member_that_was_withdrawn(void **state) {
 }
 
 /* Rules: P41.5 */
-static void a_member_that_returns_and_fails_without_data_is_not_reported(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_returns_and_fails_without_data_is_not_reported) {
     struct selkie_member member;
     signers_form(2, "all", 0);
     const struct selkie_inet identity = *node_self(node_of(1));
@@ -465,31 +444,4 @@ static void a_member_that_returns_and_fails_without_data_is_not_reported(void **
         selkie_node_wake(node_of(0));
     }
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_credential_that_the_data_exceeds_is_refused_without_an_effect),
-        NETWORK_TEST(a_node_takes_the_certified_name),
-        NETWORK_TEST(a_running_store_does_not_block_a_credential_without_its_right),
-        NETWORK_TEST(reissuing_and_revoking_the_old_certificate_keeps_the_member),
-        NETWORK_TEST(another_certified_name_renews_the_identity),
-        NETWORK_TEST(a_member_that_moves_signs_for_its_new_identity),
-        NETWORK_TEST(a_revoked_member_has_left_until_it_gets_a_newer_certificate),
-        NETWORK_TEST(a_revoked_member_that_is_gossiped_as_alive_is_no_voter),
-        NETWORK_TEST(a_failed_member_that_is_revoked_has_left),
-        NETWORK_TEST(data_from_the_snapshot_is_checked),
-        NETWORK_TEST(a_revoked_member_is_not_missed_after_a_restart),
-        NETWORK_TEST(a_revocation_does_not_become_a_leave_by_a_restart),
-        NETWORK_TEST(migration_and_rollback_lose_no_member),
-        NETWORK_TEST(data_that_arrived_before_its_authority_was_trusted_is_verified),
-        NETWORK_TEST(removing_the_key_drops_unsigned_data),
-        NETWORK_TEST(data_of_an_authority_that_is_no_longer_trusted_is_dropped),
-        NETWORK_TEST(a_change_of_trust_is_completed_after_a_lack_of_memory),
-        NETWORK_TEST(a_member_that_gets_the_revocation_before_the_new_data_expels_nobody),
-        NETWORK_TEST(a_member_without_the_kept_certificate_has_left_after_two_seconds),
-        NETWORK_TEST(a_message_to_all_skips_a_member_that_was_withdrawn),
-        NETWORK_TEST(a_member_that_returns_and_fails_without_data_is_not_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,8 +62,7 @@ static void send_and_wait(unsigned from, unsigned to, const struct selkie_node_m
 }
 
 /* Rules: P42.16 */
-static void messages_and_requests_have_the_name_of_their_sender(void **state) {
-    (void)state;
+NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender) {
     init(false);
     snprintf(network.members[1].credential, sizeof network.members[1].credential, "%s",
              authority_credential(0, "*.web", "none", 1));
@@ -81,8 +80,7 @@ static void messages_and_requests_have_the_name_of_their_sender(void **state) {
     RUN_UNTIL(strcmp(requester, "a.web") == 0, SELKIE_S(1));
 }
 
-static void a_channel_survives_a_migration_and_a_reissue(void **state) {
-    (void)state;
+NETWORK_TEST(a_channel_survives_a_migration_and_a_reissue) {
     init(true);
     signers_issue(1, NO_CERTIFICATE, NULL);
     signers_start();
@@ -117,8 +115,7 @@ static void send_segment(unsigned from, unsigned named, unsigned count) {
 }
 
 /* Rules: P42.16, P42.11 */
-static void nothing_arrives_in_the_name_of_another_or_of_a_revoked_member(void **state) {
-    (void)state;
+NETWORK_TEST(nothing_arrives_in_the_name_of_another_or_of_a_revoked_member) {
     init(false);
     signers_start();
     send_segment(2, 1, 1);
@@ -132,8 +129,7 @@ static void nothing_arrives_in_the_name_of_another_or_of_a_revoked_member(void *
 }
 
 /* Rules: P41.5 */
-static void a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed(void **state) {
-    (void)state;
+NETWORK_TEST(a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed) {
     const struct selkie_inet unlisted = network_address("10.0.0.99:7946");
     const struct selkie_member update = {.struct_size = sizeof update, .identity = &unlisted, .state = SELKIE_ALIVE};
     init(false);
@@ -147,8 +143,7 @@ static void a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never
 }
 
 /* Rules: P41.5 */
-static void a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused(void **state) {
-    (void)state;
+NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused) {
     init(false);
     signers_issue(2, 1, "all");
     signers_trust(2, 0);
@@ -182,8 +177,7 @@ static void occupy_the_address_of_member_1(void) {
 }
 
 /* Rules: P34.6 */
-static void an_excluded_member_leaves_no_closed_channel_behind(void **state) {
-    (void)state;
+NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind) {
     for (unsigned issuer = 0; issuer < 2; issuer++) {
         init(false);
         network.confirms_messages = false;
@@ -244,8 +238,7 @@ static void send_at_the_end_of_a_fault(unsigned fault_s, unsigned stall_s, unsig
 }
 
 /* Rules: P34.19, P40.18 */
-static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls(void **state) {
-    (void)state;
+NETWORK_TEST(a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls) {
     for (unsigned fault_s = 20; fault_s < 30; fault_s += 2) {
         send_at_the_end_of_a_fault(fault_s, 0, 5);
         send_at_the_end_of_a_fault(fault_s, 11, 14);
@@ -253,8 +246,7 @@ static void a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channe
 }
 
 /* Rules: P34.19. A packet of the engine would tell its receiver that we are alive. */
-static void a_member_that_has_announced_its_leave_sends_no_data(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_has_announced_its_leave_sends_no_data) {
     init(false);
     network_start(&network, 0, "10.0.0.1");
     network_start(&network, 1, "10.0.0.1");
@@ -266,18 +258,4 @@ static void a_member_that_has_announced_its_leave_sends_no_data(void **state) {
     data_push_own(node_of(1), &network.members[0].address);
     data_push_held(node_of(1), &other, 1);
     assert_int_equal(network.members[1].sent, sent);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(messages_and_requests_have_the_name_of_their_sender),
-        NETWORK_TEST(a_channel_survives_a_migration_and_a_reissue),
-        NETWORK_TEST(nothing_arrives_in_the_name_of_another_or_of_a_revoked_member),
-        NETWORK_TEST(a_message_to_all_is_not_reported_as_lost_for_a_member_that_was_never_listed),
-        NETWORK_TEST(a_direct_message_to_a_suspect_member_that_was_withdrawn_is_refused),
-        NETWORK_TEST(an_excluded_member_leaves_no_closed_channel_behind),
-        NETWORK_TEST(a_receiver_that_lacks_the_data_of_the_sender_gets_it_when_the_channel_stalls),
-        NETWORK_TEST(a_member_that_has_announced_its_leave_sends_no_data),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,8 +77,7 @@ static void deliver_captured(void) {
 /* ---- Failures ---- */
 
 /* Rules: P34.10 */
-static void each_message_to_all_that_a_failed_member_lacks_is_reported(void **state) {
-    (void)state;
+LEDGER_TEST(each_message_to_all_that_a_failed_member_lacks_is_reported) {
     form(3);
     ledger_pause(1, UNTIL_FAILED);
     for (unsigned i = 0; i < 3; i++) {
@@ -105,8 +104,7 @@ static void overflow_with_messages_to_all(void) {
 }
 
 /* Rules: P34.11 */
-static void missed_messages_to_all_are_reported_after_the_backlog(void **state) {
-    (void)state;
+LEDGER_TEST(missed_messages_to_all_are_reported_after_the_backlog) {
     overflow_with_messages_to_all();
     send_one(1, 10); /* the outbox never runs empty */
     ledger_confirm(1, 1);
@@ -121,8 +119,7 @@ static void missed_messages_to_all_are_reported_after_the_backlog(void **state) 
 }
 
 /* Rules: P34.11 */
-static void missed_messages_to_all_are_reported_when_the_channel_ends(void **state) {
-    (void)state;
+LEDGER_TEST(missed_messages_to_all_are_reported_when_the_channel_ends) {
     for (int moves = 0; moves < 2; moves++) {
         overflow_with_messages_to_all();
         if (moves) {
@@ -163,17 +160,15 @@ static void pause_sender_at_full_queue(uint64_t max_incoming_bytes, uint32_t cou
 }
 
 /* Rules: P34.9 */
-static void a_paused_sender_loses_nothing_at_a_full_queue(void **state) {
-    (void)state;
+LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue) {
     pause_sender_at_full_queue(1 << 20, 40);
     assert_int_equal(ledger.processes[1].count, 40 + 1);
     assert_int_equal(ledger.lost_count, 0);
 }
 
 /* Rules: P34.6, P34.9 */
-static void a_sender_is_told_when_its_memory_was_reclaimed(void **state) {
+LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed) {
     bool is_settled[10 + 1] = {false};
-    (void)state;
     pause_sender_at_full_queue(128 << 10, 10);
     for (uint32_t i = 0; i < ledger.processes[1].count; i++) {
         is_settled[ledger.processes[1].received[i].number] = true;
@@ -205,8 +200,7 @@ static void begin_unfinished_message(void) {
 }
 
 /* Rules: P34.9. The sender stays alive, and never tells the receiver that it has given up. */
-static void a_message_that_has_timed_out_does_not_fill_the_queue(void **state) {
-    (void)state;
+LEDGER_TEST(a_message_that_has_timed_out_does_not_fill_the_queue) {
     begin_unfinished_message();
     ledger_run(SELKIE_S(7));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_TIMEOUT), "1");
@@ -233,8 +227,7 @@ static void fill_queue_with_unfinished_messages(void) {
 }
 
 /* Rules: P34.9, P34.34 */
-static void an_outage_loses_no_unfinished_message_at_a_full_queue(void **state) {
-    (void)state;
+LEDGER_TEST(an_outage_loses_no_unfinished_message_at_a_full_queue) {
     fill_queue_with_unfinished_messages();
     ledger_run(SELKIE_S(20));
     ledger.network.on_datagram = NULL;
@@ -244,8 +237,7 @@ static void an_outage_loses_no_unfinished_message_at_a_full_queue(void **state) 
 }
 
 /* Rules: P34.34 */
-static void abandoned_messages_do_not_keep_a_queue_full(void **state) {
-    (void)state;
+LEDGER_TEST(abandoned_messages_do_not_keep_a_queue_full) {
     for (int restarts = 0; restarts < 2; restarts++) {
         fill_queue_with_unfinished_messages();
         if (restarts) {
@@ -262,8 +254,7 @@ static void abandoned_messages_do_not_keep_a_queue_full(void **state) {
 }
 
 /* Rules: P34.9, P34.21 */
-static void a_pause_of_both_ends_loses_no_unfinished_message(void **state) {
-    (void)state;
+LEDGER_TEST(a_pause_of_both_ends_loses_no_unfinished_message) {
     begin_unfinished_message();
     ledger_pause(0, SELKIE_S(8));
     ledger_pause(1, SELKIE_S(7));
@@ -273,8 +264,7 @@ static void a_pause_of_both_ends_loses_no_unfinished_message(void **state) {
 }
 
 /* Rules: P34.8 */
-static void a_sender_that_moves_delivers_nothing_twice(void **state) {
-    (void)state;
+LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice) {
     form(3);
     ledger.network.on_datagram = drop_acks;
     send_one(1, 100);
@@ -288,8 +278,7 @@ static void a_sender_that_moves_delivers_nothing_twice(void **state) {
 }
 
 /* Rules: P34.8 */
-static void a_move_is_complete_although_the_engine_loses_a_timer(void **state) {
-    (void)state;
+LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer) {
     form(3);
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
@@ -303,8 +292,7 @@ static void a_move_is_complete_although_the_engine_loses_a_timer(void **state) {
 }
 
 /* Rules: P34.3 */
-static void a_channel_ends_with_the_identity_of_its_receiver(void **state) {
-    (void)state;
+LEDGER_TEST(a_channel_ends_with_the_identity_of_its_receiver) {
     form(3);
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
@@ -319,8 +307,7 @@ static void a_channel_ends_with_the_identity_of_its_receiver(void **state) {
 }
 
 /* Rules: P34.4 */
-static void late_segments_of_an_earlier_channel_change_nothing(void **state) {
-    (void)state;
+LEDGER_TEST(late_segments_of_an_earlier_channel_change_nothing) {
     form(2);
     begin_capture();
     send_one(1, 100);
@@ -336,8 +323,7 @@ static void late_segments_of_an_earlier_channel_change_nothing(void **state) {
 }
 
 /* Rules: P34.4 */
-static void a_restored_sender_skips_the_epochs_it_has_used(void **state) {
-    (void)state;
+LEDGER_TEST(a_restored_sender_skips_the_epochs_it_has_used) {
     form(2);
     send_one(1, 100);
     ledger_run(SELKIE_S(61));
@@ -351,8 +337,7 @@ static void a_restored_sender_skips_the_epochs_it_has_used(void **state) {
 }
 
 /* Rules: P34.4 */
-static void a_process_with_the_generation_of_its_predecessor_loses_nothing(void **state) {
-    (void)state;
+LEDGER_TEST(a_process_with_the_generation_of_its_predecessor_loses_nothing) {
     form(2);
     for (unsigned i = 0; i < 8; i++) { /* each process draws its first epoch anew */
         send_one(1, 100);
@@ -376,8 +361,7 @@ static bool hide_who_resets(struct network *network, struct datagram *datagram) 
 }
 
 /* Rules: P34.6, P34.7 */
-static void a_reset_by_an_unknown_process_loses_only_what_was_sent(void **state) {
-    (void)state;
+LEDGER_TEST(a_reset_by_an_unknown_process_loses_only_what_was_sent) {
     form(2);
     ledger.network.on_datagram = hide_who_resets;
     send_one(1, 100);
@@ -396,8 +380,7 @@ static void a_reset_by_an_unknown_process_loses_only_what_was_sent(void **state)
 /* ---- Stalls ---- */
 
 /* Rules: P34.14, P34.19 */
-static void a_broken_direct_path_is_logged_and_times_out(void **state) {
-    (void)state;
+LEDGER_TEST(a_broken_direct_path_is_logged_and_times_out) {
     form(3);
     ledger.network.on_datagram = cut_direct_path;
     assert_int_equal(ledger_send_to_owner(ledger_key("12"), 100), 0);
@@ -419,8 +402,7 @@ static void a_broken_direct_path_is_logged_and_times_out(void **state) {
 }
 
 /* Rules: P34.19 */
-static void a_small_mtu_is_logged_and_times_out_although_small_segments_arrive(void **state) {
-    (void)state;
+LEDGER_TEST(a_small_mtu_is_logged_and_times_out_although_small_segments_arrive) {
     ledger_init(2);
     ledger.network.options.message_timeout_us = SELKIE_S(20);
     ledger_start();
@@ -434,8 +416,7 @@ static void a_small_mtu_is_logged_and_times_out_although_small_segments_arrive(v
 }
 
 /* Rules: P34.19 */
-static void the_default_timeout_lets_a_crashed_owner_fail_first(void **state) {
-    (void)state;
+LEDGER_TEST(the_default_timeout_lets_a_crashed_owner_fail_first) {
     ledger_init(3);
     ledger.network.options.failed_after_us = SELKIE_S(90);
     ledger_start();
@@ -446,8 +427,7 @@ static void the_default_timeout_lets_a_crashed_owner_fail_first(void **state) {
     assert_string_equal(ledger_received(2), "1");
 }
 
-static void options_for_messages_are_checked(void **state) {
-    (void)state;
+LEDGER_TEST(options_for_messages_are_checked) {
     ledger_init(1);
     ledger.network.options.message_timeout_us = SELKIE_NODE_MESSAGE_TIMEOUT_MIN - 1;
     assert_int_equal(network_try(&ledger.network, 0, ""), SELKIE_NODE_E_INVALID);
@@ -458,8 +438,7 @@ static void options_for_messages_are_checked(void **state) {
     assert_int_equal(network_try(&ledger.network, 0, ""), 0);
 }
 
-static void the_timeout_can_be_switched_off(void **state) {
-    (void)state;
+LEDGER_TEST(the_timeout_can_be_switched_off) {
     ledger_init(2);
     ledger.network.options.message_timeout_us = UINT64_MAX;
     ledger_start();
@@ -472,9 +451,8 @@ static void the_timeout_can_be_switched_off(void **state) {
 }
 
 /* Rules: P34.20 */
-static void a_slow_receiver_never_times_out(void **state) {
+LEDGER_TEST(a_slow_receiver_never_times_out) {
     static const char payload[60000];
-    (void)state;
     ledger_init(3);
     ledger.network.options.max_incoming_bytes = 128 << 10;
     ledger_start();
@@ -516,8 +494,7 @@ static bool lose_one_and_discard_later_ones(struct network *network, struct data
 }
 
 /* Rules: P34.23 */
-static void the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window(void **state) {
-    (void)state;
+LEDGER_TEST(the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window) {
     form(2);
     gap_transmissions = 0;
     ledger.network.on_datagram = lose_one_and_discard_later_ones;
@@ -527,8 +504,7 @@ static void the_oldest_segment_is_retransmitted_although_later_ones_fill_the_win
 }
 
 /* Rules: P34.21 */
-static void a_pause_of_the_sender_counts_only_before_the_first_ack(void **state) {
-    (void)state;
+LEDGER_TEST(a_pause_of_the_sender_counts_only_before_the_first_ack) {
     for (int is_acked = 0; is_acked < 2; is_acked++) {
         form(3);
         if (is_acked) {
@@ -557,8 +533,7 @@ static bool count_segments(struct network *network, struct datagram *datagram) {
 }
 
 /* Rules: P34.13 */
-static void an_idle_channel_is_silent_and_ends_while_others_are_busy(void **state) {
-    (void)state;
+LEDGER_TEST(an_idle_channel_is_silent_and_ends_while_others_are_busy) {
     form(3);
     send_one(1, 100);
     ledger_run(SELKIE_S(1));
@@ -570,35 +545,4 @@ static void an_idle_channel_is_silent_and_ends_while_others_are_busy(void **stat
     }
     assert_int_equal(to_member_1, 0);
     assert_null(outbox()->link.next);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(each_message_to_all_that_a_failed_member_lacks_is_reported),
-        LEDGER_TEST(missed_messages_to_all_are_reported_after_the_backlog),
-        LEDGER_TEST(missed_messages_to_all_are_reported_when_the_channel_ends),
-        LEDGER_TEST(a_paused_sender_loses_nothing_at_a_full_queue),
-        LEDGER_TEST(a_sender_is_told_when_its_memory_was_reclaimed),
-        LEDGER_TEST(a_message_that_has_timed_out_does_not_fill_the_queue),
-        LEDGER_TEST(an_outage_loses_no_unfinished_message_at_a_full_queue),
-        LEDGER_TEST(abandoned_messages_do_not_keep_a_queue_full),
-        LEDGER_TEST(a_pause_of_both_ends_loses_no_unfinished_message),
-        LEDGER_TEST(a_sender_that_moves_delivers_nothing_twice),
-        LEDGER_TEST(a_move_is_complete_although_the_engine_loses_a_timer),
-        LEDGER_TEST(a_channel_ends_with_the_identity_of_its_receiver),
-        LEDGER_TEST(late_segments_of_an_earlier_channel_change_nothing),
-        LEDGER_TEST(a_restored_sender_skips_the_epochs_it_has_used),
-        LEDGER_TEST(a_process_with_the_generation_of_its_predecessor_loses_nothing),
-        LEDGER_TEST(a_reset_by_an_unknown_process_loses_only_what_was_sent),
-        LEDGER_TEST(a_broken_direct_path_is_logged_and_times_out),
-        LEDGER_TEST(a_small_mtu_is_logged_and_times_out_although_small_segments_arrive),
-        LEDGER_TEST(the_default_timeout_lets_a_crashed_owner_fail_first),
-        LEDGER_TEST(options_for_messages_are_checked),
-        LEDGER_TEST(the_timeout_can_be_switched_off),
-        LEDGER_TEST(a_slow_receiver_never_times_out),
-        LEDGER_TEST(the_oldest_segment_is_retransmitted_although_later_ones_fill_the_window),
-        LEDGER_TEST(a_pause_of_the_sender_counts_only_before_the_first_ack),
-        LEDGER_TEST(an_idle_channel_is_silent_and_ends_while_others_are_busy),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,8 +60,7 @@ static void fill_owner(unsigned member) {
 }
 
 /* Rules: P34.22 */
-static void tiny_messages_fill_the_sender_up_to_its_limit(void **state) {
-    (void)state;
+TEST(tiny_messages_fill_the_sender_up_to_its_limit) {
     for (unsigned way = 0; way < 4; way++) { /* to another member and to itself, directly and by key */
         unsigned receiver = way % 2;
         form_stuck(2, LIMIT, LIMIT);
@@ -78,8 +77,7 @@ static void tiny_messages_fill_the_sender_up_to_its_limit(void **state) {
 }
 
 /* Rules: P34.22 */
-static void tiny_messages_fill_the_receiver_up_to_its_limit(void **state) {
-    (void)state;
+TEST(tiny_messages_fill_the_receiver_up_to_its_limit) {
     form_stuck(2, 4 * LIMIT, LIMIT);
     size_t before = memory_of(1);
     while (ledger_send(1, 1) == 0) {
@@ -90,8 +88,7 @@ static void tiny_messages_fill_the_receiver_up_to_its_limit(void **state) {
 }
 
 /* Rules: P34.22 */
-static void held_messages_have_a_limit(void **state) {
-    (void)state;
+TEST(held_messages_have_a_limit) {
     form_stuck(4, LIMIT, LIMIT);
     uint32_t key = ledger_key("12");
     assert_int_equal(ledger_send_to_owner(key, 1), 0);
@@ -105,8 +102,7 @@ static void held_messages_have_a_limit(void **state) {
 }
 
 /* Rules: P34.22 */
-static void a_stuck_owner_does_not_inherit_without_bound(void **state) {
-    (void)state;
+TEST(a_stuck_owner_does_not_inherit_without_bound) {
     form_stuck(3, LIMIT, LIMIT);
     assert_int_equal(selkie_node_set_tag(ledger_node(0), "weight", "0"), 0);
     size_t before = memory_of(0);
@@ -133,8 +129,7 @@ static bool is_received(unsigned member, uint32_t number) {
 }
 
 /* Rules: P34.11 */
-static void a_message_to_all_reaches_all_or_is_refused(void **state) {
-    (void)state;
+TEST(a_message_to_all_reaches_all_or_is_refused) {
     for (uint32_t denied = 1, is_over = false; !is_over; denied++) {
         ledger_init(3);
         start_with_allocators();
@@ -166,8 +161,7 @@ static void pass_key_around(void) {
     ledger_run(SELKIE_S(10));
 }
 
-static void each_allocation_may_fail_while_a_key_changes_its_owner(void **state) {
-    (void)state;
+TEST(each_allocation_may_fail_while_a_key_changes_its_owner) {
     for (uint32_t denied = 1, is_over = false; !is_over; denied++) {
         ledger_init(3);
         start_with_allocators();
@@ -185,16 +179,4 @@ static void each_allocation_may_fail_while_a_key_changes_its_owner(void **state)
         assert_true(ledger.network.members[0].left);
         finish();
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tiny_messages_fill_the_sender_up_to_its_limit),
-        cmocka_unit_test(tiny_messages_fill_the_receiver_up_to_its_limit),
-        cmocka_unit_test(held_messages_have_a_limit),
-        cmocka_unit_test(a_stuck_owner_does_not_inherit_without_bound),
-        cmocka_unit_test(a_message_to_all_reaches_all_or_is_refused),
-        cmocka_unit_test(each_allocation_may_fail_while_a_key_changes_its_owner),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

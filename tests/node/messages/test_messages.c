@@ -121,9 +121,8 @@ static uint64_t run_until_handled(uint64_t within_us) {
 /* ---- One member to another ---- */
 
 /* Rules: P34.1 */
-static void messages_of_all_sizes_arrive(void **state) {
+NETWORK_TEST(messages_of_all_sizes_arrive) {
     static const size_t sizes[] = {0, 1, 1000, 1130, 1131, 1132, 3000, 65535 - 4, SIZE_MOST - 4};
-    (void)state;
     form(2, 1);
     for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         send_one(0, 1, sizes[i]);
@@ -140,8 +139,7 @@ static void messages_of_all_sizes_arrive(void **state) {
 }
 
 /* Rules: P34.1, P34.23 */
-static void messages_arrive_in_order_despite_loss(void **state) {
-    (void)state;
+NETWORK_TEST(messages_arrive_in_order_despite_loss) {
     for (unsigned loss = 0; loss <= 30; loss += 10) {
         form(3, loss);
         network.loss_percent = loss;
@@ -171,8 +169,7 @@ static void send_some(unsigned from, unsigned to, unsigned count) {
     }
 }
 
-static void a_short_pause_loses_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(a_short_pause_loses_nothing) {
     for (unsigned paused = 0; paused < 2; paused++) { /* the sender, or the receiver */
         form(5, 3);
         send_some(0, 1, 100);
@@ -189,8 +186,7 @@ static void a_short_pause_loses_nothing(void **state) {
 }
 
 /* The sender returns with the same identity, and its new messages are not mistaken for duplicates. */
-static void a_sender_that_was_considered_failed_continues(void **state) {
-    (void)state;
+NETWORK_TEST(a_sender_that_was_considered_failed_continues) {
     form(5, 4);
     send_some(0, 1, 50);
     pause_member(0, SELKIE_S(20));
@@ -205,8 +201,7 @@ static void a_sender_that_was_considered_failed_continues(void **state) {
 }
 
 /* Rules: P34.10 */
-static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **state) {
-    (void)state;
+NETWORK_TEST(messages_to_a_failed_member_are_lost_and_later_ones_arrive) {
     form(5, 5);
     send_some(0, 1, 50);
     run_until_handled(SELKIE_S(1));
@@ -227,8 +222,7 @@ static void messages_to_a_failed_member_are_lost_and_later_ones_arrive(void **st
 }
 
 /* Rules: P34.3, P34.10 */
-static void a_restarted_member_gets_new_messages_only(void **state) {
-    (void)state;
+NETWORK_TEST(a_restarted_member_gets_new_messages_only) {
     for (unsigned restarted = 0; restarted < 2; restarted++) {
         form(5, 6 + restarted);
         send_some(0, 1, 200);
@@ -254,8 +248,7 @@ static void a_restarted_member_gets_new_messages_only(void **state) {
 
 /* A machine that is restored to an earlier state reuses segment numbers for other messages. */
 /* Rules: P34.5, P34.6 */
-static void a_channel_with_a_wrong_hash_is_reset(void **state) {
-    (void)state;
+NETWORK_TEST(a_channel_with_a_wrong_hash_is_reset) {
     form(2, 8);
     send_some(0, 1, 10);
     run_until_handled(SELKIE_S(1));
@@ -277,8 +270,7 @@ static void send_to_owner(unsigned from, const char *text, unsigned expected) {
     assert_int_equal(selkie_node_send_to_owner(network.members[from].node, text, strlen(text), NULL, &message), 0);
 }
 
-static void a_member_can_send_to_itself(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_can_send_to_itself) {
     form(2, 11);
     send_one(0, 0, 60000);
     assert_int_equal(came[0][0], 1);
@@ -297,8 +289,7 @@ static bool drop_messages(struct network *on, struct datagram *datagram) {
 }
 
 /* Rules: P34.2 */
-static void members_that_accept_no_messages_get_none(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_accept_no_messages_get_none) {
     network_init(&network, 3, 9);
     network.on_lost = lose;
     network.on_datagram = drop_messages;
@@ -314,8 +305,7 @@ static void members_that_accept_no_messages_get_none(void **state) {
 }
 
 /* Rules: P34.2 */
-static void a_new_member_gets_messages_once_its_data_has_arrived(void **state) {
-    (void)state;
+NETWORK_TEST(a_new_member_gets_messages_once_its_data_has_arrived) {
     form(2, 14);
     network_free(&network);
     network_init(&network, 2, 14);
@@ -348,8 +338,7 @@ static void receive_and_leave(struct member *member, const struct selkie_node_me
 }
 
 /* Rules: P34.12 */
-static void a_member_that_leaves_confirms_what_it_handled(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_leaves_confirms_what_it_handled) {
     for (unsigned seed = 0; seed < 40; seed++) {
         leaves_in_callback = seed % 2 == 1;
         form(5, seed);
@@ -385,8 +374,7 @@ static void keep(struct member *member, const struct selkie_node_message *messag
 }
 
 /* Rules: P34.12, P34.22 */
-static void a_slow_receiver_applies_backpressure(void **state) {
-    (void)state;
+NETWORK_TEST(a_slow_receiver_applies_backpressure) {
     waiting = 0;
     form(4, 10);
     network_crash(&network, 1);
@@ -432,8 +420,7 @@ static void confirm_and_receive(struct member *member, const struct selkie_node_
     receive(member, message);
 }
 
-static void a_message_that_is_confirmed_in_the_callback_stays_valid_during_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_message_that_is_confirmed_in_the_callback_stays_valid_during_it) {
     form(2, 11);
     network_crash(&network, 1);
     network.on_message = confirm_and_receive;
@@ -459,8 +446,7 @@ static bool count_for_first(struct network *on, struct datagram *datagram) {
 
 /* Linux buffers 90 segments for a process that waits for the CPU. More would crowd out the engine's packets. */
 /* Rules: P34.24 */
-static void senders_share_the_socket_buffer_with_other_packets(void **state) {
-    (void)state;
+NETWORK_TEST(senders_share_the_socket_buffer_with_other_packets) {
     form(20, 13);
     for (unsigned from = 1; from < 20; from++) {
         for (unsigned i = 0; i < 50; i++) {
@@ -475,24 +461,4 @@ static void senders_share_the_socket_buffer_with_other_packets(void **state) {
     assert_in_range(for_first, 19, 90);
     network.on_datagram = NULL;
     run_until_handled(SELKIE_S(20));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(messages_of_all_sizes_arrive),
-        NETWORK_TEST(messages_arrive_in_order_despite_loss),
-        NETWORK_TEST(a_short_pause_loses_nothing),
-        NETWORK_TEST(a_sender_that_was_considered_failed_continues),
-        NETWORK_TEST(messages_to_a_failed_member_are_lost_and_later_ones_arrive),
-        NETWORK_TEST(a_restarted_member_gets_new_messages_only),
-        NETWORK_TEST(a_channel_with_a_wrong_hash_is_reset),
-        NETWORK_TEST(a_member_can_send_to_itself),
-        NETWORK_TEST(members_that_accept_no_messages_get_none),
-        NETWORK_TEST(a_new_member_gets_messages_once_its_data_has_arrived),
-        NETWORK_TEST(a_member_that_leaves_confirms_what_it_handled),
-        NETWORK_TEST(a_slow_receiver_applies_backpressure),
-        NETWORK_TEST(a_message_that_is_confirmed_in_the_callback_stays_valid_during_it),
-        NETWORK_TEST(senders_share_the_socket_buffer_with_other_packets),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,9 +80,8 @@ static void disturb(unsigned step) {
 }
 
 /* Rules: P35.8 */
-static void members_disagree_about_owners_no_longer_than_about_members(void **state) {
+NETWORK_TEST(members_disagree_about_owners_no_longer_than_about_members) {
     unsigned about_members = 0, about_owners = 0, only_about_owners = 0;
-    (void)state;
     network_init(&network, MEMBERS, 5);
     network.on_message = ignore_message;
     network_start_all(&network, "10.0.0.1");
@@ -102,11 +101,4 @@ static void members_disagree_about_owners_no_longer_than_about_members(void **st
            about_members * STEP_MS / 1000.0, about_owners * STEP_MS / 1000.0, only_about_owners * STEP_MS / 1000.0);
     assert_true(about_owners > 0);
     assert_int_equal(only_about_owners, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(members_disagree_about_owners_no_longer_than_about_members),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,8 +43,7 @@ static void check(const char *key, const char *among, const char *expected) {
 
 /* These never change: docs/protocol/messages.md has them, too. */
 /* Rules: P35.1, P35.2, P35.3 */
-static void keys_have_the_owners_of_the_protocol(void **state) {
-    (void)state;
+NETWORK_TEST(keys_have_the_owners_of_the_protocol) {
     form(5, 1);
     check("", NULL, "43521");
     check("user:42", NULL, "24135");
@@ -59,8 +58,7 @@ static void keys_have_the_owners_of_the_protocol(void **state) {
 }
 
 /* Rules: P35.6 */
-static void owners_are_among_those_with_a_tag_or_service(void **state) {
-    (void)state;
+NETWORK_TEST(owners_are_among_those_with_a_tag_or_service) {
     form(5, 2);
     set_tag(2, "role", "cache");
     set_tag(4, "role", "web");
@@ -81,8 +79,7 @@ static void owners_are_among_those_with_a_tag_or_service(void **state) {
 }
 
 /* Rules: P35.5 */
-static void members_that_accept_no_messages_rank_last(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_accept_no_messages_rank_last) {
     form(5, 3);
     network_crash(&network, 1);
     network.on_message = NULL;
@@ -117,8 +114,7 @@ static void restart_without_messages(bool runs_jobs) {
 }
 
 /* Rules: P35.7 */
-static void only_members_that_run_jobs_own_them(void **state) {
-    (void)state;
+NETWORK_TEST(only_members_that_run_jobs_own_them) {
     form(5, 5);
     check_job(NULL, "", 0);
     restart_without_messages(false);
@@ -136,8 +132,7 @@ static void only_members_that_run_jobs_own_them(void **state) {
 }
 
 /* Rules: P35.8 */
-static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **state) {
-    (void)state;
+NETWORK_TEST(a_program_that_returns_owns_no_job_while_its_data_is_missing) {
     form(3, 6);
     network.partition = 1;
     network_run(&network, SELKIE_S(30));
@@ -148,9 +143,8 @@ static void a_program_that_returns_owns_no_job_while_its_data_is_missing(void **
 }
 
 /* Rules: P35.4 */
-static void a_suspect_member_keeps_its_keys_until_it_fails(void **state) {
+NETWORK_TEST(a_suspect_member_keeps_its_keys_until_it_fails) {
     bool was_suspect = false;
-    (void)state;
     form(5, 4);
     network_crash(&network, 1);
     while (network_status(&network, 0, 1) != SELKIE_MEMBER_FAILED) {
@@ -182,9 +176,8 @@ static uint64_t reference_score(const char *key, const char *id, unsigned weight
 }
 
 /* Rules: P35.2, P35.9 */
-static void ids_of_any_length_have_the_scores_of_the_protocol(void **state) {
+NETWORK_TEST(ids_of_any_length_have_the_scores_of_the_protocol) {
     char id[901], key[16];
-    (void)state;
     form(2, 7);
     set_tag(0, "weight", "3");
     set_tag(1, "weight", "3");
@@ -203,9 +196,8 @@ static void ids_of_any_length_have_the_scores_of_the_protocol(void **state) {
 }
 
 /* Rules: P35.8 */
-static void lookups_with_many_filters_follow_each_change(void **state) {
+NETWORK_TEST(lookups_with_many_filters_follow_each_change) {
     char tag[16];
-    (void)state;
     form(2, 8);
     for (unsigned changed = 0; changed < 12; changed++) {
         snprintf(tag, sizeof tag, "t%u", changed);
@@ -220,10 +212,9 @@ static void lookups_with_many_filters_follow_each_change(void **state) {
 }
 
 /* A suspicion does not change the digest of the view. */
-static void a_suspect_agent_stops_counting_as_alive_at_once(void **state) {
+NETWORK_TEST(a_suspect_agent_stops_counting_as_alive_at_once) {
     struct selkie_inet owner;
     size_t alive = 0;
-    (void)state;
     form(4, 9);
     restart_without_messages(true);
     network_crash(&network, 1);
@@ -234,19 +225,4 @@ static void a_suspect_agent_stops_counting_as_alive_at_once(void **state) {
     } while (network_status(&network, 0, 1) == SELKIE_MEMBER_ALIVE);
     assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &owner, 1, &alive), 1);
     assert_int_equal(alive, 2);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(keys_have_the_owners_of_the_protocol),
-        NETWORK_TEST(owners_are_among_those_with_a_tag_or_service),
-        NETWORK_TEST(members_that_accept_no_messages_rank_last),
-        NETWORK_TEST(only_members_that_run_jobs_own_them),
-        NETWORK_TEST(a_program_that_returns_owns_no_job_while_its_data_is_missing),
-        NETWORK_TEST(a_suspect_member_keeps_its_keys_until_it_fails),
-        NETWORK_TEST(ids_of_any_length_have_the_scores_of_the_protocol),
-        NETWORK_TEST(lookups_with_many_filters_follow_each_change),
-        NETWORK_TEST(a_suspect_agent_stops_counting_as_alive_at_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

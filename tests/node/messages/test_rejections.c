@@ -20,8 +20,7 @@ static void reject(unsigned member, uint32_t index) {
 }
 
 /* Rules: P34.27 */
-static void the_sender_is_told_and_the_next_owner_gets_nothing(void **state) {
-    (void)state;
+LEDGER_TEST(the_sender_is_told_and_the_next_owner_gets_nothing) {
     for (unsigned owner = 0; owner <= 1; owner++) {
         form(3);
         ledger.processes[0].is_slow = true;
@@ -44,8 +43,7 @@ static void the_sender_is_told_and_the_next_owner_gets_nothing(void **state) {
 }
 
 /* Rules: P34.27, P34.28 */
-static void each_outcome_of_a_burst_arrives_despite_loss(void **state) {
-    (void)state;
+LEDGER_TEST(each_outcome_of_a_burst_arrives_despite_loss) {
     for (uint32_t every = 1; every <= 100; every += 33) {
         form(2);
         for (uint32_t i = 0; i < LEDGER_MESSAGES; i++) {
@@ -77,8 +75,7 @@ static bool reject_while_the_receipt_is_in_flight(struct network *network, struc
 }
 
 /* Rules: P34.28 */
-static void a_receipt_clears_only_the_rejections_that_the_sender_has_seen(void **state) {
-    (void)state;
+LEDGER_TEST(a_receipt_clears_only_the_rejections_that_the_sender_has_seen) {
     form(2);
     assert_int_equal(ledger_send(1, 0), 0);
     assert_int_equal(ledger_send(1, 0), 0);
@@ -90,9 +87,8 @@ static void a_receipt_clears_only_the_rejections_that_the_sender_has_seen(void *
 }
 
 /* Rules: P34.28 */
-static void a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory(void **state) {
+LEDGER_TEST(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory) {
     const struct selkie_node_message own = {.struct_size = sizeof own, .number = LEDGER_MESSAGES + 1};
-    (void)state;
     ledger_init(2);
     ledger.network.options.max_incoming_bytes = 128 << 10;
     ledger_start();
@@ -123,23 +119,11 @@ static void form_rejecting(void) {
     ledger_start();
 }
 
-static void a_host_that_does_not_confirm_can_reject_in_its_callback(void **state) {
-    (void)state;
+LEDGER_TEST(a_host_that_does_not_confirm_can_reject_in_its_callback) {
     form_rejecting();
     for (unsigned i = 0; i < 4; i++) {
         assert_int_equal(ledger_send(i / 2, 0), 0);
     }
     ledger_run(SELKIE_S(1));
     assert_string_equal(ledger_lost(SELKIE_NODE_E_REJECTED), "1 3");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(the_sender_is_told_and_the_next_owner_gets_nothing),
-        LEDGER_TEST(each_outcome_of_a_burst_arrives_despite_loss),
-        LEDGER_TEST(a_receipt_clears_only_the_rejections_that_the_sender_has_seen),
-        LEDGER_TEST(a_sender_that_sends_no_receipt_does_not_keep_the_receivers_memory),
-        LEDGER_TEST(a_host_that_does_not_confirm_can_reject_in_its_callback),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

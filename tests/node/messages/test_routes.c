@@ -41,8 +41,7 @@ static void set_weight(unsigned member, const char *weight) {
 /* ---- Order ---- */
 
 /* Rules: P34.17 */
-static void a_key_keeps_its_order_when_its_owner_leaves(void **state) {
-    (void)state;
+LEDGER_TEST(a_key_keeps_its_order_when_its_owner_leaves) {
     form(3, "12");
     put(2);
     leave(1);
@@ -60,8 +59,7 @@ static void put_on_failure(struct member *member, enum selkie_node_change change
 }
 
 /* Rules: P34.14, P34.17 */
-static void a_message_sent_in_response_to_the_failure_comes_last(void **state) {
-    (void)state;
+LEDGER_TEST(a_message_sent_in_response_to_the_failure_comes_last) {
     form(3, "12");
     ledger.network.on_change = put_on_failure;
     put(1);
@@ -73,8 +71,7 @@ static void a_message_sent_in_response_to_the_failure_comes_last(void **state) {
 }
 
 /* Rules: P34.17 */
-static void a_key_that_moves_waits_for_its_former_owner(void **state) {
-    (void)state;
+LEDGER_TEST(a_key_that_moves_waits_for_its_former_owner) {
     for (int fails = 0; fails < 2; fails++) {
         form(3, "12");
         put(2);
@@ -96,8 +93,7 @@ static void a_key_that_moves_waits_for_its_former_owner(void **state) {
 }
 
 /* Rules: P34.17 */
-static void a_key_that_moves_back_does_not_overtake_what_is_held(void **state) {
-    (void)state;
+LEDGER_TEST(a_key_that_moves_back_does_not_overtake_what_is_held) {
     form(3, "12");
     put(1);
     set_weight(1, "0");
@@ -118,8 +114,7 @@ static void declare_left_and_put(struct member *member, enum selkie_node_change 
     }
 }
 
-static void calls_inside_a_callback_keep_the_order(void **state) {
-    (void)state;
+LEDGER_TEST(calls_inside_a_callback_keep_the_order) {
     form(3, "12");
     put(2);
     network_crash(&ledger.network, 1);
@@ -151,12 +146,11 @@ static unsigned crash_receivers(bool restarts) {
 }
 
 /* Rules: P34.14, P34.16 */
-static void a_message_that_crashes_its_owners_is_given_up(void **state) {
+LEDGER_TEST(a_message_that_crashes_its_owners_is_given_up) {
     static const struct {
         uint32_t option, expected;
         bool restarts;
     } cases[] = {{0, 3, false}, {0, 3, true}, {1, 1, false}, {SELKIE_NODE_DELIVERIES_MAX, 16, true}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         ledger_init(6);
         ledger.network.options.max_deliveries = cases[i].option;
@@ -174,8 +168,7 @@ static void a_message_that_crashes_its_owners_is_given_up(void **state) {
 }
 
 /* Rules: P34.16 */
-static void a_message_that_was_never_sent_is_no_redelivery(void **state) {
-    (void)state;
+LEDGER_TEST(a_message_that_was_never_sent_is_no_redelivery) {
     form(3, "12");
     network_crash(&ledger.network, 1);
     assert_int_equal(ledger_send_to_owner(key, 60000), 0); /* more than the first window */
@@ -187,8 +180,7 @@ static void a_message_that_was_never_sent_is_no_redelivery(void **state) {
 }
 
 /* Rules: P34.15 */
-static void an_owner_that_returns_does_not_get_its_messages_again(void **state) {
-    (void)state;
+LEDGER_TEST(an_owner_that_returns_does_not_get_its_messages_again) {
     form(4, "12");
     ledger.processes[2].is_slow = true;
     put(2);
@@ -206,8 +198,7 @@ static void an_owner_that_returns_does_not_get_its_messages_again(void **state) 
 }
 
 /* Rules: P34.15 */
-static void an_owner_with_a_new_identity_does_not_get_its_messages_again(void **state) {
-    (void)state;
+LEDGER_TEST(an_owner_with_a_new_identity_does_not_get_its_messages_again) {
     for (int moves = 0; moves < 2; moves++) {
         form(3, "12");
         set_weight(0, "0");
@@ -231,8 +222,7 @@ static void an_owner_with_a_new_identity_does_not_get_its_messages_again(void **
 }
 
 /* Rules: P34.15 */
-static void a_member_that_moved_earlier_takes_redeliveries(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_moved_earlier_takes_redeliveries) {
     form(3, "12");
     assert_int_equal(ledger_send(2, 100), 0);
     ledger_run(SELKIE_S(1));
@@ -251,8 +241,7 @@ static bool pass_only_messages_to_the_sender(struct network *network, struct dat
 }
 
 /* Rules: P34.7 */
-static void a_restarted_owner_that_resets_the_channel_gets_the_messages(void **state) {
-    (void)state;
+LEDGER_TEST(a_restarted_owner_that_resets_the_channel_gets_the_messages) {
     form(3, "12");
     put(2);
     ledger.network.on_datagram = pass_only_messages_to_the_sender;
@@ -275,8 +264,7 @@ static void form_with_own_key(void) {
 }
 
 /* Rules: P34.18 */
-static void a_member_hands_its_own_messages_over_before_it_leaves(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_hands_its_own_messages_over_before_it_leaves) {
     form_with_own_key();
     put(3);
     ledger_confirm(0, 1);
@@ -295,8 +283,7 @@ static void a_member_hands_its_own_messages_over_before_it_leaves(void **state) 
 }
 
 /* Rules: P34.18 */
-static void a_handover_goes_on_when_the_next_owner_leaves_too(void **state) {
-    (void)state;
+LEDGER_TEST(a_handover_goes_on_when_the_next_owner_leaves_too) {
     form_with_own_key();
     ledger.processes[1].is_slow = true;
     put(2);
@@ -315,8 +302,7 @@ static bool drop_member_data(struct network *network, struct datagram *datagram)
 
 /* Each hands over to the other, and neither has announced its leave yet. Only their acks tell that they are leaving. */
 /* Rules: P34.18, P34.26 */
-static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
-    (void)state;
+LEDGER_TEST(two_members_that_leave_together_hand_over_to_a_third) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .number = 99};
     form_with_own_key();
     ledger.processes[1].is_slow = true;
@@ -334,8 +320,7 @@ static void two_members_that_leave_together_hand_over_to_a_third(void **state) {
 }
 
 /* Rules: P34.18 */
-static void a_member_that_leaves_waits_for_its_messages_to_other_owners(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_leaves_waits_for_its_messages_to_other_owners) {
     form(3, "12");
     put(1);
     leave(0);
@@ -347,8 +332,7 @@ static void a_member_that_leaves_waits_for_its_messages_to_other_owners(void **s
 }
 
 /* Rules: P34.18 */
-static void a_handover_takes_at_most_half_of_the_timeout(void **state) {
-    (void)state;
+LEDGER_TEST(a_handover_takes_at_most_half_of_the_timeout) {
     form_with_own_key();
     ledger.processes[1].is_slow = true;
     put(1);
@@ -361,8 +345,7 @@ static void a_handover_takes_at_most_half_of_the_timeout(void **state) {
 }
 
 /* Rules: P34.18, P34.22 */
-static void inherited_messages_wait_for_a_full_queue_and_are_handed_over_too(void **state) {
-    (void)state;
+LEDGER_TEST(inherited_messages_wait_for_a_full_queue_and_are_handed_over_too) {
     form_with_own_key();
     key = ledger_key("102");
     network_crash(&ledger.network, 1);
@@ -379,8 +362,7 @@ static void inherited_messages_wait_for_a_full_queue_and_are_handed_over_too(voi
     assert_string_equal(ledger_received(2), "2 3 4 5 6");
 }
 
-static void the_last_member_is_told_that_nobody_takes_over(void **state) {
-    (void)state;
+LEDGER_TEST(the_last_member_is_told_that_nobody_takes_over) {
     ledger_init(1);
     ledger_start();
     ledger.processes[0].is_slow = true;
@@ -388,28 +370,4 @@ static void the_last_member_is_told_that_nobody_takes_over(void **state) {
     leave(0);
     assert_string_equal(ledger_lost(SELKIE_NODE_E_NO_OWNER), "1 2");
     assert_true(ledger.network.members[0].left);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_key_keeps_its_order_when_its_owner_leaves),
-        LEDGER_TEST(a_message_sent_in_response_to_the_failure_comes_last),
-        LEDGER_TEST(a_key_that_moves_waits_for_its_former_owner),
-        LEDGER_TEST(a_key_that_moves_back_does_not_overtake_what_is_held),
-        LEDGER_TEST(calls_inside_a_callback_keep_the_order),
-        LEDGER_TEST(a_message_that_crashes_its_owners_is_given_up),
-        LEDGER_TEST(a_message_that_was_never_sent_is_no_redelivery),
-        LEDGER_TEST(an_owner_that_returns_does_not_get_its_messages_again),
-        LEDGER_TEST(an_owner_with_a_new_identity_does_not_get_its_messages_again),
-        LEDGER_TEST(a_member_that_moved_earlier_takes_redeliveries),
-        LEDGER_TEST(a_restarted_owner_that_resets_the_channel_gets_the_messages),
-        LEDGER_TEST(a_member_hands_its_own_messages_over_before_it_leaves),
-        LEDGER_TEST(a_handover_goes_on_when_the_next_owner_leaves_too),
-        LEDGER_TEST(two_members_that_leave_together_hand_over_to_a_third),
-        LEDGER_TEST(a_member_that_leaves_waits_for_its_messages_to_other_owners),
-        LEDGER_TEST(a_handover_takes_at_most_half_of_the_timeout),
-        LEDGER_TEST(inherited_messages_wait_for_a_full_queue_and_are_handed_over_too),
-        LEDGER_TEST(the_last_member_is_told_that_nobody_takes_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,8 +28,7 @@ static struct line_options line_of(unsigned mbit, uint64_t rtt_us) {
 /* ---- The start of a channel ---- */
 
 /* Rules: P34.29 */
-static void the_first_messages_after_a_join_do_not_stall(void **state) {
-    (void)state;
+TEST(the_first_messages_after_a_join_do_not_stall) {
     for (unsigned seed = 1; seed <= 10; seed++) {
         assert_in_range(line_first_messages(1, seed, seed % 2 == 0), 1, SELKIE_MS(20));
     }
@@ -37,9 +36,8 @@ static void the_first_messages_after_a_join_do_not_stall(void **state) {
 }
 
 /* Rules: P34.23 */
-static void a_delayed_ack_is_not_taken_for_a_loss(void **state) {
+TEST(a_delayed_ack_is_not_taken_for_a_loss) {
     struct line_options options = line_of(100, SELKIE_MS(20));
-    (void)state;
     options.read_us = SELKIE_MS(4);
     line_init(&options);
     assert_int_equal(line_stream(&one_stream, SELKIE_MS(500)).retransmits, 0);
@@ -49,8 +47,7 @@ static void a_delayed_ack_is_not_taken_for_a_loss(void **state) {
 /* ---- One channel ---- */
 
 /* Rules: P34.23, P34.30 */
-static void one_channel_fills_a_long_line(void **state) {
-    (void)state;
+TEST(one_channel_fills_a_long_line) {
     for (uint64_t rtt_us = SELKIE_MS(20); rtt_us <= SELKIE_MS(100); rtt_us *= 5) {
         const struct line_options options = line_of(100, rtt_us);
         line_init(&options);
@@ -62,9 +59,8 @@ static void one_channel_fills_a_long_line(void **state) {
 
 /* The link is too fast to spread a burst, and the window holds several times as much as the socket. */
 /* Rules: P34.30 */
-static void no_burst_overflows_the_socket_of_the_receiver(void **state) {
+TEST(no_burst_overflows_the_socket_of_the_receiver) {
     struct line_options options = line_of(10000, SELKIE_MS(40));
-    (void)state;
     options.read_us = SELKIE_MS(3);
     line_init(&options);
     assert_int_equal(line_stream(&one_stream, SELKIE_MS(500)).overflowed, 0);
@@ -73,9 +69,8 @@ static void no_burst_overflows_the_socket_of_the_receiver(void **state) {
 }
 
 /* Rules: P34.24, P34.30 */
-static void a_lan_is_not_paced(void **state) {
+TEST(a_lan_is_not_paced) {
     struct line_options options = line_of(10000, 50);
-    (void)state;
     options.queue_bytes = 1000000;
     line_init(&options);
     assert_true(kb_per_s(&one_stream, SELKIE_MS(10)) > 150000); /* twice as much as 64 segments per millisecond */
@@ -83,9 +78,8 @@ static void a_lan_is_not_paced(void **state) {
 }
 
 /* Rules: P34.30 */
-static void a_channel_follows_a_path_that_becomes_longer(void **state) {
+TEST(a_channel_follows_a_path_that_becomes_longer) {
     struct line_options options = line_of(20, SELKIE_MS(100));
-    (void)state;
     options.rtt_us = SELKIE_MS(1);
     options.queue_bytes = 50000;
     line_init(&options);
@@ -120,18 +114,16 @@ static uint32_t count_lost_after_early_acks(uint32_t sent) {
 }
 
 /* Rules: P34.23 */
-static void early_acks_reveal_losses_if_no_new_segment_can(void **state) {
-    (void)state;
+TEST(early_acks_reveal_losses_if_no_new_segment_can) {
     assert_int_equal(count_lost_after_early_acks(20), 18);
     assert_int_equal(count_lost_after_early_acks(10), 0); /* the RTT may have grown instead */
 }
 
 /* With one more segment per RTT, it would take 30 s. */
 /* Rules: P34.23 */
-static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state) {
+TEST(a_large_window_recovers_from_a_loss_within_ten_seconds) {
     struct congestion cc;
     unsigned round_trips = 0;
-    (void)state;
     congestion_init(&cc, SELKIE_MS(100));
     congestion_on_ack(&cc, 990, true);
     congestion_on_loss(&cc, 1, 2, 3);
@@ -142,9 +134,8 @@ static void a_large_window_recovers_from_a_loss_within_ten_seconds(void **state)
     assert_in_range(round_trips, 60, 100);
 }
 
-static void a_receiver_cannot_raise_the_rtt_without_limit(void **state) {
+TEST(a_receiver_cannot_raise_the_rtt_without_limit) {
     struct congestion cc;
-    (void)state;
     congestion_init(&cc, 0);
     for (unsigned i = 0; i < 100; i++) {
         congestion_sample_rtt(&cc, congestion_probe_timeout(&cc), 0);
@@ -153,10 +144,9 @@ static void a_receiver_cannot_raise_the_rtt_without_limit(void **state) {
 }
 
 /* Rules: P34.12, P34.31 */
-static void messages_of_one_turn_share_segments_and_acks(void **state) {
+TEST(messages_of_one_turn_share_segments_and_acks) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .payload = "small", .payload_size = 5};
     struct line_options options = line_of(10000, SELKIE_MS(1));
-    (void)state;
     options.read_us = SELKIE_MS(1);
     line_init(&options);
     struct member *receiver = &line_network.members[0], *sender = &line_network.members[1];
@@ -175,8 +165,7 @@ static void messages_of_one_turn_share_segments_and_acks(void **state) {
 
 /* TCP with CUBIC carries about 700 and 200 KB/s here. */
 /* Rules: P34.33 */
-static void a_long_line_with_random_loss_stays_fast(void **state) {
-    (void)state;
+TEST(a_long_line_with_random_loss_stays_fast) {
     for (uint64_t rtt_us = SELKIE_MS(20); rtt_us <= SELKIE_MS(100); rtt_us *= 5) {
         struct line_options options = line_of(100, rtt_us);
         options.loss = 0.01;
@@ -188,9 +177,8 @@ static void a_long_line_with_random_loss_stays_fast(void **state) {
 }
 
 /* Rules: P34.33 */
-static void a_long_line_with_rare_loss_stays_fast(void **state) {
+TEST(a_long_line_with_rare_loss_stays_fast) {
     struct line_options options = line_of(100, SELKIE_MS(100));
-    (void)state;
     options.loss = 0.001;
     line_init(&options);
     (void)line_stream(&one_stream, SELKIE_S(8));
@@ -199,9 +187,8 @@ static void a_long_line_with_rare_loss_stays_fast(void **state) {
 }
 
 /* Rules: P34.33 */
-static void the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer(void **state) {
+TEST(the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer) {
     struct line_options options = line_of(10, SELKIE_MS(100));
-    (void)state;
     for (options.seed = 1; options.seed <= 3; options.seed++) {
         options.loss = 0.015;
         line_init(&options);
@@ -219,9 +206,8 @@ static void the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer(void
 
 /* The retransmissions after an outage give no RTT samples, so the queue of its beginning must be forgotten. */
 /* Rules: P34.33 */
-static void a_long_lossy_line_is_fast_again_soon_after_an_outage(void **state) {
+TEST(a_long_lossy_line_is_fast_again_soon_after_an_outage) {
     struct line_options options = line_of(50, SELKIE_MS(100));
-    (void)state;
     for (options.seed = 1; options.seed <= 3; options.seed++) {
         options.loss = 0.01;
         line_init(&options);
@@ -249,36 +235,32 @@ static unsigned tcp_kb_per_s(struct line_options options) {
 
 /* The line carries 6 MB/s. The queue never raises the RTT by more than a tenth. */
 /* Rules: P34.23, P34.33 */
-static void tcp_keeps_its_share_of_a_shallow_queue(void **state) {
+TEST(tcp_keeps_its_share_of_a_shallow_queue) {
     struct line_options options = line_of(50, SELKIE_MS(20));
-    (void)state;
     options.queue_bytes /= 10;
     assert_in_range(tcp_kb_per_s(options), 2500, 4000);
 }
 
 /* The line carries 11 MB/s, and its queue lasts for 1 ms. */
 /* Rules: P34.33 */
-static void tcp_keeps_its_share_of_a_queue_that_does_not_show(void **state) {
+TEST(tcp_keeps_its_share_of_a_queue_that_does_not_show) {
     struct line_options options = line_of(100, SELKIE_MS(20));
-    (void)state;
     options.queue_bytes /= 20;
     assert_in_range(tcp_kb_per_s(options), 5000, 8000);
 }
 
 /* The line carries 2.3 MB/s. */
 /* Rules: P34.33 */
-static void tcp_keeps_its_share_of_a_policer(void **state) {
+TEST(tcp_keeps_its_share_of_a_policer) {
     struct line_options options = line_of(20, SELKIE_MS(20));
-    (void)state;
     options.is_policed = true;
     assert_in_range(tcp_kb_per_s(options), 1050, 1600);
 }
 
 /* Alone, the TCP flow gets about 900 KB/s. A full queue would double its RTT. */
 /* Rules: P34.33 */
-static void a_stream_builds_no_queue_for_tcp_on_a_lossy_line(void **state) {
+TEST(a_stream_builds_no_queue_for_tcp_on_a_lossy_line) {
     struct line_options options = line_of(50, SELKIE_MS(20));
-    (void)state;
     options.loss = 0.01;
     assert_in_range(tcp_kb_per_s(options), 750, 1200);
 }
@@ -313,27 +295,24 @@ static unsigned count_reductions(struct path path) {
 }
 
 /* Rules: P34.33 */
-static void heavy_loss_and_loss_on_a_lan_count_as_congestion(void **state) {
-    (void)state;
+TEST(heavy_loss_and_loss_on_a_lan_count_as_congestion) {
     assert_int_equal(count_reductions((struct path){.rtt_ms = 5, .loss_every = 25}), 0);
     assert_int_not_equal(count_reductions((struct path){.rtt_ms = 5, .loss_every = 15}), 0);
     assert_int_not_equal(count_reductions((struct path){.rtt_ms = 4, .loss_every = 25}), 0);
 }
 
 /* Rules: P34.33 */
-static void only_losses_without_a_queue_make_a_path_lossy(void **state) {
+TEST(only_losses_without_a_queue_make_a_path_lossy) {
     struct path path = {.rtt_ms = 20, .loss_every = 200, .clean_segments = 2000, .drains = true};
-    (void)state;
     assert_int_equal(count_reductions(path), 1);
     path.queue_ms = 2;
     assert_int_equal(count_reductions(path), 5);
 }
 
 /* Rules: P34.33 */
-static void losses_that_go_on_in_a_much_smaller_window_are_no_policer(void **state) {
+TEST(losses_that_go_on_in_a_much_smaller_window_are_no_policer) {
     struct congestion cc;
     uint64_t now = SELKIE_S(1);
-    (void)state;
     congestion_init(&cc, 0);
     congestion_sample_rtt(&cc, SELKIE_MS(100), now);
     congestion_on_ack(&cc, 1000, true);
@@ -349,9 +328,8 @@ static void losses_that_go_on_in_a_much_smaller_window_are_no_policer(void **sta
 }
 
 /* Rules: P34.33 */
-static void a_random_loss_does_not_end_the_slow_start_after_an_outage(void **state) {
+TEST(a_random_loss_does_not_end_the_slow_start_after_an_outage) {
     struct congestion cc;
-    (void)state;
     congestion_init(&cc, 0);
     congestion_sample_rtt(&cc, SELKIE_MS(100), SELKIE_S(1));
     congestion_on_ack(&cc, 2000, true);
@@ -364,27 +342,24 @@ static void a_random_loss_does_not_end_the_slow_start_after_an_outage(void **sta
 }
 
 /* Rules: P34.33 */
-static void rare_losses_are_random_only_if_the_rtt_is_flat(void **state) {
+TEST(rare_losses_are_random_only_if_the_rtt_is_flat) {
     struct path path = {.rtt_ms = 20, .loss_every = 2000, .clean_segments = 2000};
-    (void)state;
     assert_int_equal(count_reductions(path), 1);
     path.queue_ms = 1;
     assert_int_equal(count_reductions(path), 3);
 }
 
 /* Rules: P34.33 */
-static void on_a_lossy_path_only_a_standing_queue_is_congestion(void **state) {
+TEST(on_a_lossy_path_only_a_standing_queue_is_congestion) {
     struct path path = {.rtt_ms = 20, .loss_every = 250, .clean_segments = 20, .queue_ms = 4};
-    (void)state;
     assert_int_equal(count_reductions(path), 4);
     path.drains = true;
     assert_int_equal(count_reductions(path), 0);
 }
 
 /* Rules: P34.33 */
-static void jitter_is_not_taken_for_a_queue(void **state) {
+TEST(jitter_is_not_taken_for_a_queue) {
     const struct path path = {.rtt_ms = 20, .loss_every = 100, .clean_segments = 500, .has_jitter = true};
-    (void)state;
     assert_int_equal(count_reductions(path), 0);
 }
 
@@ -396,8 +371,7 @@ static const struct line_options narrow_uplink = {
     .members = 30, .seed = 1, .rtt_us = SELKIE_MS(1), .mbit = 5, .queue_bytes = 16000, .is_plaintext = true};
 
 /* Rules: P34.32 */
-static void a_flood_to_all_leaves_room_for_the_failure_detector(void **state) {
-    (void)state;
+TEST(a_flood_to_all_leaves_room_for_the_failure_detector) {
     line_init(&narrow_uplink);
     (void)line_stream(&flood, SELKIE_S(1));
     line_crash();
@@ -410,9 +384,8 @@ static void a_flood_to_all_leaves_room_for_the_failure_detector(void **state) {
 }
 
 /* Rules: P34.32 */
-static void the_throttle_ends_with_its_cause(void **state) {
+TEST(the_throttle_ends_with_its_cause) {
     struct line_options options = narrow_uplink;
-    (void)state;
     options.members = 15;
     line_init(&options);
     (void)line_stream(&flood, SELKIE_S(1));
@@ -425,47 +398,12 @@ static void the_throttle_ends_with_its_cause(void **state) {
 }
 
 /* Rules: P34.32 */
-static void random_loss_does_not_throttle_a_flood(void **state) {
+TEST(random_loss_does_not_throttle_a_flood) {
     struct line_options options = line_of(1000, SELKIE_MS(50));
-    (void)state;
     options.members = 15;
     options.loss = 0.15;
     line_init(&options);
     (void)line_stream(&flood, SELKIE_S(3));
     assert_in_range(kb_per_s(&flood, SELKIE_S(2)), 700, 2000);
     line_free();
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_messages_after_a_join_do_not_stall),
-        cmocka_unit_test(a_delayed_ack_is_not_taken_for_a_loss),
-        cmocka_unit_test(one_channel_fills_a_long_line),
-        cmocka_unit_test(no_burst_overflows_the_socket_of_the_receiver),
-        cmocka_unit_test(a_lan_is_not_paced),
-        cmocka_unit_test(a_channel_follows_a_path_that_becomes_longer),
-        cmocka_unit_test(early_acks_reveal_losses_if_no_new_segment_can),
-        cmocka_unit_test(a_large_window_recovers_from_a_loss_within_ten_seconds),
-        cmocka_unit_test(a_receiver_cannot_raise_the_rtt_without_limit),
-        cmocka_unit_test(messages_of_one_turn_share_segments_and_acks),
-        cmocka_unit_test(a_long_line_with_random_loss_stays_fast),
-        cmocka_unit_test(a_long_line_with_rare_loss_stays_fast),
-        cmocka_unit_test(the_end_of_slow_start_and_an_outage_are_not_taken_for_a_policer),
-        cmocka_unit_test(a_long_lossy_line_is_fast_again_soon_after_an_outage),
-        cmocka_unit_test(tcp_keeps_its_share_of_a_shallow_queue),
-        cmocka_unit_test(tcp_keeps_its_share_of_a_queue_that_does_not_show),
-        cmocka_unit_test(tcp_keeps_its_share_of_a_policer),
-        cmocka_unit_test(a_stream_builds_no_queue_for_tcp_on_a_lossy_line),
-        cmocka_unit_test(heavy_loss_and_loss_on_a_lan_count_as_congestion),
-        cmocka_unit_test(only_losses_without_a_queue_make_a_path_lossy),
-        cmocka_unit_test(losses_that_go_on_in_a_much_smaller_window_are_no_policer),
-        cmocka_unit_test(a_random_loss_does_not_end_the_slow_start_after_an_outage),
-        cmocka_unit_test(rare_losses_are_random_only_if_the_rtt_is_flat),
-        cmocka_unit_test(on_a_lossy_path_only_a_standing_queue_is_congestion),
-        cmocka_unit_test(jitter_is_not_taken_for_a_queue),
-        cmocka_unit_test(a_flood_to_all_leaves_room_for_the_failure_detector),
-        cmocka_unit_test(the_throttle_ends_with_its_cause),
-        cmocka_unit_test(random_loss_does_not_throttle_a_flood),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

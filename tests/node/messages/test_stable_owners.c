@@ -57,10 +57,9 @@ static const char *list_owners(unsigned view, char text[KEYS + 1]) {
 /* ---- The tag owner-id ---- */
 
 /* Rules: P35.9, P35.10 */
-static void a_member_that_returns_at_another_address_gets_exactly_its_keys(void **state) {
+LEDGER_TEST(a_member_that_returns_at_another_address_gets_exactly_its_keys) {
     char expected[KEYS + 1], found[KEYS + 1];
     struct selkie_inet owners[4];
-    (void)state;
     form();
     set_tag(2, "owner-id", "cache-2");
     assert_non_null(strchr(list_owners(0, expected), '2'));
@@ -79,9 +78,8 @@ static void a_member_that_returns_at_another_address_gets_exactly_its_keys(void 
 }
 
 /* Rules: P35.10 */
-static void only_a_candidate_supersedes_another(void **state) {
+LEDGER_TEST(only_a_candidate_supersedes_another) {
     struct selkie_inet owner;
-    (void)state;
     form();
     set_tag(2, "owner-id", "0");
     set_tag(2, "app", "shop");
@@ -90,9 +88,8 @@ static void only_a_candidate_supersedes_another(void **state) {
 }
 
 /* Rules: P35.9 */
-static void the_hash_of_an_id_is_stable_and_an_empty_id_is_none(void **state) {
+LEDGER_TEST(the_hash_of_an_id_is_stable_and_an_empty_id_is_none) {
     char before[KEYS + 1], after[KEYS + 1];
-    (void)state;
     form();
     list_owners(0, before);
     set_tag(1, "owner-id", "");
@@ -113,8 +110,7 @@ static void expect_notifications(unsigned at_least, unsigned at_most) {
     notifications = 0;
 }
 
-static void the_host_is_notified_when_keys_may_have_moved(void **state) {
-    (void)state;
+LEDGER_TEST(the_host_is_notified_when_keys_may_have_moved) {
     form();
     set_tag(1, "weight", "2");
     expect_notifications(1, 1);
@@ -143,9 +139,8 @@ static void the_host_is_notified_when_keys_may_have_moved(void **state) {
 
 /* ---- Some of the members ---- */
 
-static void a_message_to_all_can_be_limited(void **state) {
+LEDGER_TEST(a_message_to_all_can_be_limited) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .number = 7};
-    (void)state;
     form();
     set_tag(2, "app", "shop");
     ledger_restart(0); /* the filter applies once the tags are known */
@@ -155,9 +150,8 @@ static void a_message_to_all_can_be_limited(void **state) {
     assert_string_equal(ledger_received(2), "7");
 }
 
-static void a_name_finds_a_live_member_and_then_the_latest(void **state) {
+LEDGER_TEST(a_name_finds_a_live_member_and_then_the_latest) {
     struct selkie_node_member found;
-    (void)state;
     ledger_init(4);
     network_start(&ledger.network, 0, NULL);
     ledger.network.options.name = "web";
@@ -174,16 +168,4 @@ static void a_name_finds_a_live_member_and_then_the_latest(void **state) {
     ledger_run(SELKIE_S(2));
     assert_true(selkie_node_find_name(ledger_node(0), "web", &found));
     assert_true(selkie_inet_same_address(&found.address, &ledger.network.members[2].address));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_member_that_returns_at_another_address_gets_exactly_its_keys),
-        LEDGER_TEST(only_a_candidate_supersedes_another),
-        LEDGER_TEST(the_hash_of_an_id_is_stable_and_an_empty_id_is_none),
-        LEDGER_TEST(the_host_is_notified_when_keys_may_have_moved),
-        LEDGER_TEST(a_message_to_all_can_be_limited),
-        LEDGER_TEST(a_name_finds_a_live_member_and_then_the_latest),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -123,8 +123,7 @@ static bool is_done(void) {
     return true;
 }
 
-static void all_messages_arrive_once_and_in_order(void **state) {
-    (void)state;
+NETWORK_TEST(all_messages_arrive_once_and_in_order) {
     network_init(&network, MEMBERS, seed);
     network.options.keys = key;
     network.options.key_count = 1;
@@ -163,9 +162,6 @@ static void all_messages_arrive_once_and_in_order(void **state) {
 }
 
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_messages_arrive_once_and_in_order),
-    };
     for (int i = 1; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "--seed") == 0) {
             seed = strtoull(argv[i + 1], NULL, 10);
@@ -173,5 +169,5 @@ int main(int argc, char **argv) {
             loss_percent = (unsigned)strtoul(argv[i + 1], NULL, 10);
         }
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -28,14 +28,13 @@ static const unsigned char ack_sample[] = {42, 0,                    /* flags */
 
 static const unsigned char message_sample[] = {8, 0, 0, 0, 0, 7, 0, 0, 0, 'h', 'i', 0, 't', 'h', 'e', 'r', 'e'};
 
-static void segments_have_their_format(void **state) {
+TEST(segments_have_their_format) {
     const struct segment_header head = {
         .sender = sender, .channel = 0x0203040506070809, .number = 1, .before = 0x11223344, .is_at_start = true};
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct selkie_reader reader = {segment_sample, sizeof segment_sample, false};
     struct segment_header read;
-    (void)state;
     wire_put_segment(&writer, &head);
     assert_int_equal(sizeof bytes - writer.left, sizeof segment_sample);
     assert_memory_equal(bytes, segment_sample, sizeof segment_sample);
@@ -50,14 +49,13 @@ static void segments_have_their_format(void **state) {
     assert_false(wire_get_segment(&(struct selkie_reader){bytes, sizeof segment_sample, false}, &read));
 }
 
-static void acks_have_their_format(void **state) {
+TEST(acks_have_their_format) {
     struct ack ack = {
         .channel = 0x0203040506070809, .up_to = 5, .hash = 0x01020304, .handled = 2, .window = 512, .delay_us = 10000};
     unsigned char bytes[128];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     struct selkie_reader reader = {ack_sample, sizeof ack_sample, false};
     struct ack read;
-    (void)state;
     ack.sack[0] = 2;
     ack.sack[1] = 1;
     wire_put_ack(&writer, &ack);
@@ -79,10 +77,9 @@ static void acks_have_their_format(void **state) {
     assert_memory_equal(&read, &ack, sizeof read);
 }
 
-static void messages_and_hashes_have_their_format(void **state) {
+TEST(messages_and_hashes_have_their_format) {
     const struct frame_header head = {.size = 8, .number = 7};
     unsigned char bytes[FRAME_HEAD];
-    (void)state;
     wire_put_frame(bytes, &head);
     assert_memory_equal(bytes, message_sample, FRAME_HEAD);
     assert_int_equal(wire_get_frame(message_sample).size, 8);
@@ -91,11 +88,10 @@ static void messages_and_hashes_have_their_format(void **state) {
     assert_int_equal(wire_hash(wire_hash_init(&receiver), message_sample, sizeof message_sample), 0x0fa16b34);
 }
 
-static void the_flags_of_version_0_3_have_their_format(void **state) {
+TEST(the_flags_of_version_0_3_have_their_format) {
     const struct frame_header head = {.size = 8, .may_be_renamed = true, .redeliveries = 15};
     unsigned char bytes[64];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
-    (void)state;
     wire_put_segment(&writer, &(struct segment_header){.sender = sender});
     assert_int_equal(bytes[1], 8);
     assert_int_equal(wire_epoch(0x0203040506070809), 0x02030405);
@@ -108,23 +104,11 @@ static void the_flags_of_version_0_3_have_their_format(void **state) {
 }
 
 /* Rules: P34.34 */
-static void the_flags_for_abandoned_messages_have_their_format(void **state) {
+TEST(the_flags_for_abandoned_messages_have_their_format) {
     unsigned char bytes[64];
-    (void)state;
     wire_put_ack(&(struct selkie_writer){bytes, sizeof bytes, false}, &(struct ack){.is_probe = true});
     assert_int_equal(bytes[1], 16);
     wire_put_segment(&(struct selkie_writer){bytes, sizeof bytes, false},
                      &(struct segment_header){.sender = sender, .is_close = true});
     assert_int_equal(bytes[1], 8 | 32);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(segments_have_their_format),
-        cmocka_unit_test(acks_have_their_format),
-        cmocka_unit_test(messages_and_hashes_have_their_format),
-        cmocka_unit_test(the_flags_of_version_0_3_have_their_format),
-        cmocka_unit_test(the_flags_for_abandoned_messages_have_their_format),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,9 +86,8 @@ static void run_until_ended(uint64_t within_us) {
 
 /* ---- Long answers ---- */
 
-static void answers_of_all_sizes_arrive_whole(void **state) {
+NETWORK_TEST(answers_of_all_sizes_arrive_whole) {
     static const size_t sizes[] = {0, 1, 1000, 1023, 1024, 1025, 3000, MOST - 1, MOST};
-    (void)state;
     form(3, 1);
     for (unsigned i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         ask(0, sizes[i], 0);
@@ -107,8 +106,7 @@ static void refuse_to_cut(struct member *member, const struct selkie_node_incomi
     assert_int_equal(selkie_node_answer(member->node, question->query, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
 }
 
-static void an_answer_that_is_too_long_is_refused(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_that_is_too_long_is_refused) {
     form(2, 2);
     network.on_question = refuse_to_cut;
     ask(0, 2000, 0);
@@ -116,8 +114,7 @@ static void an_answer_that_is_too_long_is_refused(void **state) {
     assert_int_equal(whole, 2);
 }
 
-static void long_answers_arrive_despite_loss(void **state) {
-    (void)state;
+NETWORK_TEST(long_answers_arrive_despite_loss) {
     form(20, 3);
     network.loss_percent = 20;
     for (unsigned i = 0; i < 10; i++) {
@@ -129,8 +126,7 @@ static void long_answers_arrive_despite_loss(void **state) {
 
 /* ---- Members that fail and return ---- */
 
-static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_restarts_while_it_answers_is_silent) {
     form(5, 4);
     ask(0, MOST, 0);
     while (network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes == 0) {
@@ -147,8 +143,7 @@ static void a_member_that_restarts_while_it_answers_is_silent(void **state) {
     assert_int_equal(network.members[0].node->messages.intakes[CHANNEL_ANSWERS].bytes, 0);
 }
 
-static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
-    (void)state;
+NETWORK_TEST(an_asker_that_was_considered_failed_gets_its_answers) {
     form(5, 5);
     ask(0, MOST, SELKIE_S(120));
     network_run(&network, SELKIE_MS(1));
@@ -161,9 +156,8 @@ static void an_asker_that_was_considered_failed_gets_its_answers(void **state) {
 
 /* ---- Bounds ---- */
 
-static void many_long_answers_take_bounded_memory(void **state) {
+NETWORK_TEST(many_long_answers_take_bounded_memory) {
     size_t highest = 0;
-    (void)state;
     begin(MEMBERS_MOST, 6);
     network.options.max_incoming_bytes = 256 << 10;
     network_start_all(&network, "10.0.0.1");
@@ -191,8 +185,7 @@ static bool drop_large(struct network *on, struct datagram *datagram) {
 }
 
 /* Rules: P34.25 */
-static void all_askers_share_the_memory_for_answers(void **state) {
-    (void)state;
+NETWORK_TEST(all_askers_share_the_memory_for_answers) {
     begin(8, 6);
     network.options.max_outgoing_bytes = 128 << 10;
     network_start_all(&network, "10.0.0.1");
@@ -211,8 +204,7 @@ static void all_askers_share_the_memory_for_answers(void **state) {
 
 /* The program sends a query before it handles the next message. */
 /* Rules: P34.25 */
-static void answers_do_not_wait_for_messages(void **state) {
-    (void)state;
+NETWORK_TEST(answers_do_not_wait_for_messages) {
     begin(2, 7);
     network.on_message = ignore_message;
     network.confirms_messages = true;
@@ -231,8 +223,7 @@ static void answers_do_not_wait_for_messages(void **state) {
 }
 
 /* More queries than a node keeps open. */
-static void acknowledged_answers_free_their_slots(void **state) {
-    (void)state;
+NETWORK_TEST(acknowledged_answers_free_their_slots) {
     form(3, 8);
     for (unsigned i = 0; i < 3 * QUERIES_MAX; i++) {
         ask(0, 10, 0);
@@ -244,8 +235,7 @@ static void acknowledged_answers_free_their_slots(void **state) {
 
 /* ---- New members ---- */
 
-static void a_new_member_gets_long_answers_once_its_data_has_arrived(void **state) {
-    (void)state;
+NETWORK_TEST(a_new_member_gets_long_answers_once_its_data_has_arrived) {
     for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
         begin(3, 10);
         network.options.key_count = 0;
@@ -292,8 +282,7 @@ static void ask_with_small_buffer(bool spreads_answers) {
 }
 
 /* Rules: P32.41 */
-static void many_answers_do_not_overflow_a_small_socket_buffer(void **state) {
-    (void)state;
+NETWORK_TEST(many_answers_do_not_overflow_a_small_socket_buffer) {
     ask_with_small_buffer(true);
     assert_int_equal(incast.answers, CROWD + 1);
     assert_in_range(incast.crowd.dropped, 0, CROWD / 20);
@@ -323,8 +312,7 @@ static uint64_t longest_delay(const char *names, const char *tags, uint64_t time
 }
 
 /* Rules: P32.41 */
-static void an_answer_waits_only_if_many_members_answer(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_waits_only_if_many_members_answer) {
     incast_init(&incast, CROWD, NULL, 2);
     assert_int_equal(selkie_node_set_tag(incast.crowd.hub, "role", "cache"), 0);
     assert_int_equal(selkie_node_set_tag(incast.crowd.hub, "rare", "yes"), 0);
@@ -342,8 +330,7 @@ static void an_answer_waits_only_if_many_members_answer(void **state) {
 }
 
 /* Rules: P32.28 P32.42 */
-static void silent_members_are_reported_in_batches(void **state) {
-    (void)state;
+NETWORK_TEST(silent_members_are_reported_in_batches) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_MS(10)};
     uint64_t id;
     incast_init(&incast, CROWD, NULL, 3);
@@ -362,8 +349,7 @@ static void silent_members_are_reported_in_batches(void **state) {
 }
 
 /* Rules: P32.42 */
-static void queries_that_time_out_together_share_a_batch(void **state) {
-    (void)state;
+NETWORK_TEST(queries_that_time_out_together_share_a_batch) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "load", .timeout_us = SELKIE_MS(10)};
     uint64_t id;
     incast_init(&incast, CROWD, NULL, 3);
@@ -400,8 +386,7 @@ static bool drop_later_answer_segments(struct network *net, struct datagram *dat
 }
 
 /* Rules: P34.9 */
-static void answers_that_have_timed_out_block_no_later_answer(void **state) {
-    (void)state;
+NETWORK_TEST(answers_that_have_timed_out_block_no_later_answer) {
     begin(4, 1);
     network.options.max_incoming_bytes = 128 << 10;
     network_start_all(&network, "10.0.0.1");
@@ -416,25 +401,4 @@ static void answers_that_have_timed_out_block_no_later_answer(void **state) {
         network_run(&network, SELKIE_S(10));
         assert_int_equal(replies[3][SELKIE_REPLY_ANSWER], 1);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(answers_of_all_sizes_arrive_whole),
-        NETWORK_TEST(answers_that_have_timed_out_block_no_later_answer),
-        NETWORK_TEST(an_answer_that_is_too_long_is_refused),
-        NETWORK_TEST(long_answers_arrive_despite_loss),
-        NETWORK_TEST(a_member_that_restarts_while_it_answers_is_silent),
-        NETWORK_TEST(an_asker_that_was_considered_failed_gets_its_answers),
-        NETWORK_TEST(many_long_answers_take_bounded_memory),
-        NETWORK_TEST(all_askers_share_the_memory_for_answers),
-        NETWORK_TEST(answers_do_not_wait_for_messages),
-        NETWORK_TEST(acknowledged_answers_free_their_slots),
-        NETWORK_TEST(a_new_member_gets_long_answers_once_its_data_has_arrived),
-        NETWORK_TEST(many_answers_do_not_overflow_a_small_socket_buffer),
-        NETWORK_TEST(an_answer_waits_only_if_many_members_answer),
-        NETWORK_TEST(silent_members_are_reported_in_batches),
-        NETWORK_TEST(queries_that_time_out_together_share_a_batch),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,8 +142,7 @@ static void must_have_stored(unsigned member, unsigned first, size_t count, cons
     assert_true(selkie_inet_same_address(&stored[member].sender, &network.members[2].address));
 }
 
-static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
-    (void)state;
+NETWORK_TEST(a_change_reaches_all_nodes_and_their_hosts) {
     static const unsigned char none[SELKIE_KEY_SIZE] = {0};
     begin(4, 1);
     install(2, 1);
@@ -167,8 +166,7 @@ static void a_change_reaches_all_nodes_and_their_hosts(void **state) {
 }
 
 /* Rules: P31.14 */
-static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_keeps_its_keys_if_they_are_not_stored) {
     begin(3, 2);
     refusal = "/etc/\"key\": disk full\n";
     node_of(0)->host.store_keys = NULL;
@@ -181,8 +179,7 @@ static void a_node_keeps_its_keys_if_they_are_not_stored(void **state) {
 }
 
 /* Rules: P31.14 */
-static void a_pending_change_waits_for_the_host_until_the_query_ends(void **state) {
-    (void)state;
+NETWORK_TEST(a_pending_change_waits_for_the_host_until_the_query_ends) {
     begin(3, 2);
     refusal = SELKIE_KEYS_PENDING;
     install(2, 1);
@@ -209,8 +206,7 @@ static const char *end_node(void *ctx, const struct selkie_node_key_change *chan
     return NULL;
 }
 
-static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
-    (void)state;
+NETWORK_TEST(a_host_may_free_its_node_when_it_gets_keys) {
     begin(2, 4);
     node_of(0)->host.store_keys = end_node;
     install(1, 1);
@@ -218,8 +214,7 @@ static void a_host_may_free_its_node_when_it_gets_keys(void **state) {
     must_answer(1, "{\"keys\":[\"%s\",\"%s\"]}", fingerprints[0], fingerprints[1]);
 }
 
-static void invalid_requests_get_an_error(void **state) {
-    (void)state;
+NETWORK_TEST(invalid_requests_get_an_error) {
     begin(1, 3);
     change(0, "use", 1);
     must_answer(0, "{\"error\":\"it does not have this key\"}");
@@ -234,8 +229,7 @@ static void invalid_requests_get_an_error(void **state) {
     must_answer(0, "{\"error\":\"it runs without a key: start it with --key\"}");
 }
 
-static void requests_are_flat_objects_of_strings(void **state) {
-    (void)state;
+NETWORK_TEST(requests_are_flat_objects_of_strings) {
     static const char *const good[] = {"{\"do\":\"use\",\"key\":\"12\"}",
                                        " { \"key\" : \"12\" ,\n\"x\": \"\", \"do\":\"use\" } "};
     static const char *const bad[] = {"",
@@ -262,8 +256,7 @@ static void requests_are_flat_objects_of_strings(void **state) {
 }
 
 /* Rules: P32.33 */
-static void reserved_names_are_not_for_programs(void **state) {
-    (void)state;
+NETWORK_TEST(reserved_names_are_not_for_programs) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:other"};
     uint64_t number;
     begin(2, 4);
@@ -287,8 +280,7 @@ static void must_name_nobody(unsigned asked) {
     assert_null(strstr(answers[asked], "away"));
 }
 
-static void absentees_are_listed_with_their_keys(void **state) {
-    (void)state;
+NETWORK_TEST(absentees_are_listed_with_their_keys) {
     static unsigned char both[2 * SELKIE_KEY_SIZE]; /* as in the file of one that has the new key */
     begin(6, 5);
     memcpy(both, keys[1], SELKIE_KEY_SIZE);
@@ -323,8 +315,7 @@ static void absentees_are_listed_with_their_keys(void **state) {
     must_name_nobody(1);
 }
 
-static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_was_forced_to_leave_is_no_absentee) {
     begin(4, 6);
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
@@ -337,8 +328,7 @@ static void a_member_that_was_forced_to_leave_is_no_absentee(void **state) {
 }
 
 /* It moved: the address differs, and the name is the same. */
-static void a_member_that_returned_at_another_address_is_no_absentee(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_returned_at_another_address_is_no_absentee) {
     begin(4, 7);
     leave(3);
     network.members[3].address = network_address("10.0.0.9:7946");
@@ -353,8 +343,7 @@ static void a_member_that_returned_at_another_address_is_no_absentee(void **stat
     assert_non_null(strstr(answers[0], "\"away_count\":1}"));
 }
 
-static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit) {
     begin(MEMBERS_MOST, 8);
     for (unsigned i = 2; i < MEMBERS_MOST; i++) {
         leave(MEMBERS_MOST + 1 - i);
@@ -374,8 +363,7 @@ static void an_answer_in_a_datagram_lists_the_absentees_that_fit(void **state) {
 }
 
 /* The second key must not be removed, although none of the 64 earliest absentees has it. */
-static void an_absentee_that_encrypts_with_another_key_is_listed_after_many_others(void **state) {
-    (void)state;
+NETWORK_TEST(an_absentee_that_encrypts_with_another_key_is_listed_after_many_others) {
     begin(3, 9);
     leave(2);
     for (unsigned i = 0; i < 70; i++) {
@@ -398,22 +386,4 @@ static void an_absentee_that_encrypts_with_another_key_is_listed_after_many_othe
     ask(0, "{\"do\":\"list\"}");
     assert_non_null(strstr(answers[1], "],\"away_count\":71}"));
     must_name(1, 2, "1,0");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_change_reaches_all_nodes_and_their_hosts),
-        NETWORK_TEST(a_node_keeps_its_keys_if_they_are_not_stored),
-        NETWORK_TEST(a_pending_change_waits_for_the_host_until_the_query_ends),
-        NETWORK_TEST(a_host_may_free_its_node_when_it_gets_keys),
-        NETWORK_TEST(invalid_requests_get_an_error),
-        NETWORK_TEST(requests_are_flat_objects_of_strings),
-        NETWORK_TEST(reserved_names_are_not_for_programs),
-        NETWORK_TEST(absentees_are_listed_with_their_keys),
-        NETWORK_TEST(a_member_that_was_forced_to_leave_is_no_absentee),
-        NETWORK_TEST(a_member_that_returned_at_another_address_is_no_absentee),
-        NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit),
-        NETWORK_TEST(an_absentee_that_encrypts_with_another_key_is_listed_after_many_others),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

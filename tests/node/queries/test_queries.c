@@ -83,8 +83,7 @@ static void check(unsigned answers, unsigned none, unsigned silent_ones) {
 }
 
 /* Rules: P32.28 */
-static void all_members_answer_once(void **state) {
-    (void)state;
+NETWORK_TEST(all_members_answer_once) {
     for (unsigned loss = 0; loss <= 20; loss += 10) {
         form(30, 1);
         network.loss_percent = loss;
@@ -101,8 +100,7 @@ static void all_members_answer_once(void **state) {
 }
 
 /* Rules: P32.27 */
-static void names_and_tags_select_members(void **state) {
-    (void)state;
+NETWORK_TEST(names_and_tags_select_members) {
     form(10, 2);
     ask(NULL, "role=web\0");
     network_run(&network, SELKIE_S(1));
@@ -118,8 +116,7 @@ static void names_and_tags_select_members(void **state) {
 }
 
 /* Rules: P32.28 */
-static void a_member_that_crashed_is_silent(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_crashed_is_silent) {
     form(10, 3);
     network_crash(&network, 6);
     uint64_t begin = network.now;
@@ -137,8 +134,7 @@ static void keep_silent(struct member *member, const struct selkie_node_incoming
 }
 
 /* Rules: P32.29 */
-static void open_queries_are_bounded(void **state) {
-    (void)state;
+NETWORK_TEST(open_queries_are_bounded) {
     form(3, 4);
     network.on_question = keep_silent;
     network.on_reply = NULL;
@@ -159,8 +155,7 @@ static void open_queries_are_bounded(void **state) {
 }
 
 /* Rules: P32.30 */
-static void an_expired_query_is_not_delivered(void **state) {
-    (void)state;
+NETWORK_TEST(an_expired_query_is_not_delivered) {
     form(4, 5);
     network_crash(&network, 3);
     network_run(&network, SELKIE_S(60));
@@ -175,8 +170,7 @@ static void an_expired_query_is_not_delivered(void **state) {
 }
 
 /* Rules: P32.30 */
-static void an_invalid_query_is_rejected(void **state) {
-    (void)state;
+NETWORK_TEST(an_invalid_query_is_rejected) {
     static const char large[1000];
     form(2, 6);
     selkie_node *node = network.members[0].node;
@@ -218,8 +212,7 @@ static void note_cut(struct member *member, const struct selkie_node_reply *repl
 }
 
 /* Rules: P32.31 */
-static void an_asker_without_a_channel_learns_that_an_answer_is_truncated(void **state) {
-    (void)state;
+NETWORK_TEST(an_asker_without_a_channel_learns_that_an_answer_is_truncated) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
     form(4, 8);
     earlier_takes_no_long_answers(network.members[3].node);
@@ -281,8 +274,7 @@ static void give(const char *event, size_t size) {
 }
 
 /* Rules: P32.2, P32.26, P32.31 */
-static void formats_stay_as_they_are(void **state) {
-    (void)state;
+NETWORK_TEST(formats_stay_as_they_are) {
     for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
         form(2, 7);
         if (is_earlier) {
@@ -309,8 +301,7 @@ static void formats_stay_as_they_are(void **state) {
 }
 
 /* Rules: P32.33 */
-static void a_query_for_nodes_of_a_later_version_does_not_reach_the_host(void **state) {
-    (void)state;
+NETWORK_TEST(a_query_for_nodes_of_a_later_version_does_not_reach_the_host) {
     static const char query[] =
         "\2\1\0\0\0\0\0\0\0" HEAD_OF_SAMPLE "selkie:later\0" NUMBER_OF_SAMPLE "\x88\x13\0\0\0\0";
     form(2, 7);
@@ -329,8 +320,7 @@ static bool drop_receipts(struct network *where, struct datagram *datagram) {
 
 /* The query stays open, because a member is silent. */
 /* Rules: P32.28, P32.32 */
-static void a_retransmitted_answer_counts_once(void **state) {
-    (void)state;
+NETWORK_TEST(a_retransmitted_answer_counts_once) {
     form(4, 9);
     earlier_takes_no_long_answers(network.members[0].node);
     network_run(&network, SELKIE_S(2));
@@ -358,8 +348,7 @@ static void compare_text(struct member *member, const struct selkie_node_reply *
     }
 }
 
-static void short_answers_arrive_as_they_are(void **state) {
-    (void)state;
+NETWORK_TEST(short_answers_arrive_as_they_are) {
     static const char *const texts[] = {NULL, "", "y", "yes", "four", "fives"};
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_init(&network, 3, 11);
@@ -377,21 +366,4 @@ static void short_answers_arrive_as_they_are(void **state) {
         network_run(&network, SELKIE_S(1));
         assert_int_equal(same, 3);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(all_members_answer_once),
-        NETWORK_TEST(short_answers_arrive_as_they_are),
-        NETWORK_TEST(names_and_tags_select_members),
-        NETWORK_TEST(a_member_that_crashed_is_silent),
-        NETWORK_TEST(open_queries_are_bounded),
-        NETWORK_TEST(an_expired_query_is_not_delivered),
-        NETWORK_TEST(an_invalid_query_is_rejected),
-        NETWORK_TEST(an_asker_without_a_channel_learns_that_an_answer_is_truncated),
-        NETWORK_TEST(formats_stay_as_they_are),
-        NETWORK_TEST(a_retransmitted_answer_counts_once),
-        NETWORK_TEST(a_query_for_nodes_of_a_later_version_does_not_reach_the_host),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

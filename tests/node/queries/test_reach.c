@@ -62,8 +62,7 @@ static bool cut(struct network *where, struct datagram *datagram) {
            !selkie_inet_same_address(&datagram->to, &where->members[2].address);
 }
 
-static void both_ends_report_which_direction_is_cut(void **state) {
-    (void)state;
+NETWORK_TEST(both_ends_report_which_direction_is_cut) {
     form(MEMBERS, 1);
     ask();
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -85,8 +84,7 @@ static bool cut_large(struct network *where, struct datagram *datagram) {
     return datagram->size < 1100 || cut(where, datagram);
 }
 
-static void only_an_asker_that_wants_it_learns_of_lost_full_size_packets(void **state) {
-    (void)state;
+NETWORK_TEST(only_an_asker_that_wants_it_learns_of_lost_full_size_packets) {
     form(MEMBERS, 4);
     network.on_datagram = cut_large;
     ask_with("full-size");
@@ -103,8 +101,7 @@ static void count_reply(void *ctx, const struct selkie_inet *address) {
 }
 
 /* Rules: P31.7 */
-static void a_full_size_ping_tests_both_directions(void **state) {
-    (void)state;
+NETWORK_TEST(a_full_size_ping_tests_both_directions) {
     form(3, 5);
     network.on_datagram = cut_large;
     for (unsigned from = 0; from < 3; from++) {
@@ -119,8 +116,7 @@ static void a_full_size_ping_tests_both_directions(void **state) {
     }
 }
 
-static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
-    (void)state;
+NETWORK_TEST(a_failed_member_is_pinged_and_a_left_member_is_not) {
     form(MEMBERS, 2);
     assert_int_equal(selkie_node_leave(network.members[3].node, SELKIE_S(5)), 0);
     network_run(&network, SELKIE_S(10));
@@ -133,8 +129,7 @@ static void a_failed_member_is_pinged_and_a_left_member_is_not(void **state) {
     }
 }
 
-static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_that_is_freed_during_the_test_leaks_nothing) {
     form(2, 3);
     network_crash(&network, 1);
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:reach"};
@@ -142,15 +137,4 @@ static void a_node_that_is_freed_during_the_test_leaks_nothing(void **state) {
     assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
     network_run(&network, SELKIE_MS(200));
     assert_non_null(network.members[0].node->queries.reach);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(both_ends_report_which_direction_is_cut),
-        NETWORK_TEST(only_an_asker_that_wants_it_learns_of_lost_full_size_packets),
-        NETWORK_TEST(a_full_size_ping_tests_both_directions),
-        NETWORK_TEST(a_failed_member_is_pinged_and_a_left_member_is_not),
-        NETWORK_TEST(a_node_that_is_freed_during_the_test_leaks_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

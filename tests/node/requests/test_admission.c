@@ -14,9 +14,8 @@ static void set_tag_silently(unsigned member, const char *key, const char *value
 }
 
 /* Rules: P38.11 */
-static void the_option_needs_a_handler_and_a_filter_that_is_text(void **state) {
+LEDGER_TEST(the_option_needs_a_handler_and_a_filter_that_is_text) {
     char filter[257] = "";
-    (void)state;
     keeper_init(1, "");
     exchange.processes[0].is_absent = true;
     assert_int_equal(network_try(&ledger.network, 0, ""), SELKIE_NODE_E_INVALID);
@@ -33,8 +32,7 @@ static void the_option_needs_a_handler_and_a_filter_that_is_text(void **state) {
 }
 
 /* Rules: P38.12, P38.13 */
-static void a_former_owner_sends_a_request_back_and_uses_up_no_delivery(void **state) {
-    (void)state;
+LEDGER_TEST(a_former_owner_sends_a_request_back_and_uses_up_no_delivery) {
     keeper_init(3, "");
     ledger.network.options.max_deliveries = 1;
     ledger_start();
@@ -48,8 +46,7 @@ static void a_former_owner_sends_a_request_back_and_uses_up_no_delivery(void **s
 }
 
 /* Rules: P38.11 */
-static void a_former_owner_without_the_option_handles_the_request(void **state) {
-    (void)state;
+LEDGER_TEST(a_former_owner_without_the_option_handles_the_request) {
     keeper_init(3, NULL);
     ledger_start();
     const uint32_t key = ledger_key("12");
@@ -59,8 +56,7 @@ static void a_former_owner_without_the_option_handles_the_request(void **state) 
 }
 
 /* Rules: P38.12, P38.13 */
-static void requests_for_keys_wait_for_half_a_second_after_a_break(void **state) {
-    (void)state;
+LEDGER_TEST(requests_for_keys_wait_for_half_a_second_after_a_break) {
     keeper_form(2);
     for (unsigned owner = 0; owner <= 1; owner++) { /* member 0 is the requester itself */
         const uint32_t key = ledger_key(owner == 0 ? "0" : "1");
@@ -72,8 +68,7 @@ static void requests_for_keys_wait_for_half_a_second_after_a_break(void **state)
 }
 
 /* Rules: P38.12 */
-static void a_break_holds_up_no_message_and_no_request_to_an_address(void **state) {
-    (void)state;
+LEDGER_TEST(a_break_holds_up_no_message_and_no_request_to_an_address) {
     keeper_form(2);
     set_tag_silently(1, "weight", "2");
     assert_int_equal(exchange_ask(1, "", 0, 0), 0);
@@ -94,8 +89,7 @@ static bool hide_last_member_from_joiner(struct network *network, struct datagra
 }
 
 /* Rules: P38.12 */
-static void a_joining_member_sends_requests_back(void **state) {
-    (void)state;
+LEDGER_TEST(a_joining_member_sends_requests_back) {
     keeper_form(3);
     keeper_set_tag(2, "mark", "hidden");
     const uint32_t key = ledger_key("1");
@@ -112,8 +106,7 @@ static void a_joining_member_sends_requests_back(void **state) {
 }
 
 /* Rules: P38.13 */
-static void a_requester_with_another_filter_asks_at_intervals_and_warns(void **state) {
-    (void)state;
+LEDGER_TEST(a_requester_with_another_filter_asks_at_intervals_and_warns) {
     keeper_init(2, "role=cache");
     ledger_start();
     const uint64_t sent_before = ledger.network.members[0].sent;
@@ -141,8 +134,7 @@ static void refuse(uint64_t timeout_us, const char *filter) {
 }
 
 /* Rules: P38.13 */
-static void only_a_refusal_of_the_latest_attempt_counts_and_its_filter_stays_text(void **state) {
-    (void)state;
+LEDGER_TEST(only_a_refusal_of_the_latest_attempt_counts_and_its_filter_stays_text) {
     keeper_form(2);
     exchange.processes[1].is_slow = true;
     assert_int_equal(exchange_ask_owner(ledger_key("1"), SELKIE_S(60)), 0);
@@ -196,8 +188,7 @@ static bool meeting_breaks_the_others(void) {
 }
 
 /* Rules: P38.18 */
-static void a_member_that_has_served_with_silent_seeds_breaks_all_tenures_when_it_meets_the_cluster(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_has_served_with_silent_seeds_breaks_all_tenures_when_it_meets_the_cluster) {
     const uint32_t key = start_alone("10.0.0.2");
     assert_in_range(keeper_time_request(key), SELKIE_S(3), SELKIE_MS(3100)); /* the join timeout */
     const uint64_t tenure = keeper_tenure(0, key);
@@ -207,16 +198,14 @@ static void a_member_that_has_served_with_silent_seeds_breaks_all_tenures_when_i
 }
 
 /* Rules: P38.18 */
-static void a_member_that_has_served_nothing_joins_late_without_a_break(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_has_served_nothing_joins_late_without_a_break) {
     (void)start_alone("10.0.0.2");
     start_the_others();
     assert_false(meeting_breaks_the_others());
 }
 
 /* Rules: P38.18 */
-static void the_first_member_of_a_cluster_keeps_its_tenures_when_others_join(void **state) {
-    (void)state;
+LEDGER_TEST(the_first_member_of_a_cluster_keeps_its_tenures_when_others_join) {
     const uint32_t key = start_alone("");
     (void)keeper_time_request(key);
     const uint64_t tenure = keeper_tenure(0, key);
@@ -226,8 +215,7 @@ static void the_first_member_of_a_cluster_keeps_its_tenures_when_others_join(voi
 }
 
 /* Rules: P38.18 */
-static void a_restarted_member_without_seeds_breaks_all_tenures_when_its_cluster_finds_it(void **state) {
-    (void)state;
+LEDGER_TEST(a_restarted_member_without_seeds_breaks_all_tenures_when_its_cluster_finds_it) {
     const uint32_t key = start_alone("");
     start_the_others();
     network_crash(&ledger.network, 0);
@@ -237,22 +225,4 @@ static void a_restarted_member_without_seeds_breaks_all_tenures_when_its_cluster
     const uint64_t tenure = keeper_tenure(0, key);
     assert_true(meeting_breaks_the_others());
     assert_int_not_equal(keeper_tenure(0, key), tenure);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(the_option_needs_a_handler_and_a_filter_that_is_text),
-        LEDGER_TEST(a_former_owner_sends_a_request_back_and_uses_up_no_delivery),
-        LEDGER_TEST(a_former_owner_without_the_option_handles_the_request),
-        LEDGER_TEST(requests_for_keys_wait_for_half_a_second_after_a_break),
-        LEDGER_TEST(a_break_holds_up_no_message_and_no_request_to_an_address),
-        LEDGER_TEST(a_joining_member_sends_requests_back),
-        LEDGER_TEST(a_requester_with_another_filter_asks_at_intervals_and_warns),
-        LEDGER_TEST(only_a_refusal_of_the_latest_attempt_counts_and_its_filter_stays_text),
-        LEDGER_TEST(a_member_that_has_served_with_silent_seeds_breaks_all_tenures_when_it_meets_the_cluster),
-        LEDGER_TEST(a_member_that_has_served_nothing_joins_late_without_a_break),
-        LEDGER_TEST(the_first_member_of_a_cluster_keeps_its_tenures_when_others_join),
-        LEDGER_TEST(a_restarted_member_without_seeds_breaks_all_tenures_when_its_cluster_finds_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,8 +50,7 @@ static bool owns_key(unsigned view, unsigned member) {
 /* ---- Failures ---- */
 
 /* Rules: P38.5 */
-static void a_request_goes_to_the_next_owner_when_the_first_fails(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_goes_to_the_next_owner_when_the_first_fails) {
     form(3, "12", 0);
     get();
     assert_int_equal(exchange_ask(1, "", 0, SELKIE_S(60)), 0);
@@ -63,8 +62,7 @@ static void a_request_goes_to_the_next_owner_when_the_first_fails(void **state) 
 }
 
 /* Rules: P38.5 */
-static void a_restarted_owner_gets_the_request_again(void **state) {
-    (void)state;
+LEDGER_TEST(a_restarted_owner_gets_the_request_again) {
     form(3, "12", 0);
     get();
     exchange_restart(1);
@@ -73,8 +71,7 @@ static void a_restarted_owner_gets_the_request_again(void **state) {
 }
 
 /* Rules: P38.5 */
-static void a_request_that_crashes_its_handlers_is_given_up(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_that_crashes_its_handlers_is_given_up) {
     form(4, "123", 2);
     exchange.processes[2].is_slow = true;
     get();
@@ -88,8 +85,7 @@ static void a_request_that_crashes_its_handlers_is_given_up(void **state) {
 }
 
 /* Rules: P38.5 */
-static void an_owner_that_returns_does_not_get_the_request_twice(void **state) {
-    (void)state;
+LEDGER_TEST(an_owner_that_returns_does_not_get_the_request_twice) {
     form(3, "12", 0);
     exchange.processes[2].is_slow = true;
     get();
@@ -103,8 +99,7 @@ static void an_owner_that_returns_does_not_get_the_request_twice(void **state) {
 }
 
 /* Rules: P38.5 */
-static void an_owner_that_moves_does_not_get_the_request_twice(void **state) {
-    (void)state;
+LEDGER_TEST(an_owner_that_moves_does_not_get_the_request_twice) {
     form(3, "12", 0);
     exchange.processes[2].is_slow = true;
     assert_int_equal(selkie_node_set_tag(ledger_node(0), "weight", "0"), 0);
@@ -118,8 +113,7 @@ static void an_owner_that_moves_does_not_get_the_request_twice(void **state) {
 }
 
 /* Rules: P38.3 */
-static void the_first_response_of_any_owner_counts(void **state) {
-    (void)state;
+LEDGER_TEST(the_first_response_of_any_owner_counts) {
     form(3, "12", 0);
     exchange.processes[2].is_slow = true;
     get();
@@ -135,8 +129,7 @@ static void the_first_response_of_any_owner_counts(void **state) {
 /* ---- Joining and leaving ---- */
 
 /* Rules: P38.4 */
-static void requests_wait_for_the_join_even_if_the_node_leaves(void **state) {
-    (void)state;
+LEDGER_TEST(requests_wait_for_the_join_even_if_the_node_leaves) {
     form(3, "21", 0);
     exchange_restart(0);
     assert_int_equal(exchange_ask_owner(key, 0), 0);
@@ -158,8 +151,7 @@ static void start_before_the_seed(void) {
 }
 
 /* Rules: P38.4 */
-static void requests_wait_for_a_late_seed_until_their_deadline(void **state) {
-    (void)state;
+LEDGER_TEST(requests_wait_for_a_late_seed_until_their_deadline) {
     start_before_the_seed();
     assert_int_equal(exchange_ask_owner(key, SELKIE_S(60)), 0);
     assert_int_equal(exchange_ask_owner(key, SELKIE_S(5)), 0);
@@ -180,8 +172,7 @@ static void requests_wait_for_a_late_seed_until_their_deadline(void **state) {
 }
 
 /* Rules: P38.4 */
-static void a_request_that_waits_for_a_late_seed_does_not_delay_the_leave(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_that_waits_for_a_late_seed_does_not_delay_the_leave) {
     start_before_the_seed();
     ledger_run(SELKIE_S(4));
     get();
@@ -192,8 +183,7 @@ static void a_request_that_waits_for_a_late_seed_does_not_delay_the_leave(void *
 }
 
 /* Rules: P37.6, P38.10 */
-static void a_leaving_owner_gives_up_its_keys_and_finishes_its_requests(void **state) {
-    (void)state;
+LEDGER_TEST(a_leaving_owner_gives_up_its_keys_and_finishes_its_requests) {
     form(3, "12", 1);
     get();
     leave(1);
@@ -212,8 +202,7 @@ static void a_leaving_owner_gives_up_its_keys_and_finishes_its_requests(void **s
 }
 
 /* Rules: P38.10 */
-static void a_program_that_stops_passes_unread_requests_on(void **state) {
-    (void)state;
+LEDGER_TEST(a_program_that_stops_passes_unread_requests_on) {
     for (unsigned member = 0; member <= 1; member++) {
         form(3, member == 0 ? "02" : "12", 1);
         exchange.processes[0].is_slow = true;
@@ -228,8 +217,7 @@ static void a_program_that_stops_passes_unread_requests_on(void **state) {
 }
 
 /* Rules: P38.10 */
-static void open_requests_end_before_the_node_has_left(void **state) {
-    (void)state;
+LEDGER_TEST(open_requests_end_before_the_node_has_left) {
     form(2, "1", 0);
     get();
     leave(0);
@@ -244,8 +232,7 @@ static void open_requests_end_before_the_node_has_left(void **state) {
 /* ---- Programs that have stopped reading ---- */
 
 /* Rules: P37.6, P37.7 */
-static void the_next_owner_takes_over_from_a_stalled_member(void **state) {
-    (void)state;
+LEDGER_TEST(the_next_owner_takes_over_from_a_stalled_member) {
     for (unsigned member = 0; member <= 1; member++) {
         form(3, member == 0 ? "02" : "12", 0);
         exchange.processes[member].is_slow = ledger.processes[member].is_slow = true;
@@ -269,8 +256,7 @@ static void the_next_owner_takes_over_from_a_stalled_member(void **state) {
 }
 
 /* Rules: P37.6, P37.7 */
-static void a_stalled_member_keeps_the_keys_that_nobody_else_can_own(void **state) {
-    (void)state;
+LEDGER_TEST(a_stalled_member_keeps_the_keys_that_nobody_else_can_own) {
     for (unsigned member = 0; member <= 1; member++) {
         form(2, member == 0 ? "0" : "1", 0);
         exchange.processes[member].is_slow = ledger.processes[member].is_slow = true;
@@ -289,8 +275,7 @@ static void a_stalled_member_keeps_the_keys_that_nobody_else_can_own(void **stat
 }
 
 /* Rules: P34.15, P38.5 */
-static void what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity(void **state) {
-    (void)state;
+LEDGER_TEST(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity) {
     form(2, "01", 0);
     exchange.processes[0].is_slow = ledger.processes[0].is_slow = ledger.processes[1].is_slow = true;
     get();
@@ -303,25 +288,4 @@ static void what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identi
     ledger_run(SELKIE_S(15));
     assert_string_equal(ledger_received(0), "1");
     assert_int_equal(ledger.lost_count, 1);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_request_goes_to_the_next_owner_when_the_first_fails),
-        LEDGER_TEST(a_restarted_owner_gets_the_request_again),
-        LEDGER_TEST(a_request_that_crashes_its_handlers_is_given_up),
-        LEDGER_TEST(an_owner_that_returns_does_not_get_the_request_twice),
-        LEDGER_TEST(an_owner_that_moves_does_not_get_the_request_twice),
-        LEDGER_TEST(the_first_response_of_any_owner_counts),
-        LEDGER_TEST(requests_wait_for_the_join_even_if_the_node_leaves),
-        LEDGER_TEST(requests_wait_for_a_late_seed_until_their_deadline),
-        LEDGER_TEST(a_request_that_waits_for_a_late_seed_does_not_delay_the_leave),
-        LEDGER_TEST(a_leaving_owner_gives_up_its_keys_and_finishes_its_requests),
-        LEDGER_TEST(a_program_that_stops_passes_unread_requests_on),
-        LEDGER_TEST(open_requests_end_before_the_node_has_left),
-        LEDGER_TEST(the_next_owner_takes_over_from_a_stalled_member),
-        LEDGER_TEST(a_stalled_member_keeps_the_keys_that_nobody_else_can_own),
-        LEDGER_TEST(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identity),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,8 +49,7 @@ static bool gets_notice(void) {
 }
 
 /* Rules: P38.15, P38.16 */
-static void a_failed_member_that_returns_gets_notices_once(void **state) {
-    (void)state;
+LEDGER_TEST(a_failed_member_that_returns_gets_notices_once) {
     keeper_init(3, NULL);
     form("");
     cut_off_and_return(SELKIE_S(20));
@@ -60,9 +59,8 @@ static void a_failed_member_that_returns_gets_notices_once(void **state) {
 }
 
 /* Rules: P38.11, P38.16 */
-static void members_without_the_option_and_those_that_never_were_candidates_send_no_notice(void **state) {
+LEDGER_TEST(members_without_the_option_and_those_that_never_were_candidates_send_no_notice) {
     static const char *const filters[] = {NULL, "role=other"};
-    (void)state;
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++) {
         keeper_init(3, NULL);
         form(filters[i]);
@@ -73,8 +71,7 @@ static void members_without_the_option_and_those_that_never_were_candidates_send
 }
 
 /* Rules: P38.16 */
-static void a_notice_is_sent_again_when_its_channel_gives_up(void **state) {
-    (void)state;
+LEDGER_TEST(a_notice_is_sent_again_when_its_channel_gives_up) {
     keeper_init(3, NULL);
     ledger.network.options.message_timeout_us = SELKIE_S(5);
     form("");
@@ -84,9 +81,8 @@ static void a_notice_is_sent_again_when_its_channel_gives_up(void **state) {
 }
 
 /* Rules: P38.16 */
-static void a_member_that_was_forgotten_gets_a_notice(void **state) {
+LEDGER_TEST(a_member_that_was_forgotten_gets_a_notice) {
     struct selkie_config config;
-    (void)state;
     selkie_config_lan(&config, 1);
     config.remove_down_after_us = SELKIE_S(30);
     keeper_init(3, NULL);
@@ -108,9 +104,8 @@ static void hear_of_failure(unsigned member) {
 }
 
 /* Rules: P38.16 */
-static void a_member_that_was_first_heard_of_as_down_gets_a_notice(void **state) {
+LEDGER_TEST(a_member_that_was_first_heard_of_as_down_gets_a_notice) {
     struct selkie_member unused;
-    (void)state;
     keeper_init(3, NULL);
     form(NULL); /* only the newcomer will send notices */
     ledger.network.partition = RETURNER;
@@ -127,8 +122,7 @@ static void a_member_that_was_first_heard_of_as_down_gets_a_notice(void **state)
 }
 
 /* Rules: P38.16 */
-static void a_new_identity_that_is_down_like_the_former_gets_a_notice(void **state) {
-    (void)state;
+LEDGER_TEST(a_new_identity_that_is_down_like_the_former_gets_a_notice) {
     keeper_init(3, NULL);
     form("");
     ledger.network.partition = RETURNER;
@@ -141,8 +135,7 @@ static void a_new_identity_that_is_down_like_the_former_gets_a_notice(void **sta
 }
 
 /* Rules: P38.16 */
-static void a_member_that_has_restarted_in_a_partition_gets_a_notice(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice) {
     keeper_init(3, NULL);
     form("");
     ledger.network.partition = RETURNER;
@@ -153,8 +146,7 @@ static void a_member_that_has_restarted_in_a_partition_gets_a_notice(void **stat
 }
 
 /* Rules: P38.16 */
-static void a_notice_that_has_not_arrived_goes_to_the_next_process(void **state) {
-    (void)state;
+LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process) {
     keeper_init(3, NULL);
     form("");
     cut_off_and_return(SELKIE_S(20));
@@ -185,8 +177,7 @@ static bool heeds_notice(void) {
 }
 
 /* Rules: P38.16 */
-static void a_process_that_is_too_young_to_have_failed_ignores_a_notice(void **state) {
-    (void)state;
+LEDGER_TEST(a_process_that_is_too_young_to_have_failed_ignores_a_notice) {
     keeper_init(3, NULL);
     form("");
     exchange_restart(RETURNER);
@@ -197,8 +188,7 @@ static void a_process_that_is_too_young_to_have_failed_ignores_a_notice(void **s
 }
 
 /* Rules: P38.16 */
-static void the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed(void **state) {
-    (void)state;
+LEDGER_TEST(the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed) {
     keeper_init(3, NULL);
     form("");
     ledger.network.partition = RETURNER;
@@ -212,8 +202,7 @@ static void the_time_before_a_process_meets_a_member_does_not_make_it_old_enough
 
 /* Members hand their entries over as soon as they hear of the returner, which has to keep them. */
 /* Rules: P38.16 */
-static void the_late_notices_of_a_graceful_restart_keep_the_first_tenure(void **state) {
-    (void)state;
+LEDGER_TEST(the_late_notices_of_a_graceful_restart_keep_the_first_tenure) {
     keeper_init(3, NULL);
     form("");
     assert_int_equal(selkie_node_leave(ledger_node(RETURNER), SELKIE_S(1)), 0);
@@ -226,9 +215,8 @@ static void the_late_notices_of_a_graceful_restart_keep_the_first_tenure(void **
 }
 
 /* Rules: P37.4 */
-static void a_notice_releases_no_message_that_waits_for_the_join(void **state) {
+LEDGER_TEST(a_notice_releases_no_message_that_waits_for_the_join) {
     struct selkie_member unused;
-    (void)state;
     keeper_form(3);
     network_crash(&ledger.network, 0);
     ledger.network.members[0].snapshot_size = 0;
@@ -243,8 +231,7 @@ static void a_notice_releases_no_message_that_waits_for_the_join(void **state) {
 }
 
 /* Rules: P38.17 */
-static void only_the_control_frame_of_type_2_is_a_notice(void **state) {
-    (void)state;
+LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice) {
     keeper_form(3);
     for (uint32_t type = 0; type < 5; type++) {
         send_cancellation(type, 0);
@@ -255,9 +242,8 @@ static void only_the_control_frame_of_type_2_is_a_notice(void **state) {
 }
 
 /* Rules: P38.15 */
-static void a_member_that_was_declared_failed_is_told_also_without_the_option(void **state) {
+LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option) {
     static const char *const options[] = {NULL, ""};
-    (void)state;
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
         keeper_init(3, NULL);
         ledger.network.options.failed_after_us = SELKIE_S(3600); /* it fails nobody, and its pause is no break */
@@ -274,24 +260,4 @@ static void a_member_that_was_declared_failed_is_told_also_without_the_option(vo
         assert_int_not_equal(keeper_tenure(RETURNER, 0), tenure);
         ledger_free();
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_failed_member_that_returns_gets_notices_once),
-        LEDGER_TEST(members_without_the_option_and_those_that_never_were_candidates_send_no_notice),
-        LEDGER_TEST(a_notice_is_sent_again_when_its_channel_gives_up),
-        LEDGER_TEST(a_member_that_was_forgotten_gets_a_notice),
-        LEDGER_TEST(a_member_that_was_first_heard_of_as_down_gets_a_notice),
-        LEDGER_TEST(a_new_identity_that_is_down_like_the_former_gets_a_notice),
-        LEDGER_TEST(a_member_that_has_restarted_in_a_partition_gets_a_notice),
-        LEDGER_TEST(a_notice_that_has_not_arrived_goes_to_the_next_process),
-        LEDGER_TEST(a_process_that_is_too_young_to_have_failed_ignores_a_notice),
-        LEDGER_TEST(the_time_before_a_process_meets_a_member_does_not_make_it_old_enough_to_have_failed),
-        LEDGER_TEST(a_notice_releases_no_message_that_waits_for_the_join),
-        LEDGER_TEST(only_the_control_frame_of_type_2_is_a_notice),
-        LEDGER_TEST(a_member_that_was_declared_failed_is_told_also_without_the_option),
-        LEDGER_TEST(the_late_notices_of_a_graceful_restart_keep_the_first_tenure),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,8 +35,7 @@ static void expect(uint32_t number, int error, const char *text) {
 /* ---- Responses ---- */
 
 /* Rules: P38.1 */
-static void a_member_responds_at_once_or_later_in_any_order(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_responds_at_once_or_later_in_any_order) {
     form(3);
     ask(1, "first", 0);
     ask(1, "second", 0);
@@ -63,9 +62,8 @@ static void a_member_responds_at_once_or_later_in_any_order(void **state) {
 }
 
 /* Rules: P38.1 */
-static void the_receiver_gets_the_key(void **state) {
+LEDGER_TEST(the_receiver_gets_the_key) {
     const struct selkie_node_message empty = {.struct_size = sizeof empty, .number = 2};
-    (void)state;
     form(2);
     exchange.processes[0].is_slow = true;
     uint32_t key = ledger_key("1");
@@ -82,8 +80,7 @@ static void the_receiver_gets_the_key(void **state) {
 }
 
 /* Rules: P38.2 */
-static void an_open_request_holds_up_no_message_and_no_message_a_response(void **state) {
-    (void)state;
+LEDGER_TEST(an_open_request_holds_up_no_message_and_no_message_a_response) {
     exchange_init(2);
     ledger.network.options.max_incoming_bytes = ledger.network.options.max_outgoing_bytes = 128 << 10;
     ledger_start();
@@ -104,8 +101,7 @@ static void an_open_request_holds_up_no_message_and_no_message_a_response(void *
     expect(1, 0, "through");
 }
 
-static void many_requests_are_open_at_once_on_a_lossy_network(void **state) {
-    (void)state;
+LEDGER_TEST(many_requests_are_open_at_once_on_a_lossy_network) {
     form(2);
     ledger.network.loss_percent = 10;
     for (uint32_t number = 1; number <= EXCHANGE_REQUESTS; number++) {
@@ -130,8 +126,7 @@ static void many_requests_are_open_at_once_on_a_lossy_network(void **state) {
 /* ---- Only the process that asked ---- */
 
 /* Rules: P38.7 */
-static void a_restarted_requester_does_not_get_its_predecessors_response(void **state) {
-    (void)state;
+LEDGER_TEST(a_restarted_requester_does_not_get_its_predecessors_response) {
     for (uint64_t delay_us = 0; delay_us <= SELKIE_S(2); delay_us += SELKIE_S(1)) {
         form(2);
         ask(1, "alice", SELKIE_S(60));
@@ -154,8 +149,7 @@ static void a_restarted_requester_does_not_get_its_predecessors_response(void **
 }
 
 /* Rules: P38.7 */
-static void a_response_waits_while_the_requester_is_wrongly_considered_failed(void **state) {
-    (void)state;
+LEDGER_TEST(a_response_waits_while_the_requester_is_wrongly_considered_failed) {
     for (unsigned responds_first = 0; responds_first <= 1; responds_first++) {
         form(2);
         ask(1, "", SELKIE_S(60));
@@ -173,8 +167,7 @@ static void a_response_waits_while_the_requester_is_wrongly_considered_failed(vo
 }
 
 /* Rules: P38.6 */
-static void a_request_ends_when_the_requester_moves(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_ends_when_the_requester_moves) {
     form(2);
     ask(1, "", 0);
     ledger_move(0, "10.0.0.99:7946");
@@ -184,8 +177,7 @@ static void a_request_ends_when_the_requester_moves(void **state) {
 /* ---- Deadlines and cancellation ---- */
 
 /* Rules: P38.3, P38.8 */
-static void a_request_ends_at_its_deadline_and_a_late_response_is_dropped(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_ends_at_its_deadline_and_a_late_response_is_dropped) {
     form(2);
     assert_int_equal(exchange_ask(1, "", 0, SELKIE_MS(300)), 0);
     ledger_run(SELKIE_MS(300) - 1);
@@ -201,8 +193,7 @@ static void a_request_ends_at_its_deadline_and_a_late_response_is_dropped(void *
 }
 
 /* Rules: P38.8 */
-static void a_cancelled_request_ends_at_once_and_its_receiver_is_told(void **state) {
-    (void)state;
+LEDGER_TEST(a_cancelled_request_ends_at_once_and_its_receiver_is_told) {
     form(2);
     exchange.processes[0].is_slow = true;
     for (uint32_t to = 0; to < 2; to++) {
@@ -224,8 +215,7 @@ static void cancel_itself_and_free_the_node(const struct selkie_node_response *r
     assert_string_equal(response->payload, "last");
 }
 
-static void the_callback_may_free_the_node(void **state) {
-    (void)state;
+LEDGER_TEST(the_callback_may_free_the_node) {
     for (unsigned to = 0; to <= 2; to += 2) {
         form(3);
         ask(1, "open", 0);
@@ -258,12 +248,11 @@ static uint32_t start_chain(uint64_t each_callback_us) {
 }
 
 /* Rules: P34.18 */
-static void a_chain_of_requests_to_itself_returns_to_the_host_and_continues(void **state) {
+LEDGER_TEST(a_chain_of_requests_to_itself_returns_to_the_host_and_continues) {
     static const struct {
         uint64_t callback_us;
         uint32_t handled;
     } cases[] = {{0, 1024}, {SELKIE_MS(1), 10}, {SELKIE_MS(20), 1}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(start_chain(cases[i].callback_us), cases[i].handled);
         callback_us = 0;
@@ -286,8 +275,7 @@ static void send_burst_to_itself_and_leave(const struct selkie_node_response *re
 }
 
 /* Rules: P34.18 */
-static void a_member_gets_its_own_messages_before_it_has_left(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_gets_its_own_messages_before_it_has_left) {
     form(1);
     exchange.on_response = send_burst_to_itself_and_leave;
     assert_int_equal(exchange_ask(0, "", 0, 0), 0);
@@ -298,8 +286,7 @@ static void a_member_gets_its_own_messages_before_it_has_left(void **state) {
 /* ---- Members that cannot respond ---- */
 
 /* Rules: P38.4 */
-static void a_member_without_a_handler_fails_clearly(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_without_a_handler_fails_clearly) {
     exchange_init(4);
     exchange.processes[0].is_absent = exchange.processes[1].is_absent = true;
     ledger_start();
@@ -316,8 +303,7 @@ static void a_member_without_a_handler_fails_clearly(void **state) {
 }
 
 /* Rules: P38.4 */
-static void a_request_waits_until_the_data_of_its_receiver_is_known(void **state) {
-    (void)state;
+LEDGER_TEST(a_request_waits_until_the_data_of_its_receiver_is_known) {
     exchange_init(2);
     network_start(&ledger.network, 0, NULL);
     ledger.network.options.name = "newcomer";
@@ -333,8 +319,7 @@ static void a_request_waits_until_the_data_of_its_receiver_is_known(void **state
     assert_int_equal(exchange.processes[1].count, 0);
 }
 
-static void a_program_that_takes_only_requests_rejects_messages(void **state) {
-    (void)state;
+LEDGER_TEST(a_program_that_takes_only_requests_rejects_messages) {
     exchange_init(2);
     ledger.network.on_message = NULL;
     ledger_start();
@@ -348,10 +333,9 @@ static void a_program_that_takes_only_requests_rejects_messages(void **state) {
 
 /* ---- Limits ---- */
 
-static void invalid_arguments_have_no_effect(void **state) {
+LEDGER_TEST(invalid_arguments_have_no_effect) {
     const struct selkie_node_message request = {
         .struct_size = sizeof request, .payload = large, .payload_size = SELKIE_NODE_MESSAGE_MAX};
-    (void)state;
     form(2);
     selkie_node *node = ledger_node(0), *other = ledger_node(1);
     assert_int_equal(exchange_ask(1, "", 0, SELKIE_NODE_REQUEST_TIMEOUT_MAX + 1), SELKIE_NODE_E_INVALID);
@@ -377,8 +361,7 @@ static void invalid_arguments_have_no_effect(void **state) {
 }
 
 /* Rules: P38.9 */
-static void unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters(void **state) {
-    (void)state;
+LEDGER_TEST(unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters) {
     exchange_init(2);
     ledger.network.options.max_incoming_bytes = 128 << 10;
     ledger.network.options.max_outgoing_bytes = 256 << 10;
@@ -396,8 +379,7 @@ static void unanswered_requests_fill_the_receivers_buffer_and_then_the_requester
 }
 
 /* Rules: P38.9 */
-static void a_response_that_does_not_fit_becomes_an_error(void **state) {
-    (void)state;
+LEDGER_TEST(a_response_that_does_not_fit_becomes_an_error) {
     exchange_init(2);
     ledger.network.options.max_outgoing_bytes = 128 << 10;
     ledger_start();
@@ -413,28 +395,4 @@ static void a_response_that_does_not_fit_becomes_an_error(void **state) {
     ledger_run(SELKIE_S(1));
     expect(2, 0, "");
     expect(3, SELKIE_NODE_E_BUSY, "");
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(a_member_responds_at_once_or_later_in_any_order),
-        LEDGER_TEST(the_receiver_gets_the_key),
-        LEDGER_TEST(an_open_request_holds_up_no_message_and_no_message_a_response),
-        LEDGER_TEST(many_requests_are_open_at_once_on_a_lossy_network),
-        LEDGER_TEST(a_restarted_requester_does_not_get_its_predecessors_response),
-        LEDGER_TEST(a_response_waits_while_the_requester_is_wrongly_considered_failed),
-        LEDGER_TEST(a_request_ends_when_the_requester_moves),
-        LEDGER_TEST(a_request_ends_at_its_deadline_and_a_late_response_is_dropped),
-        LEDGER_TEST(a_cancelled_request_ends_at_once_and_its_receiver_is_told),
-        LEDGER_TEST(the_callback_may_free_the_node),
-        LEDGER_TEST(a_chain_of_requests_to_itself_returns_to_the_host_and_continues),
-        LEDGER_TEST(a_member_gets_its_own_messages_before_it_has_left),
-        LEDGER_TEST(a_member_without_a_handler_fails_clearly),
-        LEDGER_TEST(a_request_waits_until_the_data_of_its_receiver_is_known),
-        LEDGER_TEST(a_program_that_takes_only_requests_rejects_messages),
-        LEDGER_TEST(invalid_arguments_have_no_effect),
-        LEDGER_TEST(unanswered_requests_fill_the_receivers_buffer_and_then_the_requesters),
-        LEDGER_TEST(a_response_that_does_not_fit_becomes_an_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,8 +80,7 @@ static void crash(unsigned member) {
 }
 
 /* Rules: P38.11 */
-static void without_the_option_no_tenure_lasts(void **state) {
-    (void)state;
+LEDGER_TEST(without_the_option_no_tenure_lasts) {
     keeper_init(1, NULL);
     ledger_start();
     const uint64_t first = keeper_tenure(0, 1);
@@ -90,9 +89,8 @@ static void without_the_option_no_tenure_lasts(void **state) {
 }
 
 /* Rules: P38.14 */
-static void a_new_node_repeats_no_tenure_of_the_former(void **state) {
+LEDGER_TEST(a_new_node_repeats_no_tenure_of_the_former) {
     static const char *const options[] = {NULL, ""};
-    (void)state;
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
         keeper_init(1, options[i]);
         ledger_start();
@@ -106,8 +104,7 @@ static void a_new_node_repeats_no_tenure_of_the_former(void **state) {
 /* ---- Other candidates ---- */
 
 /* Rules: P38.14 */
-static void only_the_keys_of_a_candidate_that_goes_or_falls_get_a_new_tenure(void **state) {
-    (void)state;
+LEDGER_TEST(only_the_keys_of_a_candidate_that_goes_or_falls_get_a_new_tenure) {
     keeper_form(4);
     keeper_set_tag(1, "weight", "4");
     look();
@@ -120,8 +117,7 @@ static void only_the_keys_of_a_candidate_that_goes_or_falls_get_a_new_tenure(voi
 }
 
 /* Rules: P38.14 */
-static void a_key_keeps_its_tenure_when_it_moves_away_and_loses_it_when_it_returns(void **state) {
-    (void)state;
+LEDGER_TEST(a_key_keeps_its_tenure_when_it_moves_away_and_loses_it_when_it_returns) {
     keeper_form(2);
     keeper_set_tag(1, "weight", "0");
     look();
@@ -133,8 +129,7 @@ static void a_key_keeps_its_tenure_when_it_moves_away_and_loses_it_when_it_retur
 }
 
 /* Rules: P38.14 */
-static void tags_restarts_and_members_outside_the_filter_change_no_tenure(void **state) {
-    (void)state;
+LEDGER_TEST(tags_restarts_and_members_outside_the_filter_change_no_tenure) {
     keeper_init(3, "role=cache");
     ledger_start();
     keeper_set_tag(0, "role", "cache");
@@ -149,8 +144,7 @@ static void tags_restarts_and_members_outside_the_filter_change_no_tenure(void *
 }
 
 /* Rules: P38.14 */
-static void a_candidate_that_is_superseded_by_a_lighter_one_counts_as_gone(void **state) {
-    (void)state;
+LEDGER_TEST(a_candidate_that_is_superseded_by_a_lighter_one_counts_as_gone) {
     keeper_form(3);
     keeper_set_tag(2, "weight", "0");
     keeper_set_tag(2, "owner-id", "twin");
@@ -168,8 +162,7 @@ static void change_other_member(const char *tag, unsigned value) {
 }
 
 /* Rules: P38.14 */
-static void former_candidates_are_forgotten_without_a_break(void **state) {
-    (void)state;
+LEDGER_TEST(former_candidates_are_forgotten_without_a_break) {
     keeper_form(2);
     look();
     for (unsigned id = 0; id < FORMER_CANDIDATES_MAX + 20; id++) {
@@ -180,8 +173,7 @@ static void former_candidates_are_forgotten_without_a_break(void **state) {
 }
 
 /* Rules: P38.14 */
-static void a_candidate_that_keeps_returning_never_changes_the_other_keys(void **state) {
-    (void)state;
+LEDGER_TEST(a_candidate_that_keeps_returning_never_changes_the_other_keys) {
     keeper_form(2);
     const uint32_t key = ledger_key("0");
     const uint64_t tenure = keeper_tenure(0, key);
@@ -194,8 +186,7 @@ static void a_candidate_that_keeps_returning_never_changes_the_other_keys(void *
 /* ---- Breaks ---- */
 
 /* Rules: P38.15 */
-static void a_pause_of_half_the_time_to_fail_is_a_break(void **state) {
-    (void)state;
+LEDGER_TEST(a_pause_of_half_the_time_to_fail_is_a_break) {
     keeper_init(2, "");
     ledger.network.options.failed_after_us = SELKIE_S(20);
     ledger_start();
@@ -212,8 +203,7 @@ static void a_pause_of_half_the_time_to_fail_is_a_break(void **state) {
 }
 
 /* Rules: P38.15 */
-static void a_rise_of_the_own_rank_is_a_break_and_a_fall_is_none(void **state) {
-    (void)state;
+LEDGER_TEST(a_rise_of_the_own_rank_is_a_break_and_a_fall_is_none) {
     keeper_form(2);
     look();
     set_available(0, false);
@@ -233,8 +223,7 @@ static void a_rise_of_the_own_rank_is_a_break_and_a_fall_is_none(void **state) {
 }
 
 /* Rules: P38.15 */
-static void a_member_that_was_superseded_has_a_break_when_its_twin_goes(void **state) {
-    (void)state;
+LEDGER_TEST(a_member_that_was_superseded_has_a_break_when_its_twin_goes) {
     keeper_form(3);
     keeper_set_tag(0, "owner-id", "twin");
     keeper_set_tag(0, "weight", "9");
@@ -246,8 +235,7 @@ static void a_member_that_was_superseded_has_a_break_when_its_twin_goes(void **s
 }
 
 /* Rules: P38.15 */
-static void a_candidate_that_goes_while_the_own_rank_is_lowered_is_a_break(void **state) {
-    (void)state;
+LEDGER_TEST(a_candidate_that_goes_while_the_own_rank_is_lowered_is_a_break) {
     keeper_form(2);
     set_available(0, false);
     look();
@@ -267,9 +255,8 @@ static void *resize_if_allowed(void *ctx, void *memory, size_t old_size, size_t 
 }
 
 /* Rules: P38.15 */
-static void no_tenure_lasts_while_there_is_no_memory(void **state) {
+LEDGER_TEST(no_tenure_lasts_while_there_is_no_memory) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize_if_allowed};
-    (void)state;
     has_memory = true;
     keeper_init(2, "");
     ledger.network.options.allocator = &allocator;
@@ -283,23 +270,4 @@ static void no_tenure_lasts_while_there_is_no_memory(void **state) {
     expect_break();
     assert_in_range(keeper_time_request(1), SELKIE_MS(500), SELKIE_MS(700));
     expect_no_change();
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        LEDGER_TEST(without_the_option_no_tenure_lasts),
-        LEDGER_TEST(a_new_node_repeats_no_tenure_of_the_former),
-        LEDGER_TEST(only_the_keys_of_a_candidate_that_goes_or_falls_get_a_new_tenure),
-        LEDGER_TEST(a_key_keeps_its_tenure_when_it_moves_away_and_loses_it_when_it_returns),
-        LEDGER_TEST(tags_restarts_and_members_outside_the_filter_change_no_tenure),
-        LEDGER_TEST(a_candidate_that_is_superseded_by_a_lighter_one_counts_as_gone),
-        LEDGER_TEST(former_candidates_are_forgotten_without_a_break),
-        LEDGER_TEST(a_candidate_that_keeps_returning_never_changes_the_other_keys),
-        LEDGER_TEST(a_pause_of_half_the_time_to_fail_is_a_break),
-        LEDGER_TEST(a_rise_of_the_own_rank_is_a_break_and_a_fall_is_none),
-        LEDGER_TEST(a_member_that_was_superseded_has_a_break_when_its_twin_goes),
-        LEDGER_TEST(a_candidate_that_goes_while_the_own_rank_is_lowered_is_a_break),
-        LEDGER_TEST(no_tenure_lasts_while_there_is_no_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,8 +55,7 @@ static bool all_hold(unsigned members, uint32_t count) {
 
 static unsigned member_count = 200; /* --members */
 
-static void a_revocation_reaches_all_members_within_three_seconds(void **state) {
-    (void)state;
+NETWORK_TEST(a_revocation_reaches_all_members_within_three_seconds) {
     signers_init(member_count, 1, false);
     signers_start();
     for (unsigned round = 1; round <= 2; round++, network.loss_percent = 10) {
@@ -68,8 +67,7 @@ static void a_revocation_reaches_all_members_within_three_seconds(void **state) 
 }
 
 /* Rules: P42.3 */
-static void a_full_set_reaches_a_newcomer_in_limited_steps(void **state) {
-    (void)state;
+NETWORK_TEST(a_full_set_reaches_a_newcomer_in_limited_steps) {
     char name[16];
     signers_init(2, 1, false);
     signers_start();
@@ -92,13 +90,9 @@ static void a_full_set_reaches_a_newcomer_in_limited_steps(void **state) {
 }
 
 int main(int argc, char **argv) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_full_set_reaches_a_newcomer_in_limited_steps),
-        NETWORK_TEST(a_revocation_reaches_all_members_within_three_seconds),
-    };
     if (argc == 3 && strcmp(argv[1], "--members") == 0) {
         member_count = (unsigned)strtoul(argv[2], NULL, 10);
-        cmocka_set_test_filter("a_revocation_*");
+        return tests_run_case("a_revocation_reaches_all_members_within_three_seconds", NULL, NULL);
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return tests_run(NULL, NULL);
 }

@@ -92,8 +92,7 @@ static uint64_t bytes_sent_in(uint64_t duration_us) {
 }
 
 /* Rules: P42.1, P42.5 */
-static void every_host_stores_a_revocation_once(void **state) {
-    (void)state;
+NETWORK_TEST(every_host_stores_a_revocation_once) {
     init(MEMBERS, true);
     signers_start();
     assert_int_equal(selkie_node_revoke(node_of(3), ledger_of(0, 0, 1)), 0);
@@ -108,8 +107,7 @@ static void every_host_stores_a_revocation_once(void **state) {
 }
 
 /* Rules: P42.2 */
-static void a_revocation_is_sent_to_members_that_are_considered_failed(void **state) {
-    (void)state;
+NETWORK_TEST(a_revocation_is_sent_to_members_that_are_considered_failed) {
     init(3, true);
     signers_start();
     network.partition = 1;
@@ -121,8 +119,7 @@ static void a_revocation_is_sent_to_members_that_are_considered_failed(void **st
 }
 
 /* Rules: P42.4 */
-static void members_without_a_certificate_catch_up(void **state) {
-    (void)state;
+NETWORK_TEST(members_without_a_certificate_catch_up) {
     init(4, true);
     for (unsigned i = 0; i < 4; i++) {
         signers_issue(i, NO_CERTIFICATE, NULL);
@@ -162,8 +159,7 @@ static const char *ask_member_1(unsigned authority, const char *name_and_before)
 }
 
 /* Rules: P42.5, P42.6 */
-static void a_member_confirms_a_revocation_only_when_its_host_has_stored_it(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_confirms_a_revocation_only_when_its_host_has_stored_it) {
     init(2, true);
     signers_issue(0, 0, "none");
     signers_start();
@@ -193,8 +189,7 @@ static const char *answer_of_member_0(void) {
 }
 
 /* Rules: P42.6 */
-static void a_refused_member_is_reported_for_a_minute_despite_other_senders(void **state) {
-    (void)state;
+NETWORK_TEST(a_refused_member_is_reported_for_a_minute_despite_other_senders) {
     static const unsigned char sealed[100] = {SEALED_FORMAT};
     char line[80], text[SELKIE_INET_TEXT_SIZE];
     struct selkie_member member = {.struct_size = sizeof member};
@@ -221,8 +216,7 @@ static void a_refused_member_is_reported_for_a_minute_despite_other_senders(void
     assert_null(strstr(answer_of_member_0(), line));
 }
 
-static void a_failed_import_has_no_effect(void **state) {
-    (void)state;
+NETWORK_TEST(a_failed_import_has_no_effect) {
     static struct memory memory;
     const struct selkie_allocator allocator = memory_allocator(&memory);
     char text[4096];
@@ -257,8 +251,7 @@ static void a_failed_import_has_no_effect(void **state) {
 }
 
 /* Rules: P42.3 */
-static void members_that_trust_different_authorities_fall_silent(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_trust_different_authorities_fall_silent) {
     init(4, true);
     signers_trust(0, 1);
     signers_trust(1, 1);
@@ -272,8 +265,7 @@ static void members_that_trust_different_authorities_fall_silent(void **state) {
 }
 
 /* Rules: P42.3, P42.4 */
-static void sessions_repair_the_revocations_of_every_trusted_authority(void **state) {
-    (void)state;
+NETWORK_TEST(sessions_repair_the_revocations_of_every_trusted_authority) {
     init(4, false);
     for (unsigned i = 0; i < 4; i++) {
         signers_issue(i, i < 3 ? 0 : 1, "all");
@@ -290,8 +282,7 @@ static void sessions_repair_the_revocations_of_every_trusted_authority(void **st
     RUN_UNTIL(all_hold(90), SELKIE_S(10));
 }
 
-static void a_revocation_survives_passes_1_and_2(void **state) {
-    (void)state;
+NETWORK_TEST(a_revocation_survives_passes_1_and_2) {
     init(3, true);
     for (unsigned i = 0; i < 3; i++) {
         signers_issue(i, NO_CERTIFICATE, NULL);
@@ -308,8 +299,7 @@ static void a_revocation_survives_passes_1_and_2(void **state) {
 }
 
 /* Rules: P42.3 */
-static void a_hostile_peer_draws_limited_replies(void **state) {
-    (void)state;
+NETWORK_TEST(a_hostile_peer_draws_limited_replies) {
     unsigned char sums[2 + 8 + 4 * REVOCATION_BUCKETS] = {PAYLOAD_REVOCATION_SUMS, 1};
     init(2, false);
     signers_start();
@@ -337,8 +327,7 @@ static void a_hostile_peer_draws_limited_replies(void **state) {
     assert_int_equal(disks[0].calls, 400);
 }
 
-static void the_host_of_a_revoked_node_stores_its_revocation(void **state) {
-    (void)state;
+NETWORK_TEST(the_host_of_a_revoked_node_stores_its_revocation) {
     init(3, false);
     signers_start();
     signers_revoke(0, 2);
@@ -346,8 +335,7 @@ static void the_host_of_a_revoked_node_stores_its_revocation(void **state) {
 }
 
 /* Rules: P42.4 */
-static void a_contact_repairs_the_revocations_of_an_authority_that_issued_neither_certificate(void **state) {
-    (void)state;
+NETWORK_TEST(a_contact_repairs_the_revocations_of_an_authority_that_issued_neither_certificate) {
     init(MEMBERS, false);
     signers_trust(0, 1);
     signers_trust(1, 1);
@@ -364,22 +352,4 @@ static void a_contact_repairs_the_revocations_of_an_authority_that_issued_neithe
             network_run(&network, SELKIE_MS(100));
         }
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(every_host_stores_a_revocation_once),
-        NETWORK_TEST(a_revocation_is_sent_to_members_that_are_considered_failed),
-        NETWORK_TEST(members_without_a_certificate_catch_up),
-        NETWORK_TEST(a_member_confirms_a_revocation_only_when_its_host_has_stored_it),
-        NETWORK_TEST(a_refused_member_is_reported_for_a_minute_despite_other_senders),
-        NETWORK_TEST(a_failed_import_has_no_effect),
-        NETWORK_TEST(members_that_trust_different_authorities_fall_silent),
-        NETWORK_TEST(sessions_repair_the_revocations_of_every_trusted_authority),
-        NETWORK_TEST(a_revocation_survives_passes_1_and_2),
-        NETWORK_TEST(a_hostile_peer_draws_limited_replies),
-        NETWORK_TEST(the_host_of_a_revoked_node_stores_its_revocation),
-        NETWORK_TEST(a_contact_repairs_the_revocations_of_an_authority_that_issued_neither_certificate),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

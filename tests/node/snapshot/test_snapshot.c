@@ -21,8 +21,7 @@ static uint64_t generation(unsigned member) {
 
 /* The clock went backwards by an hour, and there is no seed. */
 /* Rules: P33.4, P33.5 */
-static void a_restart_finds_the_cluster_again(void **state) {
-    (void)state;
+NETWORK_TEST(a_restart_finds_the_cluster_again) {
     form(10, 1);
     uint64_t before = generation(3);
     network_crash(&network, 3);
@@ -46,8 +45,7 @@ static void move(unsigned from, unsigned to) {
 
 /* The second time it crashes before it receives a packet. */
 /* Rules: P33.5 */
-static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
-    (void)state;
+NETWORK_TEST(a_crash_soon_after_joining_does_not_lose_the_cluster) {
     network_init(&network, 6, 8);
     for (unsigned i = 0; i < 4; i++) {
         network_start(&network, i, "10.0.0.1");
@@ -60,8 +58,7 @@ static void a_crash_soon_after_joining_does_not_lose_the_cluster(void **state) {
 
 /* The node is partitioned until it considers all others failed, and then restarts. */
 /* Rules: P33.5 */
-static void a_partition_does_not_lose_the_cluster(void **state) {
-    (void)state;
+NETWORK_TEST(a_partition_does_not_lose_the_cluster) {
     network_init(&network, 5, 9);
     for (unsigned i = 0; i < 4; i++) {
         network_start(&network, i, "10.0.0.1");
@@ -76,8 +73,7 @@ static void a_partition_does_not_lose_the_cluster(void **state) {
 }
 
 /* The others remember a higher generation than the one that it starts with. */
-static void a_node_whose_clock_was_set_back_rejoins_without_a_snapshot(void **state) {
-    (void)state;
+NETWORK_TEST(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot) {
     form(5, 10);
     uint64_t before = generation(3);
     network_crash(&network, 3);
@@ -90,8 +86,7 @@ static void a_node_whose_clock_was_set_back_rejoins_without_a_snapshot(void **st
 }
 
 /* After a power failure no member runs, and no seed is known. */
-static void a_cluster_restarts_without_seeds(void **state) {
-    (void)state;
+NETWORK_TEST(a_cluster_restarts_without_seeds) {
     form(20, 7);
     for (unsigned i = 0; i < 20; i++) {
         network_crash(&network, i);
@@ -101,8 +96,7 @@ static void a_cluster_restarts_without_seeds(void **state) {
     assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
 }
 
-static void a_restart_long_after_all_others_changed_address_makes_no_member_fail(void **state) {
-    (void)state;
+NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail) {
     form(5, 2);
     network_crash(&network, 1);
     network_crash(&network, 2);
@@ -113,8 +107,7 @@ static void a_restart_long_after_all_others_changed_address_makes_no_member_fail
 }
 
 /* Rules: P33.4 */
-static void the_generation_is_stored_before_it_is_used_again(void **state) {
-    (void)state;
+NETWORK_TEST(the_generation_is_stored_before_it_is_used_again) {
     network_init(&network, 1, 3);
     uint64_t last = 0;
     for (unsigned i = 0; i < 5; i++) {
@@ -127,8 +120,7 @@ static void the_generation_is_stored_before_it_is_used_again(void **state) {
 }
 
 /* Rules: P33.4. Others would keep their channels to the first process, and lose their next message to the second. */
-static void two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities(void **state) {
-    (void)state;
+NETWORK_TEST(two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities) {
     form(2, 3);
     network_crash(&network, 0);
     static unsigned char saved[sizeof network.members[0].snapshot];
@@ -149,8 +141,7 @@ static void two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities(vo
 }
 
 /* Other members gossip that its previous identity is down, and the engine keeps that entry. */
-static void a_restarted_node_lists_itself_once(void **state) {
-    (void)state;
+NETWORK_TEST(a_restarted_node_lists_itself_once) {
     form(2, 11);
     selkie *engine = (selkie *)selkie_node_engine(network.members[0].node);
     struct selkie_inet former = network.members[0].address;
@@ -210,8 +201,7 @@ static void leave(unsigned member) {
 }
 
 /* Rules: P33.8 */
-static void a_restarted_node_remembers_members_with_name_and_status(void **state) {
-    (void)state;
+NETWORK_TEST(a_restarted_node_remembers_members_with_name_and_status) {
     static const char *const names[] = {"a", "left", "failed", "alive"};
     network_init(&network, 4, 12);
     for (unsigned i = 0; i < 4; i++) {
@@ -232,8 +222,7 @@ static void a_restarted_node_remembers_members_with_name_and_status(void **state
     assert_null(find_remembered(0, 1));
 }
 
-static void tags_that_changed_later_are_remembered(void **state) {
-    (void)state;
+NETWORK_TEST(tags_that_changed_later_are_remembered) {
     network_init(&network, 2, 14);
     start_named(0, "a", "10.0.0.1");
     start_named(1, "b", "10.0.0.1");
@@ -265,15 +254,13 @@ static void force_to_leave(bool is_deaf) {
 }
 
 /* Rules: P33.6 P33.8 */
-static void a_member_that_was_forced_to_leave_is_not_remembered(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_that_was_forced_to_leave_is_not_remembered) {
     force_to_leave(false);
     force_to_leave(true);
 }
 
 /* Rules: P33.6 */
-static void storing_is_rate_limited(void **state) {
-    (void)state;
+NETWORK_TEST(storing_is_rate_limited) {
     form(10, 4);
     unsigned stored = network.members[0].stored;
     network_run(&network, SELKIE_S(600));
@@ -288,8 +275,7 @@ static void storing_is_rate_limited(void **state) {
 }
 
 /* Rules: P33.2 */
-static void a_damaged_snapshot_is_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(a_damaged_snapshot_is_ignored) {
     form(3, 5);
     struct member *member = &network.members[0];
     unsigned char whole[sizeof member->snapshot];
@@ -312,8 +298,7 @@ static void a_damaged_snapshot_is_ignored(void **state) {
 }
 
 /* Rules: P33.3 */
-static void a_section_of_an_unknown_kind_is_skipped(void **state) {
-    (void)state;
+NETWORK_TEST(a_section_of_an_unknown_kind_is_skipped) {
     static const unsigned char section[] = {200, 3, 0, 0, 0, 1, 2, 3};
     enum { HEAD = 8, CHECKSUM = 16 };
     form(3, 5);
@@ -336,8 +321,7 @@ static const unsigned char first_version[] = {
     0x03, 0xe8, 0x00, 0x21, 0xb2, 0xd5, 0xaf, 0x5a, 0xaa, 0x35, 0xfe, 0x84, 0x13, 0x27, 0x2d, 0x17, 0x6c, 0x3c};
 
 /* Rules: P33.1 */
-static void snapshots_of_version_0_1_are_read(void **state) {
-    (void)state;
+NETWORK_TEST(snapshots_of_version_0_1_are_read) {
     network_init(&network, 2, 6);
     struct member *member = &network.members[0];
     memcpy(member->snapshot, first_version, sizeof first_version);
@@ -350,8 +334,7 @@ static void snapshots_of_version_0_1_are_read(void **state) {
 }
 
 /* Rules: P33.1 */
-static void the_snapshot_format_is_stable(void **state) {
-    (void)state;
+NETWORK_TEST(the_snapshot_format_is_stable) {
     static const unsigned char sample[] = {
         0x73, 0x65, 0x6c, 0x6b, 0x69, 0x65, 0x00, 0x01, 0x01, 0x0d, 0x00, 0x00, 0x00, 0x00, 0x0a, 0x00, 0x00,
         0x01, 0x1f, 0x0a, 0x01, 0x8b, 0xcf, 0xe5, 0x6b, 0xe8, 0x02, 0x19, 0x00, 0x00, 0x00, 0x01, 0x20, 0x01,
@@ -393,8 +376,7 @@ static void form_named_cluster(const char *cluster) {
 }
 
 /* Rules: P33.16 */
-static void members_are_remembered_only_under_the_same_cluster_name(void **state) {
-    (void)state;
+NETWORK_TEST(members_are_remembered_only_under_the_same_cluster_name) {
     static const struct {
         const char *before, *after;
         bool remembers;
@@ -413,8 +395,7 @@ static void members_are_remembered_only_under_the_same_cluster_name(void **state
 }
 
 /* Rules: P33.16 */
-static void a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds(void **state) {
-    (void)state;
+NETWORK_TEST(a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds) {
     form_named_cluster("prod");
     for (unsigned i = 0; i < 3; i++) {
         network_crash(&network, i);
@@ -427,8 +408,7 @@ static void a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds(void **s
 /* ---- The note of the host ---- */
 
 /* Rules: P33.17 */
-static void the_note_of_the_host_survives_restarts(void **state) {
-    (void)state;
+NETWORK_TEST(the_note_of_the_host_survives_restarts) {
     static const uint8_t zeros[32], note[32] = {1, [31] = 2}, head[] = {11, 32, 0, 0, 0};
     enum { CHECKSUM = 16 };
     form(2, 16);
@@ -465,8 +445,7 @@ static void receive_visitors(void) {
 }
 
 /* Rules: P33.5 */
-static void hundreds_of_failed_members_do_not_delay_the_rejoin(void **state) {
-    (void)state;
+NETWORK_TEST(hundreds_of_failed_members_do_not_delay_the_rejoin) {
     receive_visitors();
     for (unsigned reboots = 0; reboots < 5; reboots++) {
         assert_int_equal(selkie_node_leave(node_of(1), SELKIE_S(1)), 0);
@@ -477,31 +456,4 @@ static void hundreds_of_failed_members_do_not_delay_the_rejoin(void **state) {
         assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
         network_run(&network, SELKIE_S(60));
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_restart_finds_the_cluster_again),
-        NETWORK_TEST(a_crash_soon_after_joining_does_not_lose_the_cluster),
-        NETWORK_TEST(a_partition_does_not_lose_the_cluster),
-        NETWORK_TEST(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot),
-        NETWORK_TEST(a_cluster_restarts_without_seeds),
-        NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail),
-        NETWORK_TEST(hundreds_of_failed_members_do_not_delay_the_rejoin),
-        NETWORK_TEST(the_generation_is_stored_before_it_is_used_again),
-        NETWORK_TEST(two_starts_from_one_snapshot_with_a_slow_clock_get_two_identities),
-        NETWORK_TEST(a_restarted_node_lists_itself_once),
-        NETWORK_TEST(storing_is_rate_limited),
-        NETWORK_TEST(a_damaged_snapshot_is_ignored),
-        NETWORK_TEST(a_restarted_node_remembers_members_with_name_and_status),
-        NETWORK_TEST(tags_that_changed_later_are_remembered),
-        NETWORK_TEST(a_member_that_was_forced_to_leave_is_not_remembered),
-        NETWORK_TEST(snapshots_of_version_0_1_are_read),
-        NETWORK_TEST(the_snapshot_format_is_stable),
-        NETWORK_TEST(a_section_of_an_unknown_kind_is_skipped),
-        NETWORK_TEST(members_are_remembered_only_under_the_same_cluster_name),
-        NETWORK_TEST(a_cluster_that_is_renamed_as_a_whole_restarts_without_seeds),
-        NETWORK_TEST(the_note_of_the_host_survives_restarts),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

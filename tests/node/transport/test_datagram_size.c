@@ -28,8 +28,7 @@ static bool drop_for_the_deaf(struct network *of, struct datagram *datagram) {
 }
 
 /* Rules: P31.1 */
-static void a_member_with_small_datagrams_asks_for_many_events(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_with_small_datagrams_asks_for_many_events) {
     for (unsigned is_encrypted = 0; is_encrypted < 2; is_encrypted++) {
         form(is_encrypted);
         network.on_datagram = drop_for_the_deaf;
@@ -48,8 +47,7 @@ static void a_member_with_small_datagrams_asks_for_many_events(void **state) {
 }
 
 /* Rules: P31.1 */
-static void a_member_receives_larger_datagrams_than_it_sends(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_receives_larger_datagrams_than_it_sends) {
     static const char payload[1000];
     form(true);
     assert_int_equal(selkie_node_send_event(network.members[1].node, "e", payload, sizeof payload),
@@ -90,8 +88,7 @@ static void note_reply(struct member *member, const struct selkie_node_reply *re
 }
 
 /* For an asker whose data has no flags. */
-static void an_answer_is_as_long_as_a_datagram_allows(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_is_as_long_as_a_datagram_allows) {
     for (unsigned i = 0; i < 4; i++) {
         const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
         bool is_earlier = i >= 2;
@@ -111,13 +108,4 @@ static void an_answer_is_as_long_as_a_datagram_allows(void **state) {
         assert_int_equal(whole, MEMBERS - cut);
         network_free(&network);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_with_small_datagrams_asks_for_many_events),
-        NETWORK_TEST(an_answer_is_as_long_as_a_datagram_allows),
-        NETWORK_TEST(a_member_receives_larger_datagrams_than_it_sends),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

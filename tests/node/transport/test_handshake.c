@@ -145,9 +145,10 @@ static bool send_gossip_to_node(struct remote *peer) {
 
 /* ---- The handshake ---- */
 
+#define WITH_NODE(name) TEST_WITH(name, start, stop)
+
 /* Rules: P31.15, P31.18 */
-static void an_unknown_session_counts_only_after_the_handshake(void **state) {
-    (void)state;
+WITH_NODE(an_unknown_session_counts_only_after_the_handshake) {
     struct remote peer = new_peer(7, 1);
     assert_false(send_gossip_to_node(&peer));
     struct handshake answer = draw_challenge(&peer);
@@ -159,8 +160,7 @@ static void an_unknown_session_counts_only_after_the_handshake(void **state) {
 }
 
 /* Rules: P31.16 */
-static void a_challenge_is_no_larger_than_its_cause(void **state) {
-    (void)state;
+WITH_NODE(a_challenge_is_no_larger_than_its_cause) {
     struct remote peer = new_peer(7, 1);
     for (size_t size = 1; size <= sizeof ask; size++) {
         assert_int_equal(send_for(node_self(node), &peer, ask, size), PAYLOAD_HANDSHAKE);
@@ -169,8 +169,7 @@ static void a_challenge_is_no_larger_than_its_cause(void **state) {
 }
 
 /* Rules: P31.18 */
-static void an_answer_is_valid_only_for_its_session_and_address(void **state) {
-    (void)state;
+WITH_NODE(an_answer_is_valid_only_for_its_session_and_address) {
     struct remote peer = new_peer(7, 1);
     struct handshake answer = draw_challenge(&peer), wrong = answer;
     struct remote other_session = peer, other_address = peer;
@@ -185,8 +184,7 @@ static void an_answer_is_valid_only_for_its_session_and_address(void **state) {
 }
 
 /* Rules: P31.17 */
-static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **state) {
-    (void)state;
+WITH_NODE(a_missed_payload_goes_only_to_its_destination_and_only_once) {
     struct remote destination = new_peer(7, 1), other = new_peer(8, 2);
     envelope_send(node, &destination.address, who, sizeof who);
     struct handshake challenge = {CHALLENGE, 5, response.nonce.session, response.nonce.counter}, stale = challenge;
@@ -208,8 +206,7 @@ static void a_missed_payload_goes_only_to_its_destination_and_only_once(void **s
 /* ---- Replays ---- */
 
 /* Rules: P31.19 */
-static void a_counter_counts_once(void **state) {
-    (void)state;
+WITH_NODE(a_counter_counts_once) {
     struct remote peer = known_peer(7, 1);
     assert_int_equal(send_who_with_counter(peer, 205), PAYLOAD_ME);
     assert_int_equal(send_who_with_counter(peer, 204), PAYLOAD_ME);
@@ -221,8 +218,7 @@ static void a_counter_counts_once(void **state) {
 }
 
 /* Rules: P31.20 */
-static void datagrams_from_before_the_handshake_do_not_count(void **state) {
-    (void)state;
+WITH_NODE(datagrams_from_before_the_handshake_do_not_count) {
     struct remote peer = new_peer(7, 1);
     struct handshake answer = draw_challenge(&peer);
     assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
@@ -232,8 +228,7 @@ static void datagrams_from_before_the_handshake_do_not_count(void **state) {
 }
 
 /* Rules: P31.21 */
-static void a_new_session_ends_the_previous_one_at_its_address(void **state) {
-    (void)state;
+WITH_NODE(a_new_session_ends_the_previous_one_at_its_address) {
     struct remote previous = known_peer(7, 1), next = known_peer(8, 1);
     assert_int_equal(send_who(&previous), PAYLOAD_HANDSHAKE);
     assert_false(send_gossip_to_node(&previous));
@@ -241,8 +236,7 @@ static void a_new_session_ends_the_previous_one_at_its_address(void **state) {
 }
 
 /* Rules: P31.22 */
-static void only_a_contact_needs_a_proof_at_its_source_address(void **state) {
-    (void)state;
+WITH_NODE(only_a_contact_needs_a_proof_at_its_source_address) {
     struct remote peer = known_peer(7, 1);
     selkie_inet_set_port(&peer.address, 2);
     assert_int_equal(send_who(&peer), PAYLOAD_HANDSHAKE);
@@ -265,8 +259,7 @@ static void speak_as(struct remote *peer, uint16_t port, uint64_t generation) {
 }
 
 /* Rules: P31.22 */
-static void replies_go_to_the_member_and_never_to_an_unproved_source(void **state) {
-    (void)state;
+WITH_NODE(replies_go_to_the_member_and_never_to_an_unproved_source) {
     enum { PROVED = 1, FORGED, ADVERTISED, MOVED_TO };
     struct remote peer = known_peer(7, PROVED);
     assert_int_equal(ask_from(&peer, FORGED), PROVED); /* no packet of the engine has named the member yet */
@@ -281,16 +274,14 @@ static void replies_go_to_the_member_and_never_to_an_unproved_source(void **stat
 }
 
 /* Rules: P31.23 */
-static void a_bound_payload_counts_only_in_form_02(void **state) {
-    (void)state;
+WITH_NODE(a_bound_payload_counts_only_in_form_02) {
     struct remote peer = known_peer(7, 1);
     assert_int_equal(send_for(NULL, &peer, ask, sizeof ask), PAYLOAD_HANDSHAKE);
     assert_int_equal(send_for(node_self(node), &peer, ask, sizeof ask), PAYLOAD_KNOWN);
 }
 
 /* Rules: P31.24 */
-static void a_packet_for_another_member_draws_no_challenge(void **state) {
-    (void)state;
+WITH_NODE(a_packet_for_another_member_draws_no_challenge) {
     struct remote peer = new_peer(7, 1);
     const struct selkie_inet other = network_address("10.0.0.9:7946");
     assert_false(send_gossip(&peer, &other, &other));
@@ -298,8 +289,7 @@ static void a_packet_for_another_member_draws_no_challenge(void **state) {
 }
 
 /* Rules: P31.25 */
-static void evicting_a_session_invalidates_recorded_answers(void **state) {
-    (void)state;
+WITH_NODE(evicting_a_session_invalidates_recorded_answers) {
     struct remote peer = new_peer(7, 1);
     struct handshake answer = draw_challenge(&peer);
     struct remote recorded = peer;
@@ -314,8 +304,7 @@ static void evicting_a_session_invalidates_recorded_answers(void **state) {
 }
 
 /* Rules: P31.25 */
-static void a_table_full_of_former_sessions_does_not_void_each_challenge(void **state) {
-    (void)state;
+WITH_NODE(a_table_full_of_former_sessions_does_not_void_each_challenge) {
     enum { CAPACITY = 65, PAIRS = 32 };
     uint16_t port = 1;
     for (; port <= CAPACITY; port++) {
@@ -340,8 +329,7 @@ static void a_table_full_of_former_sessions_does_not_void_each_challenge(void **
 /* ---- A machine that was rolled back ---- */
 
 /* Rules: P31.26 */
-static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
-    (void)state;
+WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter) {
     struct remote peer = known_peer(7, 1);
     assert_int_equal(send_who_with_counter(peer, 200), PAYLOAD_ME);
     assert_int_equal(send_who_with_counter(peer, 215), PAYLOAD_ME);
@@ -358,8 +346,7 @@ static void a_duplicate_far_behind_is_told_the_highest_counter(void **state) {
 }
 
 /* Rules: P31.27 */
-static void a_node_draws_a_new_session_only_if_its_counters_were_used(void **state) {
-    (void)state;
+WITH_NODE(a_node_draws_a_new_session_only_if_its_counters_were_used) {
     struct remote peer = known_peer(7, 1);
     uint64_t session = node->sent.session, counter = node->sent.counter;
     (void)send_handshake(&peer, (struct handshake){COUNTERS_SEEN, session, 0, counter});
@@ -370,8 +357,7 @@ static void a_node_draws_a_new_session_only_if_its_counters_were_used(void **sta
 }
 
 /* Rules: P31.27 */
-static void a_node_that_is_told_it_is_down_draws_a_new_session(void **state) {
-    (void)state;
+WITH_NODE(a_node_that_is_told_it_is_down_draws_a_new_session) {
     struct remote peer = known_peer(7, 1);
     uint64_t session = node->sent.session;
     assert_true(send_gossip(&peer, &network.members[0].address, &network.members[0].address));
@@ -382,8 +368,7 @@ static void a_node_that_is_told_it_is_down_draws_a_new_session(void **state) {
 }
 
 /* Rules: P31.4 */
-static void a_repeated_counter_gives_another_nonce(void **state) {
-    (void)state;
+WITH_NODE(a_repeated_counter_gives_another_nonce) {
     const struct selkie_inet to = network_address("10.0.0.2:1");
     envelope_send(node, &to, who, sizeof who);
     struct nonce first = response.nonce;
@@ -397,8 +382,7 @@ static void a_repeated_counter_gives_another_nonce(void **state) {
 /* ---- Sizes and keys ---- */
 
 /* Rules: P31.9 */
-static void short_payloads_are_padded_to_the_size_of_a_challenge(void **state) {
-    (void)state;
+WITH_NODE(short_payloads_are_padded_to_the_size_of_a_challenge) {
     static const unsigned char kinds[] = {32, 33, 36, 37, 38, 40, 45}, zeros[HANDSHAKE_SIZE - 1];
     const struct selkie_inet to = network_address("10.0.0.2:1");
     for (size_t i = 0; i < sizeof kinds; i++) {
@@ -409,8 +393,7 @@ static void short_payloads_are_padded_to_the_size_of_a_challenge(void **state) {
 }
 
 /* Rules: P31.12 */
-static void a_removed_key_decrypts_nothing(void **state) {
-    (void)state;
+WITH_NODE(a_removed_key_decrypts_nothing) {
     static const unsigned char new_key[SELKIE_KEY_SIZE] = {2};
     struct remote peer = known_peer(7, 1);
     unsigned char datagrams[2][sizeof who + SEALED_OVERHEAD];
@@ -426,31 +409,4 @@ static void a_removed_key_decrypts_nothing(void **state) {
         assert_int_equal(selkie_node_remove_key(node, key), i == 0 ? 0 : SELKIE_NODE_E_UNKNOWN_KEY);
     }
     assert_int_equal(send_who(&peer), PAYLOAD_ME); /* the session outlasts the key */
-}
-
-#define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, start, stop)
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_NODE(an_unknown_session_counts_only_after_the_handshake),
-        WITH_NODE(a_challenge_is_no_larger_than_its_cause),
-        WITH_NODE(an_answer_is_valid_only_for_its_session_and_address),
-        WITH_NODE(a_missed_payload_goes_only_to_its_destination_and_only_once),
-        WITH_NODE(a_counter_counts_once),
-        WITH_NODE(datagrams_from_before_the_handshake_do_not_count),
-        WITH_NODE(a_new_session_ends_the_previous_one_at_its_address),
-        WITH_NODE(only_a_contact_needs_a_proof_at_its_source_address),
-        WITH_NODE(replies_go_to_the_member_and_never_to_an_unproved_source),
-        WITH_NODE(a_bound_payload_counts_only_in_form_02),
-        WITH_NODE(a_packet_for_another_member_draws_no_challenge),
-        WITH_NODE(evicting_a_session_invalidates_recorded_answers),
-        WITH_NODE(a_table_full_of_former_sessions_does_not_void_each_challenge),
-        WITH_NODE(a_duplicate_far_behind_is_told_the_highest_counter),
-        WITH_NODE(a_node_draws_a_new_session_only_if_its_counters_were_used),
-        WITH_NODE(a_node_that_is_told_it_is_down_draws_a_new_session),
-        WITH_NODE(a_repeated_counter_gives_another_nonce),
-        WITH_NODE(short_payloads_are_padded_to_the_size_of_a_challenge),
-        WITH_NODE(a_removed_key_decrypts_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

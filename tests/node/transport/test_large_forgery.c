@@ -62,18 +62,15 @@ static void run_attack(unsigned loss_percent) {
     }
 }
 
-static void two_hours_of_forged_handshakes_make_nobody_suspect(void **state) {
-    (void)state;
+WITH_MEMBERS(two_hours_of_forged_handshakes_make_nobody_suspect) {
     run_attack(0);
 }
 
-static void two_hours_of_forged_handshakes_and_loss_fail_nobody(void **state) {
-    (void)state;
+WITH_MEMBERS(two_hours_of_forged_handshakes_and_loss_fail_nobody) {
     run_attack(10);
 }
 
-static void a_member_rejoins_after_ten_years(void **state) {
-    (void)state;
+WITH_MEMBERS(a_member_rejoins_after_ten_years) {
     join_all();
     for (unsigned member = 0; member < MEMBERS; member++) {
         network_crash(&network, member);
@@ -86,13 +83,4 @@ static void a_member_rejoins_after_ten_years(void **state) {
         network_start(&network, member, "");
     }
     assert_true(network_until_agreed(&network, SELKIE_S(10)) <= SELKIE_S(10));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_MEMBERS(two_hours_of_forged_handshakes_make_nobody_suspect),
-        WITH_MEMBERS(two_hours_of_forged_handshakes_and_loss_fail_nobody),
-        WITH_MEMBERS(a_member_rejoins_after_ten_years),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,9 +85,8 @@ static void assert_key_encrypts(const unsigned char *key, const char *plaintext_
 }
 
 /* Rules: P40.1 */
-static void both_sides_produce_the_test_vector(void **state) {
+TEST_WITH(both_sides_produce_the_test_vector, load_vector, NULL) {
     struct bytes written;
-    (void)state;
     noise_write_first(&initiator.party, view(&initiator.payload), written.bytes);
     assert_memory_equal(written.bytes, initiator.message.bytes, initiator.message.size);
     assert_true(responder_answers(&written));
@@ -102,8 +101,7 @@ static void both_sides_produce_the_test_vector(void **state) {
     assert_memory_equal(initiator.keys.receive, responder.keys.send, NOISE_KEY_SIZE);
 }
 
-static void a_changed_or_cut_second_message_is_refused(void **state) {
-    (void)state;
+TEST_WITH(a_changed_or_cut_second_message_is_refused, load_vector, NULL) {
     for (size_t i = 0; i < responder.message.size; i++) {
         struct bytes changed = responder.message, cut = responder.message;
         changed.bytes[i] ^= 1;
@@ -115,9 +113,8 @@ static void a_changed_or_cut_second_message_is_refused(void **state) {
 }
 
 /* The first message is plaintext, so this is what protects the initiator's address and ID. */
-static void the_answer_to_a_changed_first_message_is_refused(void **state) {
+TEST_WITH(the_answer_to_a_changed_first_message_is_refused, load_vector, NULL) {
     struct bytes second;
-    (void)state;
     for (size_t i = 0; i < initiator.message.size; i++) {
         initiator.message.bytes[i] ^= 1;
         assert_true(responder_answers(&second));
@@ -126,11 +123,10 @@ static void the_answer_to_a_changed_first_message_is_refused(void **state) {
     }
 }
 
-static void keys_of_low_order_are_refused(void **state) {
+TEST_WITH(keys_of_low_order_are_refused, load_vector, NULL) {
     const struct bytes order_8 = from_hex("e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800");
     const struct bytes first = initiator.message;
     struct bytes second;
-    (void)state;
     for (size_t at = 0; at <= NOISE_KEY_SIZE; at += NOISE_KEY_SIZE) {
         memcpy(initiator.message.bytes + at, order_8.bytes, NOISE_KEY_SIZE);
         assert_false(responder_answers(&second));
@@ -139,14 +135,4 @@ static void keys_of_low_order_are_refused(void **state) {
     responder.party.static_key = order_8.bytes;
     assert_true(responder_answers(&second));
     assert_false(initiator_accepts(&second));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(both_sides_produce_the_test_vector, load_vector),
-        cmocka_unit_test_setup(a_changed_or_cut_second_message_is_refused, load_vector),
-        cmocka_unit_test_setup(the_answer_to_a_changed_first_message_is_refused, load_vector),
-        cmocka_unit_test_setup(keys_of_low_order_are_refused, load_vector),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

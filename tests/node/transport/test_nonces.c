@@ -80,10 +80,9 @@ static unsigned check_common_nonces(const struct history *one, const struct hist
 }
 
 /* Rules: P31.4 */
-static void a_restored_machine_repeats_a_nonce_only_with_the_same_datagram(void **state) {
+TEST(a_restored_machine_repeats_a_nonce_only_with_the_same_datagram) {
     const size_t size = (SNAPSHOTS + 1) * sizeof *histories;
     unsigned repeated = 0;
-    (void)state;
     histories = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_ptr_not_equal(histories, MAP_FAILED);
     network_init(&network, 2, 1);
@@ -107,11 +106,4 @@ static void a_restored_machine_repeats_a_nonce_only_with_the_same_datagram(void 
     assert_true(repeated > 0); /* some snapshots were in the middle of a burst */
     network_free(&network);
     munmap(histories, size);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_restored_machine_repeats_a_nonce_only_with_the_same_datagram),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

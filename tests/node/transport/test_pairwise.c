@@ -10,8 +10,7 @@
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
 
 /* Rules: P40.11 */
-static void a_datagram_counts_once_and_only_unchanged_at_its_receiver(void **state) {
-    (void)state;
+WITH_MEMBERS(a_datagram_counts_once_and_only_unchanged_at_its_receiver) {
     assert_int_equal(ping(A, B) + ping(A, C), 2);
     dropped_kind = IN_SESSION;
     assert_int_equal(ping(A, B), 0);
@@ -32,8 +31,7 @@ static void a_datagram_counts_once_and_only_unchanged_at_its_receiver(void **sta
 }
 
 /* Rules: P40.12, P40.13 */
-static void a_restarted_peer_gets_the_payload_in_a_new_session(void **state) {
-    (void)state;
+WITH_MEMBERS(a_restarted_peer_gets_the_payload_in_a_new_session) {
     assert_int_equal(ping(A, B), 1);
     start_member(B);
     assert_int_equal(ping(A, B), 1);
@@ -45,9 +43,8 @@ static void a_restarted_peer_gets_the_payload_in_a_new_session(void **state) {
 }
 
 /* Rules: P40.12 */
-static void garbage_draws_no_reply(void **state) {
+WITH_MEMBERS(garbage_draws_no_reply) {
     unsigned char garbage[100];
-    (void)state;
     for (unsigned i = 0; i < 1000; i++) {
         node_random(node_of(C), garbage, sizeof garbage);
         garbage[0] = i % 2 == 0 ? SEALED_PAIRWISE : SEALED_GATED;
@@ -58,8 +55,7 @@ static void garbage_draws_no_reply(void **state) {
 }
 
 /* Rules: P40.11, P40.12 */
-static void a_restored_sender_repeats_no_nonce_and_loses_no_payload(void **state) {
-    (void)state;
+WITH_MEMBERS(a_restored_sender_repeats_no_nonce_and_loses_no_payload) {
     assert_int_equal(ping(A, B) + ping(A, B), 2);
     const struct datagram before = seen[A][IN_SESSION].last;
     session_of(A, B)->counter--;
@@ -70,8 +66,7 @@ static void a_restored_sender_repeats_no_nonce_and_loses_no_payload(void **state
 }
 
 /* Rules: P40.12 */
-static void a_replay_far_behind_draws_a_reset_but_no_second_delivery(void **state) {
-    (void)state;
+WITH_MEMBERS(a_replay_far_behind_draws_a_reset_but_no_second_delivery) {
     assert_int_equal(ping(A, B), 1);
     const struct datagram first = seen[A][IN_SESSION].last;
     for (unsigned i = 0; i < PAIRWISE_RECENT; i++) {
@@ -85,8 +80,7 @@ static void a_replay_far_behind_draws_a_reset_but_no_second_delivery(void **stat
 }
 
 /* Rules: P40.13 */
-static void forged_resets_cost_one_handshake_a_second(void **state) {
-    (void)state;
+WITH_MEMBERS(forged_resets_cost_one_handshake_a_second) {
     assert_int_equal(ping(A, B), 1);
     forge_pair(address_of(C), A, GATED_RESET, session_of(A, B)->remote_id, 0);
     network_run(&network, SELKIE_MS(50));
@@ -101,8 +95,7 @@ static void forged_resets_cost_one_handshake_a_second(void **state) {
 }
 
 /* Rules: P40.13 */
-static void the_reset_of_another_member_delivers_nothing_again(void **state) {
-    (void)state;
+WITH_MEMBERS(the_reset_of_another_member_delivers_nothing_again) {
     assert_int_equal(ping(A, B), 1);
     inject(address_of(A), C, seen[A][IN_SESSION].last.bytes, seen[A][IN_SESSION].last.size);
     network_run(&network, SELKIE_MS(10));
@@ -120,8 +113,7 @@ static bool masquerade(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P40.16 */
-static void members_with_two_addresses_keep_their_sessions(void **state) {
-    (void)state;
+WITH_MEMBERS(members_with_two_addresses_keep_their_sessions) {
     network.on_datagram = masquerade;
     join_all();
     const unsigned before = seen[A][GATED_HELLO].count;
@@ -138,12 +130,11 @@ static void check_that_no_session_is_in_use(struct member *member, const struct 
 }
 
 /* The callback may call selkie_node_wake, which may close sessions. */
-static void an_answer_is_delivered_outside_its_session(void **state) {
+WITH_MEMBERS(an_answer_is_delivered_outside_its_session) {
     const struct selkie_node_query query = {.struct_size = sizeof query, .name = "q"};
     unsigned char answer[64] = {PAYLOAD_ANSWER};
     struct selkie_writer writer = {answer + 2, sizeof answer - 2, false};
     uint64_t id;
-    (void)state;
     join_all();
     network.on_reply = check_that_no_session_is_in_use;
     assert_int_equal(selkie_node_send_query(node_of(A), &query, &id), 0);
@@ -155,10 +146,9 @@ static void an_answer_is_delivered_outside_its_session(void **state) {
 }
 
 /* Rules: P40.14 */
-static void sessions_from_many_ports_displace_no_member(void **state) {
+WITH_MEMBERS(sessions_from_many_ports_displace_no_member) {
     struct introduction introduction = {.peer.certificate = *trust_own(node_of(C))};
     struct selkie_inet from = *address_of(C);
-    (void)state;
     join_all();
     for (uint16_t port = 1; port <= 2000; port++) {
         selkie_inet_set_port(&from, port);
@@ -169,10 +159,9 @@ static void sessions_from_many_ports_displace_no_member(void **state) {
 }
 
 /* Rules: P40.14 */
-static void a_new_peer_gets_a_session_in_a_table_full_of_former_ones(void **state) {
+WITH_MEMBERS(a_new_peer_gets_a_session_in_a_table_full_of_former_ones) {
     struct introduction introduction = {.peer.certificate = *trust_own(node_of(C))};
     struct selkie_inet gone = *address_of(C);
-    (void)state;
     for (uint16_t port = 1; port <= 1100; port++) {
         selkie_inet_set_port(&gone, port);
         pairwise_session_confirm(node_of(A), pairwise_session_new(node_of(A), port, &introduction, &gone));
@@ -189,8 +178,7 @@ static void a_new_peer_gets_a_session_in_a_table_full_of_former_ones(void **stat
 }
 
 /* Rules: P40.14 */
-static void sessions_are_renewed_and_their_keys_erased(void **state) {
-    (void)state;
+WITH_MEMBERS(sessions_are_renewed_and_their_keys_erased) {
     assert_int_equal(ping(A, B) + ping(A, C), 2);
     network_run(&network, SELKIE_S(54 * 60));
     assert_int_equal(ping(A, B), 1);
@@ -205,8 +193,7 @@ static void sessions_are_renewed_and_their_keys_erased(void **state) {
 }
 
 /* Rules: P40.14 */
-static void simultaneous_handshakes_lose_nothing(void **state) {
-    (void)state;
+WITH_MEMBERS(simultaneous_handshakes_lose_nothing) {
     send_ping(A, B);
     send_ping(B, A);
     network_run(&network, SELKIE_MS(50));
@@ -216,8 +203,7 @@ static void simultaneous_handshakes_lose_nothing(void **state) {
 }
 
 /* Rules: P40.14 */
-static void a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses(void **state) {
-    (void)state;
+WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses) {
     send_ping(A, B);
     send_ping(B, A);
     network_run(&network, SELKIE_S(2));
@@ -233,8 +219,7 @@ static void a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_p
 }
 
 /* Rules: P40.14. B gets a new generation when it refutes that it has left. */
-static void a_renewal_keeps_the_session_of_a_process_with_a_new_generation(void **state) {
-    (void)state;
+WITH_MEMBERS(a_renewal_keeps_the_session_of_a_process_with_a_new_generation) {
     join_all();
     const uint64_t generation = selkie_inet_generation(node_self(node_of(B)));
     assert_int_equal(selkie_node_force_leave(node_of(A), address_of(B)), 0);
@@ -249,8 +234,7 @@ static void a_renewal_keeps_the_session_of_a_process_with_a_new_generation(void 
 }
 
 /* Rules: P40.14 */
-static void an_implausible_generation_does_not_keep_a_session_past_a_restart(void **state) {
-    (void)state;
+WITH_MEMBERS(an_implausible_generation_does_not_keep_a_session_past_a_restart) {
     assert_int_equal(ping(A, B), 1);
     struct selkie_inet source = *node_self(node_of(B));
     selkie_inet_set_generation(&source, (UINT64_C(1) << 48) - 1);
@@ -261,8 +245,7 @@ static void an_implausible_generation_does_not_keep_a_session_past_a_restart(voi
 }
 
 /* Rules: P40.14 */
-static void a_peer_with_another_name_is_another_process(void **state) {
-    (void)state;
+WITH_MEMBERS(a_peer_with_another_name_is_another_process) {
     assert_int_equal(ping(A, B), 1);
     session_of(A, B)->latest_generation += SELKIE_S(60);
     start_as(B, authority_credential(0, "successor", "all", 1));
@@ -271,9 +254,8 @@ static void a_peer_with_another_name_is_another_process(void **state) {
 }
 
 /* Rules: P40.15 */
-static void a_new_credential_or_address_gets_new_sessions(void **state) {
+WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions) {
     const struct selkie_inet moved = network_address("10.0.0.77:7946");
-    (void)state;
     assert_int_equal(ping(A, B), 1);
     send_ping(A, C);
     selkie_node_wake(node_of(A)); /* its Hello is on its way */
@@ -291,9 +273,8 @@ static void a_new_credential_or_address_gets_new_sessions(void **state) {
 }
 
 /* Rules: P40.16 */
-static void silence_renews_a_session(void **state) {
+WITH_MEMBERS(silence_renews_a_session) {
     char both[2 * SELKIE_CREDENTIAL_SIZE];
-    (void)state;
     snprintf(both, sizeof both, "%s%s", authority_credential(1, "a", "all", 1), authority_line(0));
     start_as(A, both);
     snprintf(both, sizeof both, "%s%s", authority_credential(0, "b", "all", 1), authority_line(1));
@@ -306,8 +287,7 @@ static void silence_renews_a_session(void **state) {
     assert_int_equal(ping(A, B), 1);
 }
 
-static void a_seed_can_have_another_address(void **state) {
-    (void)state;
+WITH_MEMBERS(a_seed_can_have_another_address) {
     network.alias = network_address("192.0.2.1:7946");
     network.alias_for = *address_of(B);
     assert_int_equal(selkie_node_ping(node_of(A), &network.alias), 0);
@@ -319,9 +299,8 @@ static void a_seed_can_have_another_address(void **state) {
 
 /* A member whose routes have changed pings others, to learn whether they answer it there.
  * Rules: P40.12 */
-static void a_member_that_sends_from_another_address_is_answered_at_its_own(void **state) {
+WITH_MEMBERS(a_member_that_sends_from_another_address_is_answered_at_its_own) {
     const struct selkie_inet other_source = network_address("192.0.2.1:7946");
-    (void)state;
     assert_int_equal(ping(A, B), 1);
     dropped_kind = IN_SESSION;
     assert_int_equal(ping(A, B), 0);
@@ -333,10 +312,9 @@ static void a_member_that_sends_from_another_address_is_answered_at_its_own(void
 }
 
 /* Rules: P40.17 */
-static void a_packet_that_names_another_source_is_dropped(void **state) {
+WITH_MEMBERS(a_packet_that_names_another_source_is_dropped) {
     unsigned char packet[PAYLOAD_MAX];
     struct selkie_codec codec;
-    (void)state;
     codec_fill(&codec);
     for (unsigned i = 0; i < 2; i++) {
         const unsigned source = i == 0 ? C : A;
@@ -366,8 +344,7 @@ static void send_message(unsigned from, unsigned to) {
 }
 
 /* Rules: P40.18. For A, the session with B looks as if C had answered at B's address. */
-static void messages_need_the_certified_name_of_the_member(void **state) {
-    (void)state;
+WITH_MEMBERS(messages_need_the_certified_name_of_the_member) {
     network.on_message = count_message;
     for (unsigned member = 0; member < MEMBERS; member++) {
         start_member(member);
@@ -389,8 +366,7 @@ static void messages_need_the_certified_name_of_the_member(void **state) {
 }
 
 /* Rules: P40.20 */
-static void only_a_member_with_the_key_accepts_the_key(void **state) {
-    (void)state;
+WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key) {
     network.options.keys = key;
     network.options.key_count = 1;
     start_as(A, "");
@@ -413,8 +389,7 @@ static void only_a_member_with_the_key_accepts_the_key(void **state) {
 }
 
 /* Rules: P40.20 */
-static void a_who_under_the_key_is_answered_only_under_the_key(void **state) {
-    (void)state;
+WITH_MEMBERS(a_who_under_the_key_is_answered_only_under_the_key) {
     network.options.keys = key;
     network.options.key_count = 1;
     start_as(A, "");
@@ -442,8 +417,7 @@ static bool draws_response(bool is_of_engine) {
 }
 
 /* Rules: P40.20 */
-static void probes_in_a_session_still_count_just_after_a_rollback(void **state) {
-    (void)state;
+WITH_MEMBERS(probes_in_a_session_still_count_just_after_a_rollback) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(selkie_node_add_key(node_of(B), key), 0);
     assert_int_equal(selkie_node_set_credential(node_of(B), NULL), 0);
@@ -454,8 +428,7 @@ static void probes_in_a_session_still_count_just_after_a_rollback(void **state) 
 }
 
 /* Rules: P40.13 */
-static void a_copy_of_a_reset_draws_no_hello(void **state) {
-    (void)state;
+WITH_MEMBERS(a_copy_of_a_reset_draws_no_hello) {
     assert_int_equal(ping(A, B), 1);
     dropped_kind = GATED_HELLO;
     for (unsigned i = 0; i < 3; i++) {
@@ -485,42 +458,7 @@ static bool is_locked(const void *memory) {
     return has_flag;
 }
 
-static void the_keys_of_a_session_are_locked_like_the_credential(void **state) {
-    (void)state;
+WITH_MEMBERS(the_keys_of_a_session_are_locked_like_the_credential) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(is_locked(session_of(A, B)->slot), is_locked(node_of(A)->trust->credential));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_MEMBERS(a_datagram_counts_once_and_only_unchanged_at_its_receiver),
-        WITH_MEMBERS(a_restarted_peer_gets_the_payload_in_a_new_session),
-        WITH_MEMBERS(garbage_draws_no_reply),
-        WITH_MEMBERS(a_restored_sender_repeats_no_nonce_and_loses_no_payload),
-        WITH_MEMBERS(a_replay_far_behind_draws_a_reset_but_no_second_delivery),
-        WITH_MEMBERS(forged_resets_cost_one_handshake_a_second),
-        WITH_MEMBERS(the_reset_of_another_member_delivers_nothing_again),
-        WITH_MEMBERS(members_with_two_addresses_keep_their_sessions),
-        WITH_MEMBERS(an_answer_is_delivered_outside_its_session),
-        WITH_MEMBERS(sessions_from_many_ports_displace_no_member),
-        WITH_MEMBERS(a_new_peer_gets_a_session_in_a_table_full_of_former_ones),
-        WITH_MEMBERS(sessions_are_renewed_and_their_keys_erased),
-        WITH_MEMBERS(simultaneous_handshakes_lose_nothing),
-        WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses),
-        WITH_MEMBERS(a_renewal_keeps_the_session_of_a_process_with_a_new_generation),
-        WITH_MEMBERS(an_implausible_generation_does_not_keep_a_session_past_a_restart),
-        WITH_MEMBERS(a_peer_with_another_name_is_another_process),
-        WITH_MEMBERS(a_new_credential_or_address_gets_new_sessions),
-        WITH_MEMBERS(silence_renews_a_session),
-        WITH_MEMBERS(a_seed_can_have_another_address),
-        WITH_MEMBERS(a_member_that_sends_from_another_address_is_answered_at_its_own),
-        WITH_MEMBERS(a_packet_that_names_another_source_is_dropped),
-        WITH_MEMBERS(messages_need_the_certified_name_of_the_member),
-        WITH_MEMBERS(only_a_member_with_the_key_accepts_the_key),
-        WITH_MEMBERS(a_who_under_the_key_is_answered_only_under_the_key),
-        WITH_MEMBERS(probes_in_a_session_still_count_just_after_a_rollback),
-        WITH_MEMBERS(a_copy_of_a_reset_draws_no_hello),
-        WITH_MEMBERS(the_keys_of_a_session_are_locked_like_the_credential),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

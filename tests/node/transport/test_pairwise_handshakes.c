@@ -4,8 +4,7 @@
 #include "node/transport/pairwise/responder.h"
 
 /* Rules: P40.2, P40.3 */
-static void one_handshake_serves_both_directions(void **state) {
-    (void)state;
+WITH_MEMBERS(one_handshake_serves_both_directions) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(ping(B, A), 1);
     assert_int_equal(seen[A][GATED_HELLO].count + seen[B][GATED_HELLO].count, 1);
@@ -17,8 +16,7 @@ static void one_handshake_serves_both_directions(void **state) {
 }
 
 /* Rules: P40.3 */
-static void other_authorities_and_clusters_get_no_reply(void **state) {
-    (void)state;
+WITH_MEMBERS(other_authorities_and_clusters_get_no_reply) {
     start_as(A, authority_credential(1, "a", "all", 1));
     network.options.cluster = "other";
     start_member(C);
@@ -39,18 +37,16 @@ static unsigned ping_with_certificate(const char *text) {
 }
 
 /* Rules: P40.4 */
-static void a_copied_certificate_is_refused(void **state) {
-    (void)state;
+WITH_MEMBERS(a_copied_certificate_is_refused) {
     assert_int_equal(ping_with_certificate(authority_credential(0, "victim", "all", 1)), 0);
     assert_int_equal(network_logged(&network, B, "the certificate of victim belongs to another key"), 1);
     assert_int_equal(network_logged(&network, C, "the certificate of victim belongs to another key"), 1);
 }
 
 /* Rules: P40.1 */
-static void a_copied_certificate_with_its_public_key_opens_no_session(void **state) {
+WITH_MEMBERS(a_copied_certificate_with_its_public_key_opens_no_session) {
     static struct credential copied;
     uint32_t line;
-    (void)state;
     assert_null(credential_parse(&copied, authority_credential(0, "victim", "all", 1), &line));
     node_of(A)->trust->own = credential_certificate(&copied);
     assert_int_equal(ping(A, B) + ping(C, A), 0);
@@ -59,8 +55,7 @@ static void a_copied_certificate_with_its_public_key_opens_no_session(void **sta
 }
 
 /* Rules: P40.4 */
-static void a_changed_certificate_is_refused(void **state) {
-    (void)state;
+WITH_MEMBERS(a_changed_certificate_is_refused) {
     node_of(A)->trust->credential->certificate[1] ^= 2; /* its serial */
     assert_int_equal(ping(A, B) + ping(C, A), 0);
     assert_int_equal(network_logged(&network, B, "the certificate of a is not from a trusted authority"), 1);
@@ -68,8 +63,7 @@ static void a_changed_certificate_is_refused(void **state) {
 }
 
 /* Rules: P40.4, P40.19 */
-static void a_revoked_peer_gets_only_handshakes_and_its_revocation(void **state) {
-    (void)state;
+WITH_MEMBERS(a_revoked_peer_gets_only_handshakes_and_its_revocation) {
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(selkie_node_revoke(node_of(B), authority_revocation(0, "a", 2)), 0);
     assert_int_equal(selkie_node_revoke(node_of(B), authority_revocation(0, "c", 2)), 0);
@@ -92,8 +86,7 @@ static struct datagram withhold_hello(void) {
 }
 
 /* Rules: P40.4 */
-static void a_hello_that_is_passed_to_another_member_opens_no_session(void **state) {
-    (void)state;
+WITH_MEMBERS(a_hello_that_is_passed_to_another_member_opens_no_session) {
     join_all();
     const struct datagram hello = withhold_hello();
     const unsigned replies = seen[C][GATED_REPLY].count;
@@ -106,8 +99,7 @@ static void a_hello_that_is_passed_to_another_member_opens_no_session(void **sta
 }
 
 /* Rules: P40.14 */
-static void a_handshake_that_is_relayed_from_another_address_replaces_no_session(void **state) {
-    (void)state;
+WITH_MEMBERS(a_handshake_that_is_relayed_from_another_address_replaces_no_session) {
     join_all();
     const uint64_t id = session_of(B, C)->id;
     const struct datagram hello = withhold_hello();
@@ -120,8 +112,7 @@ static void a_handshake_that_is_relayed_from_another_address_replaces_no_session
 }
 
 /* Rules: P40.5 */
-static void a_replayed_hello_replaces_no_session(void **state) {
-    (void)state;
+WITH_MEMBERS(a_replayed_hello_replaces_no_session) {
     assert_int_equal(ping(A, B), 1);
     const uint64_t id = session_of(B, A)->id;
     const struct datagram first = seen[A][IN_SESSION].last;
@@ -136,8 +127,7 @@ static void a_replayed_hello_replaces_no_session(void **state) {
 }
 
 /* Rules: P40.6 */
-static void a_repeated_hello_draws_the_stored_reply(void **state) {
-    (void)state;
+WITH_MEMBERS(a_repeated_hello_draws_the_stored_reply) {
     dropped_kind = GATED_REPLY;
     assert_int_equal(ping(A, B) + ping(A, B), 0);
     assert_int_equal(seen[A][GATED_HELLO].count, 1);
@@ -149,8 +139,7 @@ static void a_repeated_hello_draws_the_stored_reply(void **state) {
 }
 
 /* Rules: P40.6 */
-static void sixteen_payloads_wait_for_two_seconds(void **state) {
-    (void)state;
+WITH_MEMBERS(sixteen_payloads_wait_for_two_seconds) {
     for (unsigned i = 0; i < 20; i++) {
         send_ping(A, B);
     }
@@ -164,10 +153,9 @@ static void sixteen_payloads_wait_for_two_seconds(void **state) {
 }
 
 /* Rules: P40.6. Nobody answers at 100 addresses, for which 1.6 MB are sent. */
-static void all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads(void **state) {
+WITH_MEMBERS(all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads) {
     const unsigned char payload[1000] = {PAYLOAD_KNOWN};
     struct selkie_inet silent = *address_of(C);
-    (void)state;
     for (unsigned i = 0; i < 100 * 16; i++) {
         silent.port[1] = (uint8_t)(100 + i / 16);
         envelope_send(node_of(A), &silent, payload, sizeof payload);
@@ -180,8 +168,7 @@ static void all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads(vo
 }
 
 /* Rules: P40.6 */
-static void an_invalid_reply_ends_no_handshake(void **state) {
-    (void)state;
+WITH_MEMBERS(an_invalid_reply_ends_no_handshake) {
     dropped_kind = GATED_REPLY;
     assert_int_equal(ping(A, B), 0);
     struct seen changed = seen[B][GATED_REPLY];
@@ -194,9 +181,8 @@ static void an_invalid_reply_ends_no_handshake(void **state) {
 }
 
 /* Rules: P40.7 */
-static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
+WITH_MEMBERS(a_larger_reply_needs_a_cookie_of_the_source_address) {
     char name[CERTIFIED_NAME_MAX + 1] = {0};
-    (void)state;
     start_as(B, authority_credential(0, memset(name, 'b', CERTIFIED_NAME_MAX), long_rights(), 1));
     assert_int_equal(ping(A, B), 1);
     assert_int_equal(seen[B][GATED_RETRY].count, 1);
@@ -214,8 +200,7 @@ static void a_larger_reply_needs_a_cookie_of_the_source_address(void **state) {
 }
 
 /* Rules: P40.8 */
-static void retries_draw_one_hello_for_seven(void **state) {
-    (void)state;
+WITH_MEMBERS(retries_draw_one_hello_for_seven) {
     dropped_kind = GATED_HELLO;
     assert_int_equal(ping(A, B), 0);
     for (unsigned i = 0; i < 700; i++) {
@@ -226,8 +211,7 @@ static void retries_draw_one_hello_for_seven(void **state) {
 }
 
 /* Rules: P40.8 */
-static void a_replayed_retry_draws_nothing(void **state) {
-    (void)state;
+WITH_MEMBERS(a_replayed_retry_draws_nothing) {
     start_as(B, authority_credential(0, "b", long_rights(), 1));
     dropped_kind = GATED_REPLY;
     assert_int_equal(ping(A, B), 0);
@@ -239,8 +223,7 @@ static void a_replayed_retry_draws_nothing(void **state) {
 }
 
 /* Rules: P40.8 */
-static void forged_retries_do_not_displace_the_cookie(void **state) {
-    (void)state;
+WITH_MEMBERS(forged_retries_do_not_displace_the_cookie) {
     start_as(B, authority_credential(0, "b", long_rights(), 1));
     send_ping(A, B);
     selkie_node_wake(node_of(A));
@@ -252,10 +235,9 @@ static void forged_retries_do_not_displace_the_cookie(void **state) {
 }
 
 /* Rules: P40.9 */
-static void forged_revocations_do_not_delay_replies(void **state) {
+WITH_MEMBERS(forged_revocations_do_not_delay_replies) {
     unsigned char revoked[1 + 8 + 2 + SIGNATURE_SIZE] = {GATED_REVOKED, 9, [9] = 'a'};
     struct selkie_inet from = network_address("10.1.0.0:1");
-    (void)state;
     for (uint16_t i = 0; i < 2 * FAIR_QUEUE_MAX; i++) {
         memcpy(from.ip + 14, &i, sizeof i);
         forge(&from, A, revoked, sizeof revoked);
@@ -282,9 +264,8 @@ static bool count_replies(struct network *where, struct datagram *datagram) {
 }
 
 /* Rules: P40.9 */
-static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
+WITH_MEMBERS(a_flood_of_hellos_is_bounded_and_takes_turns) {
     struct selkie_inet flooder = network_address("10.0.0.99:1");
-    (void)state;
     dropped_kind = GATED_HELLO;
     assert_int_equal(ping(C, B), 0);
     dropped_kind = 0;
@@ -303,11 +284,10 @@ static void a_flood_of_hellos_is_bounded_and_takes_turns(void **state) {
 }
 
 /* Rules: P40.5 */
-static void a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes(void **state) {
+WITH_MEMBERS(a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes) {
     enum { CAPACITY = 1024 };
     unsigned char message[DATAGRAM_MAX];
     struct gated hello = {.size = 0};
-    (void)state;
     dropped_kind = GATED_HELLO;
     assert_int_equal(ping(C, B), 0);
     dropped_kind = GATED_REPLY; /* the senders have crashed */
@@ -325,39 +305,11 @@ static void a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes(vo
 }
 
 /* Rules: P40.10 */
-static void members_discover_each_other_under_the_gate_key(void **state) {
-    (void)state;
+WITH_MEMBERS(members_discover_each_other_under_the_gate_key) {
     for (unsigned member = 0; member < MEMBERS; member++) {
         assert_int_equal(selkie_node_join(node_of(member), "lan"), 0);
     }
     assert_true(network_until_agreed(&network, SELKIE_S(5)) <= SELKIE_S(5));
     assert_true(seen[A][GATED_DISCOVER].count > 0 && seen[A][WITH_KEY].count == 0);
     assert_int_equal(network.members[A].answers, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        WITH_MEMBERS(one_handshake_serves_both_directions),
-        WITH_MEMBERS(other_authorities_and_clusters_get_no_reply),
-        WITH_MEMBERS(a_copied_certificate_is_refused),
-        WITH_MEMBERS(a_copied_certificate_with_its_public_key_opens_no_session),
-        WITH_MEMBERS(a_changed_certificate_is_refused),
-        WITH_MEMBERS(a_revoked_peer_gets_only_handshakes_and_its_revocation),
-        WITH_MEMBERS(a_hello_that_is_passed_to_another_member_opens_no_session),
-        WITH_MEMBERS(a_handshake_that_is_relayed_from_another_address_replaces_no_session),
-        WITH_MEMBERS(a_replayed_hello_replaces_no_session),
-        WITH_MEMBERS(a_repeated_hello_draws_the_stored_reply),
-        WITH_MEMBERS(sixteen_payloads_wait_for_two_seconds),
-        WITH_MEMBERS(all_handshakes_together_keep_a_mebibyte_and_their_latest_payloads),
-        WITH_MEMBERS(an_invalid_reply_ends_no_handshake),
-        WITH_MEMBERS(a_larger_reply_needs_a_cookie_of_the_source_address),
-        WITH_MEMBERS(retries_draw_one_hello_for_seven),
-        WITH_MEMBERS(a_replayed_retry_draws_nothing),
-        WITH_MEMBERS(forged_retries_do_not_displace_the_cookie),
-        WITH_MEMBERS(forged_revocations_do_not_delay_replies),
-        WITH_MEMBERS(a_flood_of_hellos_is_bounded_and_takes_turns),
-        WITH_MEMBERS(a_new_peer_gets_a_reply_in_a_table_full_of_unconfirmed_handshakes),
-        WITH_MEMBERS(members_discover_each_other_under_the_gate_key),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

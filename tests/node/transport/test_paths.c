@@ -105,16 +105,14 @@ static void must_work(void) {
     }
 }
 
-static void a_member_behind_nat_takes_part_when_its_mapping_changes(void **state) {
-    (void)state;
+NETWORK_TEST(a_member_behind_nat_takes_part_when_its_mapping_changes) {
     begin(false);
     must_work();
     port = 5000;
     must_work();
 }
 
-static void members_that_send_from_a_second_address_take_part(void **state) {
-    (void)state;
+NETWORK_TEST(members_that_send_from_a_second_address_take_part) {
     begin(true);
     must_work();
 }
@@ -142,8 +140,7 @@ static void count_message(struct member *member, const struct selkie_node_messag
 }
 
 /* Rules: P31.22 */
-static void members_on_two_networks_exchange_messages_without_delay(void **state) {
-    (void)state;
+NETWORK_TEST(members_on_two_networks_exchange_messages_without_delay) {
     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "hello"};
     network_init(&network, CROWD, 1);
     network.options.keys = key;
@@ -163,13 +160,4 @@ static void members_on_two_networks_exchange_messages_without_delay(void **state
         network_run(&network, round == 0 ? SELKIE_S(2) : SELKIE_MS(100));
         assert_int_equal(messages, CROWD);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_member_behind_nat_takes_part_when_its_mapping_changes),
-        NETWORK_TEST(members_that_send_from_a_second_address_take_part),
-        NETWORK_TEST(members_on_two_networks_exchange_messages_without_delay),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

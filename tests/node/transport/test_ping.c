@@ -7,9 +7,8 @@ static int ping(unsigned member, unsigned other) {
     return selkie_node_ping(network.members[member].node, &network.members[other].address);
 }
 
-static void a_ping_measures_the_round_trip_time(void **state) {
+NETWORK_TEST(a_ping_measures_the_round_trip_time) {
     static const unsigned char keys[SELKIE_KEY_SIZE] = {1, 2, 3};
-    (void)state;
     for (unsigned encrypted = 0; encrypted < 2; encrypted++) {
         network_init(&network, 3, 1);
         network.options.keys = keys;
@@ -28,9 +27,8 @@ static void a_ping_measures_the_round_trip_time(void **state) {
     }
 }
 
-static void a_member_that_does_not_run_does_not_answer(void **state) {
+NETWORK_TEST(a_member_that_does_not_run_does_not_answer) {
     struct selkie_inet nowhere = {.port = {0}};
-    (void)state;
     network_init(&network, 2, 2);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -50,8 +48,7 @@ static bool make_token_up(struct network *where, struct datagram *datagram) {
     return true;
 }
 
-static void an_answer_without_a_request_is_ignored(void **state) {
-    (void)state;
+NETWORK_TEST(an_answer_without_a_request_is_ignored) {
     network_init(&network, 2, 3);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
@@ -59,13 +56,4 @@ static void an_answer_without_a_request_is_ignored(void **state) {
     assert_int_equal(ping(0, 1), 0);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network.members[0].answers, 0);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(a_ping_measures_the_round_trip_time),
-        NETWORK_TEST(a_member_that_does_not_run_does_not_answer),
-        NETWORK_TEST(an_answer_without_a_request_is_ignored),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

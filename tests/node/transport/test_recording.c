@@ -86,8 +86,7 @@ static selkie_node *start_receiver(void) {
     return node;
 }
 
-static void sessions_signed_data_events_and_revocations_of_version_0_4_are_accepted(void **state) {
-    (void)state;
+TEST(sessions_signed_data_events_and_revocations_of_version_0_4_are_accepted) {
     selkie_node *node = start_receiver();
     struct selkie_inet sender;
     assert_true(selkie_inet_parse(&sender, "10.0.0.2:7946"));
@@ -112,11 +111,4 @@ static void sessions_signed_data_events_and_revocations_of_version_0_4_are_accep
     assert_int_equal(revocation.before, 2048);
     assert_int_equal(events, 1);
     selkie_node_free(node);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sessions_signed_data_events_and_revocations_of_version_0_4_are_accepted),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

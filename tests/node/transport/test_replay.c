@@ -220,8 +220,7 @@ static void run(void) {
 }
 
 /* Rules: P31.28 */
-static void replays_from_other_addresses_are_not_amplified(void **state) {
-    (void)state;
+NETWORK_TEST(replays_from_other_addresses_are_not_amplified) {
     source = FOREIGN;
     run();
     uint64_t all_in = 0, all_out = 0;
@@ -236,18 +235,9 @@ static void replays_from_other_addresses_are_not_amplified(void **state) {
 }
 
 /* Rules: P31.23, P31.28 */
-static void replays_with_the_addresses_of_members_change_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(replays_with_the_addresses_of_members_change_nothing) {
     for (source = SENDER; source <= ANOTHER; source++) {
         run();
         network_free(&network);
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(replays_from_other_addresses_are_not_amplified),
-        NETWORK_TEST(replays_with_the_addresses_of_members_change_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

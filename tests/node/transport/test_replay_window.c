@@ -14,8 +14,7 @@ static selkie_node *begin(void) {
 }
 
 /* Rules: P31.19 */
-static void each_counter_is_accepted_once(void **state) {
-    (void)state;
+NETWORK_TEST(each_counter_is_accepted_once) {
     struct session *session = sessions_add(begin(), 1, 100);
     assert_true(replay_window_accept(&session->window, 102));
     assert_true(replay_window_accept(&session->window, 101));
@@ -36,8 +35,7 @@ static void each_counter_is_accepted_once(void **state) {
 
 /* Compares with a model that remembers every counter. */
 /* Rules: P31.19 */
-static void the_window_forgets_nothing(void **state) {
-    (void)state;
+NETWORK_TEST(the_window_forgets_nothing) {
     enum { COUNTERS = 200000, FIRST = 1000 };
     static bool came[COUNTERS];
     struct session *session = sessions_add(begin(), 1, FIRST);
@@ -66,8 +64,7 @@ static uint64_t id(unsigned number) {
     return number % 7 + (uint64_t)(number + 1) * 65536;
 }
 
-static void sessions_are_found_until_they_are_evicted(void **state) {
-    (void)state;
+NETWORK_TEST(sessions_are_found_until_they_are_evicted) {
     selkie_node *node = begin();
     for (unsigned i = 0; i < 500; i++) {
         assert_non_null(sessions_add(node, id(i), 1));
@@ -91,8 +88,7 @@ static void sessions_are_found_until_they_are_evicted(void **state) {
 }
 
 /* Rules: P31.21 */
-static void an_address_has_one_session(void **state) {
-    (void)state;
+NETWORK_TEST(an_address_has_one_session) {
     enum { SESSIONS = 300 }; /* the table grows meanwhile */
     selkie_node *node = begin();
     struct selkie_inet address = network_address("10.0.0.2:7946");
@@ -114,14 +110,4 @@ static void an_address_has_one_session(void **state) {
     assert_int_equal(selkie_inet_port(&placed[SESSIONS - 2]->address), 0);
     while (sessions_evict(node, 0)) {
     }
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        NETWORK_TEST(each_counter_is_accepted_once),
-        NETWORK_TEST(the_window_forgets_nothing),
-        NETWORK_TEST(sessions_are_found_until_they_are_evicted),
-        NETWORK_TEST(an_address_has_one_session),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,8 +5,7 @@
 
 enum { MANY = 1000 };
 
-static void each_identity_keeps_its_highest_incarnation(void **state) {
-    (void)state;
+TEST(each_identity_keeps_its_highest_incarnation) {
     selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = MANY));
     struct identities all = {0};
     for (uint32_t member = 0; member < MANY; member++) {
@@ -22,11 +21,4 @@ static void each_identity_keeps_its_highest_incarnation(void **state) {
     assert_int_equal(all.count, MANY);
     identities_free(&all);
     selkie_sim_free(sim);
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_identity_keeps_its_highest_incarnation),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,11 +20,10 @@ static void must_conform(const char *name, const struct selkie_sim_conformance *
 
 /* ---- What conforms ---- */
 
-static void the_packed_codec_and_types_of_any_size_conform(void **state) {
+TEST(the_packed_codec_and_types_of_any_size_conform) {
     static const struct {
         uint16_t size, addr_size;
     } sizes[] = {{1, 1}, {2, 1}, {8, 6}, {26, 18}, {64, 1}, {SELKIE_IDENTITY_MAX, 200}};
-    (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         for (int renewable = 0; renewable < 2; renewable++) {
             struct selkie_identity_type type = {.struct_size = sizeof type,
@@ -43,8 +42,7 @@ static void the_packed_codec_and_types_of_any_size_conform(void **state) {
     }
 }
 
-static void inet_identities_conform(void **state) {
-    (void)state;
+TEST(inet_identities_conform) {
     must_conform("inet", &(struct selkie_sim_conformance){.struct_size = sizeof(struct selkie_sim_conformance),
                                                           .type = selkie_inet_type()});
 }
@@ -64,11 +62,10 @@ static void make_named(void *ctx, uint32_t n, void *identity) {
     bytes[29] = (unsigned char)(n % 4);
 }
 
-static void the_codecs_of_foca_conform(void **state) {
+TEST(the_codecs_of_foca_conform) {
     struct selkie_identity_type type = {
         .struct_size = sizeof type, .size = 30, .addr_size = 22, .renew = selkie_renew_by_one};
     struct selkie_codec codecs[4];
-    (void)state;
     assert_int_equal(selkie_codec_bincode1(&codecs[0], fields), 0);
     assert_int_equal(selkie_codec_bincode1_fixed(&codecs[1], fields), 0);
     assert_int_equal(selkie_codec_bincode2(&codecs[2], fields), 0);
@@ -81,9 +78,8 @@ static void the_codecs_of_foca_conform(void **state) {
     }
 }
 
-static void the_type_and_codec_without_faults_conform(void **state) {
+TEST(the_type_and_codec_without_faults_conform) {
     char text[TEXT];
-    (void)state;
     if (!faulty_type_conforms(TYPE_WELL, text) || !faulty_codec_conforms(CODEC_WELL, text)) {
         fail_msg("%s", text);
     }
@@ -96,7 +92,7 @@ struct expected {
     const char *part; /* of the complaint */
 };
 
-static void each_fault_of_an_identity_type_is_named(void **state) {
+TEST(each_fault_of_an_identity_type_is_named) {
     static const struct expected all[] = {
         {TYPE_WINS_LITTLE_ENDIAN, "renew: the result does not win over what it replaces; after the address it went "
                                   "from 00ff to 0100"},
@@ -119,7 +115,6 @@ static void each_fault_of_an_identity_type_is_named(void **state) {
         {TYPE_MAKE_ONE_ADDRESS, "make_identity: all 128 identities have the same first 2 bytes, which are the address"},
     };
     char text[TEXT];
-    (void)state;
     assert_int_equal(sizeof all / sizeof *all, TYPE_KINDS - 1);
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         if (faulty_type_conforms((enum faulty_type_fault)all[i].fault, text) || strstr(text, all[i].part) == NULL) {
@@ -128,7 +123,7 @@ static void each_fault_of_an_identity_type_is_named(void **state) {
     }
 }
 
-static void each_fault_of_a_codec_is_named(void **state) {
+TEST(each_fault_of_a_codec_is_named) {
     static const struct expected all[] = {
         {CODEC_HEADER_MAX_TOO_SMALL, "codec: header_max is 11, and the header of ping,"},
         {CODEC_MEMBER_MIN_TOO_LARGE, "codec: member_min is 8, and an Alive member,"},
@@ -166,7 +161,6 @@ static void each_fault_of_a_codec_is_named(void **state) {
         {CODEC_WRONG_IDENTITY_SIZE, "codec: identity_size is 5, and the type's size is 4"},
     };
     char text[TEXT];
-    (void)state;
     assert_int_equal(sizeof all / sizeof *all, CODEC_KINDS - 1);
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         if (faulty_codec_conforms((enum faulty_codec_fault)all[i].fault, text) || strstr(text, all[i].part) == NULL) {
@@ -175,12 +169,11 @@ static void each_fault_of_a_codec_is_named(void **state) {
     }
 }
 
-static void wrong_sizes_and_missing_functions_are_named(void **state) {
+TEST(wrong_sizes_and_missing_functions_are_named) {
     struct selkie_identity_type type = {.struct_size = sizeof type, .size = 4, .addr_size = 5};
     struct selkie_codec codec;
     struct selkie_sim_conformance what = {.struct_size = sizeof what};
     char text[TEXT];
-    (void)state;
     assert_false(selkie_sim_conforms(&what, text, sizeof text));
     assert_string_equal(text, "type: is missing, or its struct_size is wrong");
     what.type = &type;
@@ -201,27 +194,12 @@ static void wrong_sizes_and_missing_functions_are_named(void **state) {
     assert_string_equal(text, "codec: header_max (15) or member_min (0) is 0, or above member_max (13)");
 }
 
-static void a_complaint_is_cut_off_where_there_is_no_room(void **state) {
+TEST(a_complaint_is_cut_off_where_there_is_no_room) {
     struct selkie_identity_type type = {.struct_size = sizeof type};
     struct selkie_sim_conformance what = {.struct_size = sizeof what, .type = &type};
     char text[8];
-    (void)state;
     memset(text, 'x', sizeof text);
     assert_false(selkie_sim_conforms(&what, text, 5));
     assert_memory_equal(text, "type\0xxx", sizeof text);
     assert_false(selkie_sim_conforms(&what, NULL, 0));
-}
-
-int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_packed_codec_and_types_of_any_size_conform),
-        cmocka_unit_test(inet_identities_conform),
-        cmocka_unit_test(the_codecs_of_foca_conform),
-        cmocka_unit_test(the_type_and_codec_without_faults_conform),
-        cmocka_unit_test(each_fault_of_an_identity_type_is_named),
-        cmocka_unit_test(each_fault_of_a_codec_is_named),
-        cmocka_unit_test(wrong_sizes_and_missing_functions_are_named),
-        cmocka_unit_test(a_complaint_is_cut_off_where_there_is_no_room),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
