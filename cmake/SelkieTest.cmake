@@ -1,86 +1,73 @@
-# How a test is registered, for all folders that have some, and to which sets it belongs.
+# How a test is registered, for all folders that have some. tests/sets.cmake gives the tests their labels.
 
-# scripts/test runs each of these, except `manual`.
-set(selkie_sets check test network consul containers upgrades packages install docs sanitizers
-    clang fuzz swarm large platforms portable timed kubernetes libuv bare manual)
+# selkie_label(<label> <pattern>... [EXCEPT <pattern>...]): the tests whose <directory>/<name> begins with one of these
+# regular expressions get the label. The target set_<label> builds their programs.
+function(selkie_label label)
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "EXCEPT")
+    list(JOIN arg_UNPARSED_ARGUMENTS "|" included)
+    list(JOIN arg_EXCEPT "|" excluded)
+    if(NOT excluded)
+        set(excluded "$") # no name is empty
+    endif()
+    set_property(GLOBAL APPEND PROPERTY selkie_labels ${label})
+    set_property(GLOBAL APPEND PROPERTY selkie_label_inclusions "^(${included})")
+    set_property(GLOBAL APPEND PROPERTY selkie_label_exclusions "^(${excluded})")
+    add_custom_target(set_${label})
+endfunction()
 
-# The programs that the tests of a set run, so that a phase builds nothing else.
-add_custom_target(set_check)
-add_custom_target(set_test)
-add_custom_target(set_sanitizers)
-add_custom_target(set_portable)
-foreach(target product selkie_sim_program manual_pages)
-    if(TARGET ${target} AND NOT SELKIE_TEST_PREFIX STREQUAL "tsan/")
-        add_dependencies(set_check ${target})
-        add_dependencies(set_sanitizers ${target})
-    endif()
-endforeach()
-if(TARGET selkie_program)
-    add_dependencies(set_sanitizers selkie_program)
-endif()
-add_dependencies(set_test set_check)
-foreach(target selkie_program keyed_node member)
-    if(TARGET ${target})
-        add_dependencies(set_portable ${target})
-    endif()
-endforeach()
-
-# selkie_test_set(<set> <seconds> <pattern>...): tests whose <preset>/<directory>/<name> matches one of the patterns
-# belong to the set, and fail after so many seconds. The first match decides; tests/sets.cmake has all patterns.
-function(selkie_test_set set seconds)
-    if(NOT set IN_LIST selkie_sets)
-        message(FATAL_ERROR "selkie: unknown set of tests ${set}; expected one of ${selkie_sets}")
-    endif()
-    foreach(pattern IN LISTS ARGN)
-        set_property(GLOBAL APPEND PROPERTY selkie_test_patterns "^${pattern}$")
-        set_property(GLOBAL APPEND PROPERTY selkie_test_sets ${set})
-        set_property(GLOBAL APPEND PROPERTY selkie_test_timeouts ${seconds})
+# selkie_phase(<phase> <directory>...): the tests slow_* of these directories get the label of the phase.
+function(selkie_phase phase)
+    foreach(directory IN LISTS ARGN)
+        set_property(GLOBAL PROPERTY selkie_phase_of_${directory} ${phase})
     endforeach()
 endfunction()
 
-# selkie_waiting_tests(<pattern>...): these tests get the label `waits`.
-function(selkie_waiting_tests)
-    set_property(GLOBAL APPEND PROPERTY selkie_waiting_tests ${ARGN})
-endfunction()
-
-function(selkie_find_test_set name result_set result_timeout)
-    get_property(patterns GLOBAL PROPERTY selkie_test_patterns)
-    get_property(sets GLOBAL PROPERTY selkie_test_sets)
-    get_property(timeouts GLOBAL PROPERTY selkie_test_timeouts)
-    foreach(pattern set timeout IN ZIP_LISTS patterns sets timeouts) # over 100,000 iterations for all tests
-        if(name MATCHES "${pattern}")
-            set(${result_set} ${set} PARENT_SCOPE)
-            set(${result_timeout} ${timeout} PARENT_SCOPE)
-            return()
+function(selkie_test_labels name result)
+    if(NOT name MATCHES "/(test|long|slow)_[^/]+$")
+        message(FATAL_ERROR "selkie: no set would run the test ${name}; expected a name test_*, long_* or slow_*")
+    endif()
+    set(labels)
+    if(CMAKE_MATCH_1 STREQUAL "slow")
+        string(REGEX MATCH "^[^/]+" directory ${name})
+        get_property(labels GLOBAL PROPERTY selkie_phase_of_${directory})
+        if(NOT labels)
+            set(labels large)
+        endif()
+    endif()
+    get_property(candidates GLOBAL PROPERTY selkie_labels)
+    get_property(inclusions GLOBAL PROPERTY selkie_label_inclusions)
+    get_property(exclusions GLOBAL PROPERTY selkie_label_exclusions)
+    foreach(label included excluded IN ZIP_LISTS candidates inclusions exclusions)
+        if(name MATCHES "${included}" AND NOT name MATCHES "${excluded}")
+            list(APPEND labels ${label})
         endif()
     endforeach()
-    message(FATAL_ERROR "selkie: tests/sets.cmake has no set for the test ${name}")
+    set(${result} ${labels} PARENT_SCOPE)
 endfunction()
 
-function(selkie_test_labels name set result)
-    set(labels ${set})
-    if(set STREQUAL "check")
-        list(APPEND labels test)
+# selkie_register(<directory>/<name> <program or target> <argument>...)
+function(selkie_register path program)
+    selkie_test_labels(${path} labels)
+    if(TARGET ${program})
+        foreach(label IN LISTS labels)
+            if(TARGET set_${label})
+                add_dependencies(set_${label} ${program})
+            endif()
+        endforeach()
     endif()
-    get_property(patterns GLOBAL PROPERTY selkie_waiting_tests)
-    list(JOIN patterns "|" waiting)
-    if(name MATCHES "^(${waiting})$")
-        list(APPEND labels waits)
-    endif()
-    set(${result} "${labels}" PARENT_SCOPE)
-endfunction()
 
-# selkie_register(<name> <command>...)
-function(selkie_register name)
-    set(name ${SELKIE_TEST_PREFIX}${name})
-    selkie_find_test_set(${name} set timeout)
-    selkie_test_labels(${name} ${set} labels)
-    if(TARGET set_${set} AND TARGET ${ARGV1})
-        add_dependencies(set_${set} ${ARGV1})
+    set(command ${program})
+    if(NOT CMAKE_CROSSCOMPILING AND NOT WIN32) # CMake adds an emulator only to a target that comes first
+        if(TARGET ${program})
+            set(command $<TARGET_FILE:${program}>)
+        endif()
+        list(PREPEND command ${PROJECT_SOURCE_DIR}/tests/common/with-cpu-time)
     endif()
-    add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set(name ${SELKIE_TEST_PREFIX}${path})
+    add_test(NAME ${name} COMMAND ${command} ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
     set(fake_stacks 1)
-    if(name MATCHES "(^|/)(cluster|faults|model|sim|swarm)/") # they make these long simulations take half as long again
+    if(path MATCHES "^(cluster|faults|model|sim|swarm)/") # they make these long simulations take half as long again
         set(fake_stacks 0)
     endif()
     set(environment
@@ -94,11 +81,11 @@ function(selkie_register name)
         "LANGUAGE="
         "PYTHONDONTWRITEBYTECODE=1")
     set_tests_properties(${name} PROPERTIES
-        LABELS "${labels}" TIMEOUT ${timeout} COST ${timeout} ENVIRONMENT "${environment}"
+        LABELS "${labels}" ENVIRONMENT "${environment}"
         SKIP_RETURN_CODE 77
-        SKIP_REGULAR_EXPRESSION "PASSED  . 0 test.s.\\.\n[^F]*SKIPPED TEST.S.\n*$" # all of a program of cmocka
+        SKIP_REGULAR_EXPRESSION "PASSED  . 0 test.s.\\.\n[^F]*SKIPPED TEST.S.\n*(CPU time.*)?$" # all cases of cmocka
         ENVIRONMENT_MODIFICATION "PATH=path_list_append:${PROJECT_SOURCE_DIR}/build/tools") # of scripts/unpack
-    if(name MATCHES "^${selkie_serial_tests}$")
-        set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+    if(NOT TARGET ${program}) # scripts wait longest, so they start first
+        set_tests_properties(${name} PROPERTIES COST 100)
     endif()
 endfunction()

@@ -195,7 +195,7 @@ foreach(name IN LISTS names)
             target_link_libraries(replay_${name} PRIVATE selkie_inside)
         endif()
         selkie_fuzz_helpers(replay ${name} replay.c ${needs_${name}})
-        selkie_register(fuzz/replay_${name} replay_${name} ${corpus})
+        selkie_register(fuzz/long_replay_${name} replay_${name} ${corpus})
     endif()
 
     if(SELKIE_BUILD_FUZZERS)
@@ -216,7 +216,7 @@ foreach(name IN LISTS names)
             endif()
             set(found ${CMAKE_CURRENT_BINARY_DIR}/found/${name}) # libFuzzer writes to the first folder that it is given
             file(MAKE_DIRECTORY ${found})
-            selkie_register(fuzz/smoke_${name}
+            selkie_register(fuzz/slow_smoke_${name}
                 ${target} -seed=1 -runs=${smoke_runs_${name}} -max_len=1024 -verbosity=0
                 -error_exitcode=1 # its own is what tests end with that cannot run here
                 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/ ${found} ${corpus})
@@ -225,6 +225,6 @@ foreach(name IN LISTS names)
 endforeach()
 
 if(SELKIE_BUILD_TESTS AND SELKIE_CHECK_TREE AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/coverage)
-    selkie_register(fuzz/parsers ${CMAKE_CURRENT_SOURCE_DIR}/parsers.py)
-    selkie_register(fuzz/coverage ${CMAKE_CURRENT_SOURCE_DIR}/coverage ${CMAKE_CURRENT_BINARY_DIR}/coverage)
+    selkie_register(fuzz/long_parsers ${CMAKE_CURRENT_SOURCE_DIR}/parsers.py)
+    selkie_register(fuzz/slow_coverage ${CMAKE_CURRENT_SOURCE_DIR}/coverage ${CMAKE_CURRENT_BINARY_DIR}/coverage)
 endif()

@@ -1,4 +1,4 @@
-"""Runs each bulk operation of the store on signed entries, while DNS clients query the agents. For test_kv_bulk.py and
+"""Runs each bulk operation of the store on signed entries, while DNS clients query the agents. For long_kv_bulk.py and
 bench/bulk. Times are milliseconds of CPU time of an agent's main thread, which runs its loop."""
 
 import concurrent.futures

@@ -1,4 +1,4 @@
-/* Responses to a gRPC check that no gRPC library sends. test_grpc_checks.py has the others. */
+/* Responses to a gRPC check that no gRPC library sends. long_grpc_checks.py has the others. */
 #include "agent/checks/grpc.h"
 
 #include <string.h>

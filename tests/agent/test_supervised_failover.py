@@ -5,10 +5,12 @@ import unittest
 
 import _agents
 import _loopback
+import _selkie
 from _agents import until
 from _supervised import STUBBORN, Election
 
 
+@unittest.skipIf(_selkie.PORTABLE, "`run --leader` needs Linux")
 class Failover(unittest.TestCase):
     def start(self, number):
         flags = ("--name", f"m{number}", "--election", "db quorum=2 supervised", "--join", ",".join(self.addresses))

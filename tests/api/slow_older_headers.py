@@ -1,10 +1,10 @@
-"""The checks of the ABI in test_api.py, with the headers of older releases from the history of the clone."""
+"""The checks of the ABI in long_api.py, with the headers of older releases from the history of the clone."""
 
 import pathlib
 import sys
 import unittest
 
-import test_api
+import long_api
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
 import _earlier  # noqa: E402
@@ -17,11 +17,11 @@ COMMITS = {
     "0.6": "499b78a1",
     "0.7": "2e01496e",
 }
-setUpModule = test_api.setUpModule
+setUpModule = long_api.setUpModule
 
 
-class OlderBinaries(test_api.Binaries):
-    releases = test_api.OLDER
+class OlderBinaries(long_api.Binaries):
+    releases = long_api.OLDER
 
     @classmethod
     def setUpClass(cls):

@@ -2,12 +2,12 @@
 
 import unittest
 
-import test_api
+import long_api
 
-setUpModule = test_api.setUpModule
+setUpModule = long_api.setUpModule
 
 
-class SlowAgents(test_api.Agents):
+class SlowAgents(long_api.Agents):
     directory = "slow"
 
 

@@ -7,7 +7,7 @@
 
 static struct error error;
 
-/* test_help.py checks that no field is missing. */
+/* slow_help.py checks that no field is missing. */
 TEST(each_setting_has_a_field_of_its_own) {
     unsigned char covered[sizeof(struct selkie_config)] = {0};
     assert_null(engine_settings[ENGINE_SETTING_COUNT].name);

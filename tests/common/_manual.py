@@ -1,6 +1,6 @@
 """The blocks of commands, settings and output in the manual, for the tests that run them.
 
-Call `block`, `blocks`, `file` and `section` with literal arguments: tests/shape/blocks.py finds these calls, and
+Call `block`, `blocks`, `file` and `section` with literal arguments: tests/shape/long_blocks.py finds these calls, and
 reports the blocks that no test reads."""
 
 import functools

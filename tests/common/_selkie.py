@@ -7,9 +7,9 @@ import shutil
 import subprocess
 
 SOURCE = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-BUILD = pathlib.Path(os.environ.get("SELKIE_BUILD_DIR", SOURCE / "build" / "release"))
+BUILD = pathlib.Path(os.environ.get("SELKIE_BUILD_DIR", SOURCE / "build" / "default"))
 SELKIE = BUILD / "selkie"
-QUICK = BUILD.name == "release"  # elsewhere what is large takes too long
+QUICK = BUILD.name == "default"  # elsewhere what is large takes too long
 PORTABLE = BUILD.name == "portable"  # it has the fallbacks of other systems, instead of what only Linux has
 
 if PORTABLE:

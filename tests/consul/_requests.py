@@ -1,4 +1,4 @@
-"""What test_differences.py sends to both Consul and selkie."""
+"""What slow_differences.py sends to both Consul and selkie."""
 
 REGISTER = "PUT agent/service/register"
 HTTP = {"HTTP": "http://127.0.0.1:9/health", "Interval": "10s"}

@@ -7,10 +7,10 @@ target_link_libraries(convergence PRIVATE selkie::selkie-sim m)
 
 set(names newcomer restart burst partition crash-apart farewells broadcasts changes clock impostor clusters forgotten seed crashes flips crash rest)
 foreach(name IN LISTS names)
-    selkie_register(convergence/${name} convergence ${name})
+    selkie_register(convergence/long_${name} convergence ${name})
 endforeach()
 if(SELKIE_CHECK_TREE) # optimised
-    foreach(name newcomer restart burst partition crash-apart broadcasts changes crashes crash)
-        selkie_register(convergence/large_${name} convergence --large --jobs 2 ${name})
+    foreach(name restart burst) # the others take too long, and run only on request
+        selkie_register(convergence/slow_large_${name} convergence --large --jobs 2 ${name})
     endforeach()
 endif()

@@ -1,4 +1,4 @@
-/* The table of cases. The small ones run in `make test`; tests/sets.cmake says where the large ones run. */
+/* The table of cases. The small ones run in CI; CMakeLists.txt says which of the large ones `make slow` runs. */
 #include "cases.h"
 
 #define SECONDS(most)                                                                                                  \

@@ -4,7 +4,7 @@
  * signing, with a right clock or one that is far ahead. Any record that was ever signed can reach any member at any
  * time, which covers the links and an accomplice that replays. Tombstones are records like values, and are kept.
  *
- * Each #ifdef removes or changes one rule; test_orphans.py expects a violation for each. */
+ * Each #ifdef removes or changes one rule; slow_orphans.py expects a violation for each. */
 
 #define RECORDS 4
 #define MEMBERS 2

@@ -1,5 +1,5 @@
 /* A model of leader election for the model checker spin: section 36 of docs/protocol/elections.md with three voters and
- * a quorum of 2. test_lease.py checks it, and checks that it fails without each of its safety rules.
+ * a quorum of 2. slow_lease.py checks it, and checks that it fails without each of its safety rules.
  *
  * It assumes nothing about membership: any voter may begin a campaign, end it or restart at any time, and may do nothing for
  * any time. Each request that was ever sent can arrive at any later time and any number of times, or never. Pre-votes, turns,

@@ -5,7 +5,7 @@
  *
  * Everything random comes from the seed, which is printed first. The run is made of many short lives, each of an engine
  * and a model of its own; a failure names the seed of its life, which fails again as the first life of a run with that
- * seed. SELKIE_MODEL_OPS in the environment sets the number of operations where --ops does not. */
+ * seed. */
 #include "chances.h"
 #include "fixture.h"
 
@@ -13,19 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Sanitizers make all this several times slower. */
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SANITIZED 1
-#endif
-#elif defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
-#endif
-#ifdef SANITIZED
-#define DEFAULT_OPS 300000u
-#else
-#define DEFAULT_OPS 2000000u
-#endif
+#define DEFAULT_OPS 60000u /* tests/CMakeLists.txt also registers a longer run */
 #define DEFAULT_SEED 20240607u
 #define OPS_OF_A_LIFE 500u
 
@@ -573,8 +561,7 @@ static uint64_t number_after(int argc, char **argv, const char *flag, uint64_t o
 }
 
 int main(int argc, char **argv) {
-    const char *wanted = getenv("SELKIE_MODEL_OPS");
-    uint64_t ops = number_after(argc, argv, "--ops", wanted ? strtoull(wanted, NULL, 10) : DEFAULT_OPS);
+    uint64_t ops = number_after(argc, argv, "--ops", DEFAULT_OPS);
     uint64_t seed = number_after(argc, argv, "--seed", DEFAULT_SEED);
     bool trace = argc > 1 && strcmp(argv[argc - 1], "--trace") == 0;
     printf("seed %" PRIu64 ", %" PRIu64 " operations\n", seed, ops);

@@ -1,11 +1,11 @@
 """Histories of sites: after outages, restarts and changes of the networks, each member has the address that its
-operator expects. `join lan` stands for the packaged settings. upgrade/with_address_histories.py has those with 0.7."""
+operator expects. `join lan` stands for the packaged settings. upgrade/slow_with_address_histories.py has those with 0.7."""
 
 import time
 
 import _address_case
 import _topologies as build
-import test_histories
+import long_histories
 from _address_case import usually
 from _histories_of_one_network import OneNetwork  # noqa: F401  it runs beside the others
 from _history import FORMED_S, NEW, SEEDS, History
@@ -13,7 +13,7 @@ from _topologies import PRIVATE, PUBLIC, TUNNEL, UNIQUE_LOCAL
 from _topology import MEMBERS, NUMBER, each
 
 
-class Short(test_histories.Short, History):
+class Short(long_histories.Short, History):
     pass
 
 

@@ -1,4 +1,4 @@
-"""The examples of the manual pages, typed into a shell on web-1. lab/test_help runs those of `selkie sim`.
+"""The examples of the manual pages, typed into a shell on web-1. lab/slow_help runs those of `selkie sim`.
 
 Each page gets a new cluster. Absolute paths are moved into the test's directory, and ssh selects another agent."""
 

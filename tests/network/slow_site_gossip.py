@@ -1,6 +1,6 @@
 """Only gossip is cut in a site: no request fails, and the unscaled rules fire an alert within two minutes.
 
-A cut ends with its alert. discovery/test_haproxy checks that no request fails in the whole two minutes."""
+A cut ends with its alert. discovery/slow_haproxy checks that no request fails in the whole two minutes."""
 
 import time
 

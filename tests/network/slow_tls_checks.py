@@ -377,7 +377,7 @@ class BadServers(CaseWithAgent):
             self.expect(reason, self.serve_http2(response), count=16)
             self.expect(reason, self.serve_plain(response), "grpc://127.0.0.1", count=16)
         until(lambda: descriptors(self.agent) <= open_files, self.agent)
-        if _selkie.BUILD.name == "release":  # sanitizers keep freed memory
+        if _selkie.QUICK:  # sanitizers keep freed memory
             self.assertLess(resident_mib(self.agent, "VmHWM") - mib, 8)
 
     def test_stalled_handshakes_delay_no_other_check(self):

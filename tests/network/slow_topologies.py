@@ -8,7 +8,7 @@ import _topologies as build
 from _address_case import usually
 from _topologies import IPV6, ON_LO, PRIVATE, PRIVATE_SEEDS, PUBLIC, TAILNET, TUNNEL, VAGRANT
 from _topology import MEMBERS, NUMBER, each
-from test_topologies import Common  # noqa: F401  `make slow` runs all topologies
+from long_topologies import Common  # noqa: F401  `make slow` runs all topologies
 
 
 class WithoutSettings(_address_case.Case):

@@ -12,7 +12,7 @@ import unittest
 
 SOURCE = os.environ["SELKIE_SOURCE_DIR"]
 EXAMPLES = os.path.join(SOURCE, "examples", "python")
-PACKAGE_TESTS = "python/package/test_*.py"
+PACKAGE_TESTS = "python/package/[!_]*.py"
 NEEDED = "cffi setuptools wheel pip"
 OFFLINE = ("--no-index", "--no-build-isolation", "--no-cache-dir")
 BUILT_FROM = "pyproject.toml setup.py MANIFEST.in LICENSE CMakeLists.txt cmake include src python".split()

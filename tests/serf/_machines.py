@@ -7,10 +7,8 @@ with Serf and selkie what their units say.
 import os
 import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-from _network import _agents  # noqa: E402
+from _network import _agents
 
 OWN = ("unshare", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc")
 ETC = "alternatives group ld.so.cache ld.so.conf nsswitch.conf passwd"  # what programs need of the real one

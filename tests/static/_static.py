@@ -1,7 +1,6 @@
 """What tests of the static program and its packages share."""
 
 import os
-import pathlib
 import subprocess
 import sys
 import unittest
@@ -9,8 +8,7 @@ import unittest
 import _selkie
 from _command import call
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-import _network  # noqa: E402
+import _network
 
 
 def build(*architectures):

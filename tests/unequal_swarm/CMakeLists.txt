@@ -5,10 +5,10 @@ target_include_directories(unequal_swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(unequal_swarm PRIVATE selkie::selkie-sim)
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    selkie_register(unequal_swarm/first_seeds unequal_swarm --seeds 1 100)
+    selkie_register(unequal_swarm/test_first_seeds unequal_swarm --seeds 1 100)
 else()
-    selkie_register(unequal_swarm/first_seeds unequal_swarm --seeds 1 5)
+    selkie_register(unequal_swarm/test_first_seeds unequal_swarm --seeds 1 5)
 endif()
 if(SELKIE_CHECK_TREE) # optimised
-    selkie_register(unequal_swarm/more_seeds unequal_swarm --seeds 101 2000)
+    selkie_register(unequal_swarm/slow_more_seeds unequal_swarm --seeds 101 2000)
 endif()

@@ -2,17 +2,14 @@
 
 import json
 import os
-import pathlib
 import re
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
-import _earlier  # noqa: E402
-import _network  # noqa: E402
-from _network import _agents, _selkie  # noqa: E402
-from _registration import request, stop  # noqa: E402
+import _earlier
+import _network
+from _network import _agents, _selkie
+from _registration import request, stop
 
 OLD, NEW = "the previous release", "this version"
 SEEDS = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4"

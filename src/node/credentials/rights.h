@@ -12,7 +12,7 @@
 enum { RIGHTS_MAX = 400 }; /* bytes of a list */
 
 /* Each right: its name in code and in lists, what may follow the name, and the files of src/node that check it.
- * tests/shape/rights.py compares the last column with the code. */
+ * tests/shape/long_rights.py compares the last column with the code. */
 /* clang-format off */
 #define RIGHTS(X) \
     X(ALL,        "all",        PATTERN_NONE,     "") \

@@ -1,4 +1,4 @@
-"""What the tests of the installed package share. test_package.py runs them."""
+"""What the tests of the installed package share. long_package.py runs them."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-/* See versions.h. with_earlier_nodes.py reads the names in CALLS and passes them to the linker. */
+/* See versions.h. slow_with_earlier_nodes.py reads the names in CALLS and passes them to the linker. */
 #include "versions.h"
 
 #include <dlfcn.h>

@@ -1,4 +1,4 @@
-/* A library program that sends and receives all the time, and prints each step as a line for with_rolling_upgrade.py:
+/* A library program that sends and receives all the time, and prints each step as a line for slow_with_rolling_upgrade.py:
  *
  *     worker NAME KEY_FILE SNAPSHOT SEEDS
  *

@@ -1,0 +1,36 @@
+"""The tests of selkie-uv and selkie-thread pass with the versions of libuv that docs/library.md names. conda-forge has
+their headers and libraries."""
+
+import os
+import re
+import unittest
+
+import _conda
+import _selkie
+from _command import call
+
+DIRECTORY = _selkie.SOURCE / "build/libuv"
+VERSIONS = re.search(r"with libuv ([\d.]+) and ([\d.]+\d)", (_selkie.SOURCE / "docs/library.md").read_text()).groups()
+
+
+class Libuv(unittest.TestCase):
+    def check(self, version):
+        prefix, build = DIRECTORY / version, DIRECTORY / "build"
+        _conda.install(prefix, f"libuv={version}")
+        (build / "CMakeCache.txt").unlink(missing_ok=True)
+        options = ["-DSELKIE_REQUIRE_ALL=OFF", "-DSELKIE_BUILD_AGENT=OFF", f"-DCMAKE_PREFIX_PATH={prefix}"]
+        call("cmake", "--preset", "debug", "-B", build, *options, cwd=_selkie.SOURCE)
+        call("cmake", "--build", build, "--target", "tests_uv", "tests_thread", "-j", os.environ.get("JOBS", "2"))
+        self.assertIn(f"{prefix}/lib/libuv.so", call("ldd", build / "tests/uv/test_uv"))
+        selection = ["-R", "/(uv|thread)/(test|long)_", "--no-tests=error"]
+        call("ctest", "--test-dir", build, *selection, "-j", "4", "--timeout", "600", "--output-on-failure")
+
+    def test_the_oldest(self):
+        self.check(VERSIONS[0])
+
+    def test_the_newest(self):
+        self.check(VERSIONS[1])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,142 @@
+"""What time does to registered instances: their removal, their first results and their TTLs. One agent in virtual
+time. tests/consul/slow_service_histories.py compares such histories with Consul."""
+
+import json
+import socket
+import unittest
+
+import _network
+import _virtual_cluster
+from _network import _agents
+
+import _consul_api  # isort: skip (_network extends the path)
+from _registration import instances  # isort: skip
+
+REMOVAL = {"DeregisterCriticalServiceAfter": "1m"}
+
+
+def tcp(port, interval, **fields):
+    return {"TCP": f"127.0.0.1:{port}", "Interval": interval, **fields}
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.cluster = _virtual_cluster.Cluster(self)
+        self.settings = self.cluster.agents.folder / "settings"
+        self.settings.write_text("tag rack=a\n")
+        (self.machine,) = self.cluster.add(1, "--config", self.settings)
+        self.machine.start()
+        self.wait = self.cluster.clock.run
+
+    def put(self, path, body=None):
+        answer = _consul_api.ask(self.machine.agent, f"agent/{path}", "PUT", body)
+        self.assertEqual(answer.status, 200, answer.text)
+
+    def register(self, name, check):
+        self.put("service/register", {"Name": name, "Check": check})
+
+    def listen(self, port):
+        """The server never responds, so only TCP checks pass."""
+        return self.enterContext(socket.create_server(("127.0.0.1", port), backlog=1000))
+
+    def expect_after(self, seconds, **states):
+        self.wait(seconds)
+        self.assertEqual(instances(self.machine.agent), states)
+
+
+class Removal(Case):
+    def test_a_registration_starts_the_time_anew(self):
+        for name in "same", "edited", "dead":
+            self.register(name, tcp(81, "10s", **REMOVAL))
+        self.wait(55)
+        self.register("same", tcp(81, "10s", **REMOVAL))
+        self.register("edited", tcp(81, "11s", **REMOVAL))
+        self.expect_after(59, same="failing", edited="failing")
+        self.expect_after(2)
+
+    def test_renewals_of_a_ttl_do_not_start_the_time_anew(self):
+        for _ in range(3):
+            self.machine.request("register", service="dead:81", ttl_s=30, checks=[{"tcp": ":81", "remove_after_s": 15}])
+            self.wait(10)
+        self.expect_after(0)
+
+    def test_only_a_failure_at_the_deadline_removes_an_instance(self):
+        self.listen(83)
+        self.register("recovers", tcp(81, "1h", **REMOVAL))
+        self.register("proves", tcp(81, "40s", SuccessBeforePassing=3, **REMOVAL))
+        self.register("dead", tcp(82, "1h", **REMOVAL))
+        self.register("hangs", {"HTTP": "http://127.0.0.1:83/", "Interval": "1s", "Timeout": "7s", **REMOVAL})
+        self.wait(1)
+        self.listen(81)
+        self.expect_after(58, recovers="failing", proves="failing", dead="failing", hangs="failing")
+        self.expect_after(2, recovers="passing", proves="failing", hangs="failing")
+        self.expect_after(58, recovers="passing", proves="failing")  # the deadline does not hurry its successes
+        self.expect_after(2, recovers="passing", proves="passing")
+
+    def test_the_first_report_gets_one_ttl(self):
+        for name in "slow", "silent", "fails":
+            self.register(name, {"TTL": "150s", **REMOVAL})
+        self.put("check/fail/service:fails")
+        self.expect_after(140, slow="failing", silent="failing")
+        self.put("check/pass/service:slow")
+        self.expect_after(69, slow="passing", silent="failing")
+        self.expect_after(2, slow="passing")
+
+    def test_a_report_that_waits_during_a_pause_prevents_the_removal(self):
+        for name in "waits", "dead":
+            self.register(name, {"TTL": "1h", **REMOVAL})
+            self.put(f"check/fail/service:{name}")
+        self.cluster.clock.jump(70)
+        self.wait(0.8)
+        self.put("check/pass/service:waits")
+        self.expect_after(1, waits="passing")
+
+    def test_renewals_that_wait_during_a_pause_get_a_second(self):
+        for name in "waits", "dead":
+            self.machine.request("register", service=f"{name}:80", id=name, ttl_s=10)
+        self.cluster.clock.jump(20)
+        self.expect_after(0.8, waits="passing", dead="passing")
+        self.machine.request("register", service="waits:80", id="waits", ttl_s=10)
+        self.expect_after(0.5, waits="passing")
+
+
+class FirstResults(Case):
+    def test_the_first_success_counts_unless_a_failure_came_before(self):
+        self.listen(81)
+        self.register("ready", tcp(81, "10s", SuccessBeforePassing=3))
+        self.register("late", tcp(82, "10s", SuccessBeforePassing=3))
+        self.expect_after(1, ready="passing", late="failing")
+        self.listen(82)
+        self.expect_after(28, ready="passing", late="failing")
+        self.expect_after(2, ready="passing", late="passing")
+
+    def test_a_restart_does_not_apply_the_initial_status_again(self):
+        self.listen(81)
+        for name, port in ("healthy", 81), ("dead", 82):
+            self.register(name, tcp(port, "3s", Status="passing", FailuresBeforeCritical=3))
+        self.register("silent", {"TTL": "5s", "Status": "passing"})
+        self.expect_after(1, healthy="passing", dead="passing", silent="passing")
+        self.wait(10)
+        for end in self.cluster.stop, self.cluster.crash:
+            end(self.machine)
+            self.machine.start()
+            self.assertEqual(instances(self.machine.agent)["dead"], "failing")
+            self.expect_after(2, healthy="passing", dead="failing", silent="failing")
+
+    def test_an_edited_check_keeps_instances_that_are_only_records_in_rotation(self):
+        def check_with(target):
+            services = "service web:80 id=entry\nservice web:localhost:80 id=host\nservice my_app:80 id=name\n"
+            self.settings.write_text(f"{services}check web={target}\ncheck my_app={target}\n")
+            status, answer = _agents.request(self.machine.agent, "POST", "reload", {})
+            self.assertEqual(status, 200, json.dumps(answer))
+
+        self.listen(81)
+        check_with("tcp://127.0.0.1:81")
+        self.expect_after(2, entry="passing", host="passing", name="passing")
+        check_with("failures=1 timeout=9s http://127.0.0.1:81/")
+        self.expect_after(8, entry="passing", host="passing", name="passing")
+        self.expect_after(3, entry="failing", host="failing", name="failing")
+
+
+if __name__ == "__main__":
+    _network.main()
