@@ -4,10 +4,10 @@
 #   make              the libraries, the program selkie and the examples, optimised, in build/default
 #   make lab          the same and the program selkie-sim, which `selkie sim` starts
 #   make demo         watch five agents on this machine find, lose and find each other again
-#   make check-FOLDER the tests of tests/FOLDER alone, with sanitizers: check-engine, check-agent, ...
-#   make check        the tests that find most, with sanitizers: a few minutes
-#   make test         the tests that have to pass before a merge
-#   make slow         upgrades, platforms, containers, clang, mutants and more (PHASES="cross fuzz": only these phases)
+#   make check-FOLDER the tests of tests/FOLDER that CI runs, with sanitizers: check-engine, check-agent, ...
+#   make test         each layer once: the tests test_*, in a few minutes. A merge needs .ci/run, which adds long_*
+#   make check        the same with sanitizers, without the simulations
+#   make slow         the tests slow_*, other builds, mutants and more (PHASES="cross fuzz": only these phases)
 #   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
 #   make soak         let the swarm look at new seeds for SOAK_SECONDS
@@ -32,31 +32,30 @@ FUZZ_SECONDS ?= 60
 SOAK_SECONDS ?= 600
 BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
-TEST_ARGS ?=
 PHASES ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 
 .PHONY: all lab demo check test slow deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy settings format amalgamation install uninstall packages release clean
 
 all:
-	@scripts/build default --target product -j $(JOBS)
+	@scripts/build --no-tests default --target product -j $(JOBS)
 
 lab:
-	@$(AS_OWNER) scripts/build default -j $(JOBS)
+	@$(AS_OWNER) scripts/build --no-tests default --target programs -j $(JOBS)
 
 demo:
 	@scripts/setup demo
-	@scripts/build --no-notes default --target product -j $(JOBS)
+	@scripts/build --no-notes --no-tests default --target selkie_program -j $(JOBS)
 	@build/default/selkie demo
 
 check test:
 	@scripts/setup $@
-	@JOBS=$(JOBS) scripts/test $(TEST_ARGS) $@ $(PHASES)
+	@JOBS=$(JOBS) scripts/test $@ $(PHASES)
 
 check-%:
-	@scripts/setup --check test
+	@scripts/setup --check check
 	@scripts/build asan --target tests_$* -j $(JOBS)
-	@ctest --test-dir build/asan -R '^asan/$*/' -j $(JOBS) --output-on-failure --no-tests=error
+	@ctest --test-dir build/asan -R '^asan/$*/' -E /slow_ -j $(JOBS) --timeout 900 --output-on-failure --no-tests=error
 
 slow:
 	@scripts/setup slow
@@ -83,31 +82,31 @@ cross:
 	@scripts/cross
 
 bench: bench-build
-	@build/bench/bench/bench_engine $(BENCH_ARGS)
+	@build/default/bench/bench_engine $(BENCH_ARGS)
 	@$(if $(strip $(BENCH_ARGS)),,$(MAKE) --no-print-directory bench-sim)
 
 bench-sim: bench-build
-	@build/bench/bench/bench_sim $(BENCH_SIZES)
+	@build/default/bench/bench_sim $(BENCH_SIZES)
 
 # What nodes and agents cost, compared with serf if it is installed. Takes a quarter of an hour.
 bench-agents: bench-build
-	@build/bench/bench/bench_node
-	@SELKIE_BUILD_DIR=build/bench bench/compare $(BENCH_ARGS)
+	@build/default/bench/bench_node
+	@bench/compare $(BENCH_ARGS)
 
 bench-detection: lab
 	@bench/detection $(BENCH_ARGS)
 
 bench-build:
-	@scripts/build bench -j $(JOBS) >&2
+	@scripts/build --no-tests default --target programs benchmarks -j $(JOBS) >&2
 
 bench-count:
 	@scripts/setup --check bench
-	@scripts/build release -j $(JOBS)
+	@scripts/build --no-tests default --target bench_engine -j $(JOBS)
 	@bench/instructions
 
 docs:
 	@scripts/setup docs
-	@scripts/build default --target manual_pages -j $(JOBS)
+	@scripts/build --no-tests default --target manual_pages -j $(JOBS)
 	@site/build.py build/default build/docs
 
 lint:
@@ -117,7 +116,7 @@ lint:
 tidy: lint
 
 settings:
-	@scripts/build default --target selkie_program -j $(JOBS)
+	@scripts/build --no-tests default --target selkie_program -j $(JOBS)
 	@scripts/manual-pages --settings build/default/selkie docs
 
 format:

@@ -1,4 +1,4 @@
-"""The benchmarks start agents and network namespaces as the tests do. They measure the programs in build/release, or in
+"""The benchmarks start agents and network namespaces as the tests do. They measure the programs in build/default, or in
 SELKIE_BUILD_DIR."""
 
 import importlib

@@ -12,7 +12,7 @@ import xml.etree.ElementTree as ElementTree
 class Test:
     name: str
     status: str  # passed, failed or skipped
-    seconds: float = 0
+    cpu_seconds: float = 0
     skips: list[str] = dataclasses.field(default_factory=list)  # a test that passed may have skipped some cases
 
 
@@ -38,15 +38,24 @@ def skips_in(output: str) -> list[str]:
     return list(dict.fromkeys(skips))
 
 
+def cpu_seconds_in(output: str) -> float:
+    """tests/common/with-cpu-time ends with the output of the shell's `times`, such as 0m1.50s 0m0.20s."""
+    _, heading, times = output.rpartition("CPU time of the shell and of the test")
+    if not heading:
+        return 0
+    return sum(60 * int(minutes) + float(seconds) for minutes, seconds in re.findall(r"(\d+)m([\d.]+)s", times))
+
+
 def read(results: pathlib.Path) -> list[Test]:
     tests = []
     for case in ElementTree.parse(results).iter("testcase"):
-        skips = skips_in(case.findtext("system-out", ""))
+        output = case.findtext("system-out", "")
+        skips = skips_in(output)
         status = "passed" if case.get("status") == "run" else "failed"
         # ctest also calls a test skipped if its program is missing.
         if any(skip.get("message", "").startswith("SKIP_") for skip in case.iter("skipped")):
             status, skips = "skipped", skips or ["no reason given"]
-        tests.append(Test(case.get("name", ""), status, float(case.get("time", 0)), skips))
+        tests.append(Test(case.get("name", ""), status, cpu_seconds_in(output), skips))
     return tests
 
 
