@@ -28,7 +28,8 @@ jobs:
           - image: "debian:12"
             run: .ci/run
           - image: "ubuntu:24.04" # its linters are newer, and find other things
-            run: CI= SELKIE_WERROR=ON make test # it lacks some programs that the tests use, so skips are allowed
+            # It lacks some programs that the tests use, so skips are allowed.
+            run: export CI= SELKIE_WERROR=ON && make test && scripts/setup long && scripts/test long long-waiting long sanitized-waiting sanitized
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6

@@ -1,5 +1,7 @@
 """Two candidates get bursts of reloads with random settings, beside commands and slow handlers. After each burst, the
-leader's service must come to run on the leader, and nowhere else."""
+leader's service must come to run on the leader, and nowhere else.
+
+SELKIE_STORM_SEED selects other settings and pauses. The timing of the processes still varies."""
 
 import os
 import pathlib

@@ -24,7 +24,7 @@ struct row {
     const char *name; /* rows of one case share it */
     play *play;
     struct setting setting;
-    bool large; /* too slow for `make test` */
+    bool large; /* too slow for CI */
     uint32_t seeds;
     struct figure figures[FIGURES_MAX];
 };

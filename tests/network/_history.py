@@ -1,7 +1,10 @@
 """The steps of a history: a site that goes through outages, restarts and changes of its networks.
 
 A check first waits for as long as the site may need, because a member can also move to a wrong address late. Tunnels
-are plain links, and the tests assign the leases themselves."""
+are plain links, and the tests assign the leases themselves.
+
+After each step, all agents must list exactly the expected addresses. For a limit of the choice of the address that the
+manual names, a history may accept the notice of `selkie status` instead."""
 
 import re
 import shutil

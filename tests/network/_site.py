@@ -1,5 +1,8 @@
 """A whole site, set up as the manual says: haproxy, three web machines, three Redis machines, an application that
-writes to Redis, cron jobs on every machine, and Prometheus."""
+writes to Redis, cron jobs on every machine, and Prometheus.
+
+The durations of the shipped alert rules are divided by 6 or 12, except for cuts of gossip. A thread replaces cron, and
+the test starts the services instead of systemd. The tests are slow_site_*.py."""
 
 import contextlib
 import shutil

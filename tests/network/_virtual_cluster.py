@@ -1,4 +1,8 @@
-"""Real agents on one virtual clock, at loopback addresses of the test's own network namespace."""
+"""Real agents on one virtual clock, at loopback addresses of the test's own network namespace.
+
+The agents are unmodified, and tests/common/virtual_clock.c gives them the clock. Time passes only when the test says so
+and all agents are idle, so a busy machine causes no timeouts. `run` fires every timer, and `jump` skips hours or years
+as if all machines slept. A request whose answer needs a timer, such as a drain, would wait forever."""
 
 import collections
 import select

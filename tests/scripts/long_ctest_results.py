@@ -11,6 +11,7 @@ import _selkie
 sys.path.insert(0, str(_selkie.SOURCE / "scripts"))
 import ctest_results  # noqa: E402
 
+WITH_CPU_TIME = _selkie.SOURCE / "tests/common/with-cpu-time"
 SCRIPTS = {
     "passes": "true",
     "fails": "exit 1",
@@ -18,6 +19,9 @@ SCRIPTS = {
     "skips_silently": "exit 77",
     "skips_a_case": "seq 10000; echo 'skipped: __main__.Case.test_x: no IPv6'",
     "cmocka": "printf '[ RUN      ] a\\nskipped: no IPv6\\n[  SKIPPED ] a\\n[ RUN      ] b\\n[  SKIPPED ] b\\n'",
+    "computes": f"{WITH_CPU_TIME} {sys.executable} -c 'import time\nwhile time.process_time() < 0.3: pass'",
+    "sleeps": f"{WITH_CPU_TIME} sleep 0.5",
+    "fails_with_cpu_time": f"{WITH_CPU_TIME} false",
     "prints_bytes": "printf '\\033[1m\\377\\001'",
 }
 
@@ -60,6 +64,11 @@ class Summary(unittest.TestCase):
     def test_the_list_allows_only_the_skips_that_it_names(self):
         self.assertTrue(self.summarize("skips_a_case", allowed=".*: Case.test_x: no IPv6\n")[1])
         self.assertFalse(self.summarize("skips_a_case", "skips", allowed=".*: no IPv6\n")[1])
+
+    def test_a_test_costs_its_cpu_time_and_not_its_waiting(self):
+        self.assertGreater(self.tests["computes"].cpu_seconds, 0.25)
+        self.assertLess(self.tests["sleeps"].cpu_seconds, 0.25)
+        self.assertEqual(self.tests["fails_with_cpu_time"].status, "failed")
 
     def test_cases_of_cmocka_are_named(self):
         self.assertEqual(self.tests["cmocka"].skips, ["a: no IPv6", "b: no reason given"])

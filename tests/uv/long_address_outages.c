@@ -1,5 +1,6 @@
 /* Random sites of site.h go through random outages, leases and restarts. Once all faults have ended, each member has
- * its former address, lists all others, and has no notice.
+ * its former address, lists all others, and has no notice. The model has no routers, no IPv6 and no members of earlier
+ * versions.
  *
  *     long_address_outages [--seed NUMBER [COUNT]]    a single seed prints its history */
 #include "site.h"
