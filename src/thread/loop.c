@@ -8,7 +8,23 @@
 #include "thread/fork.h"
 #include "thread/inner.h"
 
+#define DISK_RECHECK_US SELKIE_MS(50) /* the end of a write does not wake the loop */
+
 /* The steps of the loop return the microseconds until they are due again, or UINT64_MAX. */
+
+/* A program may rely on the file once it is notified. The loop must not wait for a slow disk, so the notification
+ * does. */
+static uint64_t hold_unwritten_revocations(selkie_thread *thread) {
+    if (thread->revocations_path == NULL || !notifications_have_revocations(&thread->queue)) {
+        return UINT64_MAX;
+    }
+    if (selkie_uv_revocations_poll(&thread->member) == UV_EBUSY) {
+        notifications_hold_revocations(&thread->queue);
+        return DISK_RECHECK_US;
+    }
+    notifications_release_revocations(&thread->queue);
+    return UINT64_MAX;
+}
 
 /* Publishes the member list, and then the notifications. */
 static uint64_t publish(selkie_thread *thread) {
@@ -16,11 +32,12 @@ static uint64_t publish(selkie_thread *thread) {
     if (wait_us > 0) {
         return wait_us;
     }
+    wait_us = hold_unwritten_revocations(thread);
     struct list dropped = notifications_publish(&thread->queue);
     LIST_EACH_SAFE (item, &dropped, struct notification, link) {
         complete_unread(item);
     }
-    return UINT64_MAX;
+    return wait_us;
 }
 
 /* While selkie_thread_stop waits, the program reads no notifications. Stops the node when it has left. */

@@ -66,6 +66,7 @@ int notifications_init(struct notification_queue *queue) {
 
 void notifications_discard(struct notification_queue *queue) {
     free_list(&queue->added);
+    free_list(&queue->held);
     pthread_mutex_lock(&queue->lock);
     free_list(&queue->waiting);
     pthread_mutex_unlock(&queue->lock);
@@ -83,6 +84,29 @@ void notifications_add(struct notification_queue *queue, struct notification *it
     } else {
         list_append(&queue->added, &item->link);
     }
+}
+
+bool notifications_have_revocations(const struct notification_queue *queue) {
+    LIST_EACH (item, &queue->added, struct notification, link) {
+        if (item->visible.kind == SELKIE_THREAD_NOTIFY_REVOKED) {
+            return true;
+        }
+    }
+    return !list_is_empty(&queue->held);
+}
+
+void notifications_hold_revocations(struct notification_queue *queue) {
+    LIST_EACH_SAFE (item, &queue->added, struct notification, link) {
+        if (item->visible.kind == SELKIE_THREAD_NOTIFY_REVOKED) {
+            list_remove(&queue->added, &item->link);
+            list_append(&queue->held, &item->link);
+        }
+    }
+}
+
+void notifications_release_revocations(struct notification_queue *queue) {
+    list_append_all(&queue->held, &queue->added); /* the held notifications are older, so they come first */
+    list_append_all(&queue->added, &queue->held);
 }
 
 static void count_dropped(struct notification_queue *queue, uint64_t count) {

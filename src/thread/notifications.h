@@ -38,6 +38,7 @@ struct notification {
 
 struct notification_queue {
     struct list added; /* not published yet; protected by the node's lock */
+    struct list held;  /* revocations that are not on disk yet; protected by the node's lock */
     uint64_t failed;   /* failed allocations; protected by the node's lock */
 
     pthread_mutex_t lock; /* protects all following fields */
@@ -77,6 +78,13 @@ bool notification_is_in_node(const struct notification *item);
 
 /* Adds a notification. NULL counts as a dropped notification. */
 void notifications_add(struct notification_queue *queue, struct notification *item);
+
+/* Returns true if a notification of a revocation is added or held. */
+bool notifications_have_revocations(const struct notification_queue *queue);
+
+/* Keeps the added notifications of revocations from being published, until they are released. */
+void notifications_hold_revocations(struct notification_queue *queue);
+void notifications_release_revocations(struct notification_queue *queue);
 
 /* Makes the added notifications visible to the program. Returns a list of those that did not fit, which the caller
  * frees. */

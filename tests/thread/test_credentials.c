@@ -19,8 +19,12 @@ static char credential_file[100], revocations_file[100];
 
 /* Replaces the C library's function, and plays an editor that empties the file while the disk is busy. */
 static atomic_bool next_sync_empties_file;
+static atomic_bool is_disk_stalled;
 
 int fsync(int file) { /* NOLINT(readability-inconsistent-declaration-parameter-name) */
+    while (is_disk_stalled) {
+        (void)poll(NULL, 0, 10);
+    }
     return atomic_exchange(&next_sync_empties_file, false) ? ftruncate(file, 0) : 0;
 }
 
@@ -68,7 +72,7 @@ static void assert_next_revocation(selkie_thread *thread, const char *name) {
     selkie_thread_notification_free(item);
 }
 
-/* In either order: the node waits only briefly for the disk before it reports a revocation. */
+/* In either order, which depends on the speed of the disk. */
 static void await_revocation_and_log(selkie_thread *thread, const char *name, const char *text) {
     bool is_revoked = false, is_logged = false;
     while (!is_revoked || !is_logged) {
@@ -324,6 +328,43 @@ TEST(a_failed_write_is_repeated_and_each_revocation_is_reported_once) {
     assert_int_equal(stat(revocations_file, &info), 0);
     assert_int_equal(info.st_size, 3 * strlen(authority_revocation(1, "web-1", 11)));
     assert_true(starts_revoked("web-1"));
+    assert_int_equal(unlink(revocations_file), 0);
+}
+
+/* Sends an event to the member itself, and returns how many revocations are reported before the event. */
+static int count_revocations_before_event(selkie_thread *thread) {
+    int count = 0;
+    assert_int_equal(selkie_thread_send_event(thread, "deploy", "", 0), 0);
+    for (bool has_event = false; !has_event;) {
+        struct selkie_thread_notification *item = selkie_thread_wait(thread, DEADLINE);
+        assert_non_null(item);
+        count += item->kind == SELKIE_THREAD_NOTIFY_REVOKED;
+        has_event = item->kind == SELKIE_THREAD_NOTIFY_EVENT;
+        selkie_thread_notification_free(item);
+    }
+    return count;
+}
+
+/* A program may read or copy the file as soon as it gets the notification. */
+TEST(a_stalled_disk_delays_only_the_notifications_of_revocations) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    struct stat info;
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    is_disk_stalled = true;
+    assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, "web-1", 11)), 0);
+    assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, "web-2", 11)), 0);
+    const int reported_early = count_revocations_before_event(thread);
+    const int applied = selkie_thread_call(thread, count_revocations, NULL);
+    is_disk_stalled = false;
+    assert_int_equal(reported_early, 0);
+    assert_int_equal(applied, 2);
+
+    assert_next_revocation(thread, "web-1");
+    assert_next_revocation(thread, "web-2");
+    assert_int_equal(stat(revocations_file, &info), 0);
+    assert_int_equal(info.st_size, 2 * strlen(authority_revocation(1, "web-1", 11)));
+    selkie_thread_stop(thread, ENOUGH);
     assert_int_equal(unlink(revocations_file), 0);
 }
 
