@@ -15,6 +15,7 @@ import time
 import unittest
 
 import _layout
+import _skips
 from _loopback import free_address
 
 FOLDER = pathlib.Path(__file__).resolve().parent
@@ -50,15 +51,26 @@ struct selkie_host host = {.struct_size = sizeof host, .look_up = 0, .asked = on
 """
 
 
-def must(*command, environment=None, cwd=None):
-    """Run a command that has to end well, and return what it printed."""
+def run_command(command, statuses, environment=None, cwd=None):
+    """Run a command that has to exit with one of these statuses."""
     words = [str(word) for word in command]
     done = subprocess.run(
         words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=SECONDS, env=environment, cwd=cwd
     )
-    if done.returncode != 0:
+    if done.returncode not in statuses:
         raise AssertionError(f"{' '.join(words)}\nexit code {done.returncode}\n{done.stdout}")
-    return done.stdout
+    return done
+
+
+def must(*command, environment=None, cwd=None):
+    """Run a command that has to end well, and return what it printed."""
+    return run_command(command, [0], environment, cwd).stdout
+
+
+def run_test(*command, environment=None, cwd=None):
+    """Run a frozen program, and return the reasons for what it skipped."""
+    done = run_command(command, _skips.PASSED_OR_SKIPPED, environment, cwd)
+    return _skips.reasons_in(done.returncode, done.stdout)
 
 
 def setUpModule():
@@ -87,19 +99,22 @@ class Api(unittest.TestCase):
         return program
 
     def for_each(self, pattern, check, versions=VERSIONS):
-        """Call `check` with each file of this name, several at a time."""
+        """Call `check` with each file of this name, several at a time. It may return reasons for skips."""
         for version in versions:
             self.assertTrue(any(version.glob(pattern)), f"{version.name}/{pattern}")
         sources = [source for version in versions for source in sorted(version.glob(pattern))]
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             for source, run in [(source, pool.submit(check, source)) for source in sources]:
                 with self.subTest(source=str(source.relative_to(FOLDER))):
-                    run.result()
+                    _skips.report(self, run.result() or [])
 
 
 class Headers(Api):
     def test_all_that_the_headers_declared_works(self):
-        self.for_each("headers/*.c", lambda source: must(self.build(source, is_shared=False), cwd=source.parents[1]))
+        def check(source):
+            return run_test(self.build(source, is_shared=False), cwd=source.parents[1])
+
+        self.for_each("headers/*.c", check)
 
     def test_only_the_newest_release_has_its_headers_here(self):
         self.assertEqual(list(FOLDER.glob("*/include")), [FOLDER / NEWEST / "include"])
@@ -135,7 +150,7 @@ class Binaries(Api):
     def test_programs_that_were_compiled_before_run(self):
         def check(source):
             version = source.parents[1]
-            must(self.build(source, self.headers[version]), cwd=version)
+            return run_test(self.build(source, self.headers[version]), cwd=version)
 
         self.for_each("headers/*.c", check, self.versions)
 
@@ -346,7 +361,7 @@ class Agents(Api):
         environment = {**os.environ, "SELKIE": str(self.prefix / "bin" / "selkie")}
         versions = [version for version in VERSIONS if (version / self.directory).is_dir()]
         pattern = f"{self.directory}/*.py"
-        self.for_each(pattern, lambda script: must(sys.executable, script, environment=environment), versions)
+        self.for_each(pattern, lambda script: run_test(sys.executable, script, environment=environment), versions)
 
 
 if __name__ == "__main__":

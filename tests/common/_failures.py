@@ -26,7 +26,9 @@ class Result(unittest.TextTestResult):
 
     def addSubTest(self, test, subtest, err):
         super().addSubTest(test, subtest, err)
-        if err is not None:
+        if err is None:
+            self.passed += 1  # the case itself is no success if another of its subtests is skipped
+        else:
             explain(subtest)
 
 

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 import _selkie
+import _skips
 from _command import call
 
 LLHTTP = _selkie.SOURCE / "build/llhttp/usr"
@@ -45,7 +46,8 @@ class Llhttp(unittest.TestCase):
         tests = _selkie.SOURCE / "tests"
         environment = {**os.environ, "SELKIE_BUILD_DIR": str(self.folder)}
         for name in "long_http_clients", "long_consul_redirects":
-            call(sys.executable, tests / "common/python_test.py", tests / f"agent/{name}.py", env=environment)
+            output = call(sys.executable, tests / "common/python_test.py", tests / f"agent/{name}.py", env=environment)
+            _skips.report(self, _skips.reasons_in(0, output))
 
 
 if __name__ == "__main__":

@@ -3,11 +3,16 @@ their headers and libraries."""
 
 import os
 import re
+import sys
 import unittest
 
 import _conda
 import _selkie
+import _skips
 from _command import call
+
+sys.path.insert(0, str(_selkie.SOURCE / "scripts"))
+import ctest_results  # noqa: E402
 
 DIRECTORY = _selkie.SOURCE / "build/libuv"
 VERSIONS = re.search(r"with libuv ([\d.]+) and ([\d.]+\d)", (_selkie.SOURCE / "docs/library.md").read_text()).groups()
@@ -22,8 +27,10 @@ class Libuv(unittest.TestCase):
         call("cmake", "--preset", "debug", "-B", build, *options, cwd=_selkie.SOURCE)
         call("cmake", "--build", build, "--target", "tests_uv", "tests_thread", "-j", os.environ.get("JOBS", "2"))
         self.assertIn(f"{prefix}/lib/libuv.so", call("ldd", build / "tests/uv/test_uv"))
-        selection = ["-R", "/(uv|thread)/(test|long)_", "--no-tests=error"]
-        call("ctest", "--test-dir", build, *selection, "-j", "4", "--timeout", "600", "--output-on-failure")
+        results = build / "results.xml"
+        selection = ["-R", "/(uv|thread)/(test|long)_"]
+        call("ctest", "--test-dir", build, *selection, "-j", "4", "--timeout", "600", *ctest_results.options(results))
+        _skips.report(self, [f"{test.name}: {skip}" for test in ctest_results.read(results) for skip in test.skips])
 
     def test_the_oldest(self):
         self.check(VERSIONS[0])

@@ -322,7 +322,8 @@ def run_alone(name, variant):
     command = [*_network.OWN, sys.executable, *program[1:], name]
     done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     verdict = {0: "ok", _network.SKIPPED: "skipped"}.get(done.returncode, "FAILED")
-    details = done.stdout if done.returncode != 0 else ""
+    has_skips = "\nskipped: " in done.stdout  # of subtests, in a case that passed otherwise
+    details = done.stdout if done.returncode != 0 or has_skips else ""
     print(f"{details}{verdict} {variant} {name} ({time.monotonic() - start:.0f} s)\n", end="", flush=True)
     return verdict
 

@@ -10,6 +10,8 @@ import sys
 import tempfile
 import unittest
 
+import _skips
+
 SOURCE = os.environ["SELKIE_SOURCE_DIR"]
 EXAMPLES = os.path.join(SOURCE, "examples", "python")
 PACKAGE_TESTS = "python/package/[!_]*.py"
@@ -42,11 +44,15 @@ def find_python(modules=""):
     raise unittest.SkipTest(f"no Python has its headers and the needed modules (Debian: {packages})")
 
 
-def run(*command, **options):
+def run_command(command, statuses, **options):
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options)
-    if done.returncode != 0:
+    if done.returncode not in statuses:
         raise AssertionError(f"{' '.join(command)}:\n{done.stdout}")
-    return done.stdout
+    return done
+
+
+def run(*command, **options):
+    return run_command(command, [0], **options).stdout
 
 
 def make_directory():
@@ -91,16 +97,21 @@ def install(builder, what, env=FROM_SOURCE):
 
 
 def start_programs(python, pattern):
-    """Starts the test programs that match a pattern below tests/. Returns the future output of each program."""
+    """Starts the test programs that match a pattern below tests/. Returns the future result of each program."""
     programs = glob.glob(f"{SOURCE}/tests/{pattern}")
     assert programs, pattern
     pool = concurrent.futures.ThreadPoolExecutor(len(programs))  # they mostly wait
     unittest.addModuleCleanup(pool.shutdown)
     env = {**os.environ, **CHECKED_MALLOC}
-    return {program: pool.submit(run, python, "-X", "dev", program, env=env) for program in sorted(programs)}
+    return {
+        program: pool.submit(run_command, [python, "-X", "dev", program], _skips.PASSED_OR_SKIPPED, env=env)
+        for program in sorted(programs)
+    }
 
 
 def assert_programs_pass(case, runs):
-    for program, output in runs.items():
+    for program, future in runs.items():
         with case.subTest(program=program):
-            case.assertNotRegex(output.result(), r"Traceback|Warning: |never retrieved")
+            done = future.result()
+            case.assertNotRegex(done.stdout, r"Traceback|Warning: |never retrieved")
+            _skips.report(case, _skips.reasons_in(done.returncode, done.stdout))

@@ -15,7 +15,9 @@ import warnings
 
 import selkie
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "common"))  # for _credentials
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "common"))  # for _credentials and _failures
+
+import _failures  # noqa: E402
 
 SECONDS = 60  # far more than anything here takes
 OPTIONS = {"bind": "127.0.0.1:0", "join_timeout": SECONDS}
@@ -25,13 +27,13 @@ def restart_watchdog():
     faulthandler.dump_traceback_later(5 * SECONDS, exit=True)
 
 
-class Result(unittest.TextTestResult):
+class Result(_failures.Result):
     def startTest(self, test):
         restart_watchdog()  # on a busy machine, all tests together can take longer without a hang
         super().startTest(test)
 
 
-class Runner(unittest.TextTestRunner):
+class Runner(_failures.Runner):
     resultclass = Result
 
 
