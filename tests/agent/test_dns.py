@@ -122,7 +122,9 @@ class Dns(_dns_case.Case):
         port = self.start(*WEB, at=":0")[1].rpartition(":")[2]
         self.assertEqual(_dns.ask(f"127.0.0.1:{port}", "web.service.selkie"), ("NOERROR", 1))
         self.assertEqual(_dns.ask(f"127.0.0.5:{port}", "web.service.selkie"), ("NOERROR", 1))
-        if _loopback.has_ipv6():
+        with self.subTest("IPv6"):
+            if not _loopback.has_ipv6():
+                self.skipTest("no IPv6 here")
             self.assertEqual(_dns.ask(f"[::1]:{port}", "web.service.selkie"), ("NOERROR", 1))
 
     def test_tcp_queries_can_be_fragmented(self):

@@ -75,9 +75,11 @@ class OutputFiles(unittest.TestCase):
     def test_what_is_no_regular_file_is_written_too(self):
         self.assertEqual(_selkie.sim(QUICKLY + " /dev/null")[0], 0)
         self.assertIn("<!DOCTYPE", _selkie.sim(QUICKLY + " /dev/stdout")[1])
-        if os.path.exists("/dev/full"):
-            code, _, err = _selkie.sim(QUICKLY + " /dev/full")
-            self.assertEqual((code, err), (1, "selkie sim: /dev/full: No space left on device\n"))
+
+    @unittest.skipUnless(os.path.exists("/dev/full"), "no /dev/full here")
+    def test_a_full_device_is_an_error(self):
+        code, _, err = _selkie.sim(QUICKLY + " /dev/full")
+        self.assertEqual((code, err), (1, "selkie sim: /dev/full: No space left on device\n"))
 
 
 def cpu_ticks(pid):

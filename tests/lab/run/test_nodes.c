@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "common/test.h"
+#include "common/skip.h"
 
 TEST(nodes_go_through_the_same_events) {
     struct result *result =
@@ -74,5 +74,9 @@ static bool has_nodes(void) {
 }
 
 int main(void) {
-    return has_nodes() ? tests_run(NULL, NULL) : 0;
+    if (!has_nodes()) {
+        print_message("skipped: --nodes: built without libsodium\n");
+        return SKIPPED_STATUS;
+    }
+    return tests_run(NULL, NULL);
 }
