@@ -9,16 +9,21 @@
 #include "thread/inner.h"
 
 #define DISK_RECHECK_US SELKIE_MS(50) /* the end of a write does not wake the loop */
+#define DISK_WAIT_MAX_US SELKIE_S(5)
 
 /* The steps of the loop return the microseconds until they are due again, or UINT64_MAX. */
 
 /* A program may rely on the file once it is notified. The loop must not wait for a slow disk, so the notification
- * does. */
+ * does. It does not wait for a disk that hangs, because the program may have to lock the revoked member out. */
 static uint64_t hold_unwritten_revocations(selkie_thread *thread) {
     if (thread->revocations_path == NULL || !notifications_have_revocations(&thread->queue)) {
         return UINT64_MAX;
     }
-    if (selkie_uv_revocations_poll(&thread->member) == UV_EBUSY) {
+    const uint64_t now_us = selkie_node_now(thread->member.node);
+    if (list_is_empty(&thread->queue.held)) {
+        thread->held_until_us = now_us + DISK_WAIT_MAX_US;
+    }
+    if (now_us < thread->held_until_us && selkie_uv_revocations_poll(&thread->member) == UV_EBUSY) {
         notifications_hold_revocations(&thread->queue);
         return DISK_RECHECK_US;
     }

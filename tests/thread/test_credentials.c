@@ -368,6 +368,18 @@ TEST(a_stalled_disk_delays_only_the_notifications_of_revocations) {
     assert_int_equal(unlink(revocations_file), 0);
 }
 
+TEST(a_disk_that_hangs_does_not_hide_a_revocation) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    options.revocations_path = revocations_file;
+    selkie_thread *thread = start_with(&options);
+    is_disk_stalled = true;
+    assert_int_equal(selkie_thread_revoke(thread, authority_revocation(1, "web-1", 11)), 0);
+    assert_next_revocation(thread, "web-1");
+    is_disk_stalled = false;
+    selkie_thread_stop(thread, ENOUGH);
+    assert_int_equal(unlink(revocations_file), 0);
+}
+
 /* Nothing stores the revocation, so the node reports it again after a second. No state shows that it has done so. */
 TEST(without_a_file_each_revocation_is_reported_once) {
     struct selkie_thread_options options = options_of("ops-1", "all");
