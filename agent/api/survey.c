@@ -151,11 +151,9 @@ static json_t *read_version(const struct selkie_node_reply *reply) {
     return is_version ? json_bytes(reply->answer, size) : json_null();
 }
 
-/* Every member since version 0.4 tells its version, so one that replies without a version is older. */
 static void describe_version(const struct member_table *table, const struct member_row *row, json_t *object) {
     (void)table;
-    bool is_older = row->answered && json_is_null(row->result);
-    json_put(object, "version", is_older ? json_string("<0.4") : json_incref(row->result));
+    json_put(object, "version", json_incref(row->result));
     json_put(object, "answered", json_boolean(row->answered));
 }
 

@@ -1,11 +1,9 @@
 """`selkie monitor`, which prints what happens."""
 
 import contextlib
-import http.server
 import json
 import signal
 import socket
-import socketserver
 import subprocess
 import threading
 import unittest
@@ -152,30 +150,6 @@ class Monitor(unittest.TestCase):
         refusal = 400, {"error": '"brief" is not true or false'}
         self.assertEqual(request(agent, "GET", "events?brief=1"), refusal)
         self.assertEqual(request(agent, "POST", "monitor", {"brief": "true"}), refusal)
-
-    def test_an_agent_that_does_not_know_brief_is_asked_again(self):
-        bodies = []
-
-        class OlderAgent(http.server.BaseHTTPRequestHandler):
-            def answer(self, status, body):
-                self.wfile.write(b"HTTP/1.1 %d X\r\n\r\n%s\n" % (status, json.dumps(body).encode()))
-
-            def do_GET(self):
-                self.answer(200, {"version": "0.6.0"})
-
-            def do_POST(self):
-                bodies.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                if "brief" in bodies[-1]:
-                    self.answer(400, {"error": 'unknown field "brief"'})
-                else:
-                    self.answer(200, {"time": "now", "kind": "log", "level": "info", "message": "hello"})
-
-        path = str(self.agents.folder / "older.sock")
-        server = self.enterContext(socketserver.UnixStreamServer(path, OlderAgent))
-        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
-        self.addCleanup(server.shutdown)
-        self.assertEqual(_selkie.run("monitor", "--socket", path, "--last", "1"), (0, "now log info: hello\n", ""))
-        self.assertEqual(bodies, [{**bodies[1], "brief": True}, {"events": [], "last": 1, "follow": False}])
 
     def test_what_happened_before_is_printed(self):
         agent = self.agents.start("--name", "one", "--tag", "role=web")

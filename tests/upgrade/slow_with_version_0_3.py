@@ -1,6 +1,6 @@
 """An upgrade from 0.3 that skips releases. tests/api has more files of 0.3, and those of earlier versions."""
 
-from _machines import NEW, OLD, Case, _agents, _network
+from _machines import NEW, Case, _network
 
 VERSION_0_3 = "b6a0e4a6"
 
@@ -29,24 +29,6 @@ class Skipping(Case):
             machine.stop()
         (copy,) = machine.state.glob("kv.v1*")
         self.assertEqual((copy.name, copy.read_bytes(), copy.stat().st_mode & 0o777), ("kv.v1", original, 0o600))
-
-    def test_a_member_that_was_left_behind_is_listed_and_counts_as_one_without_a_store(self):
-        for version in (VERSION_0_3, NEW):
-            self.add_machine().version = version
-            self.machines[-1].start()
-        behind, new = self.machines
-        self.until_synced()
-        new.run("selkie kv set --wait key value")
-        self.assertEqual((behind.values(""), new.status()["outdated_members"]), ({}, []))
-
-        def listed_version():
-            members = new.agent.json("members", "--versions")["members"]
-            return next(member["version"] for member in members if member["name"] == behind.name)
-
-        _agents.until(lambda: listed_version() == "<0.4", new.agent)
-        behind.change_to(OLD)
-        _agents.until(lambda: listed_version() == behind.agent.json("info")["version"], new.agent)
-        self.until_values(behind, "", {"key": "value"})
 
 
 if __name__ == "__main__":
