@@ -73,8 +73,7 @@ bool data_rights_allow(const char *rights, const void *data, size_t size, struct
     if (tags_read_candidacy(data, size).can_lead && !has_right(rights, RIGHT_VOTE, "", needed)) {
         return false;
     }
-    const bool has_store =
-        tags_read_section(data, size, SECTION_KV).left > 0 || tags_read_section(data, size, SECTION_KV_LEGACY).left > 0;
+    const bool has_store = tags_read_section(data, size, SECTION_KV).left > 0;
     if (has_store && !has_right(rights, RIGHT_STORE_READ, NULL, needed)) {
         return false;
     }

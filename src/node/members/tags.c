@@ -18,9 +18,9 @@ enum {
     ACCEPTS_MESSAGES = 4, /* its program accepts messages */
     ACCEPTS_ANSWERS = 8,  /* over a message channel */
     CAN_LEAD = 16,
-    CASTS_VOTES = 32, /* set with CAN_LEAD; version 0.4 reads it */
+    CASTS_VOTES = 32, /* set with CAN_LEAD, and never read */
     RUNS_NO_JOBS = 64,
-    KNOWS_REQUESTS = 128 /* always set; version 0.4 reads it */
+    KNOWS_REQUESTS = 128 /* always set, and never read */
 };
 
 /* ---- Reading ---- */

@@ -20,7 +20,8 @@ extern struct scripted {
     struct kv_update update;   /* the last, without its key and value */
 } scripted;
 
-/* Starts the member, and runs until the neighbour knows its data. */
+/* Starts the member, and runs until the neighbour knows its data. That data says that the member is synced if it is
+ * older than the neighbour, and that it is catching up otherwise. */
 void scripted_start(unsigned member, unsigned neighbour, int64_t clock_error_s);
 
 void scripted_forget(void);

@@ -94,7 +94,7 @@ STORES_TEST(the_return_of_the_source_with_its_file_ends_the_wait) {
     scripted_start(1, 0, 0);
     scripted_open((struct kv_opening){.was_synced = true});
     scripted_send(KV_CHECKED);
-    SCRIPTED_SEND("\x19\x01"); /* Synced, from a member of version 0.4 that calls itself incomplete */
+    SCRIPTED_SEND("\x19\x01"); /* Synced, with a flag that is reserved and must be ignored */
     assert_true(stores_status(0).is_synced);
     assert_int_equal(stores_stats(0).kv_catch_ups_cut_short, 0);
 }

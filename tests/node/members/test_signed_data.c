@@ -85,11 +85,10 @@ NETWORK_TEST(weight_and_maintenance_need_no_right) {
 
 /* Rules: P41.3 */
 TEST(the_section_of_the_store_needs_its_right) {
-    static const char current[] = "\1a\0\0\3\0\5\1\0\0", legacy[] = "\1a\0\0\3\0\4\1\0\0";
+    static const char data[] = "\1a\0\0\3\0\5\1\0\0";
     struct needed_right needed;
-    assert_false(data_rights_allow("none", current, sizeof current - 1, &needed));
-    assert_false(data_rights_allow("none", legacy, sizeof legacy - 1, &needed));
-    assert_true(data_rights_allow("store-read", current, sizeof current - 1, &needed));
+    assert_false(data_rights_allow("none", data, sizeof data - 1, &needed));
+    assert_true(data_rights_allow("store-read", data, sizeof data - 1, &needed));
 }
 
 NETWORK_TEST(setting_the_same_tag_again_sends_nothing) {

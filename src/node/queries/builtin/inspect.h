@@ -18,7 +18,7 @@ size_t rtt_query_answer(const selkie_node *node, const struct selkie_node_incomi
 size_t view_query_answer(const selkie_node *node, const struct selkie_node_incoming_query *incoming, char *answer,
                          size_t capacity);
 
-/* The version of selkie, for `selkie members --versions`: "0.4.0". Versions before 0.4 reply without an answer. */
+/* The version of selkie, for `selkie members --versions`, such as "0.8.0". */
 #define VERSION_QUERY "selkie:version"
 size_t version_query_answer(char *answer, size_t capacity);
 

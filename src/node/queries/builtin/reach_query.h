@@ -6,7 +6,7 @@
  *
  * A member that replies gets full-size pings next. Their replies are small, so each end tests its outgoing direction.
  * If the query's payload is "full-size", the answer continues with the addresses that replied only to small pings:
- * " full-size: 10.0.0.7:7946". Version 0.4 ignores that payload, and could not read that answer.
+ * " full-size: 10.0.0.7:7946".
  *
  * The test runs in *rounds*. Each round pings the members that still owe a reply, spread over *ticks* of the timer, and
  * then waits a few ticks. The table `others` has an entry for each *slot*, a member's index in the engine. Replies echo
