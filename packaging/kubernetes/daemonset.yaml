@@ -5,8 +5,7 @@
 #     kubectl apply -f daemonset.yaml
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image. Give each installation its own key
-# and its own name in --cluster: agents that share both merge into one cluster. Read CHANGELOG.md before you
-# apply this over an installation of version 0.4.
+# and its own name in --cluster: agents that share both merge into one cluster.
 #
 # Nodes come and go, and Kubernetes reports those that fail. So --forget-after lets the agents forget a node an hour
 # after it has gone. Remove that flag if your nodes are permanent. See docs/maintenance.md.

@@ -323,13 +323,11 @@ groups:
             cluster's data, run `selkie kv merge` with the file that the agent's log names. Otherwise remove that file,
             and restart the agent.
 
-      # The counter can rise before the first scrape of a process, which increase() does not see. Agents of version 0.4
-      # have only the gauge.
+      # The counter can rise before the first scrape of a process, which increase() does not see.
       - alert: SelkieStoreIncomplete
         expr: >-
           increase(selkie_kv_catch_ups_cut_short_total[1h]) > 0
           or (selkie_kv_catch_ups_cut_short_total > 0 and time() - selkie_start_time_seconds < 3600)
-          or selkie_kv_incomplete == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -380,7 +378,7 @@ groups:
             A member with a smaller limit refuses writes earlier, and can fall behind. Set the same kv-size on all
             members. The agents that have selkie_kv_other_limit_links above 0 log the difference.
 
-      # Only agents of version 0.4 report such members.
+      # Deprecated: no supported agent reports such members. The rule stays because its name is public.
       - alert: SelkieStoreMixedVersions
         expr: max by (job) (selkie_kv_outdated_members) > 0
         for: 1h

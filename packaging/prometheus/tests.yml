@@ -471,19 +471,16 @@ tests:
           - {labels: '{alertname="SelkieStoreStalled", job="full", instance="b"}', value: 1}
           - {labels: '{alertname="SelkieStoreFileFails", job="full", instance="b"}', value: 1}
 
-  - name: a file stays aside, or a catch-up was cut short; a member that catches up soon is fine
+  - name: a file stays aside; a member that catches up soon is fine
     interval: 1m
     input_series:
       - {series: 'selkie_kv_file_aside{job="selkie", instance="a"}', values: 1x10}
       - {series: 'selkie_kv_file_aside{job="selkie", instance="b"}', values: 0x8 1x1}
-      - {series: 'selkie_kv_incomplete{job="selkie", instance="c"}', values: 1x10}
-      - {series: 'selkie_kv_incomplete{job="selkie", instance="d"}', values: 0x9 1}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="SelkieStoreFileAside", instance="a"}', value: 1}
-          - {labels: '{alertname="SelkieStoreIncomplete", instance="c"}', value: 1}
 
   - name: a catch-up that was cut short fires for an hour, also if no scrape saw the counter rise
     interval: 1m
