@@ -1,19 +1,23 @@
-/* `selkie demo`: a cluster of five agents on this machine, of which some crash, freeze and leave. */
+/* `selkie demo`: a cluster of five agents on this machine, of which one is killed, one freezes and one leaves. */
+#include "agent/dns/message.h"
 #include "agent/settings/key_file.h"
 #include "cli/human.h"
 #include "cli/platform/processes.h"
 #include "commands/client.h"
 #include "commands/commands.h"
 #include "commands/member_list.h"
+#include "selkie/inet.h"
 #include "selkie/schedule.h"
 #include "selkie/selkie.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/types.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -22,6 +26,8 @@
 
 #define STEP_TIMEOUT SELKIE_S(60)
 #define POLL_MS 20
+#define SERVICE "web"
+#define SERVICE_DOMAIN SERVICE ".service.selkie"
 
 /* ---- The agents ---- */
 
@@ -32,7 +38,9 @@ struct demo_agent {
     struct client_options client;
     char address[80]; /* assigned at the first start, and kept across restarts */
     pid_t process;    /* 0: not running */
+    struct selkie_inet dns;
     bool is_frozen;
+    bool is_in_dns;                                /* in the latest answer */
     char sees[DEMO_AGENT_COUNT][DEMO_STATUS_SIZE]; /* the status of each agent, as this agent sees it; "": unknown */
 };
 
@@ -80,8 +88,10 @@ static _Noreturn void execute(const struct demo_agents *demo, const struct demo_
         _exit(1);
     }
     (void)setsid(); /* Ctrl-C is for the demo */
-    execl(demo->program, "selkie", "agent", "--name", agent->name, "--key", key, "--profile", "local", "--socket",
-          agent->client.socket, "--bind", agent->address, *join != '\0' ? "--join" : (char *)NULL, join, (char *)NULL);
+    /* Without --never-impaired, a busy machine could keep a healthy agent out of DNS for the rest of the demo. */
+    execl(demo->program, "selkie", "agent", "--name", agent->name, "--key", key, "--profile", "local", "--service",
+          SERVICE ":8080", "--dns", "127.0.0.1:0", "--never-impaired", "--socket", agent->client.socket, "--bind",
+          agent->address, *join != '\0' ? "--join" : (char *)NULL, join, (char *)NULL);
     _exit(1);
 }
 
@@ -96,14 +106,19 @@ static void format_seeds(const struct demo_agents *demo, char *seeds, size_t siz
     }
 }
 
-/* Ask the agent for its address until it answers. */
+/* Ask the agent for its addresses until it answers. */
 static bool wait_for_address(struct demo_agent *agent, struct error *error) {
     for (unsigned i = 0; i < START_SECONDS * 1000 / START_POLL_MS; i++) {
         int code;
         json_t *answer = client_request(&agent->client, "GET", "/v1/agent", NULL, &code, error);
         if (answer != NULL) {
             snprintf(agent->address, sizeof agent->address, "%s", json_text_of(answer, "address"));
+            const char *dns = json_string_value(json_array_get(json_object_get(answer, "dns"), 0));
+            const bool serves_dns = dns != NULL && selkie_inet_parse(&agent->dns, dns);
             json_decref(answer);
+            if (!serves_dns) {
+                return error_set(error, "%s does not serve DNS", agent->name);
+            }
             return true;
         }
         if (waitpid(agent->process, NULL, WNOHANG) != 0) {
@@ -166,8 +181,70 @@ static void poll_agent(struct demo_agents *demo, struct demo_agent *agent) {
     json_decref(members);
 }
 
-/* Fetches the member list of each running agent. */
+enum {
+    DNS_TIMEOUT_MS = 200,
+    DNS_UDP_SIZE = 512,
+    DNS_QUERY_SIZE = DNS_QUESTION_AT + sizeof SERVICE_DOMAIN + 1 + 4, /* header, name, type and class */
+    DNS_QUESTION_COUNT_AT = 5,                                        /* the low bytes of the header's counts */
+    DNS_ANSWER_COUNT_AT = 7,
+    SRV_LENGTH_AT = 11, /* in a record whose owner is a compression pointer: the low byte of the length of its data */
+    SRV_DATA_AT = 12,
+    SRV_TARGET_AT = 18
+};
+
+/* Asks for SRV records, because they name the agents, whose IP addresses are all the same. Returns the size of the
+ * response, or -1. */
+static ssize_t query_service(const struct selkie_inet *server, uint8_t response[DNS_UDP_SIZE]) {
+    uint8_t query[DNS_QUESTION_AT + DNS_NAME_SIZE] = {[DNS_QUESTION_COUNT_AT] = 1};
+    (void)dns_write_name(query + DNS_QUESTION_AT, SERVICE_DOMAIN);
+    query[DNS_QUERY_SIZE - 3] = DNS_SRV;
+    query[DNS_QUERY_SIZE - 1] = DNS_CLASS_IN;
+    struct sockaddr_storage to;
+    const socklen_t to_size = selkie_inet_to_sockaddr(server, AF_INET, &to);
+    /* Each query has its own socket, so a late response to an earlier query is never read. */
+    struct pollfd reader = {.fd = socket(AF_INET, SOCK_DGRAM, 0), .events = POLLIN};
+    if (reader.fd < 0) {
+        return -1;
+    }
+    ssize_t size = -1;
+    const bool is_sent =
+        connect(reader.fd, (struct sockaddr *)&to, to_size) == 0 && send(reader.fd, query, DNS_QUERY_SIZE, 0) > 0;
+    if (is_sent && poll(&reader, 1, DNS_TIMEOUT_MS) == 1) {
+        size = recv(reader.fd, response, DNS_UDP_SIZE, MSG_DONTWAIT);
+    }
+    (void)close(reader.fd);
+    return size;
+}
+
+/* Returns true if the target of an SRV record in the response begins with this label. */
+static bool has_target(const uint8_t *response, size_t size, const char *label) {
+    const size_t length = strlen(label);
+    size_t at = DNS_QUERY_SIZE;
+    for (unsigned i = 0; i < response[DNS_ANSWER_COUNT_AT] && at + SRV_TARGET_AT + length < size; i++) {
+        const uint8_t *target = response + at + SRV_TARGET_AT;
+        if (target[0] == length && memcmp(target + 1, label, length) == 0) {
+            return true;
+        }
+        at += (size_t)SRV_DATA_AT + response[at + SRV_LENGTH_AT];
+    }
+    return false;
+}
+
+/* Resolves the service at the first agent, which runs throughout. Without a response, the last answer stays. */
+static void poll_dns(struct demo_agents *demo) {
+    uint8_t response[DNS_UDP_SIZE];
+    const ssize_t size = query_service(&demo->agents[0].dns, response);
+    if (size < DNS_QUERY_SIZE) {
+        return;
+    }
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        demo->agents[i].is_in_dns = has_target(response, (size_t)size, demo->agents[i].name);
+    }
+}
+
+/* Fetches the DNS answer, and the member list of each running agent. */
 static void demo_agents_poll(struct demo_agents *demo) {
+    poll_dns(demo);
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         struct demo_agent *agent = &demo->agents[i];
         if (agent->process > 0 && !agent->is_frozen) {
@@ -238,7 +315,9 @@ struct demo_screen {
     unsigned drawn; /* lines that the next drawing replaces */
 };
 
-enum { COLUMN = 9 };
+enum { COLUMN = 9, ANSWER_SIZE = 40 };
+
+#define STEP_FORMAT "%-20s%-17s%s"
 
 #define WRAP_OFF "\033[?7l"
 #define WRAP_ON "\033[?7h"
@@ -279,8 +358,23 @@ static bool can_see(const struct demo_agent *agent) {
     return agent->process > 0 && !agent->is_frozen;
 }
 
-/* Draws the table, and below it what the demo is waiting for. */
+/* The agents in the DNS answer. Each keeps its column, so that a missing agent leaves a gap. */
+static const char *format_answer(char text[ANSWER_SIZE], const struct demo_agents *demo) {
+    size_t length = 0;
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        const struct demo_agent *agent = &demo->agents[i];
+        const char *name = agent->is_in_dns ? agent->name : "";
+        length += (size_t)snprintf(text + length, ANSWER_SIZE - length, "%-4s", name);
+    }
+    while (length > 0 && text[length - 1] == ' ') {
+        text[--length] = '\0';
+    }
+    return text;
+}
+
+/* Draws the table, and below it the DNS answer and what the demo is waiting for. */
 static void demo_screen_draw(struct demo_screen *screen, const struct demo_agents *demo, const char *step) {
+    char answer[ANSWER_SIZE];
     if (!screen->is_live) {
         return;
     }
@@ -300,8 +394,9 @@ static void demo_screen_draw(struct demo_screen *screen, const struct demo_agent
             }
         }
     }
+    printf("\n\n  %-22s%s", SERVICE_DOMAIN, format_answer(answer, demo));
     printf("\n\n%s\n" WRAP_ON, step);
-    screen->drawn = DEMO_AGENT_COUNT + 4;
+    screen->drawn = DEMO_AGENT_COUNT + 6;
     fflush(stdout);
 }
 
@@ -351,15 +446,25 @@ static bool all_see_all(const struct demo_agents *cluster) {
     return true;
 }
 
-/* Wait until all others see the member with this status. NULL: until all see all members alive. */
+static bool is_dns_current(const struct demo_agents *cluster) {
+    for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
+        if (cluster->agents[i].is_in_dns != can_see(&cluster->agents[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Wait until all others see the member with this status, and DNS agrees. NULL: until all see all members alive. */
 static bool wait_until(struct demo *demo, size_t member, const char *status, const char *step, struct error *error) {
     uint64_t begin = demo->step_begin, now = begin;
-    char line[200], time[HUMAN_TEXT_SIZE];
+    char line[200], time[HUMAN_TEXT_SIZE], answer[ANSWER_SIZE];
     bool done = false;
     while (!done && now - begin < STEP_TIMEOUT && !interrupted) {
         demo_agents_poll(&demo->cluster);
         now = selkie_clock_us();
-        done = status != NULL ? all_see(&demo->cluster, member, status) : all_see_all(&demo->cluster);
+        const bool all_know = status != NULL ? all_see(&demo->cluster, member, status) : all_see_all(&demo->cluster);
+        done = all_know && is_dns_current(&demo->cluster);
         demo_screen_draw(&demo->screen, &demo->cluster, step);
         uv_sleep(POLL_MS);
     }
@@ -369,7 +474,8 @@ static bool wait_until(struct demo *demo, size_t member, const char *status, con
     if (!done) {
         return error_set(error, "%s: this has not reached all agents after a minute", step);
     }
-    snprintf(line, sizeof line, "%-40s all know after %s", step, human_duration(time, (double)(now - begin)));
+    snprintf(line, sizeof line, STEP_FORMAT, step, human_duration(time, (double)(now - begin)),
+             format_answer(answer, &demo->cluster));
     demo_screen_print(&demo->screen, line);
     for (now = begin = selkie_clock_us(); now - begin < demo->pause_us && !interrupted; now = selkie_clock_us()) {
         demo_agents_poll(&demo->cluster);
@@ -398,11 +504,18 @@ static bool start_all(struct demo *demo, struct error *error) {
             return false;
         }
     }
-    return wait_until(demo, 0, NULL, "five agents start, with a key", error);
+    return wait_until(demo, 0, NULL, "five agents start", error);
+}
+
+static void print_introduction(void) {
+    printf("Five agents form an encrypted cluster here, and each offers the service \"" SERVICE "\".\n"
+           "They use the profile \"local\", which detects failures faster than the default.\n\n");
+    printf(STEP_FORMAT "\n", "STEP", "ALL KNOW AFTER", "DNS ANSWER FOR " SERVICE_DOMAIN);
 }
 
 static bool play(struct demo *demo, struct error *error) {
-    return start_all(demo, error) && hit(demo, EVE, SIGKILL, "failed", "eve crashes", error) &&
+    print_introduction();
+    return start_all(demo, error) && hit(demo, EVE, SIGKILL, "failed", "eve is killed", error) &&
            restart(demo, EVE, "eve restarts", error) && hit(demo, BOB, SIGSTOP, "failed", "bob freezes", error) &&
            hit(demo, BOB, SIGCONT, NULL, "bob resumes", error) &&
            hit(demo, DAN, SIGTERM, "left", "dan leaves", error) && restart(demo, DAN, "dan restarts", error);
@@ -412,7 +525,7 @@ static bool play(struct demo *demo, struct error *error) {
 
 static int run_demo(void *options, const struct arguments *arguments, struct error *error) {
     static struct demo demo; /* too large for the stack */
-    struct error latest;     /* some are expected: an agent that crashed does not answer */
+    struct error latest;     /* some are expected: an agent that was killed does not answer */
     (void)options;
     (void)arguments;
     struct sigaction action = {.sa_handler = on_interrupt};
@@ -424,8 +537,10 @@ static int run_demo(void *options, const struct arguments *arguments, struct err
     demo_agents_free(&demo.cluster);
     if (!good) {
         *error = latest;
+        return EXIT_FAILURE;
     }
-    return good ? EXIT_SUCCESS : EXIT_FAILURE;
+    printf("\nNext, try it on your own machines: follow \"Quick start\" in README.md.\n");
+    return EXIT_SUCCESS;
 }
 
 const struct command demo_command = {
@@ -433,6 +548,7 @@ const struct command demo_command = {
     .summary = "run a demo cluster of five agents on this machine",
     .main = client_main,
     .description =
-        "Runs an encrypted cluster of five agents on this machine. One agent crashes, one freezes and one leaves,\n"
-        "and all three come back. The demo prints how long the others take to notice each change, and then exits.\n",
+        "Runs an encrypted cluster of five agents on this machine, which all offer one service. One agent is\n"
+        "killed, one freezes and one leaves, and all three come back. For each change, the demo prints how long the\n"
+        "others take to notice it, and the service's DNS answer. The agents use the faster profile \"local\".\n",
     .run = run_demo};

@@ -13,7 +13,15 @@ import unittest
 
 from _agents import DEADLINE, _selkie
 
-STEPS = ["five agents start", "eve crashes", "eve restarts", "bob freezes", "bob resumes", "dan leaves", "dan restarts"]
+STEPS = [  # with the DNS answer after each
+    ("five agents start", "ann bob cat dan eve"),
+    ("eve is killed", "ann bob cat dan"),
+    ("eve restarts", "ann bob cat dan eve"),
+    ("bob freezes", "ann     cat dan eve"),
+    ("bob resumes", "ann bob cat dan eve"),
+    ("dan leaves", "ann bob cat     eve"),
+    ("dan restarts", "ann bob cat dan eve"),
+]
 
 
 def agents_of(folder):
@@ -50,13 +58,17 @@ class Demo(unittest.TestCase):
     def test_all_steps_happen(self):
         out, err = self.demo.communicate(timeout=2 * DEADLINE)
         self.assertEqual((self.demo.returncode, err), (0, ""))
-        self.assertEqual([step for step, line in zip(STEPS, out.splitlines()) if not line.startswith(step)], [])
-        self.assertRegex(out, rf"^(.* all know after [\d.]+ m?s\n){{{len(STEPS)}}}$")
+        introduction, table, next_step = out.split("\n\n")
+        self.assertIn('the profile "local"', introduction)
+        self.assertEqual(re.findall(r"(?m)^(.*?) +[\d.]+ [mu]?s +(.*)$", table), STEPS)
+        heading = re.search(r'"(.*)" in README.md', next_step)[1]
+        self.assertIn(f"\n## {heading}\n", (_selkie.SOURCE / "README.md").read_text())
+        self.assertLessEqual(max(map(len, out.splitlines())), 80)
         self.nothing_is_left()
 
     def test_nothing_is_left_after_an_interrupt(self):
-        self.assertIn("five agents", self.demo.stdout.readline())
-        self.assertGreaterEqual(len(agents_of(self.folder)), 4)  # one may have crashed already
+        self.assertTrue(any(line.startswith("five agents start") for line in self.demo.stdout))
+        self.assertGreaterEqual(len(agents_of(self.folder)), 4)  # one may have been killed already
         self.demo.send_signal(signal.SIGINT)
         out, err = self.demo.communicate(timeout=DEADLINE)
         self.assertEqual((self.demo.returncode, err), (1, "selkie demo: interrupted\n"))
@@ -76,9 +88,9 @@ class DemoInATerminal(unittest.TestCase):
         while not (erased := re.search(rb"\033\[(\d+)A", shown)):
             self.assertTrue(select.select([terminal], [], [], DEADLINE)[0], shown)
             shown += os.read(terminal, 4096)
-        table = shown[: erased.start()]
+        table = shown[shown.index(b"\033") : erased.start()]
         self.assertEqual(table.count(b"\n"), int(erased[1]))
-        self.assertRegex(table, rb"(?s)^\033\[\?7l.*as seen by.*\033\[\?7h$")
+        self.assertRegex(table, rb"(?s)^\033\[\?7l.*as seen by.*web\.service\.selkie.*\033\[\?7h$")
 
 
 class FailedDemo(unittest.TestCase):

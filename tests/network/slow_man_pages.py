@@ -28,7 +28,7 @@ EXPECTED = {
     "authority": ("cat db-1.credential", r"(?m)^authority "),
     "credential": ("cat cluster.authority.log", r"db-1.*\*\.web"),
     "credentials": ("", r"db-1 .* all"),
-    "demo": ("", r"crashes +all know"),
+    "demo": ("", r"eve is killed .* ann bob cat dan\n"),
     "deregister": ("selkie services --name api --json", r'"services": \[\]'),
     "drain": ("selkie services --member web-1", r"ran systemctl restart nginx.*kernel upgrade"),
     "event": ("selkie monitor --last 9 event", r"deploy.*v42"),
