@@ -172,7 +172,7 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("reports", "succeeded, overdue", "2 h ago · expected every 60 min", selector="#jobs")
         agent.run("run", "--one", "archive", "--", "true")
         titles = "[...document.querySelectorAll('#jobs .state')].map((job) => `${job.innerText}: ${job.className}`)"
-        expected = ["backup: state failed", "reports: state suspect", "archive: state alive"]
+        expected = ["backup: state failed", "reports: state warning", "archive: state alive"]
         until(lambda: browser.value(titles) == expected, agent)
         browser.check_widths("lost")
 
@@ -202,6 +202,20 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("job-20", selector="#jobs")
         self.assertNotIn("more", browser.text("#jobs-section"))
         self.assertEqual([get(agent, f"/v1/jobs?{query}")[0] for query in ("brief=1", "short=true")], [400, 400])
+
+    def test_long_job_names_are_not_cut(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        agent = agents.start("--http", "127.0.0.1:0")
+        for name in ("backup", "nightly-backup-of-the-customer-database-in-eu-west-1"):
+            _jobs.import_record(agent, name, interval_s=3600, started_ago_s=60)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        browser.wait_for_text("eu-west-1", selector="#jobs")
+        cut = "[...document.querySelectorAll('#jobs b, #jobs bdi')].filter((e) => e.scrollWidth > e.clientWidth).length"
+        for size in ((1440, 900), (390, 844)):
+            browser.resize(*size)
+            self.assertEqual(browser.value(cut), 0)
+        browser.check_widths("long-job")
 
     def test_commands_are_formatted_in_advice_but_not_in_names(self):
         agents = self.enterContext(_agents.Agents())
@@ -249,7 +263,9 @@ class InBrowser(unittest.TestCase):
         browser.open(f"http://{first.json('info')['http']}/")
         first.until_prints("reload-failed", "status")
         browser.wait_for_text("problem: reload-failed", selector="#table")
-        self.assertEqual(browser.text("#groups .dots .suspect"), "web-2")
+        self.assertEqual(browser.text("#groups .dots .warning"), "web-2")
+        triangles = "[...document.querySelectorAll('.suspect')].filter((mark) => !mark.closest('#counts')).length"
+        self.assertEqual(browser.value(triangles), 0)  # no member is suspect
         browser.check_widths("local-problem")
         browser.type("#search", "problem")
         browser.wait_for_text("1 of 2 members", selector="#found")

@@ -47,7 +47,9 @@ class Partition(unittest.TestCase):
         larger.check_widths("partition")
         larger.wait_for_text("web: 2 of 3", "web-c member failed", selector="#services")
         larger.wait_for_text("leads", selector="#elections")
-        larger.resize(1280, 466)
+        larger.resize(1280, 900)
+        below_the_leader = "Math.ceil(document.getElementById('elections').getBoundingClientRect().bottom)"
+        larger.resize(1280, larger.value(below_the_leader))
         larger.screenshot("page")
         smaller.wait_for_text("Only 3 of 9 members are alive", "minority side")
         smaller.check_widths("smaller-part")

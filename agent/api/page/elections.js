@@ -2,7 +2,7 @@
 
 const count = (number, noun) => `${number} ${noun}${number === 1 ? '' : 's'}`;
 const hasWeakQuorum = ({quorum, voters}) => quorum > 0 && 2 * quorum <= voters;
-const electionState = (election) => !election.leader ? 'failed' : hasWeakQuorum(election) ? 'suspect' : 'alive';
+const electionState = (election) => !election.leader ? 'failed' : hasWeakQuorum(election) ? 'warning' : 'alive';
 
 /* "2 candidates among 3 voters, quorum 2". An agent knows the quorum only if it votes. */
 const describeVoters = ({can_lead: candidates, voters, quorum}) =>

@@ -4,7 +4,7 @@ const memberEvents = {
   'member-join': ['alive', 'joined'], 'member-update': ['none', 'updated'], 'member-left': ['left', 'left'],
   'member-failed': ['failed', 'failed'], 'member-suspect': ['suspect', 'became suspect'],
   'member-recover': ['alive', 'recovered'], 'member-forgotten': ['none', 'forgotten'],
-  'member-impaired': ['suspect', 'became impaired'], 'member-impairment': ['alive', 'stopped being impaired'],
+  'member-impaired': ['warning', 'became impaired'], 'member-impairment': ['alive', 'stopped being impaired'],
 };
 const serviceEvents = {
   'service-passing': ['alive', 'healthy'], 'service-failing': ['failed', 'failing'],

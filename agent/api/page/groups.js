@@ -76,7 +76,7 @@ const memberNotes = (member) => [...inMaintenance(member) ? ['in maintenance'] :
 
 function drawDot(dot, member) {
   const title = sanitize(`${nameOf(member)}: ${[member.status, ...memberNotes(member)].join(', ')}`);
-  const state = member.impaired || (member.problem && member.status === 'alive') ? 'suspect' : member.status;
+  const state = member.status === 'alive' && (member.impaired || member.problem) ? 'warning' : member.status;
   setClass(dot, `state ${state === 'alive' && inMaintenance(member) ? 'draining' : state}`);
   if (dot.title !== title) dot.title = title;
   setText(dot, members.size <= 40 ? nameOf(member) : '');

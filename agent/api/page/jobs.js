@@ -7,7 +7,7 @@ let omittedJobCount = 0;
 /* The same problems as in the summary. The record of an unrecorded job says nothing about its latest runs. */
 function jobState({state, failing, overdue, allowed}) {
   if (failing && state !== 'unrecorded') return 'failed';
-  if (overdue || !allowed) return 'suspect';
+  if (overdue || !allowed) return 'warning';
   return state === 'running' || state === 'succeeded' ? 'alive' : 'left';
 }
 
@@ -34,8 +34,7 @@ function drawJobs() {
 }
 
 function makeJob({name}) {
-  const title = make('b', '', make('bdi', '', name));
-  title.title = sanitize(name);
+  const title = make('b', '', make('bdi', 'free', name));
   return make('li', '', title, make('p'));
 }
 

@@ -10,7 +10,7 @@ const conditions = {
   unreachable: {state: 'failed', count: 'on a failed member', plural: 'on failed members'},
   lost: {state: 'failed', count: 'lost'},
   failing: {state: 'failed', count: 'failing'},
-  impaired: {state: 'suspect', count: 'on an impaired member', plural: 'on impaired members'},
+  impaired: {state: 'warning', count: 'on an impaired member', plural: 'on impaired members'},
   unresponsive: {state: 'suspect', count: 'on an unresponsive member', plural: 'on unresponsive members'},
   starting: {state: 'left', count: 'starting'},
   draining: {state: 'draining', count: 'draining'},
@@ -66,7 +66,7 @@ function listServices(present) {
     const inUse = all.filter(isInUse), problems = all.filter((instance) => !isInUse(instance))
       .sort((a, b) => order.indexOf(a.condition) - order.indexOf(b.condition));
     const isFailing = problems.some(({condition}) => conditions[condition].state === 'failed');
-    return {name, inUse, problems, state: inUse.length === 0 ? 'failed' : isFailing ? 'suspect' : 'alive'};
+    return {name, inUse, problems, state: inUse.length === 0 ? 'failed' : isFailing ? 'warning' : 'alive'};
   });
   return services.sort((a, b) => stateOrder[a.state] - stateOrder[b.state] ||
     Math.sign(b.problems.length) - Math.sign(a.problems.length) || compare(sortKey(a.name), sortKey(b.name)));

@@ -10,7 +10,7 @@ function drawStore() {
   const store = agent.kv;
   $('store').hidden = !store;
   if (!store) return;
-  setClass($('store-state'), `state end ${store.synced ? 'alive' : 'suspect'}`);
+  setClass($('store-state'), `state end ${store.synced ? 'alive' : 'warning'}`);
   setText($('store-state'), store.synced ? 'synced' : 'not synced');
   setText($('store-size'), `${store.entries.toLocaleString('en')} ${store.entries === 1 ? 'entry' : 'entries'}, ` +
     `${formatBytes(store.size)} of ${formatBytes(store.limit)}`);

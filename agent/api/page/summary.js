@@ -1,6 +1,6 @@
 /* The summary: the agent's findings, and those that need the browser's polls or are about its connection. */
 
-const severityStates = {critical: 'failed', warning: 'suspect', notice: 'left', ok: 'alive'};
+const severityStates = {critical: 'failed', warning: 'warning', notice: 'left', ok: 'alive'};
 const noticeStates = {'member-suspect': 'suspect', maintenance: 'draining', draining: 'draining'};
 const TIMES = /just now|\d+ (s|min|h|days)( ago)?/g;
 
@@ -46,6 +46,6 @@ function diagnoseConvergence(present) {
 function diagnosePaths(present) {
   const silent = withStatus(present, 'alive').filter(staysUnreachable);
   if (silent.length === 0) return null;
-  return diagnosis('suspect', `silent ${silent.length}`, 'All members are alive, but ', ...describeMembers(silent),
+  return diagnosis('warning', `silent ${silent.length}`, 'All members are alive, but ', ...describeMembers(silent),
     silent.length === 1 ? ' is' : ' are', ' unreachable from this agent: a network path may be broken.');
 }
