@@ -1,4 +1,4 @@
-/* A member of a cluster. Start two: `member cluster.key 127.0.0.1:7000`, and
+/* A member of the cluster "demo". To try it without agents, start two: `member cluster.key 127.0.0.1:7000`, and
  * `member cluster.key 127.0.0.1:7001 127.0.0.1:7000`. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/uv.h"
@@ -15,7 +15,7 @@ int main(int argc, char **argv) {
     if (argc < 3)
         errx(2, "usage: member KEY_FILE ADDRESS [SEEDS]");
     struct selkie_host host = {.struct_size = sizeof host, .changed = changed};
-    struct selkie_node_options node = {.struct_size = sizeof node, .host = &host};
+    struct selkie_node_options node = {.struct_size = sizeof node, .cluster = "demo", .host = &host};
     struct selkie_uv_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .node = &node};
     selkie_uv member;

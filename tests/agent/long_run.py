@@ -192,7 +192,7 @@ class WithProgram(unittest.TestCase):
         key = agents.folder / "key"
         key.write_text(_selkie.run("keygen")[1])
         key.chmod(0o600)
-        agent = agents.start("--key", key)
+        agent = agents.start("--key", key, "--cluster", "demo")
         program = subprocess.Popen([PROGRAM, key, "127.0.0.1:0", agent.address], stdout=subprocess.DEVNULL)
         self.addCleanup(program.wait)
         self.addCleanup(program.kill)

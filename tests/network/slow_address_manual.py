@@ -37,7 +37,7 @@ class QuickStart(_address_case.Case):
 
     def assert_quick_start_works(self, pattern):
         keygen, on_first, on_second = _manual.block("README.md", "selkie keygen").commands
-        dig = next(line for line in _manual.block("README.md", "selkie members").commands if line.startswith("dig"))
+        dig = _manual.block("README.md", "$ dig").commands[0].removeprefix("$ ")
         os.chdir(self.directory)
         self.shell(keygen)
         self.commands = {"a": on_first, "b": on_second, "c": on_second}

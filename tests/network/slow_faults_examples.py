@@ -70,9 +70,9 @@ class KeyedNode(_faults.Application):
 
     def check(self, fault):
         host, lines = self.machines[0], []
-        program = ("stdbuf", "-oL", _faults.EXAMPLES / "member", self.key)
+        program = ("stdbuf", "-oL", _faults.EXAMPLES / "threaded", self.key)
         visitor = host.spawn(*program, f"{host.address}:0", self.address(host), on_line=lines.append)
-        until(lambda: all(f"{self.address(machine)} joined" in lines for machine in self.machines))
+        until(lambda: all(f"keyed at {self.address(machine)} joined" in lines for machine in self.machines))
         visitor.terminate()
 
 

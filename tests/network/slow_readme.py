@@ -1,0 +1,72 @@
+"""The README's quick start and program, typed as they are written on three hosts. The test adds no step.
+
+What the text asks for in words is done here: selkie is installed, host1 resolves, the key is copied, and a cable is
+pulled. The installation has a prefix of its own; tests/bare runs `sudo make install` itself."""
+
+import os
+import pty
+import re
+import select
+import unittest.mock
+
+import _manual
+import _network
+import slow_manual
+from _manual import block
+from _network import _agents, _selkie
+
+
+class Readme(unittest.TestCase):
+    setUp = slow_manual.Manual.setUp
+    hosts = slow_manual.Manual.hosts
+
+    def install(self):
+        prefix = self.network.agents.folder / "installed"
+        _network.run("cmake", "--install", _selkie.BUILD, "--prefix", prefix)
+        (package,) = prefix.glob("**/selkie-uv.pc")
+        paths = {"PKG_CONFIG_PATH": str(package.parent), "LD_LIBRARY_PATH": str(package.parents[1])}
+        self.enterContext(unittest.mock.patch.dict(os.environ, paths))
+
+    def test_the_quick_start_ends_healthy_and_the_program_joins(self):
+        self.install()
+        first, second, third = self.hosts("host1", "host2", "host3")
+        for host in second, third:
+            host.start(block("README.md", "python3 -m http.server"))
+        keygen, on_first, on_others = block("README.md", "selkie keygen").commands
+        first.run(keygen)
+        first.start(on_first)
+        for host in second, third:
+            host.start(on_others)
+        plugged, unplugged = _manual.blocks("README.md", "$ dig")
+        first.transcript(plugged)
+        # DNS falls back to failing instances, so its answer alone does not show that the web servers run.
+        first.until("selkie services", lambda output: output.count(" passing ") == 2)
+
+        _network.run("ip", "link", "set", third.namespace, "down")
+        first.transcript(unplugged)
+        _network.run("ip", "link", "set", third.namespace, "up")
+        first.transcript(block("README.md", "$ selkie status"))
+        first.transcript(plugged)
+
+        self.check_program(second)
+        first.until("selkie status", r"\AHealthy: all 4 members are alive")
+
+    def check_program(self, host):
+        source = re.search(r"(?s)```c\n(.*?)```", (_selkie.SOURCE / "README.md").read_text())[1]
+        (host.home / "member.c").write_text(source)
+        build, start, *shown = block("README.md", "$ cc member.c").splitlines()
+        host.run(build.removeprefix("$ "), r"\A\Z")
+        terminal, output = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, output)
+        program = host.shell("exec " + start.removeprefix("$ "), stdout=output, stderr=output)
+        self.addCleanup(program.wait)
+        self.addCleanup(program.kill)
+        printed = ""
+        while not set(shown) <= set(printed.splitlines()):
+            self.assertTrue(select.select([terminal], [], [], _agents.DEADLINE)[0], printed)
+            printed += os.read(terminal, 4096).decode()
+
+
+if __name__ == "__main__":
+    _network.main()
