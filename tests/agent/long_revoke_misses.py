@@ -146,7 +146,7 @@ class Misses(CertifiedCase):
             self.assertEqual([keep(what)[::2] for what in ("latest", kept)], [(0, "")] * 2)
 
     def test_the_command_for_kubernetes_revokes_the_credential_of_replaced_pods(self):
-        manual = (_selkie.SOURCE / "docs/discovery.md").read_text()
+        manual = (_selkie.SOURCE / "docs/kubernetes.md").read_text()
         pattern = r"selkie (revoke --group .*) \| kubectl exec -i .* -- selkie ([^`\n]*)"
         issue, apply = re.search(pattern, manual).groups()
         flags, rights = ("--service", "web:80"), "service:web,store-read"

@@ -1,4 +1,4 @@
-"""The manifests on two real kubelets, with the instructions of their comments and of docs/discovery.md."""
+"""The manifests on two real kubelets, with the instructions of their comments and of docs/kubernetes.md."""
 
 import json
 import re
@@ -130,15 +130,15 @@ class Manifests(unittest.TestCase):
         CLUSTER.succeed(f"kubectl exec web-0 -c web -- wget -qO- {address}:8080")
 
     def with_dns(self, manifest):
-        (flag,) = _manual.block("docs/discovery.md", "- --dns=").commands
+        (flag,) = _manual.block("docs/kubernetes.md", "- --dns=").commands
         return re.sub(r"( +)- agent\n", rf"\g<0>\1{flag}\n", re.sub(r" +- --dns=.*\n", "", manifest))
 
     def resolve_in_an_ordinary_pod(self, selector):
-        service = _manual.block("docs/discovery.md", "apiVersion: v1")
+        service = _manual.block("docs/kubernetes.md", "apiVersion: v1")
         CLUSTER.succeed("kubectl apply -f -", service.replace("app: web", f"app: {selector}"))
         CLUSTER.succeed(
             "grep -q ^selkie Corefile || cat >>Corefile; kill -USR1 $(cat coredns.pid)",
-            _manual.block("docs/discovery.md", "selkie:53"),
+            _manual.block("docs/kubernetes.md", "selkie:53"),
         )
         CLUSTER.succeed("kubectl run client --image=localhost/application:test")
         CLUSTER.until("kubectl exec client -- wget -qO- web.service.selkie:8080", lambda output: output == "hello\n")
