@@ -9,6 +9,7 @@ import _tree
 # The page, the beginning of the blocks, and why no test runs them as they are written.
 NOT_RUN = [
     ("docs/getting-started.md", "scripts/setup build", "installs on the machine; see tests/install and tests/systemd"),
+    ("docs/getting-started.md", "   member web-1", "a diagram"),
     ("docs/platforms.md", "scripts/setup static", "installs on the machine; tests/static runs scripts/static"),
     ("docs/platforms.md", "tar -C /", "unpacks into the machine's root directory"),
     ("docs/platforms.md", "skopeo copy", "needs a registry; tests/static/slow_podman.py runs the second line"),
