@@ -3,10 +3,7 @@ firewalls. Three voters with snapshots and the store are upgraded one by one, re
 are shut down, are rolled back, and are upgraded again. No member is ever listed at another address, no write is lost,
 and no two leaders overlap."""
 
-import itertools
-import json
 import pathlib
-import re
 import signal
 import sys
 import time
@@ -14,13 +11,13 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "network"))
 import _address_case  # noqa: E402
 import _earlier  # noqa: E402
+import _leaders  # noqa: E402
 import _topologies as build  # noqa: E402
 from _address_case import HOLD_S  # noqa: E402
 from _topologies import IPV6, ON_LO, PRIVATE, PRIVATE_SEEDS, PUBLIC, TAILNET, TUNNEL  # noqa: E402
 from _topology import MEMBERS, each  # noqa: E402
 
 SETTLED_S = 42  # a member may move after 30 s, and looks at its routes every 5 s
-ENDS_LEADERSHIP = re.compile("election e: (stepping down|there is no leader|.* leads, term)")
 
 
 class Site(_address_case.Case):
@@ -46,26 +43,8 @@ class Site(_address_case.Case):
         self.assertEqual(moves - set(self.addresses.items()), set(), step)
         self.assert_writes_arrive()
 
-    def leaderships(self, machine):
-        """The times between which its log says that it leads. It does not say when a leader was killed."""
-        lines = [json.loads(line) for line in self.agents[machine].text().splitlines() if line.endswith("}")]
-        since = None
-        for line in lines:
-            text = line["message"]
-            is_start = text.startswith(f"{machine} runs at")
-            if since and (is_start or ENDS_LEADERSHIP.match(text)):
-                yield since, (since if is_start else line["time"]), machine
-                since = None
-            if re.match(rf"election e: {machine} \S+ leads", text):
-                since = line["time"]
-        if since:
-            yield since, lines[-1]["time"], machine
-
-    def assert_no_leaders_overlap(self):
-        leaderships = sorted(one for machine in MEMBERS for one in self.leaderships(machine))
-        self.assertTrue(leaderships)
-        for earlier, later in itertools.pairwise(leaderships):
-            self.assertLessEqual(earlier[1], later[0], leaderships)
+    def assert_no_leaders_overlap(self, at_least=1):
+        _leaders.assert_no_overlap(self, {machine: self.agents[machine] for machine in MEMBERS}, at_least)
 
     def assert_site_works(self, step):
         self.assert_unchanged(step)

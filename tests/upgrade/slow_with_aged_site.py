@@ -166,8 +166,7 @@ class AgedSite(Site):
         time.sleep(HOLD_S)  # a member that is going to move does so in this time
         self.assert_site_works("all are upgraded")
         self.install_in_turn(is_upgrade=False)
-        leaderships = [one for machine in MEMBERS for one in self.leaderships(machine)]
-        self.assertGreaterEqual(len(leaderships), 3, "the logs lack a handover in each direction")
+        self.assert_no_leaders_overlap(at_least=3)  # a handover in each direction
 
 
 if __name__ == "__main__":
