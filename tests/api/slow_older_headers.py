@@ -16,6 +16,7 @@ COMMITS = {
     "0.5": "3aaa9c95",
     "0.6": "499b78a1",
     "0.7": "2e01496e",
+    "0.8": "90c16d56",
 }
 setUpModule = long_api.setUpModule
 
