@@ -10,7 +10,7 @@
 # Nodes come and go, and Kubernetes reports those that fail. So --forget-after lets the agents forget a node an hour
 # after it has gone. Remove that flag if your nodes are permanent. See docs/maintenance.md.
 #
-# With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/discovery.md.
+# With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/kubernetes.md.
 #
 #     selkie credential new --group nodes --allow 'service:*,store-read' >credential
 #     kubectl create secret generic selkie --from-file=credential

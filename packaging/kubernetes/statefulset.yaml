@@ -8,7 +8,7 @@
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image, and `web` with your application,
 # also in the Secret's name and in --cluster: applications that share a key and a cluster name merge into one cluster.
 # The volume of the key-value store needs a default StorageClass. The sidecar needs Kubernetes 1.29.
-# See docs/discovery.md.
+# See docs/kubernetes.md.
 #
 # With a credential instead of the key, the agents are a group, and are called web-0.web and so on:
 #

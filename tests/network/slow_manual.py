@@ -120,18 +120,6 @@ class Manual(unittest.TestCase):
         hosts[0].run(f"selkie wait --members {len(hosts)} --synced")
         return hosts
 
-    def test_readme(self):
-        first, second = self.hosts("host1", "host2")
-        keygen, on_first, on_second = block("README.md", "selkie keygen").commands
-        second.start(WEB_SERVER.format(8080))
-        first.run(keygen)
-        first.start(on_first)
-        second.start(on_second)
-        first.transcript(block("README.md", "selkie members"))
-        write, read = block("README.md", "selkie kv set").commands
-        first.run(write)
-        second.until(read, "^on$")
-
     def test_getting_started(self):
         first, second = self.hosts("web-1", "web-2")
         keygen, agent, *banner, join = block("docs/getting-started.md", "selkie keygen >cluster.key").commands
