@@ -93,6 +93,21 @@ class Build(unittest.TestCase):
         self.run_in_tree("make", "lab")
         self.assertTrue((self.tree / "build/default/build.ninja").exists())
 
+    def test_it_uses_ninja_also_after_a_failed_configuration_without_it(self):
+        (self.tree / "CMakeLists.txt").write_text(PROJECT + 'message(FATAL_ERROR "a package is missing")\n')
+        with self.assertRaisesRegex(AssertionError, "a package is missing"):
+            self.run_in_tree("make", "lab", **self.without_ninja())
+        (self.tree / "CMakeLists.txt").write_text(PROJECT)
+        self.run_in_tree("make", "lab")
+
+    def test_a_copy_of_a_tree_builds_its_own_sources(self):
+        (self.tree / "package").touch()
+        self.run_in_tree("make", "lab")
+        self.tree = shutil.copytree(self.tree, self.folder / "copy")
+        (self.tree / "second.c").write_text("#error changed in the copy\n")
+        with self.assertRaisesRegex(AssertionError, "changed in the copy"):
+            self.run_in_tree("make", "lab")
+
     def test_a_terminal_shows_the_log_and_then_one_line_with_the_steps(self):
         for preset, environment, steps in ("default", self.without_ninja(), b"2 of 2"), ("debug", {}, b" of 4"):
             (self.tree / "closed").touch()
