@@ -17,7 +17,7 @@ PROGRAM = BUILD / "bench" / "bench_stream"
 
 def require_program() -> None:
     if not PROGRAM.exists():
-        sys.exit(f"there is no {PROGRAM}: install libzmq3-dev, and run scripts/build default")
+        sys.exit(f"there is no {PROGRAM}: install libzmq3-dev, and run `cmake build/default; make bench-build`")
 
 
 class Stream(contextlib.ExitStack):
