@@ -7,7 +7,6 @@ what passes it. All of this, and the agents, belongs to namespaces that end with
 import itertools
 import json
 import os
-import pathlib
 import signal
 import subprocess
 import sys

@@ -63,6 +63,6 @@ TABLE = {
 
 
 def tolerated(name):
-    """Guards each excuse of a comparison. Pass a literal: tests/shape/long_tolerated.py matches the calls with the table."""
+    """Guards each excuse of a comparison. Pass a literal: shape/long_tolerated matches the calls with the table."""
     assert name in TABLE, name
     return name not in os.environ.get("SELKIE_STRICT", "").split(",")

@@ -1,5 +1,6 @@
 """Histories of sites: after outages, restarts and changes of the networks, each member has the address that its
-operator expects. `join lan` stands for the packaged settings. upgrade/slow_with_address_histories.py has those with 0.7."""
+operator expects. `join lan` stands for the packaged settings. upgrade/slow_with_address_histories.py has those
+with 0.7."""
 
 import time
 
