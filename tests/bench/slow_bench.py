@@ -29,7 +29,7 @@ class Tables(unittest.TestCase):
     def test_every_operation_is_measured_with_both_codecs_and_documented(self):
         rows = self.rows(ENGINE, "--n", "1000")
         self.assertEqual([row[1] for row in rows], 16 * ["packed"] + 16 * ["bincode1"])
-        page = (SOURCE / "docs/dev/performance.md").read_text()
+        page = (SOURCE / "bench/README.md").read_text()
         for name, _, _, figure, *_ in rows:
             self.assertIn(f"`{name}`", page)
             self.assertGreater(float(figure), 0, name)
@@ -58,7 +58,7 @@ class Tables(unittest.TestCase):
         rows = self.rows(SOURCE / "bench/bulk", "--entries", 100, "--runs", 2, separator=" | ")
         self.assertEqual(rows[-1][:2], ["merge", "receiving"])
         for operation, *_ in rows[1:]:
-            self.assertIn(f"| {operation} |", (SOURCE / "docs/dev/performance.md").read_text())
+            self.assertIn(f"`{operation}`", (SOURCE / "bench/README.md").read_text())
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_a_cluster_of_agents_is_measured(self):
@@ -104,7 +104,7 @@ class Tables(unittest.TestCase):
 
     def test_every_part_of_the_growth_is_documented(self):
         parts = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/growth", "--help").stdout, re.S)[1]
-        page = (SOURCE / "docs/dev/performance.md").read_text()
+        page = (SOURCE / "bench/README.md").read_text()
         for part in re.sub(r"-\n +", "-", parts).split():
             self.assertIn(f"`{part}`", page)
 
