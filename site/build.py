@@ -26,7 +26,7 @@ import python_reference
 from markup import Reference, code, heading, inline, toctree
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-WITH_PAGES = ("agent", "contrib", "docs", "lab", "python", "src")
+WITH_PAGES = ("agent", "bench", "contrib", "docs", "lab", "python", "src")
 MARKDOWN = ["*.md", "tests/*.md", "tests/*/*.md", *(f"{top}/**/*.md" for top in WITH_PAGES)]
 LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".yaml": "yaml", ".yml": "yaml", ".cmake": "cmake"}
 SECTION = re.compile(r'<h(\d)[^>]*id="(.*?)">(.*?)</h\d>(.*?)(?=<h\d|\Z)', re.S)  # in the output of mandoc
