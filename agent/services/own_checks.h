@@ -20,8 +20,9 @@ struct check_spread {
 /* Returns the delay for the next instance, in milliseconds. */
 uint64_t own_checks_next_delay(struct check_spread *spread);
 
-/* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`. */
-void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms);
+/* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`.
+ * `is_edit`: the row has replaced an offered one, so its new checks are not from before the agent's start. */
+void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms, bool is_edit);
 
 /* Only checks that begin from now on count. */
 void own_checks_restart(struct own_instance *instance, struct check_spread *spread);

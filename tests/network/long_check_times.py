@@ -123,6 +123,18 @@ class FirstResults(Case):
             self.assertEqual(instances(self.machine.agent)["dead"], "failing")
             self.expect_after(2, healthy="passing", dead="failing", silent="failing")
 
+    def test_a_check_that_is_added_after_a_restart_has_its_initial_status(self):
+        self.listen(81)
+        self.register("checked", tcp(81, "3s"))
+        self.register("bare", None)
+        self.cluster.stop(self.machine)
+        self.machine.start()
+        self.expect_after(2, checked="passing", bare="passing")
+        for name in "checked", "bare":
+            silent = {"HTTP": "http://127.0.0.1:81/", "Interval": "10s", "Timeout": "5s", "Status": "passing"}
+            self.put("check/register", {"Name": f"{name}-http", "ServiceID": name, **silent})
+        self.expect_after(4, checked="passing", bare="passing")
+
     def test_an_edited_check_keeps_instances_that_are_only_records_in_rotation(self):
         def check_with(target):
             services = "service web:80 id=entry\nservice web:localhost:80 id=host\nservice my_app:80 id=name\n"
