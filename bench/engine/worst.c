@@ -101,12 +101,13 @@ static void add_broadcast(uint16_t key) {
     bench_broadcast(&world, key, size, bench_random(&random_state, PRIORITIES));
 }
 
-/* Small broadcasts are the most work: a packet has many, and their place in the queue is behind all larger ones. */
-static void receive_small_broadcasts(void) {
+/* Small broadcasts are the most work: a packet has many, and their place in the queue is behind all larger ones. Their
+ * sizes are at least `smallest`, and less than twice that. */
+static void receive_small_broadcasts(uint32_t smallest) {
     struct bench_packet packet;
     bench_write(&world, &packet, SELKIE_BROADCAST, 0, 0);
-    while (PACKET_BYTES - packet.size > (size_t)2 * SMALLEST) {
-        size_t size = SMALLEST + bench_random(&random_state, SMALLEST);
+    while (PACKET_BYTES - packet.size > (size_t)2 * smallest) {
+        size_t size = smallest + bench_random(&random_state, smallest);
         bench_write_broadcast(&packet, random_key(), size);
     }
     bench_receive(&world, &packet);
@@ -127,7 +128,8 @@ static void run_broadcasts(const struct selkie_codec *codec, uint32_t members) {
         add_broadcast(random_key());
         bench_gossip(&world);
         if (round % 100 == 0) {
-            receive_small_broadcasts();
+            receive_small_broadcasts(SMALLEST);
+            receive_small_broadcasts(sizeof(uint16_t)); /* hardly more than their keys */
         }
     }
     bench_free(&world);

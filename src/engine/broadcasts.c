@@ -1,6 +1,6 @@
 /* The queue of broadcasts. Each queued broadcast has a number, its *item*, which indexes the arrays `items` and `keys`.
- * Its payload is stored in a linked list of *chunks* of equal size. Its *entry* in the backlog, the transmit queue,
- * decides when it is sent. Links to chunks and entries are stored as the number plus 1, so that 0 means none.
+ * Its payload is stored in a circular list of *chunks* of equal size. Its *entry* in the backlog, the transmit queue,
+ * decides when it is sent. The link to that entry is stored as the number plus 1, so that 0 means none.
  *
  * A new broadcast *invalidates*, and so removes, older ones. The handler's callback `invalidates` decides which.
  * Without that callback, it is the one with an equal key, which a hash index finds. */
@@ -15,16 +15,16 @@ enum {
     BROADCAST_SIZE_COUNT = 65536 /* the number of different sizes that the 16-bit length field allows */
 };
 
-/* In a chunk that is in use, `next` is the number of the next chunk plus 1, or 0 at the end of the payload. In a free
- * chunk, it is the number of the next free chunk. */
+/* `next` is the number of the next chunk, also in the list of free chunks. The last chunk of a payload links to the
+ * first, so both ends are at hand, and a payload of any size is freed in one step. */
 struct chunk {
     uint32_t next;
     unsigned char bytes[CHUNK_BYTES];
 };
 
 struct broadcast {
-    uint32_t entry_link;  /* its backlog entry plus 1; 0 if this item is free */
-    uint32_t first_chunk; /* the first chunk of the payload; in a free item, the next free item */
+    uint32_t entry_link; /* its backlog entry plus 1; 0 if this item is free */
+    uint32_t last_chunk; /* the last chunk of the payload; in a free item, the next free item */
     uint32_t size;
 };
 
@@ -137,9 +137,12 @@ bool broadcasts_reserve_all(struct broadcasts *broadcasts) {
 
 /* ---- storage ---- */
 
-static void chunk_release(struct broadcasts *broadcasts, uint32_t number) {
-    chunk_at(broadcasts, number)->next = broadcasts->free_chunk;
-    broadcasts->free_chunk = number;
+/* Puts the chunks of a payload in front of the free chunks. */
+static void chunks_release(struct broadcasts *broadcasts, uint32_t last) {
+    struct chunk *chunk = chunk_at(broadcasts, last);
+    uint32_t first = chunk->next;
+    chunk->next = broadcasts->free_chunk;
+    broadcasts->free_chunk = first;
 }
 
 static uint32_t chunk_allocate(struct broadcasts *broadcasts) {
@@ -152,29 +155,30 @@ static uint32_t chunk_allocate(struct broadcasts *broadcasts) {
     return broadcasts->used_chunks++;
 }
 
-/* Copies a payload into chunks, and returns the number of the first chunk. The chunks are filled from last to first, so
- * that each can link to its successor. */
+/* Copies a payload of at least one byte into chunks, and returns the number of the last chunk. Full chunks are copied
+ * with a constant size, which takes only a few instructions. */
 static uint32_t chunks_store(struct broadcasts *broadcasts, const unsigned char *bytes, uint32_t size) {
-    uint32_t next_link = 0; /* the last chunk has no successor */
-    for (uint32_t i = chunks_for(size); i-- > 0;) {
-        uint32_t start = i * CHUNK_BYTES;
-        uint32_t length = size - start < CHUNK_BYTES ? size - start : (uint32_t)CHUNK_BYTES;
-        uint32_t number = chunk_allocate(broadcasts);
-        memcpy(chunk_at(broadcasts, number)->bytes, bytes + start, length);
-        chunk_at(broadcasts, number)->next = next_link;
-        next_link = number + 1;
+    uint32_t first = chunk_allocate(broadcasts), number = first;
+    struct chunk *chunk = chunk_at(broadcasts, number);
+    for (; size > CHUNK_BYTES; size -= CHUNK_BYTES) {
+        memcpy(chunk->bytes, bytes, CHUNK_BYTES);
+        bytes += CHUNK_BYTES;
+        number = chunk_allocate(broadcasts);
+        chunk->next = number;
+        chunk = chunk_at(broadcasts, number);
     }
-    return next_link - 1;
+    memcpy(chunk->bytes, bytes, size);
+    chunk->next = first;
+    return number;
 }
 
-/* Copies a payload of `size` bytes, by following the links from its first chunk, `number`. Full chunks are copied with
- * a constant size, which takes only a few instructions. */
-static void chunks_load(const struct broadcasts *broadcasts, uint32_t number, uint32_t size, unsigned char *to) {
-    const struct chunk *chunk = chunk_at(broadcasts, number);
+/* Copies a payload of `size` bytes out of its chunks. */
+static void chunks_load(const struct broadcasts *broadcasts, uint32_t last, uint32_t size, unsigned char *to) {
+    const struct chunk *chunk = chunk_at(broadcasts, chunk_at(broadcasts, last)->next);
     for (; size > CHUNK_BYTES; size -= CHUNK_BYTES) {
         memcpy(to, chunk->bytes, CHUNK_BYTES);
         to += CHUNK_BYTES;
-        chunk = chunk_at(broadcasts, chunk->next - 1);
+        chunk = chunk_at(broadcasts, chunk->next);
     }
     memcpy(to, chunk->bytes, size);
 }
@@ -182,7 +186,7 @@ static void chunks_load(const struct broadcasts *broadcasts, uint32_t number, ui
 static uint32_t allocate_item(struct broadcasts *broadcasts) {
     uint32_t item = broadcasts->free_item;
     if (item != BACKLOG_NONE) {
-        broadcasts->free_item = broadcast_at(broadcasts, item)->first_chunk; /* it links the free items */
+        broadcasts->free_item = broadcast_at(broadcasts, item)->last_chunk; /* it links the free items */
         return item;
     }
     SELKIE_ASSERT(broadcasts->used_items < broadcasts->items.capacity);
@@ -193,18 +197,13 @@ static uint32_t allocate_item(struct broadcasts *broadcasts) {
  * removed from the backlog. */
 static void release_item(struct broadcasts *broadcasts, uint32_t item) {
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
-    uint32_t number = broadcast->first_chunk;
-    for (uint32_t chunks_left = chunks_for(broadcast->size); chunks_left > 0; chunks_left--) {
-        uint32_t next_link = chunk_at(broadcasts, number)->next;
-        chunk_release(broadcasts, number);
-        number = next_link - 1;
-    }
+    chunks_release(broadcasts, broadcast->last_chunk);
     if (replaces_equal_keys(&broadcasts->handler)) {
         index_remove(&broadcasts->index, item);
     }
     broadcasts->queued_bytes -= broadcast->size;
-    broadcast->entry_link = 0;                      /* marks the item as free */
-    broadcast->first_chunk = broadcasts->free_item; /* in a free item, this field links the free list */
+    broadcast->entry_link = 0;                     /* marks the item as free */
+    broadcast->last_chunk = broadcasts->free_item; /* in a free item, this field links the free list */
     broadcasts->free_item = item;
 }
 
@@ -278,7 +277,7 @@ static void enqueue_broadcast(struct broadcasts *broadcasts, const void *key, co
     uint32_t item = allocate_item(broadcasts);
     struct broadcast *broadcast = broadcast_at(broadcasts, item);
     broadcast->size = size;
-    broadcast->first_chunk = chunks_store(broadcasts, (const unsigned char *)bytes, size);
+    broadcast->last_chunk = chunks_store(broadcasts, (const unsigned char *)bytes, size);
     broadcast->entry_link = backlog_push(&broadcasts->backlog, item, priority, transmissions, size) + 1;
     broadcasts->queued_bytes += size;
     memcpy(pages_at(&broadcasts->keys, item), key, broadcasts->handler.key_size);
@@ -332,7 +331,7 @@ void broadcasts_write(const struct broadcasts *broadcasts, struct backlog_fill *
            (item = backlog_fill_next(fill, writer->left - LENGTH_BYTES)) != BACKLOG_NONE) {
         const struct broadcast *broadcast = broadcast_at(broadcasts, item);
         writer_put_big16(writer, broadcast->size);
-        chunks_load(broadcasts, broadcast->first_chunk, broadcast->size, writer->next); /* the fill offers what fits */
+        chunks_load(broadcasts, broadcast->last_chunk, broadcast->size, writer->next); /* the fill offers what fits */
         writer->next += broadcast->size;
         writer->left -= broadcast->size;
         backlog_fill_take(fill);

@@ -96,6 +96,16 @@ CLUSTER_TEST(a_seed_that_stopped_last_waits_for_10_seconds) {
     assert_int_equal(ms_until_ready(), 10000);
 }
 
+/* It asks the members of its snapshot, so it need not serve a list from which a load balancer would drop them. */
+CLUSTER_TEST(a_seed_that_stopped_first_soon_serves_its_own_service_with_all_instances) {
+    OFFER(2, "own");
+    run_ms(15000); /* for the snapshot */
+    leave(READER);
+    restart_with_files(SELF);
+    RUN_UNTIL(catalog_unavailable(catalog, "own") == NULL, 1)
+    assert_int_equal(service("own")->instances.count, 2);
+}
+
 #define ALONE_TEST(name) TEST_WITH(name, set_up_alone, tear_down)
 
 ALONE_TEST(a_site_of_one_machine_waits_only_at_its_first_start_as_a_seed) {

@@ -53,7 +53,10 @@ static void begin(struct world *world, bool by_equal_keys, uint32_t max_count, u
 static void offer(struct world *world, unsigned char key, size_t size, unsigned transmissions) {
     unsigned char bytes[LARGEST];
     bool queued = false;
-    memset(bytes, (int)seed_below(&seed, 256), sizeof bytes);
+    const unsigned char fill = (unsigned char)seed_below(&seed, 256);
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        bytes[i] = (unsigned char)(fill + i); /* so that chunks in the wrong order are noticed */
+    }
     bytes[0] = key;
     assert_int_equal(broadcasts_offer(&world->queue, bytes, size, NULL, key % 4, transmissions, &queued), SELKIE_NEW);
     for (unsigned char other = 0; other < KEYS; other++) {
@@ -63,7 +66,7 @@ static void offer(struct world *world, unsigned char key, size_t size, unsigned 
     assert_true(queued);
     world->left[key] = transmissions;
     world->size[key] = size;
-    world->fill[key] = bytes[1];
+    world->fill[key] = fill;
     world->priority[key] = key % 4;
 }
 
@@ -80,7 +83,7 @@ static void expect_item(struct world *world, const unsigned char *item, size_t s
     assert_true(key < KEYS && world->left[key] > 0);
     assert_int_equal(size, world->size[key]);
     for (size_t i = 1; i < size; i++) {
-        assert_int_equal(item[i], world->fill[key]);
+        assert_int_equal(item[i], (unsigned char)(world->fill[key] + i));
     }
     world->left[key]--;
 }
