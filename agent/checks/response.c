@@ -10,7 +10,7 @@
 enum { HEAD_SIZE_MAX = 65536, STATUS_DIGITS = 3 };
 
 bool check_response_has_status(const struct check_response *response) {
-    return response->message != NULL && http_message_status(response->message) >= 200;
+    return http_message_status(response->message) >= 200;
 }
 
 const char *check_response_explain_refusal(const struct check_response *response) {
@@ -111,8 +111,7 @@ static enum http_progress read_head_byte(struct check_response *response, char b
 }
 
 void check_response_conclude(struct check_response *response) {
-    const bool is_in_head = response->message != NULL && response->has_status_line;
-    if (is_in_head && response->has_stray_line && response->head_size <= HEAD_SIZE_MAX) {
+    if (response->has_status_line && response->has_stray_line && response->head_size <= HEAD_SIZE_MAX) {
         (void)end_head(response);
     }
 }

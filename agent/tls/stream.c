@@ -26,8 +26,8 @@ struct stream {
     struct tls_step *step; /* or NULL. During a step, the session and the input belong to the thread too */
     bool is_ready;
     char *unsent; /* plaintext */
+    char *input;  /* for the next step, or NULL */
     size_t unsent_size, received_size, input_size;
-    char input[TLS_INPUT_MAX];
 };
 
 /* Handshakes that have begun go first. Otherwise, without enough CPU time for all, none would end in time. */
@@ -44,6 +44,7 @@ static void release_stream(struct stream *stream) {
     if (--stream->references == 0) {
         tls_session_free(stream->session);
         free(stream->unsent);
+        free(stream->input);
         free(stream);
     }
 }
@@ -111,21 +112,24 @@ void stream_write(struct stream *stream, const void *bytes, size_t size) {
 
 static void wait_for_turn(struct stream *stream, struct list *queue);
 
+/* The streams share it, because most of them are waiting. Its bytes are valid only until on_read returns. */
 static void provide_buffer(uv_handle_t *tcp, size_t size, uv_buf_t *buffer) {
-    struct stream *stream = tcp->data;
-    (void)size;
-    *buffer = uv_buf_init(stream->input, sizeof stream->input);
+    static char bytes[TLS_INPUT_MAX];
+    (void)tcp, (void)size;
+    *buffer = uv_buf_init(bytes, sizeof bytes);
 }
 
 /* The limit ends what the observer never sees, such as endless session tickets or renegotiations. */
-static void receive_records(struct stream *stream, size_t size) {
+static void receive_records(struct stream *stream, const char *bytes, size_t size) {
     static const struct tls_failure too_much = {UV_EPROTO, "the server has sent over 256 KiB without a response"};
-    stream->input_size = size;
     stream->received_size += size;
     if (stream->received_size > TLS_RECEIVED_MAX) {
         stream->observer.ended(stream->observer.context, &too_much);
         return;
     }
+    stream->input = memory_resize(NULL, size, 1);
+    stream->input_size = size;
+    memcpy(stream->input, bytes, size);
     (void)uv_read_stop((uv_stream_t *)stream->tcp);
     wait_for_turn(stream, &turns.begun);
 }
@@ -135,7 +139,7 @@ static void on_read(uv_stream_t *tcp, ssize_t size, const uv_buf_t *buffer) {
     if (size < 0) {
         end_stream(stream, (int)size);
     } else if (size > 0 && stream->session != NULL) {
-        receive_records(stream, (size_t)size);
+        receive_records(stream, buffer->base, (size_t)size);
     } else if (size > 0) {
         stream->observer.received(stream->observer.context, buffer->base, (size_t)size);
         if (is_open(stream)) {
@@ -173,6 +177,8 @@ static void on_step_done(void *context) {
     struct stream *stream = context;
     struct tls_step *step = stream->step;
     stream->step = NULL;
+    free(stream->input);
+    stream->input = NULL;
     turns.step_count--;
     if (is_open(stream) && step->has_ended_handshake) {
         become_ready(stream);
@@ -239,6 +245,10 @@ void stream_start(struct stream *stream) {
         become_ready(stream);
         send_and_read(stream);
     }
+}
+
+bool stream_is_ready(const struct stream *stream) {
+    return stream->is_ready;
 }
 
 bool stream_uses_http2(const struct stream *stream) {

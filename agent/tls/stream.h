@@ -20,6 +20,9 @@ struct stream *stream_new(uv_tcp_t *tcp, const struct tls_options *tls, struct s
 /* Callbacks can come before this returns. */
 void stream_start(struct stream *stream);
 
+/* Returns true once `ready` has been called. */
+bool stream_is_ready(const struct stream *stream);
+
 /* These two are for `ready` and `received`. The bytes are sent together when the callback returns. */
 void stream_write(struct stream *stream, const void *bytes, size_t size);
 bool stream_uses_http2(const struct stream *stream);

@@ -14,7 +14,9 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import threading
 import time
+import types
 import unittest
 import warnings
 
@@ -334,6 +336,29 @@ class Machines(Case):
         self.start(CURL_CA_BUNDLE=self.etc / "bundle")
         first = cpu_seconds_of(1)
         self.assertLess(cpu_seconds_of(100), 20 * first)
+
+    def test_a_hundred_slow_calls_take_little_memory(self):
+        """The worst case: all are in the handshake together, and then all wait for their responses."""
+        everyone, context = threading.Barrier(100), _tls.context_for(GOOD, protocols=["h2"])
+
+        def shake_hands(client, **options):
+            client.recv(1, socket.MSG_PEEK)
+            everyone.wait()
+            return context.wrap_socket(client, **options)
+
+        def respond(stream):
+            everyone.wait()
+            stream.sendall(GRPC_OK)
+
+        self.addCleanup(everyone.abort)
+        server = self.serve_plain(respond)
+        server.context = types.SimpleNamespace(wrap_socket=shake_hands)
+        self.start(CURL_CA_BUNDLE=CA)
+        self.expect(PASSES, self.serve_http2(GRPC_OK), "grpcs://127.0.0.1")
+        mib = resident_mib(self.agent, "RssAnon")
+        self.expect(PASSES, server, "grpcs://127.0.0.1", count=100)
+        if _selkie.QUICK:  # sanitizers keep freed memory
+            self.assertLess(resident_mib(self.agent, "RssAnon") - mib, 6.5)
 
     def test_a_file_that_hangs_stops_neither_the_loop_nor_the_exit(self):
         os.mkfifo(self.etc / "bundle")

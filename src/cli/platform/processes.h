@@ -28,6 +28,9 @@ void process_die_with_parent(void);
 /* Prevents a core dump even where RLIMIT_CORE does not. */
 void process_set_undumpable(void);
 
+/* Makes threads reuse the memory that other threads have freed. Call it before the first thread starts. */
+void process_share_heap(void);
+
 /* Makes free() give large blocks back to the system. */
 void process_return_large_blocks(void);
 

@@ -22,6 +22,9 @@ void process_adopt_orphans(void) {
 void process_die_with_parent(void) {
 }
 
+void process_share_heap(void) {
+}
+
 void process_return_large_blocks(void) {
 }
 
