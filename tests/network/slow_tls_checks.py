@@ -350,7 +350,6 @@ class Machines(Case):
             everyone.wait()
             stream.sendall(GRPC_OK)
 
-        self.addCleanup(everyone.abort)
         server = self.serve_plain(respond)
         server.context = types.SimpleNamespace(wrap_socket=shake_hands)
         self.start(CURL_CA_BUNDLE=CA)

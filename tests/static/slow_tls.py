@@ -8,6 +8,7 @@ import _static
 
 import _agents
 import _grpc
+import _manual
 import _network
 import _tls_checks
 from _tls import P256
@@ -30,14 +31,7 @@ SERVERS = [
     (RSA, "-tls1_2 -cipher AES128-SHA"),
     SHORT_KEY,
 ]
-POLICY = """openssl_conf = init
-[init]
-ssl_conf = ssl
-[ssl]
-system_default = policy
-[policy]
-CipherString = DEFAULT@SECLEVEL={level}
-"""
+POLICY = _manual.block("docs/security.md", "openssl_conf = init")
 
 
 def setUpModule():
@@ -57,7 +51,7 @@ class Tls(unittest.TestCase):
 
     def write_policy(self, level):
         policy = self.agents.folder / "openssl.cnf"
-        policy.write_text(POLICY.format(level=level))
+        policy.write_text(POLICY.replace("SECLEVEL=2", f"SECLEVEL={level}"))
         return str(policy)
 
     def check_algorithms(self, program):
