@@ -1,4 +1,4 @@
-/* What an engine's work costs, operation by operation. docs/dev/performance.md describes the operations. */
+/* What an engine's work costs, operation by operation. bench/README.md describes the operations. */
 #include "world.h"
 
 #include <getopt.h>
