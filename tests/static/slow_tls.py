@@ -11,6 +11,7 @@ import _grpc
 import _manual
 import _network
 import _tls_checks
+from _command import call
 from _tls import P256
 from _tls_checks import result
 
@@ -27,7 +28,6 @@ SERVERS = [
     ("rsa-pss", "-groups ffdhe2048"),
     (P256, "-tls1_2 -cipher ECDHE-ECDSA-CHACHA20-POLY1305"),
     (RSA, "-tls1_2 -cipher ECDHE-RSA-AES256-SHA384"),
-    (RSA, "-tls1_2 -cipher DHE-RSA-AES128-GCM-SHA256"),
     (RSA, "-tls1_2 -cipher AES128-SHA"),
     SHORT_KEY,
 ]
@@ -71,6 +71,13 @@ class Tls(unittest.TestCase):
         script.write_text(f'#!/bin/sh\nexec qemu-aarch64 {ARM64} "$@"\n')
         script.chmod(0o755)
         self.check_algorithms(script)
+
+    def test_it_has_dhe_for_tls_1_2(self):
+        cipher = "DHE-RSA-AES128-GCM-SHA256"
+        if cipher not in call("openssl", "ciphers", "ALL").strip().split(":"):
+            self.skipTest("the system's OpenSSL has no DHE ciphers")
+        self.start(AMD64)
+        self.assertRegex(result(self.servers.https(RSA, f"-tls1_2 -cipher {cipher}")), "^passing")
 
     def test_it_ignores_the_policy_of_the_system(self):
         assert "SELKIE_TEST_NETWORK" in os.environ, "the mount needs the namespaces of _static.main"
