@@ -6,7 +6,7 @@
 #   make demo         watch five agents on this machine find, lose and find each other again
 #   make check-FOLDER the tests of tests/FOLDER that CI runs, with sanitizers: check-engine, check-agent, ...
 #   make test         each layer once: the tests test_*, in a few minutes. A merge needs .ci/run, which adds long_*
-#   make check        the same with sanitizers, without the simulations
+#   make check        the part of those that CI repeats with sanitizers
 #   make slow         the tests slow_*, other builds, mutants and more (PHASES="cross fuzz": only these phases)
 #   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
