@@ -7,6 +7,7 @@ import json
 import re
 import socket
 import struct
+import subprocess
 import time
 
 from _lab import _agents
@@ -15,6 +16,7 @@ import _dns  # isort: skip (_lab extends the path)
 
 HTTP_PORT, DNS_PORT = 8500, 8600
 SERVER = 2  # the number of the agent that is Consul's server, and selkie's seed
+CONSUL_EXIT_S = 10  # within a round of the lives
 NO_ANSWER = "no answer"
 FAILURES = (OSError, ValueError, IndexError)  # no answer, or a part of one
 
@@ -39,8 +41,11 @@ class Agent:
 
     async def restart(self, signal):
         self.process.send_signal(signal)
-        await asyncio.to_thread(self.process.wait)
+        await asyncio.to_thread(self.wait_for_exit)
         await self.start()
+
+    def wait_for_exit(self):
+        self.process.wait(_agents.DEADLINE)
 
     async def exchange(self, port, request):
         loop, response = asyncio.get_running_loop(), b""
@@ -119,6 +124,14 @@ class Consul(Agent):
         flags += " -server -bootstrap" if self.number == SERVER else f" -retry-join {self.seed} -retry-interval 1s"
         files = "-data-dir", self.state, "-config-dir", self.directory
         return self.machine.start("consul", "agent", *flags.split(), *files)
+
+    def wait_for_exit(self):
+        """Rarely, Consul 1.7.3 logs a SIGTERM and goes on running."""
+        try:
+            self.process.wait(CONSUL_EXIT_S)
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+            self.process.wait()
 
 
 class Selkie(Agent):
