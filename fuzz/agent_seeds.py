@@ -105,6 +105,8 @@ trusted-network no
     yield "config-everything", b"c" + "\n".join(GOOD_SETTINGS).encode()
     stores = ("on kv:a/=/tmp\nkv-size 1MiB", "on kv:*=a", "on kv,event=a", "kv off\nkv-file a\non kv=a")
     yield "config-kv", b"c" + RESTART.join(stores).encode()
+    filters = ("event:", "event:deploy*", "service-failing:a:b:c:d", "member-join:role=web,member-left")
+    yield "flags-filters", b"f" + RESTART.join(f"--on\n{text}=/bin/true" for text in filters).encode()
     yield "config-errors", b"c" + RESTART.join(WRONG_SETTINGS).encode()
     flags = ("--" + line.replace(" ", "\n", 1) for line in GOOD_SETTINGS)
     yield "flags", b"f" + "\n".join(flags).encode()
@@ -352,7 +354,7 @@ def dns() -> Seeds:
         yield f"joining-{name}", b"\x08" + query(f"{name}.selkie", 1)
     for name, kind in (("v1.2.by_name", 1), ("2.by_name", 1), ("by_name", 33)):
         yield f"host-{name}", local + query(f"{name}.service.selkie", kind)
-    for name in ("alias.service.dc1", "twice.service", "dc1", "lost.service.dc1.dc", "dc"):
+    for name in ("alias.service.dc1", "shared.service", "twice.service", "dc1", "lost.service.dc1.dc", "dc"):
         yield name, local + query(f"{name}.selkie", 1)
     yield "unknown-target", b"\x10" + query("lost.service.selkie", 1)
     yield "revoked", b"\x38" + query("web.service.selkie", 1)
@@ -386,6 +388,8 @@ def http_check() -> Seeds:
     yield "bare-line-feeds", b"\nHTTP/1.1 200 OK\n\nok"
     yield "no-version", b"HTTP\r\n"
     yield "no-status", b"HTTP/1.1 OK\r\n"
+    yield "long-status", b"HTTP/1.1 2000 OK\r\n"
+    yield "body-without-empty-line", b"HTTP/1.1 200 OK\r\nok\r\n"
     for number, location in enumerate((b"e/../ \xff/.?f#g ", b"http://a:80", b"//b/", b"https://a/")):
         yield f"redirect-{number}", b"HTTP/1.1 302 Found\r\nLocation: %s\r\n\r\n" % location
     head = b"HTTP/2 200 \r\ncontent-type: application/grpc\r\n\r\n"

@@ -32,6 +32,7 @@ static void try_redirect(const uint8_t *bytes, size_t size) {
     const struct target target = {.host = "a", .port = 80, .path = "/b/c?d", .path_length = strlen("/b/c?d")};
     struct check_response response = {.message = http_message_new(HTTP_IS_RESPONSE, RESPONSE_MAX)};
     (void)check_response_read(&response, (const char *)bytes, size);
+    check_response_conclude(&response);
     char *path = redirect_path(&target, http_message_status(response.message), response.location);
     FUZZ_MUST(path == NULL || (path[0] == '/' && strpbrk(path, " \t\r\n#") == NULL));
     free(path);

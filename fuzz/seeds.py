@@ -865,7 +865,7 @@ def payloads() -> Seeds:
         activity = event + message + ping + query("echo", "text")
         steps = b"".join(activity + bytes([TRUNCATE_EVERYWHERE, kind, 0, 0]) for kind in range(first, first + 8))
         yield f"truncated-from-{first}", bytes([CANDIDATES | QUORUM]) + steps
-    for name, fill in (("zeros", 0), ("ones", 255)):
+    for name, fill in (("zeros", 0), ("ones", 255), ("plausible", 1)):  # the last makes valid addresses
         steps = b"".join(invent(bytes([kind]) + bytes([fill]) * size) for kind in kinds for size in (0, 60))
         yield name, bytes([CANDIDATES]) + steps
     frames = (bytes([USE, 1, 2, FLIP_BITS, SEGMENT, offset, 0x80]) + run for offset in range(34, 54))
