@@ -25,10 +25,10 @@ function(selkie_compile_options target)
         $<$<BOOL:${SELKIE_WERROR}>:-Werror>)
 endfunction()
 
-# The preset `default` has -O2, which compiles faster. The engine needs -O3 to keep up with foca.
-set(selkie_engine_optimisation)
+# The preset `default` has -O2, which compiles faster. The engine and DNS keep -O3, which their benchmarks need.
+set(selkie_full_optimisation)
 if(selkie_top_level AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_FLAGS_RELEASE MATCHES "-O2")
-    set(selkie_engine_optimisation -O3)
+    set(selkie_full_optimisation -O3)
 endif()
 
 # Make src/<layer>, or the folder of a program, reachable as "<layer>/x.h" for a target, and no other folder. The
