@@ -190,9 +190,13 @@ static void init_full_uneven(const struct selkie_codec *codec, uint32_t members)
     init_full(codec, members, packet_with(codec, 1));
 }
 
+static uint32_t backlog_size(void) {
+    return BACKLOG < size ? BACKLOG : size;
+}
+
 /* Queue BACKLOG members afresh. */
 static void prepare_full(void) {
-    uint32_t count = BACKLOG < size ? BACKLOG : size;
+    uint32_t count = backlog_size();
     incarnation++;
     for (uint32_t i = 0; i < count; i++) {
         struct bench_identity identity = bench_identity(i * (size / count));
@@ -210,9 +214,30 @@ static uint64_t run_full(void) {
     return count;
 }
 
-/* ---- A growing cluster ---- */
+enum { MIXED_BYTES_MIN = 20, MIXED_BYTES_MAX = 400 };
 
-static void init_populate(const struct selkie_codec *codec, uint32_t members) {
+/* Each broadcast replaces what the previous run has left of its key. */
+static void prepare_mixed_broadcasts(void) {
+    for (uint32_t key = 0; key < backlog_size(); key++) {
+        size_t bytes = MIXED_BYTES_MIN + bench_random(&random_state, MIXED_BYTES_MAX - MIXED_BYTES_MIN);
+        bench_broadcast(&world, (uint16_t)key, bytes, 0);
+    }
+}
+
+/* So many calls nearly empty the queue. */
+static uint64_t run_mixed_broadcasts(void) {
+    uint32_t count = backlog_size() / 2;
+    for (uint32_t i = 0; i < count; i++) {
+        bench_gossip(&world);
+    }
+    return count;
+}
+
+/* ---- A new engine ---- */
+
+enum { ENGINES = 200 };
+
+static void init_empty(const struct selkie_codec *codec, uint32_t members) {
     init(codec, members, NULL);
 }
 
@@ -227,6 +252,15 @@ static uint64_t run_populate(void) {
     return size;
 }
 
+static uint64_t run_create_free(void) {
+    uint32_t count = ENGINES / bench_divisor;
+    for (uint32_t i = 0; i < count; i++) {
+        bench_free(&world);
+        bench_create_engine(&world, NULL);
+    }
+    return count;
+}
+
 const struct bench_operation bench_operations[] = {
     {"ping_ack", init_populated, prepare_pings, run_packets},
     {"ack_updates", init_populated, prepare_pings, run_ack_updates},
@@ -238,6 +272,8 @@ const struct bench_operation bench_operations[] = {
     {"gossip_idle", init_populated, NULL, run_gossips},
     {"gossip_full", init_full_even, prepare_full, run_full},
     {"gossip_full_uneven", init_full_uneven, prepare_full, run_full},
+    {"gossip_broadcasts", init_populated, prepare_mixed_broadcasts, run_mixed_broadcasts},
     {"announce_feed", init_populated, prepare_announces, run_packets},
-    {"populate", init_populate, prepare_populate, run_populate},
+    {"populate", init_empty, prepare_populate, run_populate},
+    {"create_free", init_empty, NULL, run_create_free},
     {NULL, NULL, NULL, NULL}};

@@ -88,11 +88,9 @@ static void write_ack(struct bench_world *world) {
     world->ack_number = first_difference(&world->ack, &other);
 }
 
-void bench_init(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config) {
+void bench_create_engine(struct bench_world *world, const struct selkie_config *config) {
     static const struct selkie_identity_type type = {
         .struct_size = sizeof type, .size = IDENTITY_BYTES, .addr_size = ADDRESS_BYTES, .renew = selkie_renew_by_one};
-    memset(world, 0, sizeof *world);
-    world->codec = *codec;
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = world, .send_to = send_to, .submit_after = submit_after};
     struct selkie_allocator allocator = {.struct_size = sizeof allocator, .ctx = world, .resize = resize};
@@ -109,6 +107,12 @@ void bench_init(struct bench_world *world, const struct selkie_codec *codec, con
                                      .max_broadcast_bytes = QUEUED_BYTES_MAX,
                                      .seed = {1, 2, 3, 4, 5, 6, 7, 8}};
     require(selkie_new_with(&world->engine, &allocator, &options) == SELKIE_OK, "cannot create an engine");
+}
+
+void bench_init(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config) {
+    memset(world, 0, sizeof *world);
+    world->codec = *codec;
+    bench_create_engine(world, config);
     write_ack(world);
 }
 

@@ -53,6 +53,9 @@ uint32_t bench_random(uint64_t *state, uint32_t bound);
 void bench_init(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config);
 void bench_free(struct bench_world *world);
 
+/* The part of bench_init that is the engine's work. It can follow bench_free, if the engine had no members. */
+void bench_create_engine(struct bench_world *world, const struct selkie_config *config);
+
 /* Adds members, BATCH per call, until the engine knows `count`. */
 void bench_populate(struct bench_world *world, uint32_t count, bool disseminate);
 
