@@ -486,6 +486,42 @@ STORES_TEST(a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy)
     }
 }
 
+static unsigned confirmed_waits;
+
+static void count_confirmed_wait(unsigned member) {
+    if (stores.hosts[member].waited.error == 0) {
+        confirmed_waits++;
+    }
+}
+
+/* Rules: P39.25. Member 2 has no store, and its data does not arrive, so only an overdue wait asks it. */
+STORES_TEST(a_stream_of_short_waits_does_not_keep_a_long_wait_from_asking_everyone) {
+    certified_init(RIGHTS_OF("", "", "all"), LIMIT);
+    certified_set_key(true);
+    stores.network.on_datagram = drop_signed_data;
+    stores.hosts[1].has_no_file = true;
+    stores_start(1, 0);
+    stores_set(1, "a", "1");
+    STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)), SELKIE_S(20));
+    stores.seeds = "10.0.0.2";
+    stores.network.options.kv_size = 0;
+    certified_start(2, 0);
+    certified_issue(2, 0, "none", 2);
+    stores_run(SELKIE_S(15));
+    assert_int_equal(kv_peer_of(stores_node(1), node_self(stores_node(2))).kind, KV_PEER_UNKNOWN);
+
+    confirmed_waits = 0;
+    stores.hosts[1].on_waited = count_confirmed_wait;
+    stores_set(1, "b", "2");
+    assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(2), NULL), 0);
+    for (unsigned i = 0; i < 30; i++) {
+        /* Like the writes of a Consul client, these time out before they are overdue. */
+        assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_MS(20), NULL), 0);
+        stores_run(SELKIE_MS(100));
+    }
+    assert_int_equal(confirmed_waits, 1);
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
