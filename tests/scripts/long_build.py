@@ -91,7 +91,7 @@ class Build(unittest.TestCase):
     def test_it_uses_ninja_once_that_is_installed(self):
         self.run_in_tree("make", "lab", **self.without_ninja())
         self.assertTrue((self.tree / "build/default/Makefile").exists())
-        self.run_in_tree("make", "lab")
+        self.assertIn("deleting build/default and its options", self.run_in_tree("make", "lab"))
         self.assertTrue((self.tree / "build/default/build.ninja").exists())
 
     def test_it_uses_ninja_also_after_a_failed_configuration_without_it(self):
