@@ -30,6 +30,11 @@ def install(path, text):
     path.chmod(0o755)
 
 
+def inline_command(page, beginning):
+    """A command that stands in a sentence, and not in a block."""
+    return re.search(f"`({re.escape(beginning)}[^`]*)`", (_selkie.SOURCE / page).read_text())[1]
+
+
 def comparable(text):
     """Its lines in any order, without what differs from run to run: times, terms and the widths of columns."""
     text = re.sub(r"\b\d{16}\b", "TERM", text)
@@ -225,6 +230,32 @@ class Manual(unittest.TestCase):
         server.kill()
         client.until("selkie services --name db", "failing +host2")
         client.transcript(resolve)
+        second.until("selkie services --name db", "connection refused")
+
+    def test_an_external_service_is_drained_on_both_machines(self):
+        first, second, client = self.cluster("host1", "host2", "client")
+        Host(self, "db.example.com", "10.0.0.9").start(WEB_SERVER.format(5432))
+        for host in first, second:
+            host.configure(_manual.file("docs/discovery.md", "/etc/selkie/conf.d/db.conf"))
+        client.transcript(block("docs/discovery.md", "$ selkie services --name db"))
+        for host in first, second:
+            host.run(inline_command("docs/discovery.md", "selkie drain db"))
+        client.until("dig @127.0.0.1 -p 8600 +short db.service.selkie", r"\A\Z")
+
+    def test_the_steps_of_an_upgrade_keep_a_service_with_a_slow_check_in_dns(self):
+        client, *servers = self.cluster("client", "web-1", "web-2")
+        service = "service web:8080 strict\ncheck web=timeout=20s sleep 4"
+        for host in servers:
+            host.configure(service)
+        client.run("selkie wait --service web --instances 2")
+        for host in servers:
+            host.agent.terminate()
+            host.agent.wait()
+            host.start_agent(f"join client\n{service}")
+            host.run("selkie wait --synced --members 3")
+            # This machine's check has no result yet, so only the other machine can be in the answer.
+            client.run("dig @127.0.0.1 -p 8600 +short web.service.selkie", r"^10\.0\.0\.")
+            host.run(inline_command("docs/upgrading.md", "selkie wait --service"))
 
     def test_services_and_health_checks(self):
         (host,) = self.hosts("web-1")

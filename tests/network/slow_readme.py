@@ -7,6 +7,7 @@ import os
 import pty
 import re
 import select
+import signal
 import unittest.mock
 
 import _manual
@@ -50,10 +51,15 @@ class Readme(unittest.TestCase):
         first.transcript(block("README.md", "$ selkie status"))
         first.transcript(plugged)
 
-        self.check_program(second)
+        program = self.start_program(second)
         first.until("selkie status", r"\AHealthy: all 4 members are alive")
 
-    def check_program(self, host):
+        program.send_signal(signal.SIGINT)
+        second.until("selkie members", r"10\.0\.0\.6:7000 +failed")
+        second.run(slow_manual.inline_command("README.md", "selkie force-leave"))
+        first.until("selkie status", r"\AHealthy: all 3 members are alive")
+
+    def start_program(self, host):
         source = re.search(r"(?s)```c\n(.*?)```", (_selkie.SOURCE / "README.md").read_text())[1]
         (host.home / "member.c").write_text(source)
         build, start, *shown = block("README.md", "$ cc member.c").splitlines()
@@ -61,13 +67,15 @@ class Readme(unittest.TestCase):
         terminal, output = pty.openpty()
         self.addCleanup(os.close, terminal)
         self.addCleanup(os.close, output)
-        program = host.shell("exec " + start.removeprefix("$ "), stdout=output, stderr=output)
+        # Tests that run in the background ignore SIGINT, and the program would inherit that.
+        program = host.shell("exec env --default-signal=INT " + start.removeprefix("$ "), stdout=output, stderr=output)
         self.addCleanup(program.wait)
         self.addCleanup(program.kill)
         printed = ""
         while not set(shown) <= set(printed.splitlines()):
             self.assertTrue(select.select([terminal], [], [], _agents.DEADLINE)[0], printed)
             printed += os.read(terminal, 4096).decode()
+        return program
 
 
 if __name__ == "__main__":
