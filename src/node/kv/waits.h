@@ -39,6 +39,7 @@ struct kv_confirmations {
     struct kv_tally tally;
     uint64_t tally_at;           /* when the tally is renewed */
     struct selkie_cursor cursor; /* the next member to ask in this round */
+    uint64_t rounds;             /* that have ended */
     uint64_t ask_at, backoff_us;
 };
 

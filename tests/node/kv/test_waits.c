@@ -522,6 +522,23 @@ STORES_TEST(a_stream_of_short_waits_does_not_keep_a_long_wait_from_asking_everyo
     assert_int_equal(confirmed_waits, 1);
 }
 
+/* Rules: P39.25. After the pause, the first requests overtake the mark. They must not make a member doubt its link. */
+STORES_TEST(a_pause_of_the_writer_does_not_make_its_wait_overdue) {
+    enum { COUNT = 8, WRITER = COUNT - 1 };
+    stores_form(COUNT, LIMIT);
+    stores_run(SELKIE_S(20)); /* the links have been silent for long */
+    const uint64_t paused_at = stores.network.now;
+    stores.network.members[WRITER].paused_until = paused_at + SELKIE_MS(800);
+    stores_set(WRITER, "a", "1");
+    assert_int_equal(selkie_node_kv_wait(stores_node(WRITER), 0, NULL), 0);
+    STORES_UNTIL(stores.hosts[WRITER].waits > 0, SELKIE_S(5));
+    assert_int_equal(stores.hosts[WRITER].waited.error, 0);
+    for (unsigned i = 0; i < COUNT; i++) {
+        const struct kv_link *parent = stores_node(i)->kv->links.parent;
+        assert_true(parent == NULL || parent->session.started_at < paused_at);
+    }
+}
+
 /* ---- Leaving ---- */
 
 /* Rules: P39.27 */
