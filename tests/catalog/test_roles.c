@@ -1,6 +1,8 @@
 /* The tag of a primary selects neither a replica, nor a primary that has been replaced. */
 #include "reader.h"
 
+#include "agent/instances/instance.h"
+
 enum { STANDBY = 2, OTHER_STANDBY = 3, BYSTANDER = 6, PRIMARY = 7 };
 
 /* Publishes an instance of `db` in Consul's format. `tags` ends with NULL. */
@@ -39,6 +41,39 @@ CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entr
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
     OFFER(STANDBY, "db", .tags = "first", .has_record = true, .health = SELKIE_HEALTH_FAILING);
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
+}
+
+/* A primary with an ID for each role restarts. Its entry arrives, with these tags, but its new records do not. */
+static enum instance_health health_of_former_primary(const char *entry_tags) {
+    const struct record_check failing = {.id = "c", .name = "c", .type = "", .status = STATUS_CRITICAL};
+    PASS(PRIMARY, "primary");
+    PUBLISH(PRIMARY, "db", .id = "b", .tags = (const char *const[]){"replica"}, .tag_count = 1, .checks = &failing,
+            .check_count = 1);
+    OFFER(PRIMARY, "db", .tags = "primary", .has_record = true);
+    crash(PRIMARY);
+    start_named(PRIMARY, "m7");
+    assert_int_equal(selkie_node_announce_records(node_of(PRIMARY), 1, 1), 0); /* any digest that the reader lacks */
+    OFFER(PRIMARY, "db", .tags = entry_tags, .has_record = true);
+    assert_false(member_at(PRIMARY)->is_failed);
+    assert_int_equal(member_at(PRIMARY)->instances.count, 2);
+    return member_at(PRIMARY)->instances.items[0]->health;
+}
+
+CLUSTER_TEST(a_primary_that_restarts_as_a_replica_does_not_pass_by_its_old_record) {
+    assert_int_equal(health_of_former_primary("replica"), INSTANCE_STARTING);
+}
+
+CLUSTER_TEST(a_primary_that_restarts_as_a_primary_passes_before_its_records_arrive) {
+    assert_int_equal(health_of_former_primary("primary"), INSTANCE_PASSING);
+}
+
+CLUSTER_TEST(an_entry_without_space_for_a_tag_does_not_contradict_an_old_record) {
+    char full[INSTANCE_TAGS_SIZE] = "";
+    memset(full, 'x', sizeof full - sizeof "primary"); /* with its comma, that tag lacks one byte */
+    for (size_t i = 20; i + 1 < strlen(full); i += 20) {
+        full[i] = ',';
+    }
+    assert_int_equal(health_of_former_primary(full), INSTANCE_PASSING);
 }
 
 /* ---- Successors ---- */
