@@ -67,12 +67,18 @@ CLUSTER_TEST(a_primary_that_restarts_as_a_primary_passes_before_its_records_arri
     assert_int_equal(health_of_former_primary("primary"), INSTANCE_PASSING);
 }
 
+/* Tags also change with the settings, and member data that is full leaves out those of a passing ID. */
+CLUSTER_TEST(an_entry_without_the_tags_of_the_other_role_does_not_contradict_an_old_record) {
+    assert_int_equal(health_of_former_primary("blue"), INSTANCE_PASSING);
+}
+
 CLUSTER_TEST(an_entry_without_space_for_a_tag_does_not_contradict_an_old_record) {
     char full[INSTANCE_TAGS_SIZE] = "";
     memset(full, 'x', sizeof full - sizeof "primary"); /* with its comma, that tag lacks one byte */
     for (size_t i = 20; i + 1 < strlen(full); i += 20) {
         full[i] = ',';
     }
+    memcpy(full, "replica,", sizeof "replica," - 1);
     assert_int_equal(health_of_former_primary(full), INSTANCE_PASSING);
 }
 
