@@ -94,10 +94,9 @@ void offer(unsigned member, struct selkie_node_instance instance) {
     run_ms(3000);
 }
 
-void publish(unsigned member, struct instance_record record) {
+void store_record(unsigned member, struct instance_record record) {
     unsigned char bytes[SELKIE_KV_VALUE_MAX];
     char key[RECORD_KEY_SIZE];
-    record.port = 80;
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = record_key(record.service, record.id, key),
                                           .value = bytes,
@@ -105,9 +104,15 @@ void publish(unsigned member, struct instance_record record) {
                                           .is_ephemeral = true,
                                           .may_be_reserved = true};
     assert_int_equal(selkie_node_kv_set(node_of(member), &entry), 0);
+}
+
+void publish(unsigned member, struct instance_record record) {
+    char key[RECORD_KEY_SIZE];
+    record.port = 80;
+    store_record(member, record);
     record.host = record.host != NULL ? record.host : "";
-    assert_int_equal(
-        selkie_node_announce_records(node_of(member), record_key_digest(key), record_state_digest(&record)), 0);
+    const uint32_t key_digest = record_key_digest(record_key(record.service, record.id, key));
+    assert_int_equal(selkie_node_announce_records(node_of(member), key_digest, record_state_digest(&record)), 0);
     run_ms(3000);
 }
 

@@ -43,12 +43,18 @@ CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entr
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
 }
 
-/* A primary with an ID for each role restarts. Its entry arrives, with these tags, but its new records do not. */
-static enum instance_health health_of_former_primary(const char *entry_tags) {
-    const struct record_check failing = {.id = "c", .name = "c", .type = "", .status = STATUS_CRITICAL};
+/* The record of a server's second ID. */
+static struct instance_record replica_with(const struct record_check *check) {
+    static const char *const tags[] = {"replica"};
+    return (struct instance_record){
+        .service = "db", .id = "b", .port = 80, .tags = tags, .tag_count = 1, .checks = check, .check_count = 1};
+}
+
+/* A primary restarts, whose second ID had this status. Its entry arrives, with these tags, but no new record does. */
+static enum instance_health health_of_former_primary(enum check_status as_replica, const char *entry_tags) {
+    const struct record_check check = {.id = "c", .name = "c", .type = "", .status = as_replica};
     PASS(PRIMARY, "primary");
-    PUBLISH(PRIMARY, "db", .id = "b", .tags = (const char *const[]){"replica"}, .tag_count = 1, .checks = &failing,
-            .check_count = 1);
+    publish(PRIMARY, replica_with(&check));
     OFFER(PRIMARY, "db", .tags = "primary", .has_record = true);
     crash(PRIMARY);
     start_named(PRIMARY, "m7");
@@ -60,16 +66,37 @@ static enum instance_health health_of_former_primary(const char *entry_tags) {
 }
 
 CLUSTER_TEST(a_primary_that_restarts_as_a_replica_does_not_pass_by_its_old_record) {
-    assert_int_equal(health_of_former_primary("replica"), INSTANCE_STARTING);
+    assert_int_equal(health_of_former_primary(STATUS_CRITICAL, "replica"), INSTANCE_STARTING);
+}
+
+CLUSTER_TEST(a_former_primary_does_not_pass_if_its_check_as_a_replica_had_no_result) {
+    assert_int_equal(health_of_former_primary(STATUS_STARTING, "replica"), INSTANCE_STARTING);
+}
+
+static enum instance_health health_after_new_record_of_replica(void) {
+    const struct record_check check = {.id = "new", .name = "new", .type = "", .status = STATUS_PASSING};
+    store_record(PRIMARY, replica_with(&check));
+    RUN_UNTIL(strcmp(member_at(PRIMARY)->instances.items[1]->record.checks[0].id, "new") == 0, 20)
+    return member_at(PRIMARY)->instances.items[0]->health;
+}
+
+CLUSTER_TEST(a_former_primary_does_not_pass_again_if_its_record_as_a_replica_arrives_first) {
+    assert_int_equal(health_of_former_primary(STATUS_CRITICAL, "replica"), INSTANCE_STARTING);
+    assert_int_equal(health_after_new_record_of_replica(), INSTANCE_STARTING);
+}
+
+CLUSTER_TEST(two_passing_ids_keep_passing_while_their_new_records_arrive) {
+    assert_int_equal(health_of_former_primary(STATUS_PASSING, "primary,replica"), INSTANCE_PASSING);
+    assert_int_equal(health_after_new_record_of_replica(), INSTANCE_PASSING);
 }
 
 CLUSTER_TEST(a_primary_that_restarts_as_a_primary_passes_before_its_records_arrive) {
-    assert_int_equal(health_of_former_primary("primary"), INSTANCE_PASSING);
+    assert_int_equal(health_of_former_primary(STATUS_CRITICAL, "primary"), INSTANCE_PASSING);
 }
 
 /* Tags also change with the settings, and member data that is full leaves out those of a passing ID. */
 CLUSTER_TEST(an_entry_without_the_tags_of_the_other_role_does_not_contradict_an_old_record) {
-    assert_int_equal(health_of_former_primary("blue"), INSTANCE_PASSING);
+    assert_int_equal(health_of_former_primary(STATUS_CRITICAL, "blue"), INSTANCE_PASSING);
 }
 
 CLUSTER_TEST(an_entry_without_space_for_a_tag_does_not_contradict_an_old_record) {
@@ -79,7 +106,7 @@ CLUSTER_TEST(an_entry_without_space_for_a_tag_does_not_contradict_an_old_record)
         full[i] = ',';
     }
     memcpy(full, "replica,", sizeof "replica," - 1);
-    assert_int_equal(health_of_former_primary(full), INSTANCE_PASSING);
+    assert_int_equal(health_of_former_primary(STATUS_CRITICAL, full), INSTANCE_PASSING);
 }
 
 /* ---- Successors ---- */
