@@ -44,4 +44,6 @@ class Stream(contextlib.ExitStack):
         first, before = self.count(), [cpu_seconds(process) for process in processes]
         time.sleep(1)
         messages, after = self.count() - first, [cpu_seconds(process) for process in processes]
+        if messages == 0:
+            sys.exit("no message arrived for a second: one end has stalled, or the machine is too busy to measure")
         return [(now - then) * 1e6 / messages for now, then in zip(after, before)]

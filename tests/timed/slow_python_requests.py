@@ -1,9 +1,14 @@
-"""bench/requests runs, and BlockingCluster stays about as cheap as grpcio."""
+"""bench/requests runs, and BlockingCluster stays about as cheap as grpcio.
 
+Beside other tests, too few requests would complete for a comparison. So this test runs alone."""
+
+import pathlib
 import subprocess
+import sys
 import unittest
 
-import _install
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "python"))
+import _install  # noqa: E402
 
 ISOLATION = subprocess.run(["unshare", "--net", "--map-root-user", "true"], capture_output=True, text=True)
 
