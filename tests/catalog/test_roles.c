@@ -109,6 +109,32 @@ CLUSTER_TEST(an_entry_without_space_for_a_tag_does_not_contradict_an_old_record)
     assert_int_equal(health_of_former_primary(STATUS_CRITICAL, full), INSTANCE_PASSING);
 }
 
+/* No node publishes such data, so the test hands it to the catalog. Each entry overrides the checks of the old record,
+ * and a record without checks gets a default check, whose text also holds the instance's ID. */
+CLUSTER_TEST(a_former_primary_without_checks_keeps_its_id_if_member_data_repeats_its_endpoint) {
+    static const char repeated[] = "\1\x22\0\2"              /* 34 bytes of instances, with a trailer */
+                                   "db\0\x80\x50\0replica\0" /* passes at port 80, with a tag */
+                                   "\0\x80\x50\0replica\0"   /* the same again */
+                                   "!\x48\1\1\0\0\0";        /* both have records, and the reader lacks the digest */
+    const struct record_check check = {.id = "c", .name = "c", .type = "", .status = STATUS_CRITICAL};
+    PUBLISH(PRIMARY, "db", .id = "a", .tags = (const char *[]){"primary"}, .tag_count = 1);
+    publish(PRIMARY, replica_with(&check));
+    crash(PRIMARY);
+    start_named(PRIMARY, "m7");
+    assert_int_equal(selkie_node_announce_records(node_of(PRIMARY), 1, 1), 0); /* keeps the old records */
+    RUN_UNTIL(!member_at(PRIMARY)->is_failed, 20)
+
+    struct selkie_node_member faulty = catalog_describe_member(member_at(PRIMARY));
+    faulty.services = repeated;
+    catalog_follow(catalog, SELKIE_NODE_SERVICES, &faulty);
+    assert_int_equal(member_at(PRIMARY)->instances.count, 2);
+    const struct catalog_instance *former = member_at(PRIMARY)->instances.items[0];
+    assert_int_equal(former->health, INSTANCE_STARTING);
+    assert_string_equal(former->record.id, "a");
+    assert_int_equal(former->record.check_count, 1);
+    assert_string_equal(former->record.checks[0].id, "service:a");
+}
+
 /* ---- Successors ---- */
 
 static bool is_primary_kept(void) {
