@@ -80,6 +80,13 @@ static enum instance_health health_after_new_record_of_replica(void) {
     return member_at(PRIMARY)->instances.items[0]->health;
 }
 
+CLUSTER_TEST(the_id_of_a_new_role_passes_only_by_its_new_record) {
+    (void)health_of_former_primary(STATUS_CRITICAL, "replica");
+    assert_int_equal(member_at(PRIMARY)->instances.items[1]->health, INSTANCE_FAILING);
+    (void)health_after_new_record_of_replica();
+    assert_int_equal(member_at(PRIMARY)->instances.items[1]->health, INSTANCE_PASSING);
+}
+
 CLUSTER_TEST(a_former_primary_does_not_pass_again_if_its_record_as_a_replica_arrives_first) {
     assert_int_equal(health_of_former_primary(STATUS_CRITICAL, "replica"), INSTANCE_STARTING);
     assert_int_equal(health_after_new_record_of_replica(), INSTANCE_STARTING);
