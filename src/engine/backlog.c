@@ -73,13 +73,12 @@ static uint32_t buckets_needed(uint32_t entries, uint32_t sizes, uint32_t levels
 
 /* Initialises an empty backlog for at most `limit` entries, which can have `size_count` different sizes. This only sets
  * the limits of the two arrays, and allocates nothing. */
-OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
-                          uint32_t limit, uint32_t size_count) {
+OUTLINE void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, uint32_t limit,
+                          uint32_t size_count) {
     uint32_t levels_max = TRANSMISSIONS_MAX * BACKLOG_PRIORITIES;
     limit = smaller(limit, ENTRIES_MAX);
     pages_init_raw(&backlog->entries, allocator, sizeof(struct backlog_entry), limit);
     pages_init_raw(&backlog->buckets, allocator, sizeof(struct bucket), buckets_needed(limit, size_count, levels_max));
-    backlog->random = random;
     backlog->count = 0;
     backlog->free_entry = BACKLOG_NONE;
     backlog->used_entries = 0;
@@ -150,9 +149,6 @@ static bool bucket_has_entries(const struct bucket *bucket) {
 
 /* Returns an empty bucket, which is not yet in the list. Memory must have been reserved. */
 static struct bucket *bucket_new(struct backlog *backlog) {
-    /* The number is not needed. Without this draw, every seed would give another run than in earlier versions, and the
-     * seeds that reproduce rare faults in simulations would be lost. */
-    (void)random_next(backlog->random);
     struct bucket *bucket = as_bucket(backlog->free_bucket);
     if (bucket) {
         backlog->free_bucket = bucket->by_rank.next;

@@ -8,7 +8,6 @@
 
 #include "base/list.h"
 #include "base/pages.h"
-#include "base/random.h"
 
 #define BACKLOG_NONE UINT32_MAX
 
@@ -26,7 +25,6 @@ struct backlog_entry {
 };
 
 struct backlog {
-    struct random *random;
     struct pages entries;
     struct pages buckets;     /* struct bucket */
     struct list by_rank;      /* the buckets that are in use */
@@ -46,8 +44,8 @@ static inline struct backlog_entry *backlog_entry_at(const struct backlog *backl
 
 /* Initialises an empty backlog for at most `limit` entries (UINT32_MAX: no limit) of at most `size_count` different
  * sizes. Allocates nothing. */
-void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, struct random *random,
-                  uint32_t limit, uint32_t size_count);
+void backlog_init(struct backlog *backlog, const struct selkie_allocator *allocator, uint32_t limit,
+                  uint32_t size_count);
 void backlog_free(struct backlog *backlog);
 
 /* Returns the maximum number of arena bytes that a backlog of `limit` entries needs. */

@@ -63,13 +63,13 @@ static struct chunk *chunk_at(const struct broadcasts *broadcasts, uint32_t numb
 /* Initialises an empty queue without allocating. `handler` is NULL if the application uses no broadcasts. UINT32_MAX as
  * `max_count` or `max_bytes` means no limit. */
 void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcasts *handler,
-                     const struct selkie_allocator *allocator, struct random *random, const struct hash_key *hash_key,
-                     uint32_t max_count, uint32_t max_bytes) {
+                     const struct selkie_allocator *allocator, const struct hash_key *hash_key, uint32_t max_count,
+                     uint32_t max_bytes) {
     memset(broadcasts, 0, sizeof *broadcasts);
     if (handler) {
         broadcasts->handler = *handler;
     }
-    backlog_init(&broadcasts->backlog, allocator, random, max_count, BROADCAST_SIZE_COUNT);
+    backlog_init(&broadcasts->backlog, allocator, max_count, BROADCAST_SIZE_COUNT);
     pages_init(&broadcasts->items, allocator, sizeof(struct broadcast), max_count);
     pages_init(&broadcasts->keys, allocator, key_bytes(&broadcasts->handler), max_count);
     pages_init(&broadcasts->chunks, allocator, sizeof(struct chunk), chunk_limit(max_count, max_bytes));

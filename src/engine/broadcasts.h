@@ -30,8 +30,8 @@ struct broadcasts {
 
 /* Without a `handler`, every broadcast is rejected (P14.7). UINT32_MAX as `max_count` or `max_bytes` means no limit. */
 void broadcasts_init(struct broadcasts *broadcasts, const struct selkie_broadcasts *handler,
-                     const struct selkie_allocator *allocator, struct random *random, const struct hash_key *hash_key,
-                     uint32_t max_count, uint32_t max_bytes);
+                     const struct selkie_allocator *allocator, const struct hash_key *hash_key, uint32_t max_count,
+                     uint32_t max_bytes);
 void broadcasts_free(struct broadcasts *broadcasts);
 uint64_t broadcasts_bytes(const struct selkie_broadcasts *handler, uint32_t max_count, uint32_t max_bytes);
 

@@ -60,11 +60,10 @@ static void init_parts(selkie *engine, const struct settings *settings) {
     random_init(&engine->random, &random_key);
     members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &address_key,
                  member_limit(settings));
-    update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, &engine->random, member_limit(settings),
+    update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, member_limit(settings),
                       member_sizes(settings));
-    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &engine->random,
-                    &broadcast_key, or_unbounded(settings->max_broadcasts),
-                    or_unbounded(settings->max_broadcast_bytes));
+    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &broadcast_key,
+                    or_unbounded(settings->max_broadcasts), or_unbounded(settings->max_broadcast_bytes));
     suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspect_key,
                          suspicions_limit(settings), accusers_per_suspicion(settings));
     adapt_init(&engine->adapt, &engine->config);

@@ -45,10 +45,9 @@ static uint32_t entry_limit(uint32_t max_members) {
 /* Initialises an empty queue for a table of up to `max_members`. `sizes` is the number of different encoded sizes that
  * updates can have, since the backlog groups its entries by size. */
 void update_queue_init(struct update_queue *queue, const struct selkie_identity_type *type,
-                       const struct selkie_allocator *allocator, struct random *random, uint32_t max_members,
-                       uint32_t sizes) {
+                       const struct selkie_allocator *allocator, uint32_t max_members, uint32_t sizes) {
     queue->type = type;
-    backlog_init(&queue->backlog, allocator, random, entry_limit(max_members), sizes);
+    backlog_init(&queue->backlog, allocator, entry_limit(max_members), sizes);
     pages_init(&queue->entry_links, allocator, sizeof(uint32_t), max_members);
     pages_init_raw(&queue->leave_updates, allocator, leave_update_bytes(type), leave_update_limit(max_members));
     queue->leave_updates_used = 0;

@@ -23,8 +23,7 @@ struct update_queue {
 };
 
 void update_queue_init(struct update_queue *queue, const struct selkie_identity_type *type,
-                       const struct selkie_allocator *allocator, struct random *random, uint32_t max_members,
-                       uint32_t sizes);
+                       const struct selkie_allocator *allocator, uint32_t max_members, uint32_t sizes);
 void update_queue_free(struct update_queue *queue);
 uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t max_members, uint32_t sizes);
 

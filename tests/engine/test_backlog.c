@@ -25,19 +25,16 @@ struct model {
 
 struct world {
     struct selkie_allocator allocator;
-    struct random random;
     struct backlog backlog;
     struct model items[ITEMS];
     uint32_t count;
 };
 
 static void begin(struct world *world, uint32_t limit) {
-    struct hash_key key = {{seed_next(&seed), seed_next(&seed)}};
     memset(world, 0, sizeof *world);
     memset(&world->backlog, 0xa5, sizeof world->backlog);
     world->allocator = memory_allocator(&memory);
-    random_init(&world->random, &key);
-    backlog_init(&world->backlog, &world->allocator, &world->random, limit, LARGEST + 1);
+    backlog_init(&world->backlog, &world->allocator, limit, LARGEST + 1);
 }
 
 static void push(struct world *world, uint32_t item, unsigned priority, unsigned transmissions, size_t size) {

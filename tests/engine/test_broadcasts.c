@@ -16,7 +16,6 @@ enum { KEYS = 40, LARGEST = 200 };
 
 struct world {
     struct selkie_allocator allocator;
-    struct random random;
     struct selkie_broadcasts handler;
     struct broadcasts queue;
     unsigned left[KEYS]; /* transmissions of what is queued under this key */
@@ -46,8 +45,7 @@ static void begin(struct world *world, bool by_equal_keys, uint32_t max_count, u
     world->handler =
         (struct selkie_broadcasts){.struct_size = sizeof world->handler, .key_size = 1, .receive = receive};
     world->handler.invalidates = by_equal_keys ? NULL : same_parity_and_not_larger;
-    random_init(&world->random, &key);
-    broadcasts_init(&world->queue, &world->handler, &world->allocator, &world->random, &key, max_count, max_bytes);
+    broadcasts_init(&world->queue, &world->handler, &world->allocator, &key, max_count, max_bytes);
 }
 
 static void offer(struct world *world, unsigned char key, size_t size, unsigned transmissions) {
@@ -170,7 +168,7 @@ TEST(a_broadcast_without_a_key_replaces_the_last_one) {
     bool queued;
     begin(&world, true, UINT32_MAX, UINT32_MAX);
     world.handler.key_size = 0;
-    broadcasts_init(&world.queue, &world.handler, &world.allocator, &world.random, &key, UINT32_MAX, UINT32_MAX);
+    broadcasts_init(&world.queue, &world.handler, &world.allocator, &key, UINT32_MAX, UINT32_MAX);
     broadcasts_offer(&world.queue, "ab", 2, NULL, 0, 5, &queued);
     broadcasts_offer(&world.queue, "cde", 3, NULL, 0, 5, &queued);
     assert_int_equal(world.queue.backlog.count, 1);

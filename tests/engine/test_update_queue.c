@@ -33,7 +33,7 @@ static void begin(struct world *world, uint32_t max_members) {
     world->type = (struct selkie_identity_type){.struct_size = sizeof world->type, .size = 2, .addr_size = 1};
     random_init(&world->random, &key);
     members_init(&world->members, &world->type, &world->allocator, &world->random, &key, max_members);
-    update_queue_init(&world->queue, &world->type, &world->allocator, &world->random, max_members, 3);
+    update_queue_init(&world->queue, &world->type, &world->allocator, max_members, 3);
 }
 
 static void end(struct world *world) {
