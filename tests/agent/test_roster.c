@@ -3,6 +3,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "agent/events/roster.h"
 #include "agent/handlers/queue.h"
+#include "common/seed.h"
 #include "served.h"
 
 #include <stdio.h>
@@ -315,7 +316,7 @@ static void check(const struct world *world, uint64_t seed) {
 
 TEST(lists_end_with_the_members_that_are_there) {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct world world = {.random = seed};
+        struct world world = {.random = shifted_seed(seed)};
         for (unsigned i = 0; i < STEPS; i++) {
             step(&world);
         }

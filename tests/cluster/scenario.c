@@ -1,17 +1,19 @@
 /* What the scenarios share. */
 #include "scenario.h"
 #include "common/plain_swim.h"
+#include "common/seed.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-static uint64_t seed_given = 1;
+static uint64_t seed_given;
 
 uint64_t scenario_seed(void) {
     return seed_given;
 }
 
 int main(int argc, char **argv) {
+    seed_given = shifted_seed(1);
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         seed_given = strtoull(argv[2], NULL, 0);
     } else if (argc != 1) {

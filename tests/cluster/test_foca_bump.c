@@ -2,6 +2,7 @@
  * number: a member that restarts is taken in after a renewal or two, whatever number it drew. */
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 #include "examples/foca_bump.h"
 
@@ -83,7 +84,8 @@ static bool all_know_it(const selkie_sim *sim, void *ctx) {
 
 static void restart_with(uint32_t number, uint64_t after_us) {
     struct selkie_identity_type type = {.struct_size = sizeof type, .size = sizeof(struct id)};
-    struct selkie_sim_options options = {.struct_size = sizeof options, .members = MEMBERS, .seed = number + 1};
+    struct selkie_sim_options options = {
+        .struct_size = sizeof options, .members = MEMBERS, .seed = shifted_seed(number + 1)};
     struct restart restart = {.due = false};
     struct selkie_config config = {.struct_size = sizeof config};
     struct selkie_stats stats = {.struct_size = sizeof stats};

@@ -1,4 +1,5 @@
 #include "line.h"
+#include "seed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -199,7 +200,7 @@ static void count_change(struct member *member, enum selkie_node_change change) 
 static void init_network(const struct line_options *options) {
     memset(&line, 0, sizeof line);
     line.options = *options;
-    line.random = options->seed;
+    line.random = shifted_seed(options->seed);
     network_init(&line_network, options->members, options->seed);
     line_network.options.keys = options->is_plaintext ? NULL : key;
     line_network.options.key_count = !options->is_plaintext;

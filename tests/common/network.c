@@ -1,4 +1,5 @@
 #include "network.h"
+#include "seed.h"
 
 #include "selkie/schedule.h"
 
@@ -282,7 +283,7 @@ bool __wrap_selkie_schedule_push(struct selkie_schedule *schedule, const struct 
 
 void network_init(struct network *network, unsigned count, uint64_t seed) {
     demand(count <= NETWORK_MEMBERS, "too many members");
-    *network = (struct network){.count = count, .now = SELKIE_S(1000), .random = seed, .delay_us = 500};
+    *network = (struct network){.count = count, .now = SELKIE_S(1000), .random = shifted_seed(seed), .delay_us = 500};
     network->options = (struct selkie_node_options){.struct_size = sizeof network->options, .trusted_network = true};
     network->members = calloc(count, sizeof *network->members);
     demand(network->members != NULL, "no memory");

@@ -2,6 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(convergence ${sources})
 selkie_compile_options(convergence)
+target_include_directories(convergence PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_compile_definitions(convergence PRIVATE _DEFAULT_SOURCE _POSIX_C_SOURCE=200809L)
 target_link_libraries(convergence PRIVATE selkie::selkie-sim m)
 

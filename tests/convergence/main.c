@@ -1,6 +1,7 @@
 /* Measures how fast clusters agree after a change or a fault, and whether they declare live members down. Each case
  * runs with many seeds, and its figures have limits. */
 #include "cases.h"
+#include "common/seed.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -154,7 +155,7 @@ static struct setting setting_of(const struct row *row, const struct arguments *
 
 static bool run_row(const struct row *row, const struct arguments *arguments) {
     struct setting setting = setting_of(row, arguments);
-    uint64_t first = arguments->first ? arguments->first : 1;
+    uint64_t first = arguments->first ? arguments->first : shifted_seed(1);
     uint64_t count = arguments->first ? arguments->last - first + 1 : row->seeds;
     size_t size = count * sizeof(struct found);
     struct found *found = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -1,5 +1,6 @@
 /* The engine under test and its world: everything that it calls is here, and writes down that it was called. */
 #include "fixture.h"
+#include "common/seed.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -275,6 +276,7 @@ int fixture_setup(void **state) {
     f->options.codec = &f->codec;
     f->options.config = &f->config;
     memset(f->options.seed, 7, sizeof f->options.seed);
+    shift_engine_seed(f->options.seed);
     f->refused_kind = TIMER_KINDS;
     restart(f);
     *state = f;

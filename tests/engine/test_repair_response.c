@@ -1,6 +1,7 @@
 /* Tests of an engine that knows thousands of members when another one asks what it lacks. */
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 #include "selkie/codec.h"
@@ -50,6 +51,7 @@ static void gather(struct crowd *crowd) {
     options.codec = &codec;
     options.config = &config;
     memset(options.seed, 7, sizeof options.seed);
+    shift_engine_seed(options.seed);
     assert_int_equal(selkie_new(&crowd->engine, &options), SELKIE_OK);
     for (uint32_t i = 0; i < 5000; i++) {
         unsigned char identity[4] = {'m', (unsigned char)(i >> 8), (unsigned char)i, '1'};

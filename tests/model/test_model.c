@@ -7,6 +7,7 @@
  * and a model of its own; a failure names the seed of its life, which fails again as the first life of a run with that
  * seed. */
 #include "chances.h"
+#include "common/seed.h"
 #include "fixture.h"
 
 #include <inttypes.h>
@@ -562,7 +563,7 @@ static uint64_t number_after(int argc, char **argv, const char *flag, uint64_t o
 
 int main(int argc, char **argv) {
     uint64_t ops = number_after(argc, argv, "--ops", DEFAULT_OPS);
-    uint64_t seed = number_after(argc, argv, "--seed", DEFAULT_SEED);
+    uint64_t seed = number_after(argc, argv, "--seed", shifted_seed(DEFAULT_SEED));
     bool trace = argc > 1 && strcmp(argv[argc - 1], "--trace") == 0;
     printf("seed %" PRIu64 ", %" PRIu64 " operations\n", seed, ops);
     fflush(stdout);

@@ -1,4 +1,5 @@
 #include "incast.h"
+#include "common/seed.h"
 
 #include "node/call.h"
 #include "node/core/codec.h"
@@ -95,8 +96,9 @@ static void on_reply(void *context, const struct selkie_node_reply *reply) {
 }
 
 void incast_init(struct incast *incast, unsigned count, const unsigned char *key, uint64_t seed) {
-    *incast = (struct incast){.crowd = {.key = key, .now = SELKIE_S(1000), .seed = seed, .asked = on_member_asked},
-                              .spreads_answers = true};
+    *incast = (struct incast){
+        .crowd = {.key = key, .now = SELKIE_S(1000), .seed = shifted_seed(seed), .asked = on_member_asked},
+        .spreads_answers = true};
     const struct selkie_host host = {.struct_size = sizeof host,
                                      .ctx = incast,
                                      .now = hub_now,

@@ -1,4 +1,5 @@
 /* Nodes in a simulated cluster: all its faults, and what the program of a node hears. */
+#include "common/seed.h"
 #include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
@@ -167,7 +168,7 @@ static void sent(void *ctx, uint32_t member, const struct selkie_inet *to, size_
 static selkie_sim *form(uint32_t members, uint64_t seed) {
     static const struct selkie_sim_nodes nodes = {
         .struct_size = sizeof nodes, .ctx = programs, .start = start, .stop = stop, .sent = sent};
-    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = members, .seed = seed), &nodes);
+    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = members, .seed = shifted_seed(seed)), &nodes);
     memset(programs, 0, sizeof programs);
     failures = 0;
     uint64_t took_us = selkie_sim_form(sim);
@@ -270,7 +271,7 @@ TEST(a_program_hears_all_that_its_node_tells) {
     static const char new_key[] = "{\"do\":\"install\",\"key\":"
                                   "\"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\"}";
     const struct selkie_node_message message = {.struct_size = sizeof message, .name = "message"};
-    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = 4, .seed = 7), &nodes);
+    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = 4, .seed = shifted_seed(7)), &nodes);
     memset(programs, 0, sizeof programs);
     assert_true(selkie_sim_form(sim) != SELKIE_SIM_NEVER);
     selkie_sim_run(sim, SELKIE_S(5)); /* until they know who takes messages */
@@ -318,7 +319,7 @@ TEST(a_revocation_reaches_programs_with_credentials) {
         .struct_size = sizeof nodes, .ctx = programs, .start = start_with_credential};
     struct selkie_node_member member;
     memset(programs, 0, sizeof programs);
-    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = 3), &nodes);
+    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = 3, .seed = shifted_seed(0)), &nodes);
     selkie_sim_form(sim);
     selkie_sim_run(sim, SELKIE_S(5));
     assert_true(selkie_node_find(programs[1].node, selkie_sim_identity(sim, 2), &member));

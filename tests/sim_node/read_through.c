@@ -1,4 +1,5 @@
 #include "read_through.h"
+#include "common/seed.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -166,7 +167,8 @@ static void run_seed(const struct scenario *scenario, bool has_option, uint64_t 
     world.scenario = scenario;
     world.has_option = has_option;
     world.draw = draw_stream(seed, 0);
-    world.sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = members, .seed = seed, .checks_off = ~0u), &nodes);
+    world.sim = selkie_sim_new_nodes(
+        SELKIE_SIM_OPTIONS(.members = members, .seed = shifted_seed(seed), .checks_off = ~0u), &nodes);
     for (unsigned member = 0; member < members; member++) {
         restart(member);
     }

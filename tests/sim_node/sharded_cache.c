@@ -1,4 +1,5 @@
 #include "sharded_cache.h"
+#include "common/seed.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -396,7 +397,8 @@ static unsigned run_seed(enum cache_design design, uint64_t seed) {
     memset(&world, 0, sizeof world);
     world.design = design;
     world.draw = draw_stream(seed, 0);
-    world.sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = seed, .checks_off = ~0u), &nodes);
+    world.sim = selkie_sim_new_nodes(
+        SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = shifted_seed(seed), .checks_off = ~0u), &nodes);
     for (unsigned member = 0; member < SERVERS; member++) {
         restart(member);
     }

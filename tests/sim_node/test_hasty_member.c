@@ -1,5 +1,6 @@
 /* One member has a clock or timeouts that are ten times faster. It may consider healthy members failed, but the others
  * do not follow it. */
+#include "common/seed.h"
 #include "selkie/sim_node.h"
 
 #include "common/test.h"
@@ -37,7 +38,8 @@ static void start(void *ctx, selkie_sim *sim, uint32_t member, selkie_sim_machin
 static selkie_sim *form(enum haste kind) {
     static const struct selkie_sim_nodes nodes = {.struct_size = sizeof nodes, .start = start};
     haste = kind;
-    selkie_sim *sim = selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = 1, .refuses = true), &nodes);
+    selkie_sim *sim =
+        selkie_sim_new_nodes(SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = shifted_seed(1), .refuses = true), &nodes);
     selkie_sim_clock(sim, HASTY, kind == FAST_CLOCK ? 9000000 : 0);
     assert_int_not_equal(selkie_sim_form(sim), SELKIE_SIM_NEVER);
     selkie_sim_run(sim, SELKIE_S(20));

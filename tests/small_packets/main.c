@@ -11,6 +11,7 @@
  *     small_packets CODEC    this codec, at all accepted sizes up to 128 bytes
  *
  * Rules: P3.8, P7.3, P7.14, P17.10 */
+#include "common/seed.h"
 #include "selkie/sim.h"
 
 #include <string.h>
@@ -89,7 +90,7 @@ static void note_packet(void *ctx, uint32_t from, uint32_t to, const struct selk
 }
 
 static struct selkie_sim_options options_for(struct run *run, uint64_t seed) {
-    return *SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = seed, .config = &run->setup->config,
+    return *SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = shifted_seed(seed), .config = &run->setup->config,
                                .type = &run->setup->type, .codec = &run->setup->codec, .make_identity = make_identity,
                                .notified = note_false_failure, .sent = note_packet, .journal_bytes = 4096, .ctx = run);
 }

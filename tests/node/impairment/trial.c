@@ -1,4 +1,5 @@
 #include "trial.h"
+#include "common/seed.h"
 
 #include "common/test.h"
 
@@ -141,7 +142,7 @@ struct outcome trial_run(struct trial trial) {
     const unsigned steps = (trial.seconds != 0 ? trial.seconds : 300) * STEPS_PER_S, last = trial.members - 1;
     running.trial = trial;
     running.is_on = false;
-    running.random = trial.seed;
+    running.random = shifted_seed(trial.seed);
     start_cluster(&trial);
 
     struct outcome outcome = {0};

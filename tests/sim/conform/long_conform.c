@@ -1,4 +1,5 @@
 /* The conformance checks: all that selkie brings conforms, and each of many faults is named. */
+#include "common/seed.h"
 #include "faulty.h"
 
 #include "selkie/inet.h"
@@ -36,7 +37,7 @@ TEST(the_packed_codec_and_types_of_any_size_conform) {
                          &(struct selkie_sim_conformance){.struct_size = sizeof(struct selkie_sim_conformance),
                                                           .type = &type,
                                                           .codec = &codec,
-                                                          .seed = i,
+                                                          .seed = shifted_seed(i),
                                                           .rounds = 200});
         }
     }
