@@ -17,6 +17,7 @@ COMMITS = {
     "0.6": "499b78a1",
     "0.7": "2e01496e",
     "0.8": "90c16d56",
+    "0.9": "29461fec",
 }
 setUpModule = long_api.setUpModule
 
