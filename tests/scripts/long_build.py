@@ -26,6 +26,12 @@ add_dependencies(selkie first)
 set_target_properties(selkie PROPERTIES C_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/gate")
 add_custom_target(programs DEPENDS selkie)
 install(TARGETS selkie DESTINATION lib/deep)
+if(EXISTS ${PROJECT_SOURCE_DIR}/package) # the agent
+    install(PROGRAMS /bin/true DESTINATION bin RENAME selkie)
+    install(FILES selkie.service DESTINATION lib/systemd/system)
+else()
+    install(PROGRAMS /bin/false DESTINATION bin RENAME selkie)
+endif()
 install(CODE "file(WRITE \\"${PROJECT_BINARY_DIR}/units/unit\\" text)") # as the real project does
 """
 GATE = '#!/bin/sh\nwhile [ -e "$(dirname "$0")/closed" ]; do sleep 0.05; done\nexec "$@"\n'
@@ -43,6 +49,7 @@ class Build(unittest.TestCase):
         (self.tree / "CMakeLists.txt").write_text(PROJECT)
         (self.tree / "first.c").write_text("void first(void) { int unused; }\n")
         (self.tree / "second.c").write_text("void second(void) {}\n")
+        (self.tree / "selkie.service").touch()
         (self.tree / "gate").write_text(GATE)
         (self.tree / "gate").chmod(0o755)
 
@@ -79,6 +86,43 @@ class Build(unittest.TestCase):
         self.assertTrue(self.configures())
         (self.tree / "build/default/CMakeCache.txt").unlink()
         self.assertTrue(self.configures())
+
+    def pull_version_with_new_dependency(self):
+        (self.tree / "package").unlink()
+        (self.tree / "CMakeLists.txt").touch()
+
+    def test_a_part_that_the_build_itself_has_skipped_returns_with_its_package(self):
+        (self.tree / "package").touch()
+        self.run_in_tree("make", "lab")
+        for command in ("make", "lab"), ("cmake", "--build", "build/default"):
+            self.pull_version_with_new_dependency()
+            self.assertIn("skipping a part", self.run_in_tree(*command))
+            (self.tree / "package").touch()
+            self.assertTrue(self.configures("--no-tests"), command)
+
+    def test_an_upgrade_installs_nothing_until_it_can_build_the_agent(self):
+        prefix = self.folder / "prefix"
+        install = "make", "install", f"DESTDIR={self.folder}", "PREFIX=/prefix"
+        (self.tree / "package").touch()
+        self.run_in_tree(*install)
+        library = prefix / "lib/deep/libselkie.so"
+        library.unlink()  # an installation would restore it
+        self.pull_version_with_new_dependency()
+        refusal = r"(?s)nothing was installed.*skipping a part"
+        with self.assertRaisesRegex(AssertionError, refusal):
+            self.run_in_tree(*install)
+        shutil.rmtree(prefix / "share")  # an agent from an archive has no list of files
+        with self.assertRaisesRegex(AssertionError, refusal):
+            self.run_in_tree(*install)
+        self.assertFalse(library.exists())
+        (self.tree / "package").touch()
+        self.run_in_tree(*install)
+        self.assertTrue(library.exists())
+
+    def test_an_installation_that_never_had_the_agent_ends_with_the_skipped_parts(self):
+        for _ in "installation", "upgrade":
+            output = self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
+            self.assertEqual(output.splitlines()[-1], "selkie: skipping a part")
 
     def without_ninja(self):
         tools = self.folder / "tools"
