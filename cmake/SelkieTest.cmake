@@ -61,6 +61,9 @@ function(selkie_register path program)
         if(TARGET ${program})
             set(command $<TARGET_FILE:${program}>)
         endif()
+        if(CMAKE_C_FLAGS MATCHES "-fsanitize=")
+            list(PREPEND command ${PROJECT_SOURCE_DIR}/tests/common/with-sanitizer-reports)
+        endif()
         list(PREPEND command ${PROJECT_SOURCE_DIR}/tests/common/with-cpu-time)
     endif()
     set(name ${SELKIE_TEST_PREFIX}${path})
@@ -75,7 +78,7 @@ function(selkie_register path program)
     set(environment
         "ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=${fake_stacks}:strict_string_checks=1:${fill}"
         "UBSAN_OPTIONS=print_stacktrace=1"
-        "TSAN_OPTIONS=halt_on_error=1" # a killed agent would report no race in its exit status
+        "TSAN_OPTIONS=halt_on_error=1"
         "SELKIE_SOURCE_DIR=${PROJECT_SOURCE_DIR}"
         "SELKIE_BUILD_DIR=${PROJECT_BINARY_DIR}"
         "SELKIE_CC=${CMAKE_C_COMPILER}"

@@ -31,7 +31,7 @@ class Shell:
         record.chmod(0o755)
         environment = {"PATH": f"{_selkie.BUILD}:{folder}:{os.environ['PATH']}", "HOME": str(folder), "TERM": "dumb"}
         environment.update(SELKIE_SOCKET=str(socket), LC_ALL="C.UTF-8")
-        environment["ASAN_OPTIONS"] = "detect_leaks=0"  # LeakSanitizer sometimes hangs below a zsh that completes
+        environment |= _selkie.sanitizer_options("detect_leaks=0")  # it sometimes hangs below a zsh that completes
         flags, setup = SHELLS[name]
         self.process, self.terminal = pty.fork()
         if self.process == 0:

@@ -50,7 +50,7 @@ class Monitor(unittest.TestCase):
 
     def next(self, monitor):
         """The next line that is not about the begin, the user of a request, or a busy machine."""
-        others = (" event begin,", '"name":"begin"', " on the control socket: ", _agents.PAUSE)
+        others = (" event begin,", '"name":"begin"', " on the control socket: ", _selkie.PAUSE)
         return next(line for line in monitor.stdout if not any(other in line for other in others))
 
     def test_events_and_the_log_are_printed(self):

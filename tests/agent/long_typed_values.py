@@ -2,7 +2,6 @@
 mistake."""
 
 import os
-import subprocess
 import unittest
 
 import _agents
@@ -135,9 +134,9 @@ class Mistakes(unittest.TestCase):
             agents.folder.chmod(0o755)
             nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
             flags = ("--socket", "/nonexistent/a", "--bind", "127.0.0.1:0", "--snapshot", snapshot)
-            done = subprocess.run([program, "agent", *flags], capture_output=True, text=True, cwd="/", **nobody)
+            code, _, err = _selkie.run("agent", *flags, program=program, cwd="/", **nobody)
             complaint = f"selkie agent: snapshot {snapshot}: permission denied\n"
-            self.assertEqual((done.returncode, done.stderr), (1, complaint))
+            self.assertEqual((code, err), (1, complaint))
 
 
 if __name__ == "__main__":

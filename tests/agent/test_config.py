@@ -257,8 +257,9 @@ class Validate(Files):
     def test_a_long_file_is_read_in_linear_time(self):
         """ASan's option strict_string_checks would make it quadratic again."""
         path = self.write("a.conf", *(30000 * ["service web:80", "join 127.0.0.1:1", "tag a=1"]))
+        options = _selkie.sanitizer_options("strict_string_checks=0")
         before = os.times().children_user
-        self.assertEqual(self.validate(path, env={**os.environ, "ASAN_OPTIONS": ""}), (0, ""))
+        self.assertEqual(self.validate(path, env=os.environ | options), (0, ""))
         self.assertLess(os.times().children_user - before, 5)
 
     def test_it_refuses_member_data_that_does_not_fit(self):

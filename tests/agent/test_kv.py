@@ -275,7 +275,7 @@ class Limits(Case):
             input=b"[" + 300_000 * b"0," + b"0]",
             capture_output=True,
             timeout=DEADLINE,
-            env={**os.environ, "ASAN_OPTIONS": options, "TSAN_OPTIONS": options},
+            env=os.environ | _agents._selkie.sanitizer_options(options),
             preexec_fn=limit,
         )
         self.assertRefused((done.returncode, done.stdout, done.stderr.decode()), 1, "selkie: out of memory")

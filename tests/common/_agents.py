@@ -32,7 +32,7 @@ def timeout_s(program, environment):
 
 
 DEADLINE = timeout_s(sys.argv[0], os.environ)
-PAUSE = "this process did not run for a while"  # a warning that each busy machine causes
+SANITIZER_REPORT = re.compile(r"==ERROR: |WARNING: ThreadSanitizer|: runtime error: ")
 LINES = 200  # of each log, if a test fails
 ROUTES = {"info": "agent", "leader": "leader", "members": "members"}  # commands whose JSON is the response of a route
 
@@ -148,8 +148,7 @@ class Agent:
         deadline = time.monotonic() + 1
         while self.has_busy_thread() and time.monotonic() < deadline:
             time.sleep(0.01)
-        lines = self.log.read_text(errors="replace").splitlines(keepends=True)
-        return "".join(line for line in lines if PAUSE not in line)
+        return _selkie.without_pauses(self.log.read_text(errors="replace"))
 
     def describe(self):
         """Print whom it knows, and its log."""
@@ -178,8 +177,13 @@ class Agents:
             if agent.process.poll() is None:
                 agent.signal(signal.SIGKILL)
                 agent.process.wait()
+        logs = [agent.log.read_text(errors="replace") for agent in self.all if agent.log.is_file()]
         # A handler outlives its killed agent, and may create a file while the folder is being removed.
         until(lambda: shutil.rmtree(self.folder, ignore_errors=True) or not self.folder.exists())
+        # A report lands here outside ctest, and if the agent cannot open the file of with-sanitizer-reports.
+        for log in logs:
+            if report := SANITIZER_REPORT.search(log):
+                raise AssertionError(f"a sanitizer has reported an error:\n{log[report.start():]}")
 
     def describe(self):
         """Print what may explain a failure."""

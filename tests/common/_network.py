@@ -177,7 +177,7 @@ def is_agreed(infos):
 def entries(log):
     """What a log in JSON says, without the pauses that a busy machine causes. Its last line may be half written."""
     entries = [json.loads(line) for line in log.split(b"\n")[:-1] if line.startswith(b"{")]
-    return [entry for entry in entries if not entry["message"].startswith(_agents.PAUSE)]
+    return [entry for entry in entries if not entry["message"].startswith(_selkie.PAUSE)]
 
 
 class Reports:

@@ -11,16 +11,30 @@ BUILD = pathlib.Path(os.environ.get("SELKIE_BUILD_DIR", SOURCE / "build" / "defa
 SELKIE = BUILD / "selkie"
 QUICK = BUILD.name == "default"  # elsewhere what is large takes too long
 PORTABLE = BUILD.name == "portable"  # it has the fallbacks of other systems, instead of what only Linux has
+SANITIZERS = "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"  # they say where the reports go, so keep them
+PAUSE = "this process did not run for a while"  # a warning that each busy machine causes
 
 if PORTABLE:
     os.environ["SELKIE_NO_PLATFORM_WARNING"] = "1"  # agent/_processes.py tests the warning
 
 
-def run(*arguments, **options):
-    """Exit code, standard output, standard error."""
+def without_pauses(log):
+    return "".join(line for line in log.splitlines(keepends=True) if PAUSE not in line)
+
+
+def run(*arguments, program=SELKIE, **options):
+    """Exit code, standard output, standard error. An agent can warn of a pause even before it refuses to start."""
     options = {"capture_output": True, "text": True, "timeout": 300, **options}
-    done = subprocess.run([str(SELKIE), *map(str, arguments)], **options)
-    return done.returncode, done.stdout, done.stderr
+    if options.get("env") is not None:
+        options["env"] = {name: os.environ[name] for name in SANITIZERS if name in os.environ} | options["env"]
+    done = subprocess.run([str(program), *map(str, arguments)], **options)
+    errors = without_pauses(done.stderr) if isinstance(done.stderr, str) else done.stderr
+    return done.returncode, done.stdout, errors
+
+
+def sanitizer_options(more):
+    """The variables of the sanitizers, with these options added."""
+    return {name: f"{os.environ.get(name, '')}:{more}" for name in SANITIZERS}
 
 
 def copy_for_others(directory):
