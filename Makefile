@@ -7,10 +7,12 @@
 #   make check-FOLDER the tests of tests/FOLDER that CI runs, with sanitizers: check-engine, check-agent, ...
 #   make test         each layer once: the tests test_*, in a few minutes. A merge needs .ci/run, which adds long_*
 #   make check        the part of those that CI repeats with sanitizers
-#   make slow         the tests slow_*, other builds, mutants and more (PHASES="cross fuzz": only these phases)
-#   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES)
+#   make slow         the tests slow_*, other builds, mutants and more (PHASES="cross fuzz": only these phases;
+#                     RESUME=1: only the tests that failed, are new or did not finish)
+#   make nightly      the same with all mutants, the static analyser and the fuzzers' coverage
+#   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES, RESUME)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
-#   make soak         let the swarm look at new seeds for SOAK_SECONDS
+#   make soak         run the swarms and the simulated tests with new seeds, for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
 #   make cross        32 bits, big-endian, and bare metal
 #   make bench        what an engine costs (BENCH_ARGS="--codec packed --n 1000,100000": only that), then bench-sim
@@ -33,9 +35,11 @@ SOAK_SECONDS ?= 600
 BENCH_SIZES ?= 100 1000 10000
 BENCH_ARGS ?=
 PHASES ?=
+RESUME ?=
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
+resume = $(if $(filter-out 0 1,$(RESUME)),$(error RESUME is "$(RESUME)"; expected 0 or 1))$(if $(filter 1,$(RESUME)),--resume)
 
-.PHONY: all lab demo check test slow deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy settings format amalgamation install uninstall packages release clean
+.PHONY: all lab demo check test slow nightly deployment mutants soak fuzz cross bench bench-build bench-sim bench-agents bench-detection bench-count docs lint tidy settings format amalgamation install uninstall packages release clean
 
 all:
 	@scripts/build --no-tests default --target product -j $(JOBS)
@@ -50,20 +54,20 @@ demo:
 
 check test:
 	@scripts/setup $@
-	@JOBS=$(JOBS) scripts/test $@ $(PHASES)
+	@JOBS=$(JOBS) scripts/test $(resume) $@ $(PHASES)
 
 check-%:
 	@scripts/setup --check check
 	@scripts/build asan --target tests_$* -j $(JOBS)
 	@ctest --test-dir build/asan -R '^asan/$*/' -E /slow_ -j $(JOBS) --timeout 900 --output-on-failure --no-tests=error
 
-slow:
+slow nightly:
 	@scripts/setup slow
-	@JOBS=$(JOBS) SELKIE_WERROR=ON scripts/test slow $(PHASES)
+	@JOBS=$(JOBS) SELKIE_WERROR=ON scripts/test $(resume) $@ $(PHASES)
 
 deployment:
 	@scripts/setup deployment
-	@JOBS=$(JOBS) scripts/test deployment $(PHASES)
+	@JOBS=$(JOBS) scripts/test $(resume) $@ $(PHASES)
 
 mutants:
 	@scripts/setup --check test

@@ -7,6 +7,8 @@ import pathlib
 import re
 import xml.etree.ElementTree as ElementTree
 
+LOG_ENTRY = re.compile(r'^\d+/\d+ Test: (\S+)\n(.*?)^"\1" end time: ', re.M | re.S)
+
 
 @dataclasses.dataclass
 class Test:
@@ -14,6 +16,7 @@ class Test:
     status: str  # passed, failed or skipped
     cpu_seconds: float = 0
     skips: list[str] = dataclasses.field(default_factory=list)  # a test that passed may have skipped some cases
+    commit: str = ""  # at which it passed, if that was in an earlier run
 
 
 def options(results: pathlib.Path) -> list[str]:
@@ -57,6 +60,21 @@ def read(results: pathlib.Path) -> list[Test]:
             status, skips = "skipped", skips or ["no reason given"]
         tests.append(Test(case.get("name", ""), status, cpu_seconds_in(output), skips))
     return tests
+
+
+def logs_in(directory: pathlib.Path) -> list[pathlib.Path]:
+    """ctest appends each test to this log as it ends. The name has a suffix until the whole run has ended."""
+    return list(directory.glob("Testing/Temporary/LastTest.log*"))
+
+
+def passed_in(log: pathlib.Path) -> list[Test]:
+    """The tests that have passed, also in an interrupted run, which leaves no file for `read`."""
+    entries = LOG_ENTRY.findall(log.read_text(errors="replace"))
+    return [
+        Test(name, "passed", cpu_seconds_in(output), skips_in(output))
+        for name, output in entries
+        if output.endswith("-\nTest Passed.\n")
+    ]
 
 
 def summarize(tests: list[Test], allowed_skips: str | None) -> tuple[str, bool]:

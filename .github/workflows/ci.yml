@@ -1,4 +1,4 @@
-# A merge needs .ci/run on Debian, and the tests on Ubuntu; `make slow` and `make release` run every night. All install
+# A merge needs .ci/run on Debian, and the tests on Ubuntu; `make nightly` and `make release` run every night. All install
 # the packages that they need. GitHub sets CI, so a skipped test fails unless tests/allowed_skips.txt lists it.
 name: ci
 on:
@@ -61,21 +61,25 @@ jobs:
       - run: scripts/selftest
         shell: msys2 {0}
 
-  slow:
+  nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     container:
       image: debian:12
       options: --privileged --init # the tests also boot containers
-    timeout-minutes: 180
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
-        target: [slow, release]
+        target: [nightly, release]
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests build earlier versions
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2 # scripts/setup installs Consul and its clients with it
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: make ${{ matrix.target }}
