@@ -29,8 +29,8 @@ install(TARGETS selkie DESTINATION lib/deep)
 if(EXISTS ${PROJECT_SOURCE_DIR}/package) # the agent
     install(PROGRAMS /bin/true DESTINATION bin RENAME selkie)
     install(FILES selkie.service DESTINATION lib/systemd/system)
-else()
-    install(PROGRAMS /bin/false DESTINATION bin RENAME selkie)
+elseif(EXISTS ${PROJECT_SOURCE_DIR}/without-agent)
+    install(PROGRAMS without-agent DESTINATION bin RENAME selkie)
 endif()
 install(CODE "file(WRITE \\"${PROJECT_BINARY_DIR}/units/unit\\" text)") # as the real project does
 """
@@ -49,6 +49,7 @@ class Build(unittest.TestCase):
         (self.tree / "CMakeLists.txt").write_text(PROJECT)
         (self.tree / "first.c").write_text("void first(void) { int unused; }\n")
         (self.tree / "second.c").write_text("void second(void) {}\n")
+        (self.tree / "without-agent").write_text('#!/bin/sh\n[ "$1" != agent ]\n')
         (self.tree / "selkie.service").touch()
         (self.tree / "gate").write_text(GATE)
         (self.tree / "gate").chmod(0o755)
@@ -119,7 +120,15 @@ class Build(unittest.TestCase):
         self.run_in_tree(*install)
         self.assertTrue(library.exists())
 
-    def test_an_installation_that_never_had_the_agent_ends_with_the_skipped_parts(self):
+    def test_libraries_alone_install_beside_an_agent_from_an_archive(self):
+        (self.tree / "without-agent").unlink()
+        call("install", "-D", "/bin/true", self.folder / "prefix/bin/selkie")
+        self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
+        self.assertTrue((self.folder / "prefix/lib/deep/libselkie.so").exists())
+
+    def test_an_installation_whose_agent_was_removed_ends_with_the_skipped_parts(self):
+        (self.folder / "prefix/share/selkie").mkdir(parents=True)
+        (self.folder / "prefix/share/selkie/installed.txt").write_text("lib/systemd/system/selkie.service\n")
         for _ in "installation", "upgrade":
             output = self.run_in_tree("make", "install", f"PREFIX={self.folder}/prefix")
             self.assertEqual(output.splitlines()[-1], "selkie: skipping a part")
