@@ -16,7 +16,7 @@ class Test:
     status: str  # passed, failed or skipped
     cpu_seconds: float = 0
     skips: list[str] = dataclasses.field(default_factory=list)  # a test that passed may have skipped some cases
-    commit: str = ""  # at which it passed, if that was in an earlier run
+    commit: str = ""  # in a checkpoint: at which it passed
 
 
 def options(results: pathlib.Path) -> list[str]:

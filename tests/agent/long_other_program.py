@@ -25,7 +25,8 @@ class OtherProgram(unittest.TestCase):
 
     def run_it(self, *arguments, path="/nowhere"):
         command = [self.folder / "selkie", *arguments]
-        done = subprocess.run(command, capture_output=True, text=True, env={"PATH": str(path)}, timeout=60)
+        environment = {"PATH": str(path)} | _selkie.sanitizer_options()
+        done = subprocess.run(command, capture_output=True, text=True, env=environment, timeout=60)
         return done.returncode, done.stdout, done.stderr
 
     def test_the_one_beside_the_program_gets_all_arguments(self):
@@ -40,7 +41,8 @@ class OtherProgram(unittest.TestCase):
         link = self.folder / "bin"
         link.mkdir()
         (link / "selkie").symlink_to("../selkie")
-        done = subprocess.run([link / "selkie", "sim"], capture_output=True, text=True, env={}, timeout=60)
+        environment = _selkie.sanitizer_options()
+        done = subprocess.run([link / "selkie", "sim"], capture_output=True, text=True, env=environment, timeout=60)
         self.assertEqual((done.returncode, done.stdout), (3, f"{self.folder}/selkie-sim: \n"))
 
     @unittest.skipIf(INSTALLED.exists(), "selkie is installed here")

@@ -324,7 +324,7 @@ class Settings(unittest.TestCase):
         with open(self.agents.folder / "second.log", "w") as log:
             second = _selkie.subprocess.Popen(
                 ["sh", "-c", "exec " + command.replace("/tmp/second.sock", str(path))],
-                env={"PATH": str(_selkie.BUILD)},
+                env={"PATH": str(_selkie.BUILD)} | _selkie.sanitizer_options(),
                 executable="/bin/sh",
                 stdout=log,
                 stderr=log,

@@ -26,13 +26,13 @@ def run(*arguments, program=SELKIE, **options):
     """Exit code, standard output, standard error. An agent can warn of a pause even before it refuses to start."""
     options = {"capture_output": True, "text": True, "timeout": 300, **options}
     if options.get("env") is not None:
-        options["env"] = {name: os.environ[name] for name in SANITIZERS if name in os.environ} | options["env"]
+        options["env"] = sanitizer_options() | options["env"]
     done = subprocess.run([str(program), *map(str, arguments)], **options)
     errors = without_pauses(done.stderr) if isinstance(done.stderr, str) else done.stderr
     return done.returncode, done.stdout, errors
 
 
-def sanitizer_options(more):
+def sanitizer_options(more=""):
     """The variables of the sanitizers, with these options added."""
     return {name: f"{os.environ.get(name, '')}:{more}" for name in SANITIZERS}
 

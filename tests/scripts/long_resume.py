@@ -88,6 +88,21 @@ class Resume(Case):
             self.write_test("scripts/cross", commands)
             self.assertEqual((self.run_set("--resume", "slow", "cross")[0], len(self.take_runs())), expected)
 
+    def test_a_killed_mutant_is_kept_once_its_test_has_passed_without_it(self):
+        verdicts = "echo '[1/2] killed by node/test_x   a'; echo '[2/2] SURVIVED   b'"
+        for ending in "a test fails without any mutant", "1 of 2 killed, 1 not killed":
+            self.write_test("scripts/mutants", f"{verdicts}; echo {ending}; false")
+            self.assertEqual(self.run_set("--resume", "slow", "mutants")[0], 1)
+            self.assertRegex(self.take_runs()[0], "--since-release$")
+        self.write_test("scripts/mutants")
+        self.assertEqual(self.run_set("--resume", "slow", "mutants")[0], 0)
+        self.assertRegex(self.take_runs()[0], "--since-release --skip=a$")
+
+    def test_the_output_of_a_flaky_test_stays(self):
+        self.write_test(OTHER, "[ -e build/has-failed ] || { touch build/has-failed; echo the clue; false; }")
+        self.assertEqual([self.resume()[0] for _ in range(3)], [2, 0, 0])
+        self.assertIn("the clue", (self.tree / "build/slow/network/earlier.log").read_text())
+
     def test_a_damaged_checkpoint_lets_its_phase_begin_anew(self):
         self.resume()
         self.take_runs()

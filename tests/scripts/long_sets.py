@@ -79,9 +79,10 @@ class Sets(Case):
         (self.tree / "agent/moved.c").rename(self.tree / "agent/new.c")
         status, lines = self.run_in_tree(*mutants)  # the project has no test that could kill them
         self.assertEqual((status, [line.split()[-1] for line in lines if "SURVIVED" in line]), (1, ["edited", "moved"]))
+        self.assertEqual(self.run_in_tree(*mutants, "--skip=edited", "--skip=moved")[0], 0)
 
     def test_the_soak_shifts_the_seeds_of_each_simulated_test_and_names_a_shift_that_fails(self):
-        simulated = "catalog/test_x", "node/join/test_x"
+        simulated = ["catalog/test_x", *(f"node/join/test_{number}" for number in range(8))]  # more than its shares
         self.register("thread/test_x", *simulated)
         self.write_test(simulated[1], '[ "$TEST_SEED_SHIFT" -lt 1500 ]')  # so not in its first run
         status, lines = self.run_in_tree("make", "soak", "JOBS=1", "SOAK_SWARMS=tests", "SOAK_SEED=1000")
