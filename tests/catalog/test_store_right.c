@@ -1,0 +1,36 @@
+/* An agent that loses the right store-read, and gets it back. */
+#include "reader.h"
+
+#include "common/authority.h"
+
+enum { SERVER = 1 };
+
+static void certify(unsigned member, const char *name) {
+    snprintf(network.members[member].credential, sizeof network.members[member].credential, "%s",
+             authority_credential(0, name, "all", 1));
+}
+
+static void reload_reader(const char *rights, uint64_t serial) {
+    assert_int_equal(selkie_node_set_credential(node_of(READER), authority_credential(0, "reader", rights, serial)), 0);
+    catalog_follow_credential(catalog);
+}
+
+TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL, tear_down) {
+    set_up_network_of(2);
+    certify(READER, "reader");
+    certify(SERVER, "server");
+    start_named(SERVER, "server");
+    start_reader(NULL);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 20)
+
+    /* The instance exists only as a record, so the reader misses it. */
+    reload_reader("service:web", 2);
+    run_ms(3000);
+    PUBLISH(SERVER, "pay", .id = "p");
+    assert_null(service("pay"));
+
+    /* An answer from the outdated store would deny the service. */
+    reload_reader("all", 3);
+    RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 20)
+    assert_non_null(service("pay"));
+}
