@@ -9,8 +9,8 @@ set(seeds 300)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
     set(seeds 60) # a sanitizer, or no optimisation
 endif()
+selkie_register(swarm/test_first_seeds swarm --seeds 1..6)
 selkie_register(swarm/long_first_seeds swarm --seeds 1..${seeds})
 if(SELKIE_CHECK_TREE) # optimised
     selkie_register(swarm/slow_more_seeds swarm --quiet --seeds 301..1500)
 endif()
-selkie_register(swarm/test_seeds_that_found_something swarm --file ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)

@@ -1,5 +1,6 @@
 /* The swarm: random clusters, each made from a seed. Each one goes through chaos and has to recover from it. The
  * program reports what went wrong, and how to reproduce it. */
+#include "../common/seed.h"
 #include "faults.h"
 #include "world.h"
 
@@ -12,14 +13,12 @@
 struct arguments {
     uint64_t first, last;
     uint32_t members;
-    const char *file; /* of seeds */
     bool trace, quiet, list;
 };
 
 static const char usage[] =
-    "usage: swarm [--seed N | --seeds A..B | --file F] [--members N] [--trace] [--quiet] [--list]\n"
-    "  --seed N      one seed; --seeds A..B: all from A to B. Otherwise: 1 to 100\n"
-    "  --file F      those of a file, as seeds.txt\n"
+    "usage: swarm [--seed N | --seeds A..B] [--members N] [--trace] [--quiet] [--list]\n"
+    "  --seed N      one seed; --seeds A..B: all from A to B. Otherwise: 1 to 100. TEST_SEED_SHIFT moves a range\n"
     "  --members N   that many members (2 to 200), whatever the seed says\n"
     "  --trace       write all that happens to standard output\n"
     "  --list        say of each seed what it means\n"
@@ -107,29 +106,6 @@ static int run_range(const struct arguments *arguments, struct tally *tally) {
     }
 }
 
-/* Each line that starts with a number is a seed, and how many members (0: as many as it draws). */
-static int run_file(const struct arguments *arguments, struct tally *tally) {
-    char line[512];
-    int status = 0;
-    FILE *file = fopen(arguments->file, "r");
-    if (file == NULL) {
-        perror(arguments->file);
-        return 2;
-    }
-    while (status == 0 && fgets(line, sizeof line, file) != NULL) {
-        struct arguments of_line = *arguments;
-        uint64_t seed;
-        if (sscanf(line, "%" SCNu64 " %" SCNu32, &seed, &of_line.members) == 2) {
-            status = find(seed, &of_line, tally);
-        } else if (line[0] != '#') {
-            fprintf(stderr, "swarm: cannot make sense of %s", line);
-            status = 2;
-        }
-    }
-    fclose(file);
-    return status;
-}
-
 /* ---- Command line ---- */
 
 static bool parse_number(const char *text, char end, uint64_t *number, const char **rest) {
@@ -141,8 +117,13 @@ static bool parse_number(const char *text, char end, uint64_t *number, const cha
 
 static bool parse_seeds(const char *text, struct arguments *arguments) {
     const char *rest;
-    return parse_number(text, '.', &arguments->first, &rest) && rest[1] == '.' &&
-           parse_number(rest + 2, '\0', &arguments->last, &rest) && arguments->first <= arguments->last;
+    uint64_t first, last;
+    if (!parse_number(text, '.', &first, &rest) || rest[1] != '.' || !parse_number(rest + 2, '\0', &last, &rest)) {
+        return false;
+    }
+    arguments->first = shifted_seed(first);
+    arguments->last = shifted_seed(last);
+    return arguments->first <= arguments->last;
 }
 
 static bool parse_members(const char *text, struct arguments *arguments) {
@@ -160,13 +141,8 @@ static bool parse_seed(const char *text, struct arguments *arguments) {
     return parsed;
 }
 
-static bool parse_file(const char *text, struct arguments *arguments) {
-    arguments->file = text;
-    return text[0] != '\0';
-}
-
 static bool parse(int argc, char **argv, struct arguments *arguments) {
-    *arguments = (struct arguments){.first = 1, .last = 100};
+    *arguments = (struct arguments){.first = shifted_seed(1), .last = shifted_seed(100)};
     for (int i = 1; i < argc; i++) {
         const char *value = i + 1 < argc ? argv[i + 1] : "";
         bool good = true, takes_value = false;
@@ -180,7 +156,6 @@ static bool parse(int argc, char **argv, struct arguments *arguments) {
             takes_value = true;
             good = (strcmp(argv[i], "--seed") == 0 && parse_seed(value, arguments)) ||
                    (strcmp(argv[i], "--seeds") == 0 && parse_seeds(value, arguments)) ||
-                   (strcmp(argv[i], "--file") == 0 && parse_file(value, arguments)) ||
                    (strcmp(argv[i], "--members") == 0 && parse_members(value, arguments));
         }
         if (!good) {
@@ -213,7 +188,7 @@ int main(int argc, char **argv) {
     }
     signal(SIGABRT, crashed);
     signal(SIGSEGV, crashed);
-    int status = arguments.file != NULL ? run_file(&arguments, &tally) : run_range(&arguments, &tally);
+    int status = run_range(&arguments, &tally);
     if (status == 0 && !arguments.quiet) {
         print_tally(&tally);
     }

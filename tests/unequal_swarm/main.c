@@ -2,6 +2,7 @@
  * members, and then restarts, crashes, pauses and partitions the members, lets them leave, and changes their data. checks.c has
  * what must hold ten minutes later. */
 #include "checks.h"
+#include "common/seed.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -113,7 +114,7 @@ int main(int argc, char **argv) {
         fprintf(stderr, "usage: unequal_swarm --seeds FIRST COUNT | --trace SEED\n");
         return 2;
     }
-    const uint64_t first = strtoull(argv[2], NULL, 10), count = strtoull(argv[3], NULL, 10);
+    const uint64_t first = shifted_seed(strtoull(argv[2], NULL, 10)), count = strtoull(argv[3], NULL, 10);
     uint64_t failed = 0;
     for (uint64_t seed = first; seed - first < count; seed++) {
         if (!seed_passes(seed, false)) {
