@@ -166,7 +166,7 @@ static void run_seed(const struct scenario *scenario, bool has_option, uint64_t 
     memset(&world, 0, sizeof world);
     world.scenario = scenario;
     world.has_option = has_option;
-    world.draw = draw_stream(seed, 0);
+    world.draw = draw_stream(shifted_seed(seed), 0);
     world.sim = selkie_sim_new_nodes(
         SELKIE_SIM_OPTIONS(.members = members, .seed = shifted_seed(seed), .checks_off = ~0u), &nodes);
     for (unsigned member = 0; member < members; member++) {

@@ -396,7 +396,7 @@ static unsigned run_seed(enum cache_design design, uint64_t seed) {
     static const struct selkie_sim_nodes nodes = {.struct_size = sizeof nodes, .start = on_start, .stop = on_stop};
     memset(&world, 0, sizeof world);
     world.design = design;
-    world.draw = draw_stream(seed, 0);
+    world.draw = draw_stream(shifted_seed(seed), 0);
     world.sim = selkie_sim_new_nodes(
         SELKIE_SIM_OPTIONS(.members = MEMBERS, .seed = shifted_seed(seed), .checks_off = ~0u), &nodes);
     for (unsigned member = 0; member < SERVERS; member++) {

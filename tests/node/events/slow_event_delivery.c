@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 enum { MEMBERS_MAX = 20, ACCEPTED_MAX = 32768, LARGEST = 1023 };
@@ -44,7 +45,7 @@ static void prepare(unsigned count) {
     network.on_event = count_delivery;
     memset(deliveries, 0, sizeof deliveries);
     accepted = refused = failure_percent = 0;
-    random_state = seed;
+    random_state = shifted_seed(seed);
 }
 
 static void settle(void) {

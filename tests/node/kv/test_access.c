@@ -1,4 +1,5 @@
 /* What a program can do with the key-value store of one member: read, write, and call it from its callbacks. */
+#include "common/seed.h"
 #include "node/kv/stores.h"
 
 /* ---- Reading and writing ---- */
@@ -30,7 +31,8 @@ STORES_TEST(many_random_writes_agree_with_a_model) {
     bool model[500] = {0};
     struct selkie_kv_entry entry, *after = NULL;
     stores_start_all(1, 64 << 10);
-    for (uint64_t i = 1; i <= 4000; i++) {
+    const uint64_t first = shifted_seed(1);
+    for (uint64_t i = first; i < first + 4000; i++) {
         const unsigned number = (unsigned)(kv_mix(i) % 500);
         model[number] = kv_mix(~i) % 2 == 0;
         model[number] ? stores_set(0, stores_key(number), "") : stores_delete(0, stores_key(number));

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static void form(unsigned count, unsigned tags, uint64_t seed) {
@@ -185,7 +186,7 @@ static void disturb(unsigned member, unsigned how) {
 /* Rules: P31.49, P31.51 */
 NETWORK_TEST(the_changes_add_up_to_the_list_even_after_a_lack_of_memory) {
     static const struct selkie_allocator allocator = {.struct_size = sizeof allocator, .resize = resize};
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     network_init(&network, LEDGER_MEMBERS, 5);
     memset(ledger, UNLISTED, sizeof ledger);
     network.on_change = keep_ledger;

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static selkie_node *begin(void) {
@@ -39,7 +40,7 @@ NETWORK_TEST(the_window_forgets_nothing) {
     enum { COUNTERS = 200000, FIRST = 1000 };
     static bool came[COUNTERS];
     struct session *session = sessions_add(begin(), 1, FIRST);
-    uint64_t highest = FIRST, random = 1;
+    uint64_t highest = FIRST, random = shifted_seed(1);
     memset(came, 0, sizeof came);
     while (highest + 2 * SESSION_WINDOW < COUNTERS) {
         random = random * 6364136223846793005u + 1442695040888963407u;
