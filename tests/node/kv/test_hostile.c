@@ -267,6 +267,10 @@ STORES_TEST(a_wait_does_not_confirm_a_refused_write) {
     for (unsigned is_reconciling = 0; is_reconciling < 2; is_reconciling++) {
         certified_form(RIGHTS_OF("store-read", "all", "store-read"), LIMIT);
         stores.hosts[1].clock_error_s = -7200;
+        for (unsigned member = 0; member < 3; member++) {
+            /* The relayed record has to come first: member 2 accepts it on a repair link to its author. */
+            stores_node(member)->kv->repair.send_at = stores.network.now + SELKIE_S(1);
+        }
         if (is_reconciling) {
             reopen_link(2, 0, SELKIE_MS(300));
         }

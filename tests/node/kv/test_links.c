@@ -15,6 +15,20 @@ static void start_with_entries(unsigned count, uint64_t limit) {
 
 /* ---- The tree ---- */
 
+/* A link opens only once the parent has heard of its child. After each frame, it batches updates for 20 ms. */
+static bool are_links_idle(void) {
+    for (unsigned member = 0; member < stores.network.count; member++) {
+        const struct kv_links *links = &stores_node(member)->kv->links;
+        for (unsigned i = 0; i < links->count; i++) {
+            const struct kv_link *link = links->all[i];
+            if (!kv_link_is_complete(link) || stores.network.now - link->session.sent_at < SELKIE_MS(20)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 /* Rules: P39.12 */
 STORES_TEST(members_form_a_tree_that_survives_its_root) {
     stores_init(20, LIMIT);
@@ -23,12 +37,13 @@ STORES_TEST(members_form_a_tree_that_survives_its_root) {
         stores_run(SELKIE_S(1));
         assert_int_equal(stores_parent(i), i > 0 ? ((int)i - 1) / 8 : -1);
     }
+    STORES_UNTIL(are_links_idle(), SELKIE_S(10));
     stores_set(19, "a", "1");
     assert_true(stores_until_equal(SELKIE_S(1)) <= SELKIE_MS(10));
     stores_crash(0);
     stores_set(2, "a", "2");
-    stores_until_equal(SELKIE_S(8));
-    assert_int_equal(stores_parent(2), 1);
+    const uint64_t took_us = stores_until_equal(SELKIE_S(8)); /* a bypass or a repair link may precede the new tree */
+    STORES_UNTIL(stores_parent(2) == 1, SELKIE_S(8) - took_us);
     assert_int_equal(stores_parent(19), 2); /* whose rank is now 1, where 2 would be ideal */
 }
 
@@ -223,22 +238,35 @@ STORES_TEST(links_do_not_wait_for_a_program_that_handles_no_messages) {
     stores_until_equal(SELKIE_S(2));
 }
 
-/* Rules: P34.22. The network loses nothing, but its delay varies, so many segments overtake others. */
+static unsigned full_segments;
+
+/* The delay is constant, because jitter causes retransmits of its own. */
+static bool lose_one_segment(struct network *network, struct datagram *datagram) {
+    enum { FULL_SEGMENT = 1000, LOST_SEGMENT = 250 }; /* by then, the congestion window has grown */
+    datagram->at = network->now + SELKIE_MS(40);
+    if (datagram->size < FULL_SEGMENT) {
+        return true;
+    }
+    return ++full_segments != LOST_SEGMENT;
+}
+
+/* Rules: P34.22. A whole window of segments overtakes the retransmit of the lost segment. */
 STORES_TEST(a_member_with_a_small_receive_buffer_gets_the_store_only_once) {
     stores_init(2, LIMIT);
     stores.network.options.max_incoming_bytes = 128 << 10;
-    stores.network.delay_us = SELKIE_MS(40);
+    stores.network.on_datagram = lose_one_segment;
     stores_start(0, 0);
     stores_fill(0, 0, 500, 1000); /* about as many segments */
     stores_until_equal(SELKIE_S(20));
     stores_start(1, 0);
     stores_until_equal(SELKIE_S(20));
-    assert_in_range(stores_stats(0).message_parts_repeated, 0, 25);
+    assert_in_range(stores_stats(0).message_parts_repeated, 1, 5);
 }
 
 /* Rules: P39.14 */
 STORES_TEST(a_link_opens_anew_after_a_lost_frame) {
     stores_form(2, LIMIT);
+    stores_node(0)->kv->repair.send_at = stores_node(1)->kv->repair.send_at = NEVER; /* a digest would repair it too */
     stores_link(0, 1)->session.sent_count++;
     stores_set(0, "a", "1");
     stores_run(SELKIE_MS(50));

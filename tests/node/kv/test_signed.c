@@ -109,9 +109,17 @@ STORES_TEST(a_member_writes_only_what_its_rights_cover) {
     assert_int_not_equal(stores_logged(0, "m1 lacks the right store:"), 0);
 }
 
+/* A repair link would bring a refused record again, and it would count twice. */
+static void stop_digests(void) {
+    for (unsigned member = 0; member < stores.network.count; member++) {
+        stores_node(member)->kv->repair.send_at = NEVER;
+    }
+}
+
 /* Rules: P43.1, P43.4. Member 1 changes each field of a record that member 2 has missed. */
 STORES_TEST(a_relay_cannot_change_a_signed_field) {
     certified_form(RIGHTS_OF("store-read", "all", "all"), LIMIT);
+    stop_digests();
     assert_int_equal(selkie_node_add_key(stores_node(1), (unsigned char[SELKIE_KEY_SIZE]){1}),
                      0); /* to send unsigned ones */
     stores_run(SELKIE_S(1));
@@ -163,6 +171,7 @@ STORES_TEST(a_relay_cannot_give_a_value_an_end) {
 /* Rules: P43.3, P43.5 */
 STORES_TEST(a_writer_cannot_forge_its_name_its_identity_or_an_unbeatable_time) {
     certified_form(RIGHTS_OF("all", "store:*", "all"), LIMIT);
+    stop_digests();
     const uint64_t now = stores_wall_clock(0), latest = (UINT64_C(1) << 61) + now;
     certified_forge(1, (struct kv_update){"a", "1", .time = now, .signature.author = "m2"});
     certified_forge(1, (struct kv_update){"b", "1", .time = KV_TIME_END - 1, .signature.author = "m1"});
@@ -191,6 +200,7 @@ STORES_TEST(an_ephemeral_entry_that_was_forged_in_advance_never_appears) {
     certified_forge(1, (struct kv_update){"forged", "1", .time = 1, .signature.author = "m1", .is_ephemeral = true,
                                           .member = victim});
     assert_non_null(kv_entries_find(stores_node(0), &(struct kv_name){"forged", 6, &victim}));
+    stores_crash(1); /* the forger may keep its own copy, and then its store differs */
     stores_heal();
     assert_true(node_same_identity(&victim, node_self(stores_node(2))));
     stores_expect_everywhere("real@2=1");
