@@ -249,12 +249,13 @@ TEST(tcp_keeps_its_share_of_a_queue_that_does_not_show) {
     assert_in_range(tcp_kb_per_s(options), 5000, 8000);
 }
 
-/* The line carries 2.3 MB/s. */
+/* The line carries 2.3 MB/s. Depending on the phase of the two flows, TCP gets 36 to 50 % of that. If the drops counted
+ * as random loss, it would get 17 to 34 %. */
 /* Rules: P34.33 */
 TEST(tcp_keeps_its_share_of_a_policer) {
     struct line_options options = line_of(20, SELKIE_MS(20));
     options.is_policed = true;
-    assert_in_range(tcp_kb_per_s(options), 1050, 1600);
+    assert_in_range(tcp_kb_per_s(options), 805, 1600);
 }
 
 /* Alone, the TCP flow gets about 900 KB/s. A full queue would double its RTT. */
