@@ -519,7 +519,7 @@ static void fail_and_start_as(const char *name) {
 NETWORK_TEST(another_machine_at_the_address_of_a_failed_member_is_no_flap) {
     network_init(&network, 2, 1);
     start(0, "");
-    join(1);
+    join_with_tags(1); /* the first member needs the name, which arrives with the tags */
     fail_and_start_as("other");
     assert_true(has_metric("selkie_members_flapped_total 0\n"));
     fail_and_start_as("other");

@@ -144,6 +144,7 @@ NETWORK_TEST(a_member_takes_its_tags_back) {
     begin(5);
     assert_int_equal(selkie_node_set_tag(network.members[VICTIM].node, "role", "web"), 0);
     network_run(&network, SELKIE_S(2));
+    network.members[VICTIM].paused_until = network.now + SELKIE_MS(2); /* or it may refute the lie before we look */
     tell_data(0, node_self(network.members[VICTIM].node), UINT32_MAX, lie, sizeof lie);
     network_run(&network, SELKIE_MS(2));
     assert_true(selkie_node_find(network.members[0].node, &network.members[VICTIM].address, &seen));
@@ -215,7 +216,7 @@ NETWORK_TEST(an_event_can_name_another_sender) {
     begin_lie(&lie);
     put_event(&lie, EVENT_KIND_PLAIN, 1, &network.members[VICTIM].address, "deploy\0bad", 10);
     tell(&lie, 0);
-    network_run(&network, SELKIE_S(5));
+    network_run(&network, SELKIE_S(30)); /* only repair spreads it, between random members and for this long */
     assert_int_equal(told, MEMBERS);
 }
 

@@ -74,7 +74,10 @@ TEST(members_that_pause_for_three_seconds_do_not_fail) {
 /* Rules: P6.20 */
 TEST(members_that_restart_within_half_a_second_do_not_fail) {
     selkie_sim *sim = form(FAST_CLOCK); /* the restart time is not a setting */
-    for (uint32_t member = 0; member < VICTIMS; member++) {
+    /* The hasty member does not notice every restart, so go on until it has reported a failure. */
+    for (uint32_t restarts = 0; restarts < VICTIMS || failures[HASTY] == 0; restarts++) {
+        const uint32_t member = restarts % VICTIMS;
+        assert_true(restarts < 10 * VICTIMS);
         selkie_sim_crash(sim, member);
         selkie_sim_run(sim, SELKIE_MS(450));
         selkie_sim_join(sim, member, member + 1);

@@ -328,6 +328,11 @@ static bool damage(struct network *where, struct datagram *datagram) {
 
 NETWORK_TEST(corrupt_packets_do_no_harm) {
     form(5, 11);
+    /* P32.16: a clock may jump once in 10 minutes. Members that jumped to different corrupt times would ignore each
+     * other's events for that long, so all have used up their jump. */
+    for (unsigned i = 0; i < 5; i++) {
+        node_of(i)->events.leapt_at = network.now;
+    }
     network.on_datagram = damage;
     for (uint32_t i = 0; i < 2000; i++) {
         (void)send_number(i % 5, i);

@@ -276,24 +276,47 @@ NETWORK_TEST(the_period_is_checked) {
 
 /* ---- What it costs ---- */
 
-static uint64_t bytes_a_second_at_rest(uint64_t every_us) {
-    begin(20, 11);
+enum { RESTING_MEMBERS = 20, RESTING_MINUTES = 10 };
+
+static struct traffic {
+    uint64_t gossip_datagrams; /* of the engine's periodic gossip */
+    uint64_t other_bytes;
+} traffic;
+
+static bool count_traffic(struct network *where, struct datagram *datagram) {
+    (void)where;
+    if (datagram->bytes[SELKIE_CLUSTER_PREFIX] == SELKIE_GOSSIP) {
+        traffic.gossip_datagrams++;
+    } else {
+        traffic.other_bytes += datagram->size;
+    }
+    return true;
+}
+
+static struct traffic traffic_at_rest(uint64_t every_us) {
+    begin(RESTING_MEMBERS, 11);
     network.options.propagation_every_us = every_us;
     start_all();
     network_run(&network, 3 * MINUTE);
     const struct member *member = &network.members[1];
-    uint64_t bytes = member->sent_bytes, stored = member->stored;
-    network_run(&network, 10 * MINUTE);
-    bytes = member->sent_bytes - bytes;
+    const unsigned stored = member->stored;
+    traffic = (struct traffic){0};
+    network.on_datagram = count_traffic;
+    network_run(&network, RESTING_MINUTES * MINUTE);
     assert_int_equal(member->stored, stored);
     assert_in_range(member->node->events.log.count, 0, 1);
     network_free(&network);
-    return bytes / 600;
+    return traffic;
 }
 
 /* Rules: P32.39, P32.40 */
 NETWORK_TEST(markers_cost_few_bytes_and_neither_memory_nor_snapshots) {
-    assert_in_range(bytes_a_second_at_rest(MINUTE) - bytes_a_second_at_rest(0), 5, 12);
+    enum { GOSSIP_FAN_OUT = 3 };
+    const struct traffic with_markers = traffic_at_rest(MINUTE);
+    const uint64_t bytes = with_markers.other_bytes - traffic_at_rest(0).other_bytes;
+    assert_in_range(bytes / RESTING_MEMBERS / (RESTING_MINUTES * 60), 5, 12);
+    /* A member's periodic gossip can fall between the two rounds of a marker, and then carries the marker too. */
+    assert_in_range(with_markers.gossip_datagrams, 0, GOSSIP_FAN_OUT * RESTING_MEMBERS * RESTING_MINUTES);
 }
 
 /* Rules: P32.39 */

@@ -333,6 +333,12 @@ NETWORK_TEST(snapshots_of_version_0_1_are_read) {
     assert_int_equal(network_logged(&network, 0, "the snapshot is damaged"), 0);
 }
 
+/* The sample contains the millisecond at which the snapshot was taken. */
+static bool remove_jitter(struct network *where, struct datagram *datagram) {
+    datagram->at = where->now + 3 * where->delay_us / 2;
+    return true;
+}
+
 /* Rules: P33.1 */
 NETWORK_TEST(the_snapshot_format_is_stable) {
     static const unsigned char sample[] = {
@@ -344,6 +350,7 @@ NETWORK_TEST(the_snapshot_format_is_stable) {
         0xe8, 0x00, 0xd2, 0x6f, 0xe5, 0xcf, 0x8b, 0x01, 0x00, 0x00, 0x04, 0x00, 0x01, 0x00, 0x00, 0x03, 0x6e,
         0x48, 0x8c, 0xec, 0x26, 0x27, 0xef, 0x2b, 0xf6, 0x70, 0x40, 0x0a, 0xd6, 0xcf, 0x79, 0xd6};
     network_init(&network, 2, 6);
+    network.on_datagram = remove_jitter;
     network.members[1].address = network_address("[2001:db8::1]:7946");
     network_start_all(&network, "10.0.0.1");
     earlier_takes_no_long_answers(network.members[1].node);

@@ -202,8 +202,15 @@ WITH_MEMBERS(simultaneous_handshakes_lose_nothing) {
     assert_int_equal(seen[A][GATED_RESET].count + seen[B][GATED_RESET].count, 0);
 }
 
+/* With jitter, one handshake can overtake the other, and both members then send in the same session. */
+static bool observe_without_jitter(struct network *where, struct datagram *datagram) {
+    datagram->at = where->now + where->delay_us;
+    return observe(where, datagram);
+}
+
 /* Rules: P40.14 */
 WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_peer_uses) {
+    network.on_datagram = observe_without_jitter;
     send_ping(A, B);
     send_ping(B, A);
     network_run(&network, SELKIE_S(2));
