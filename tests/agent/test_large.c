@@ -17,6 +17,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 enum { MEMBERS = 300, ITEMS = 5 };
@@ -325,7 +326,7 @@ static void force_one_to_leave(void) {
 }
 
 FIXTURE_TEST(each_member_is_listed_once_while_others_change) {
-    crowd = (struct crowd){.hub = served.agent.member.node, .now = served.now, .elections = 3};
+    crowd = (struct crowd){.hub = served.agent.member.node, .now = served.now, .seed = shifted_seed(0), .elections = 3};
     served.clock = &crowd.now;
     served.send = send_to_crowd;
     crowd_form(&crowd, MEMBERS);

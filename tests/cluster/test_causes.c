@@ -398,7 +398,7 @@ TEST(halves_that_heal_agree_within_the_convergence_bound) {
 }
 
 static uint64_t convergence_of(const struct selkie_config *config) {
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 4, .config = config));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 4, .seed = scenario_seed(), .config = config));
     selkie_sim_start(sim, 0);
     uint64_t bound_us = selkie_sim_convergence_bound_us(sim);
     selkie_sim_free(sim);

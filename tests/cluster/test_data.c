@@ -202,8 +202,8 @@ TEST(data_that_does_not_arrive_is_found) {
     struct selkie_config config = lan(3);
     unsigned found = 0;
     config.refutable_down = config.repair = true;
-    selkie_sim *sim =
-        selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .config = &config, .violated = note, .ctx = &found));
+    selkie_sim *sim = selkie_sim_new(
+        SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed(), .config = &config, .violated = note, .ctx = &found));
     selkie_sim_form(sim);
     selkie_sim_set_data(sim, 1, "expected", 8);
     selkie_sim_run(sim, 2 * selkie_sim_convergence_bound_us(sim));

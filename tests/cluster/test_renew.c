@@ -1,6 +1,7 @@
 /* A member restarts with a lower generation, and its identity has a field of the program. */
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 #include "selkie/codec.h"
 #include "selkie/queue.h"
@@ -38,13 +39,14 @@ static void start_with(struct identity identity, const struct selkie_config *con
     self->is_off = false;
     selkie_codec_packed(&codec, sizeof identity);
     assert_int_equal(selkie_queue_new(&self->queue, NULL, sizeof identity, 0), 0);
-    const struct selkie_options options = {.struct_size = sizeof options,
-                                           .identity = &identity,
-                                           .type = &type,
-                                           .codec = &codec,
-                                           .config = config,
-                                           .runtime = selkie_queue_runtime(self->queue),
-                                           .seed = {1, identity.generation}};
+    struct selkie_options options = {.struct_size = sizeof options,
+                                     .identity = &identity,
+                                     .type = &type,
+                                     .codec = &codec,
+                                     .config = config,
+                                     .runtime = selkie_queue_runtime(self->queue),
+                                     .seed = {1, identity.generation}};
+    shift_engine_seed(options.seed);
     assert_int_equal(selkie_new(&self->engine, &options), 0);
     assert_int_equal(selkie_join(self->engine, &seed, 1), 0);
 }

@@ -29,7 +29,7 @@ static void assert_says(const char *text, const char *part) {
 
 TEST(the_report_names_only_the_default_link_if_nothing_else_is_set) {
     char text[TEXT_MOST];
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed()));
     report_of(sim, text);
     assert_says(text, "  in force:\n"
                       "    link all > all: 1000 to 3000 us\n"
@@ -41,13 +41,13 @@ TEST(the_report_names_only_the_default_link_if_nothing_else_is_set) {
 TEST(the_report_names_the_extensions_of_swim_that_are_on) {
     char text[TEXT_MOST];
     struct selkie_config config = plain(3);
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed()));
     report_of(sim, text);
     assert_says(text,
                 "  beyond SWIM: awareness to 8, suspicion 6 times as long, less with 3 confirmations, adapts to the "
                 "number of members\n");
     finish(sim);
-    sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .config = &config));
+    sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 3, .seed = scenario_seed(), .config = &config));
     report_of(sim, text);
     assert_null(strstr(text, "beyond SWIM"));
     finish(sim);
@@ -70,7 +70,7 @@ static void disturb(selkie_sim *sim) {
 
 TEST(the_report_names_the_settings_in_force) {
     char text[TEXT_MOST];
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5, .seed = scenario_seed()));
     selkie_sim_start(sim, 2);
     disturb(sim);
     report_of(sim, text);
@@ -88,7 +88,7 @@ TEST(the_report_names_the_settings_in_force) {
 
 TEST(the_report_does_not_name_settings_that_were_undone) {
     char text[TEXT_MOST];
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 5, .seed = scenario_seed()));
     selkie_sim_start(sim, 2);
     disturb(sim);
     selkie_sim_calm(sim);
@@ -99,7 +99,7 @@ TEST(the_report_does_not_name_settings_that_were_undone) {
 
 TEST(long_lists_are_cut_short) {
     char text[TEXT_MOST];
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 20));
+    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 20, .seed = scenario_seed()));
     selkie_sim_cut(sim, SELKIE_SIM_ALL, 0);
     selkie_sim_slow(sim, 0, 1);
     for (uint32_t member = 0; member < 20; member++) {

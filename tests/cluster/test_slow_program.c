@@ -1,7 +1,5 @@
 /* A slow member that runs a program of the caller: its one timer gets its turn, and costs time only if it fires. */
-#include "selkie/sim.h"
-
-#include "common/test.h"
+#include "scenario.h"
 
 enum { SENDER, SLOW, BURST = 5 };
 
@@ -53,7 +51,8 @@ static void expect_to_keep_up(bool postpones) {
         .struct_size = sizeof functions, .start = start, .stop = stop, .receive = receive, .wake = wake};
     struct program programs[] = {
         [SENDER] = {.period_us = SELKIE_MS(800)}, [SLOW] = {.period_us = SELKIE_S(1), .postpones = postpones}};
-    selkie_sim *sim = selkie_sim_new(SELKIE_SIM_OPTIONS(.members = 2, .program = &functions, .ctx = programs));
+    selkie_sim *sim = selkie_sim_new(
+        SELKIE_SIM_OPTIONS(.members = 2, .seed = scenario_seed(), .program = &functions, .ctx = programs));
     selkie_sim_start(sim, SENDER);
     selkie_sim_start(sim, SLOW);
     selkie_sim_slow(sim, SLOW, SELKIE_MS(100));

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 #include "formats.h"
@@ -90,6 +91,7 @@ static void open_world(struct world *world, int format, const struct selkie_fiel
     options.config = world->config;
     options.broadcasts = &broadcasts;
     options.seed[0] = 1;
+    shift_engine_seed(options.seed);
     assert_int_equal(selkie_new(&world->engine, &options), 0);
 }
 
@@ -440,6 +442,7 @@ static void add_engine(selkie **engine, void *memory, size_t size, const struct 
     options.config = &config;
     options.max_members = MEMBERS_MAX;
     options.seed[0] = number;
+    shift_engine_seed(options.seed);
     *needed = selkie_memory_size(&options);
     if (memory) {
         assert_int_equal(selkie_new_in(engine, memory, size, &options), 0);
@@ -485,7 +488,7 @@ TEST(members_of_varying_size_need_no_more_memory_than_selkie_memory_size) {
         add_engine(&pair.hearer, theirs, needed, &codec, NULL, 2, &ignored);
         struct selkie_member hearer = {.struct_size = sizeof hearer, .identity = selkie_identity(pair.hearer)};
         assert_int_equal(selkie_apply_many(sayer, &hearer, 1, false), 0);
-        uint32_t random = 1;
+        uint32_t random = (uint32_t)shifted_seed(1);
         for (int round = 0; round < ROUNDS; round++) {
             tell_of_somebody(sayer, &random);
         }

@@ -1,11 +1,12 @@
 /* splitmix64 (Steele, Lea, Flood 2014): another generator than the engine's own. */
 #include "seed.h"
+#include "common/seed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 struct seed seed_take(int argc, char **argv) {
-    struct seed seed = {argc > 1 ? strtoull(argv[1], NULL, 10) : 20240817};
+    struct seed seed = {argc > 1 ? strtoull(argv[1], NULL, 10) : shifted_seed(20240817)};
     printf("seed %llu\n", (unsigned long long)seed.state);
     return seed;
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 #include "selkie/codec.h"
@@ -89,6 +90,7 @@ static void make(struct many *many, bool own_decoder) {
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = many, .notify = note, .send_to = keep_count, .submit_after = forget};
     struct selkie_options options = {.struct_size = sizeof options, .seed = {1}};
+    shift_engine_seed(options.seed);
     memset(many, 0, sizeof *many);
     many->refused_from = UINT32_MAX;
     selkie_codec_packed(&many->packed, SIZE);

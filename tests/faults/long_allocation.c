@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 #include "scenario.h"
 
@@ -192,7 +193,7 @@ TEST(memory_that_is_there_by_chance_is_enough) {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct world world;
         world_init(&world, seed % 2 == 0);
-        world.memory.dice = seed;
+        world.memory.dice = shifted_seed(seed);
         world.memory.chance = 20 + (uint32_t)seed * 3;
         start(&world);
         play(&world, NULL, true);

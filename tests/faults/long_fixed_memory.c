@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 #include "world.h"
 
@@ -119,6 +120,7 @@ static void describe(struct box *box, uint32_t max_members, uint16_t identity_si
                                            .config = &box->config,
                                            .seed = {3, 1, 4},
                                            .max_members = max_members};
+    shift_engine_seed(box->options.seed);
 }
 
 static void describe_broadcasts(struct box *box, uint16_t key_size, bool by_equal_keys, uint32_t count,
@@ -618,7 +620,7 @@ TEST(a_connection_works_after_flapping) {
 }
 
 int main(int argc, char **argv) {
-    seed = argc > 1 ? strtoull(argv[1], NULL, 0) : seed;
+    seed = argc > 1 ? strtoull(argv[1], NULL, 0) : shifted_seed(seed);
     print_message("seed %" PRIu64 "\n", seed);
     return world_run_tests();
 }

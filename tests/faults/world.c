@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static bool converges;
@@ -258,6 +259,7 @@ void world_init(struct world *world, bool by_equal_keys) {
                                              .config = &world->config,
                                              .broadcasts = &world->handler,
                                              .seed = {7, 2, 9}};
+    shift_engine_seed(world->options.seed);
     assert_int_equal(selkie_schedule_new(&world->schedule, NULL, 0), 0);
 }
 

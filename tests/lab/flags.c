@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 enum { WORDS_MAX = 100 };
@@ -23,13 +24,22 @@ bool read_flags(struct sim_options *options, const char *flags, struct error *er
     return good;
 }
 
-struct scenario *scenario_from(const char *flags) {
+struct sim_options *options_from(const char *flags) {
     struct sim_options *options = memory_zeroed(1, sizeof *options);
-    struct scenario *scenario = memory_zeroed(1, sizeof *scenario);
     struct error error = {0};
     if (!read_flags(options, flags, &error)) {
         fail_msg("%s: %s", flags, error.text);
     }
+    options->scenario.seed = shifted_seed(options->scenario.seed);
+    for (uint32_t i = 0; i < options->sweep.seed_count; i++) {
+        options->sweep.seeds[i] = shifted_seed(options->sweep.seeds[i]);
+    }
+    return options;
+}
+
+struct scenario *scenario_from(const char *flags) {
+    struct sim_options *options = options_from(flags);
+    struct scenario *scenario = memory_zeroed(1, sizeof *scenario);
     *scenario = options->scenario;
     sim_options_free(options);
     free(options);

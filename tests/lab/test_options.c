@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static void expect_error(const char *flags, const char *message) {
@@ -194,7 +195,7 @@ static void expect_round_trip(const struct event *event, const struct member_gro
 }
 
 TEST(junk_is_refused_with_an_error_or_makes_a_scenario) {
-    uint64_t random = 7;
+    uint64_t random = shifted_seed(7);
     unsigned accepted = 0;
     for (unsigned i = 0; i < 200000; i++) {
         struct sim_options options = {.jobs = 0};

@@ -1,6 +1,7 @@
 /* Counts the random choices of engines, and demands that all possible choices are equally frequent. The bounds are at
  * least five standard deviations from the expected count. */
 #include "chances.h"
+#include "common/seed.h"
 
 #include "world.h"
 
@@ -61,6 +62,7 @@ static bool watch(struct watched *watched, uint32_t seed, uint32_t max_members, 
                                      .config = &config,
                                      .seed = {1, (uint8_t)seed, (uint8_t)(seed >> 8)},
                                      .max_members = max_members};
+    shift_engine_seed(options.seed);
     selkie_config_simple(&config);
     config.max_packet_size = max_packet_size;
     selkie_codec_packed(&watched->codec, 8);

@@ -1,5 +1,6 @@
 /* The accumulating runtime: order, deep copies, memory, limits, losses, and timers until they are due. */
 
+#include "common/seed.h"
 #include "common/test.h"
 #include <inttypes.h>
 #include <stdio.h>
@@ -446,6 +447,7 @@ TEST(random_use_loses_duplicates_and_reorders_nothing) {
 }
 
 int main(int argc, char **argv) {
+    seed = shifted_seed(seed);
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         seed = strtoull(argv[2], NULL, 0);
     }

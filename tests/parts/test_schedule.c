@@ -1,5 +1,6 @@
 /* The schedule: order, growth, fixed memory, sleep; a long random run against a sorted list; a million timers. */
 
+#include "common/seed.h"
 #include "common/test.h"
 #include <inttypes.h>
 #include <limits.h>
@@ -364,6 +365,7 @@ TEST(a_million_timers_come_out_in_order) {
 }
 
 int main(int argc, char **argv) {
+    seed = shifted_seed(seed);
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
         seed = strtoull(argv[2], NULL, 0);
     }

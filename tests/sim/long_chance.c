@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 #define DRAWS 2000000u /* of fewer, one in a thousand would be too few to tell */
@@ -19,7 +20,7 @@ static int compare(const void *a, const void *b) {
 static uint64_t *sorted_draws(uint64_t median, uint64_t high) {
     static uint64_t draws[DRAWS];
     struct log_normal of = log_normal_of(median, high);
-    uint64_t random = 7;
+    uint64_t random = shifted_seed(7);
     for (size_t i = 0; i < DRAWS; i++) {
         draws[i] = chance_log_normal(&random, &of, UINT32_MAX);
     }
@@ -51,7 +52,7 @@ TEST(log_normal_draws_are_distributed_as_such) {
 
 TEST(the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies) {
     struct log_normal of = log_normal_of(1000, 10000);
-    uint64_t random = 1, least = UINT64_MAX, most = 0;
+    uint64_t random = shifted_seed(1), least = UINT64_MAX, most = 0;
     for (uint32_t i = 0; i < 8000000; i++) {
         uint64_t draw = chance_log_normal(&random, &of, UINT32_MAX);
         least = draw < least ? draw : least;
@@ -62,7 +63,7 @@ TEST(the_rarest_log_normal_draw_is_out_where_one_in_two_million_lies) {
 }
 
 TEST(a_log_normal_draw_is_cut_off_at_the_most) {
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     unsigned cut_off = 0, zeros = 0;
     struct log_normal wild = log_normal_of(1, UINT32_MAX), flat = log_normal_of(1234567, 1234567);
     for (uint32_t i = 0; i < 100000; i++) {
@@ -77,7 +78,7 @@ TEST(a_log_normal_draw_is_cut_off_at_the_most) {
 }
 
 TEST(a_chance_comes_true_as_often_as_configured) {
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     unsigned happened = 0;
     for (uint32_t i = 0; i < 1000000; i++) {
         happened += chance_happens(&random, 2500);
@@ -93,7 +94,7 @@ TEST(a_chance_of_zero_draws_no_number) {
 }
 
 TEST(draws_below_a_number_are_even) {
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     unsigned drawn[7] = {0};
     for (uint32_t i = 0; i < 70000; i++) {
         drawn[chance_below(&random, 7)]++;

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static uint64_t mixed(uint64_t *random) {
@@ -77,7 +78,7 @@ static uint64_t some_delay(uint64_t *random) {
 static void play(uint64_t seed) {
     struct events events = {0};
     struct list *list = sim_realloc(NULL, 1, sizeof *list);
-    uint64_t random = seed, now_us = 0;
+    uint64_t random = shifted_seed(seed), now_us = 0;
     list->count = 0;
     for (unsigned round = 0; round < 300; round++) {
         for (uint64_t more = mixed(&random) % 8; more > 0; more--) {

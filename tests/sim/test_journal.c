@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static void write_numbered(struct journal *journal, uint64_t number, size_t size) {
@@ -28,7 +29,7 @@ TEST(an_empty_journal_has_nothing_to_tell) {
 
 TEST(the_latest_entries_are_complete_and_without_gaps) {
     struct journal journal;
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     journal_init(&journal, 8192);
     for (uint64_t number = 0; number < 3000; number++) {
         random = random * UINT64_C(6364136223846793005) + 1;

@@ -1,6 +1,7 @@
 /* The links of a network. */
 #include "sim/link.h"
 
+#include "common/seed.h"
 #include "common/test.h"
 
 TEST(each_kind_of_latency_stays_in_its_bounds) {
@@ -10,7 +11,7 @@ TEST(each_kind_of_latency_stays_in_its_bounds) {
         SELKIE_SIM_LINK(.latency = SELKIE_SIM_LOG_NORMAL, .latency_us = 1000, .latency_high_us = 2000),
     };
     static const uint64_t least[] = {70, 10, 200}, most[] = {70, 19, 5000};
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     for (size_t kind = 0; kind < 3; kind++) {
         struct links links;
         links_make(&links, 3, kinds[kind]);
@@ -34,7 +35,7 @@ TEST(each_kind_of_latency_stays_in_its_bounds) {
 
 TEST(a_constant_latency_draws_nothing) {
     struct links links;
-    uint64_t random = 1;
+    uint64_t random = shifted_seed(1);
     links_make(&links, 2, SELKIE_SIM_LINK(.latency_us = 5));
     assert_int_equal(link_latency(links_between(&links, 0, 1), &random), 5);
     assert_int_equal(random, 1);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 enum {
@@ -255,6 +256,7 @@ TEST(after_faults_at_the_first_boot_each_member_is_on_the_network_of_its_seeds) 
 }
 
 int main(int argc, char **argv) {
+    first_seed = shifted_seed(first_seed);
     if (argc >= 3 && strcmp(argv[1], "--seed") == 0) {
         first_seed = strtoull(argv[2], NULL, 0);
         seed_count = argc > 3 ? strtoull(argv[3], NULL, 0) : 1;

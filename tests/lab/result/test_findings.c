@@ -1,7 +1,6 @@
 /* The sentences with which a report starts. */
 #include "lab/result/findings.h"
 
-#include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "lab/flags.h"
 #include "lab/run/run_sweep.h"
@@ -112,11 +111,10 @@ TEST(three_expected_incidents_are_the_bound_when_there_was_none) {
 }
 
 static void expect_of_sweep(const char *flags, const char *sentence) {
-    struct sim_options *options = memory_zeroed(1, sizeof *options);
+    struct sim_options *options = options_from(flags);
     struct sweep_result result;
     struct findings findings;
     struct error error;
-    assert_true(read_flags(options, flags, &error));
     assert_true(run_sweep(&options->sweep, &options->scenario, 2, &result, NULL, NULL, &error));
     findings_of_sweep(&findings, &result);
     expect_finding(&findings, true, sentence);
@@ -143,11 +141,10 @@ TEST(a_sweep_quotes_the_highest_bound_of_its_points) {
 }
 
 TEST(a_sweep_names_the_point_that_was_too_short) {
-    struct sim_options *options = memory_zeroed(1, sizeof *options);
+    struct sim_options *options = options_from("--members 10 --crash 1@2s --duration 14s --sweep preset=lan,wan");
     struct sweep_result result;
     struct findings findings;
     struct error error;
-    assert_true(read_flags(options, "--members 10 --crash 1@2s --duration 14s --sweep preset=lan,wan", &error));
     assert_true(run_sweep(&options->sweep, &options->scenario, 2, &result, NULL, NULL, &error));
     findings_of_sweep(&findings, &result);
     expect_finding(&findings, true,

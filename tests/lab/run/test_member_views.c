@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 #define MEMBERS 9u
@@ -100,7 +101,7 @@ static void change(struct member_views *views, struct table *table, uint32_t mem
 TEST(the_numbers_are_those_of_a_count) {
     struct member_views views;
     struct table table = {.live = {false}};
-    uint64_t random = 17;
+    uint64_t random = shifted_seed(17);
     member_views_init(&views, MEMBERS);
     for (unsigned i = 0; i < 20000; i++) {
         uint32_t by = draw(&random, MEMBERS), about = draw(&random, MEMBERS);

@@ -25,6 +25,7 @@ static void open_stage(struct stage *stage, const char *flags) {
     scenario_config(stage->scenario, &config);
     struct selkie_sim_options options = {.struct_size = sizeof options,
                                          .members = stage->scenario->members,
+                                         .seed = stage->scenario->seed,
                                          .config = &config,
                                          .link = &stage->scenario->link,
                                          .checks_off = UINT32_MAX,

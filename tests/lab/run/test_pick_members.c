@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/seed.h"
 #include "common/test.h"
 
 static void expect_all_different(const uint32_t *members, uint32_t count) {
@@ -19,7 +20,7 @@ static void expect_all_different(const uint32_t *members, uint32_t count) {
 
 TEST(a_member_is_not_drawn_twice_while_others_are_left) {
     struct scenario *scenario = scenario_from("--members 30 --crash 10@1s --group g=5 --pause 14@2s --crash 20@3s");
-    for (scenario->seed = 1; scenario->seed <= 50; scenario->seed++) {
+    for (scenario->seed = shifted_seed(1); scenario->seed <= shifted_seed(50); scenario->seed++) {
         struct picked_members picked;
         uint32_t drawn[29], count = 0;
         pick_members(&picked, scenario);
@@ -55,7 +56,7 @@ TEST(members_that_were_not_drawn_yet_are_drawn_first) {
 TEST(all_members_are_drawn_equally_often) {
     struct scenario *scenario = scenario_from("--members 11 --crash 3@1s");
     uint32_t times[11] = {0};
-    for (scenario->seed = 1; scenario->seed <= 10000; scenario->seed++) {
+    for (scenario->seed = shifted_seed(1); scenario->seed <= shifted_seed(10000); scenario->seed++) {
         struct picked_members picked;
         pick_members(&picked, scenario);
         for (uint32_t i = 0; i < 3; i++) {

@@ -16,15 +16,6 @@
 
 #include "common/test.h"
 
-static struct sim_options *options_from(const char *flags) {
-    struct sim_options *options = memory_zeroed(1, sizeof *options);
-    struct error error = {0};
-    if (!read_flags(options, flags, &error)) {
-        fail_msg("%s: %s", flags, error.text);
-    }
-    return options;
-}
-
 static void expect_same(struct summary *a, struct summary *b) {
     assert_int_equal(a->runs, b->runs);
     assert_int_equal(a->runs_agreed, b->runs_agreed);
