@@ -7,6 +7,11 @@ SOURCE = os.environ["SELKIE_SOURCE_DIR"]
 BUILD = os.environ["SELKIE_BUILD_DIR"]
 
 
+def shifted_seed(seed):
+    """As in tests/common/seed.h."""
+    return seed + int(os.environ.get("TEST_SEED_SHIFT") or 0) * 1000003
+
+
 def read(name):
     """A file of the source tree."""
     with open(os.path.join(SOURCE, name), encoding="utf-8") as file:
@@ -34,8 +39,8 @@ class Page:
         return text
 
     def assert_prints(self, seeds, patterns):
-        """With each of these seeds the first lines are these, one pattern each."""
-        for seed in seeds:
+        """With each of these seeds, shifted, the first lines are these, one pattern each."""
+        for seed in map(shifted_seed, seeds):
             text = self.output(seed)
             lines = text.splitlines()
             self.assertGreaterEqual(len(lines), len(patterns), text)

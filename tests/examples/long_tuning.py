@@ -30,7 +30,7 @@ class Tuning(_page.Page, unittest.TestCase):
 
     @unittest.skipUnless(QUICK, "takes too long here")
     def test_what_the_page_says_holds_with_another_seed(self):
-        text = self.output(1, 10)
+        text = self.output(_page.shifted_seed(1), 10)
         members, suspected, down, latest, packets, size = row(text, "lan")
         self.assertEqual(members, 10)
         self.assertGreater(suspected, 1000, text)  # the probe's own period

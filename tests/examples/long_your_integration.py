@@ -5,6 +5,8 @@ import os
 import subprocess
 import unittest
 
+import _page
+
 SOURCE = os.path.join(os.environ["SELKIE_SOURCE_DIR"], "examples", "test_your_integration.c")
 PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "test_your_integration")
 
@@ -20,7 +22,7 @@ class TestYourIntegration(unittest.TestCase):
 
     def test_it_holds_with_any_seed(self):
         for seed in range(1, 21):
-            done = run(seed)
+            done = run(_page.shifted_seed(seed))
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertEqual(done.stdout.splitlines()[0], "identity type and codec: conform")
             self.assertEqual(done.stdout.count(": after "), 4)
