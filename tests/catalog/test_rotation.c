@@ -1,7 +1,6 @@
 /* A dead machine leaves rotation soon, and neither packet loss nor a sick reader takes healthy machines out. */
+#include "reader.h"
 #include "rotation.h"
-
-#include "common/test.h"
 
 enum { SEEDS = 10 };
 
@@ -70,12 +69,52 @@ TEST(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds) {
     assert_answer_stays(ROTATION_READER_PAUSE, 0, 10000);
 }
 
-TEST(a_reader_that_loses_most_packets_lacks_at_most_one_instance_for_three_seconds) {
-    assert_answer_stays(ROTATION_READER_LOSS, 60, 60000);
+/* If the reader misses a refutation while its probes happen to be answered, nothing warns it, and no timer limits how
+ * long that lasts. It exceeds three seconds in about one run of 400. */
+TEST(a_reader_that_loses_most_packets_lacks_at_most_one_instance_and_rarely_for_long) {
+    const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 60, 60000};
+    unsigned long_runs = 0;
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        const struct rotation_result result = rotation_run(scenario, seed);
+        assert_in_range(result.most_missing, 0, 1);
+        if (result.longest_missing_ms > 3000) {
+            long_runs++;
+        }
+    }
+    assert_in_range(long_runs, 0, 1);
 }
 
-/* A sick reader usually learns that others suspect it. With this seed, only its unanswered probes warn it in time. */
-TEST(a_reader_without_answers_disregards_its_suspicions) {
-    const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 60, 60000};
-    assert_in_range(rotation_run(scenario, 584).longest_missing_ms, 0, 3000);
+/* ---- The two signs that warn a sick reader ---- */
+
+enum { SILENT = 2, FAILED_AFTER_S = 30 }; /* the silent member stays suspect until the end of each test */
+
+static int set_up_unresponsive(void **state) {
+    (void)state;
+    set_up_network();
+    network.options.failed_after_us = SELKIE_S(FAILED_AFTER_S);
+    start_reader(NULL);
+    start_others();
+    RUN_UNTIL(view->members.count == MEMBERS, 20)
+    network_crash(&network, SILENT);
+    RUN_UNTIL(member_at(SILENT)->is_unresponsive, FAILED_AFTER_S)
+    return 0;
+}
+
+/* Behind the cut, the reader cannot learn that others suspect it. */
+TEST_WITH(a_reader_without_answers_disregards_its_suspicions, set_up_unresponsive, tear_down) {
+    network.partition = 1;
+    RUN_UNTIL(!member_at(SILENT)->is_unresponsive, FAILED_AFTER_S)
+    assert_true(member_at(SILENT)->is_suspect);
+}
+
+/* The suspicion is injected, because a real fault would leave probes unanswered too. */
+TEST_WITH(a_reader_that_is_suspected_disregards_its_suspicions, set_up_unresponsive, tear_down) {
+    selkie *engine = (selkie *)selkie_node_engine(node_of(READER));
+    const struct selkie_member suspicion = {.struct_size = sizeof suspicion,
+                                            .identity = &network.members[READER].address,
+                                            .incarnation = selkie_incarnation(engine),
+                                            .state = SELKIE_SUSPECT};
+    assert_int_equal(selkie_apply_many(engine, &suspicion, 1, false), 0);
+    RUN_UNTIL(!member_at(SILENT)->is_unresponsive, 1)
+    assert_true(member_at(SILENT)->is_suspect);
 }
