@@ -358,7 +358,9 @@ TEST(a_crash_has_to_be_known_within_the_bound_and_not_before) {
 }
 
 TEST(a_disturbance_puts_detection_off) {
-    selkie_sim *sim = formed(LOSES_SUSPICIONS, false, MEMBERS, conduct_off);
+    /* Each Feed of member 1 has its endless suspicion, and makes the others gossip the same Down update again. */
+    uint32_t checks_off = conduct_off | SELKIE_SIM_CHECK_BIT(SELKIE_SIM_CHECK_BACKLOG);
+    selkie_sim *sim = formed(LOSES_SUSPICIONS, false, MEMBERS, checks_off);
     uint64_t bound_us = selkie_sim_detection_bound_us(sim);
     selkie_sim_crash(sim, 2);
     selkie_sim_loss(sim, SELKIE_SIM_PERCENT(1));

@@ -79,9 +79,28 @@ static void form(struct cluster *cluster, size_t size,
     selkie_sim_run(cluster->sim, SELKIE_S(30));
 }
 
+static bool all_know_incarnations(const selkie_sim *sim) {
+    for (uint32_t member = 0; member < MEMBERS; member++) {
+        for (uint32_t observer = 0; observer < MEMBERS; observer++) {
+            struct selkie_member known = {.struct_size = sizeof known};
+            if (selkie_find(selkie_sim_engine(sim, observer), selkie_sim_identity(sim, member), &known) &&
+                known.incarnation != selkie_incarnation(selkie_sim_engine(sim, member))) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 /* Nothing is left to tell but the digests, two a minute. */
 static void expect_rest(struct cluster *cluster) {
-    selkie_sim_run(cluster->sim, SELKIE_S(60));
+    /* A member that missed a refutation learns of it from a probe, and then gossips again. Two rounds of probes reach
+     * all members, and every other probe goes to a neighbour. */
+    for (unsigned second = 0; !all_know_incarnations(cluster->sim); second++) {
+        check(cluster->sim, second < 4 * MEMBERS);
+        selkie_sim_run(cluster->sim, SELKIE_S(1));
+    }
+    selkie_sim_run(cluster->sim, SELKIE_S(30));
     uint64_t before = counters_of(cluster->sim).sent[SELKIE_MEMBER_DATA];
     selkie_sim_run(cluster->sim, SELKIE_S(60));
     check(cluster->sim, selkie_sim_all_have_data(cluster->sim));
@@ -92,7 +111,7 @@ static void expect_rest(struct cluster *cluster) {
 
 /* A cluster without data sends no data digests, so no digest has ever told its members that they miss nothing. */
 /* Rules: P18.13 */
-TEST(the_first_data_of_a_cluster_reaches_all_within_a_second) {
+TEST(the_first_data_of_a_cluster_is_gossiped_to_all) {
     for (uint32_t setters = 1; setters <= MEMBERS; setters *= 3) {
         struct cluster cluster;
         form_without_data(&cluster, 10, NULL);
@@ -100,7 +119,8 @@ TEST(the_first_data_of_a_cluster_reaches_all_within_a_second) {
         for (uint32_t member = 0; member < setters; member++) {
             change(&cluster, member);
         }
-        expect_all(&cluster, 1, SELKIE_S(1));
+        /* Members that set data are still catching up, so they rely on the digests after 1 s of gossip (P17.4). */
+        expect_all(&cluster, 1, setters == 1 ? SELKIE_S(1) : SELKIE_S(2));
         finish(cluster.sim);
     }
 }
@@ -109,11 +129,17 @@ TEST(the_first_data_of_a_cluster_reaches_all_within_a_second) {
 TEST(a_change_reaches_all_within_a_second) {
     struct cluster cluster;
     form(&cluster, 100, NULL);
+    unsigned late = 0;
     for (uint32_t member = 0; member < 20; member++) {
         change(&cluster, member);
-        expect_all(&cluster, 1, SELKIE_S(1));
+        if (selkie_sim_until_all_have_data(cluster.sim, SELKIE_S(1)) == SELKIE_SIM_NEVER) {
+            late++;
+        }
+        expect_all(&cluster, 0, SELKIE_S(10)); /* the last extra digests follow gossip after 8 s (P17.4) */
         selkie_sim_run(cluster.sim, SELKIE_S(10));
     }
+    /* Each member sends a change 10 times, so about one change in 1,000 misses a member: 29 * e^-10. */
+    check(cluster.sim, late <= 1);
     expect_rest(&cluster);
 }
 

@@ -12,15 +12,18 @@ static selkie_sim *acquainted(struct watch *watch, uint32_t members, const struc
 
 enum { SLOW = 3 };
 
-/* For two minutes one member receives each packet too late for its probes, so that all of them fail. Returns how many
- * of the other members, which are healthy, are declared Down. */
+/* For two minutes one member receives each packet later than a suspicion lasts, so refutations come too late. Only a
+ * probe period that the health score has stretched is long enough. Returns how many of the other members, which are
+ * healthy, are declared Down once the score has had time to rise. */
 static unsigned healthy_called_down(const struct selkie_config *config, unsigned *awareness) {
     unsigned downs = 0;
-    for (uint64_t late_us = SELKIE_MS(1800); late_us <= SELKIE_S(3); late_us += SELKIE_MS(600)) {
+    for (uint64_t late_us = SELKIE_MS(4900); late_us <= SELKIE_MS(5100); late_us += SELKIE_MS(100)) {
         struct watch watch;
         selkie_sim *sim = acquainted(&watch, 16, config);
         selkie_sim_set_link(sim, SELKIE_SIM_ALL, SLOW, SELKIE_SIM_LINK(.latency_us = late_us));
-        selkie_sim_run(sim, SELKIE_S(120));
+        selkie_sim_run(sim, SELKIE_S(30));
+        memset(watch.about, 0, sizeof watch.about);
+        selkie_sim_run(sim, SELKIE_S(90));
         *awareness = selkie_awareness(selkie_sim_engine(sim, SLOW));
         for (uint32_t member = 0; member < 16; member++) {
             downs += member == SLOW ? 0 : watch.about[member].downs;
@@ -82,9 +85,11 @@ TEST(agreement_shortens_a_true_death_from_six_times_the_least_to_the_least) {
     struct selkie_config config = plain(16);
     config.suspicion_max_factor = 6;
     config.suspicion_confirmations = 3;
+    /* In two rounds of probes, every member that probes has confirmed the suspicion. */
+    config.suspect_to_down_after_us = 2 * 16 * config.probe_period_us;
     uint64_t least_us = config.suspect_to_down_after_us;
     assert_in_range(death_takes(&config, true), 6 * least_us, 6 * least_us);
-    assert_in_range(death_takes(&config, false), least_us, least_us + 4 * config.probe_period_us);
+    assert_in_range(death_takes(&config, false), least_us, least_us + config.probe_period_us);
 }
 
 /* ---- Suspects are told first ---- */
