@@ -35,7 +35,7 @@ TEST(each_kind_of_latency_stays_in_its_bounds) {
 
 TEST(a_constant_latency_draws_nothing) {
     struct links links;
-    uint64_t random = shifted_seed(1);
+    uint64_t random = 1;
     links_make(&links, 2, SELKIE_SIM_LINK(.latency_us = 5));
     assert_int_equal(link_latency(links_between(&links, 0, 1), &random), 5);
     assert_int_equal(random, 1);
