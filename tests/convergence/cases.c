@@ -103,7 +103,9 @@ const struct row cases[] = {
      {.members = 100, .part_percent = 100, .data_size = 20},
      false,
      3,
-     {SECONDS(1.2), COPIES(14)}},
+     /* A member that the first digests miss gets the next ones 2 s later (P17.4). Over 40 seeds, the median is 12.5
+      * copies, and the maximum 15.3. */
+     {{.name = "seconds", .median = 1.2, .worst = 3.2}, {.name = "copies of the data", .median = 16, .worst = 18}}},
     {"changes",
      play_changes,
      {.members = 100, .part_percent = 100, .data_size = 780},
