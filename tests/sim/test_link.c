@@ -27,7 +27,8 @@ TEST(each_kind_of_latency_stays_in_its_bounds) {
         if (kind == 1) {
             assert_true(shortest == 10 && longest == 19);
         } else if (kind == 2) {
-            assert_in_range(above, 900, 1100); /* one in a hundred is above the 99th percentile */
+            /* One in a hundred is above the 99th percentile. This allows five standard deviations. */
+            assert_in_range(above, 840, 1160);
         }
         links_free(&links);
     }
