@@ -22,7 +22,7 @@ static uint64_t find_round_trip_us(const selkie_node *node, const struct selkie_
     (void)node;
     for (size_t i = 0; i < member_count; i++) {
         if (selkie_inet_same_address(&members[i].address, address)) {
-            return members[i].round_trip_us;
+            return members[i].min_round_trip_us;
         }
     }
     return 0;

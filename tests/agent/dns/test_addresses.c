@@ -22,8 +22,8 @@ DNS_TEST(a_limited_answer_has_random_addresses_of_the_nearest_and_is_not_truncat
     struct selkie_node_member *near = add("near", "10.0.0.1:7946", ""), *far = add("far", "10.0.0.2:7946", "");
     unsigned counts[INSTANCES] = {0};
     char line[40];
-    near->round_trip_us = 100;
-    far->round_trip_us = 50000;
+    near->min_round_trip_us = 100;
+    far->min_round_trip_us = 50000;
     offer_web(near, "10.1.0.", INSTANCES);
     offer_web(near, "fd00::", 5);
     offer_web(far, "10.2.0.", 10);
