@@ -7,6 +7,12 @@ import socket
 import subprocess
 import sys
 
+import _manual
+
+# slow_balance.py runs these, through bench/balance.
+NGINX_UPSTREAM = _manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie-upstream.conf")
+HAPROXY_OVER_TCP = _manual.block("docs/from-consul.md", "nameserver ")
+
 HAPROXY_BASE = """global
     stats socket {socket}
     maxconn 200
