@@ -9,18 +9,24 @@ import time
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "consul", "network")]
+sys.path += [str(ROOT / "tests" / name) for name in ("agent", "common", "consul", "discovery", "network")]
 
 # Imported by name, because the tests have no type annotations.
 agents: Any = importlib.import_module("_agents")
 bulk: Any = importlib.import_module("_bulk")
 clock: Any = importlib.import_module("_clock")
+containers: Any = importlib.import_module("_containers")
 credentials: Any = importlib.import_module("_credentials")
 crowd: Any = importlib.import_module("_crowd")
 dns: Any = importlib.import_module("_dns")
 loopback: Any = importlib.import_module("_loopback")
+manual: Any = importlib.import_module("_manual")
 namespaces: Any = importlib.import_module("_namespaces")
 network: Any = importlib.import_module("_network")
+nginx: Any = importlib.import_module("_nginx")
+recipes: Any = importlib.import_module("_recipes")
+slow_network: Any = importlib.import_module("_slow_network")
+unbound: Any = importlib.import_module("_unbound")
 BUILD: pathlib.Path = importlib.import_module("_selkie").BUILD
 CONDA: pathlib.Path = importlib.import_module("_lab").CONDA
 

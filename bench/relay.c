@@ -1,5 +1,5 @@
-/* A line between two TUN devices, for bench/long-lines: each direction has a rate, a drop-tail queue, a delay and random
- * loss. It does what netem does, which not every kernel has.
+/* A line between two TUN devices, for bench/long-lines and bench/balance: each direction has a rate, a drop-tail queue,
+ * a delay and random loss. It does what netem does, which not every kernel has.
  *
  *     bench_relay FD FD RTT_MS MBIT QUEUE_KB LOSS_PERCENT */
 #define _GNU_SOURCE /* ppoll */

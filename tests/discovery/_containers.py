@@ -60,7 +60,8 @@ class WebServers:
 
     def start(self, namespace, host, port, warm_up_s=0):
         """It answers 500 while it warms up."""
-        listener = _namespaces.call(namespace, socket.create_server, (host, port))
+        family = socket.AF_INET6 if ":" in host else socket.AF_INET
+        listener = _namespaces.call(namespace, lambda: socket.create_server((host, port), family=family))
         ready_at, connections, body = time.monotonic() + warm_up_s, set(), f"{host}:{port}"
 
         async def serve(reader, writer):

@@ -15,9 +15,16 @@ import _network
 
 TUN = "/dev/net/tun"
 TUNSETIFF = 0x400454CA
-IFF_TAP, IFF_NO_PI = 0x0002, 0x1000
+IFF_TUN, IFF_TAP, IFF_NO_PI = 0x0001, 0x0002, 0x1000
 FRAME = 2000  # bytes, at most
 IDLE = 0.05  # seconds until the switch notices a new port, or its end
+
+
+def open_device(name, kind):
+    """Creates a network interface, which lasts as long as the returned descriptor."""
+    device = os.open(TUN, os.O_RDWR | os.O_NONBLOCK)
+    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", name.encode(), kind | IFF_NO_PI))
+    return device
 
 
 class SlowNetwork(_network.Network):
@@ -46,8 +53,7 @@ class SlowNetwork(_network.Network):
             os.close(port)
 
     def connect(self, host):
-        port = os.open(TUN, os.O_RDWR | os.O_NONBLOCK)
-        fcntl.ioctl(port, TUNSETIFF, struct.pack("16sH22x", host.encode(), IFF_TAP | IFF_NO_PI))
+        port = open_device(host, IFF_TAP)
         _network.run("ip", "link", "set", host, "netns", host, "name", "eth0")
         self.ports.append(port)
 

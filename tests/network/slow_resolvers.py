@@ -16,23 +16,12 @@ import _network
 import slow_manual
 from _command import call
 from _network import _selkie
+from _unbound import DIGEST, HINTS, UNBOUND
 
 TEN = [f"10.0.0.{number}" for number in range(11, 75, 7)]
 MANY = [f"10.0.1.{number}" for number in range(1, 121)]
 SERVICES = [f"ten:{address}:80" for address in TEN] + [f"many:{address}:80" for address in MANY]
 SERVICES += ["one:10.0.0.9:80", "alias:one.service.selkie:80", "web:80"]
-HINTS = ". 3600 NS a.root.\na.root. 3600 A 127.0.0.9\n"
-DIGEST = 64 * "0"
-UNBOUND = f"""server:
-    interface: 127.0.0.1
-    username: ""
-    chroot: ""
-    pidfile: ""
-    directory: ""
-    use-syslog: no
-    root-hints: hints
-    trust-anchor: ". DS 1 13 2 {DIGEST}"
-"""
 BIND = """options { listen-on { 127.0.0.1; }; listen-on-v6 { none; }; pid-file none; session-keyfile none;
     dnssec-validation yes; %s };
 controls {};
