@@ -1,13 +1,14 @@
 #include "node/members/duplicate_addresses.h"
 
 #include "base/fnv.h"
+#include "node/core/codec.h"
 #include "node/core/state.h"
 
 #define SERIES_GAP_MAX_US SELKIE_S(300) /* ARP caches may favour one machine for minutes */
 
 enum {
     SERIES_MIN = 4,       /* a new process whose clock is behind may have to replace a few of its predecessors */
-    RENEWAL_STEP_MAX = 16 /* a renewal adds 1 to a generation, and a restart the milliseconds between the two starts */
+    RENEWAL_STEP_MAX = 16 /* a renewal adds 1 or 2 to a generation, and a restart the milliseconds since the last start */
 };
 
 /* Counts that one process has taken an address from another, and warns once that has happened SERIES_MIN times in a
@@ -56,4 +57,18 @@ void duplicate_addresses_notify(selkie_node *node, const struct selkie_notificat
         count_takeover(node, &node->takeovers, node_self(node),
                        "another member keeps replacing this one there; give each its own address");
     }
+}
+
+/* The machine that we replace may hear only that its identity is Down, and then takes the next generation. If we took
+ * that one too, both would have one identity, and never notice each other again. */
+bool duplicate_addresses_renew(void *node, void *identity) {
+    const struct selkie_identity_type *type = codec_identity_type();
+    const bool is_own = node_same_identity(identity, node_self(node));
+    if (!type->renew(type->ctx, identity)) {
+        return false;
+    }
+    if (!is_own) {
+        (void)type->renew(type->ctx, identity); /* at the maximum, one step has to do */
+    }
+    return true;
 }

@@ -21,4 +21,7 @@ struct address_holder {
 /* Handles a notification of the engine: counts takeovers, and logs a warning if they keep happening. */
 void duplicate_addresses_notify(selkie_node *node, const struct selkie_notification *notification);
 
+/* The engine's callback `renew`. Adds 1 to our own generation, and 2 to that of another identity at our address. */
+bool duplicate_addresses_renew(void *node, void *identity);
+
 #endif

@@ -63,25 +63,12 @@ static void run_with_a_duplicate(const char *name, unsigned arp_s) {
     }
 }
 
-/* Both machines can rejoin with the same generation. Neither replaces the other after that, so they may not reach the
- * four takeovers of P31.56. Counts such runs, which have to be rare. */
-static void expect_both_to_warn(unsigned *ties) {
-    if (conflicts_at(FIRST) > 0 && conflicts_at(SECOND) > 0) {
-        return;
-    }
-    assert_true(node_same_identity(node_self(node_of(FIRST)), node_self(node_of(SECOND))));
-    ++*ties;
-    assert_in_range(*ties, 1, 2);
-}
-
 /* Rules: P31.56 */
 NETWORK_TEST(two_machines_with_one_address_warn_and_so_do_others) {
-    unsigned ties = 0;
     for (unsigned seed = 0; seed < 12; seed++) {
         form(seed, seed % 2 == 0);
         run_with_a_duplicate("second", seed % 3 == 0 ? 60 : 5);
-        expect_both_to_warn(&ties);
-        assert_true(conflicts_at(0) > 0);
+        assert_true(conflicts_at(FIRST) > 0 && conflicts_at(SECOND) > 0 && conflicts_at(0) > 0);
         assert_in_range(network_logged(&network, 0, warning), 1, 10);
         fixture_free(state);
     }
@@ -89,13 +76,36 @@ NETWORK_TEST(two_machines_with_one_address_warn_and_so_do_others) {
 
 /* Rules: P31.56 */
 NETWORK_TEST(clones_with_one_name_and_one_address_warn) {
-    unsigned ties = 0;
     for (unsigned seed = 0; seed < 12; seed++) {
         form(seed, seed % 2 == 0);
         run_with_a_duplicate("first", seed % 3 == 0 ? 60 : 5);
-        expect_both_to_warn(&ties);
+        assert_true(conflicts_at(FIRST) > 0 && conflicts_at(SECOND) > 0);
         fixture_free(state);
     }
+}
+
+/* Tells a member that an identity is Down for good. */
+static void declare_down(unsigned member, struct selkie_inet identity) {
+    const struct selkie_member update = {.struct_size = sizeof update,
+                                         .identity = &identity,
+                                         .incarnation = UINT16_MAX,
+                                         .state = SELKIE_DOWN,
+                                         .slot = SELKIE_NO_SLOT};
+    assert_int_equal(selkie_apply_many(node_of(member)->engine, &update, 1, true), SELKIE_OK);
+}
+
+/* Rules: P31.56 */
+NETWORK_TEST(two_machines_that_renew_the_same_identity_get_different_ones) {
+    form(1, false);
+    network.members[SECOND].address = network.members[FIRST].address;
+    network_date(&network, SECOND);
+    network_start(&network, SECOND, "");
+    const struct selkie_inet newer = *node_self(node_of(SECOND));
+    declare_down(FIRST, newer);
+    declare_down(SECOND, newer);
+    const uint64_t generation = selkie_inet_generation(&newer);
+    assert_int_equal(selkie_inet_generation(node_self(node_of(SECOND))), generation + 1);
+    assert_int_equal(selkie_inet_generation(node_self(node_of(FIRST))), generation + 2);
 }
 
 enum loop { SAME_NAME, NEW_NAMES, STUCK_CLOCK, STUCK_CLOCK_AND_SNAPSHOT, LOOP_COUNT };
@@ -140,12 +150,7 @@ NETWORK_TEST(a_member_that_keeps_failing_or_being_evicted_causes_no_warning) {
     for (unsigned i = 0; i < 10; i++) {
         struct selkie_node_member member;
         assert_true(selkie_node_find(node_of(0), &network.members[FIRST].address, &member));
-        const struct selkie_member evicted = {.struct_size = sizeof evicted,
-                                              .identity = &member.address,
-                                              .incarnation = UINT16_MAX,
-                                              .state = SELKIE_DOWN,
-                                              .slot = SELKIE_NO_SLOT};
-        assert_int_equal(selkie_apply_many(node_of(0)->engine, &evicted, 1, true), SELKIE_OK);
+        declare_down(0, member.address);
         network_run(&network, SELKIE_S(20));
         assert_int_equal(network_status(&network, 0, FIRST), SELKIE_MEMBER_ALIVE);
     }
