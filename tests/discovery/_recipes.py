@@ -9,7 +9,7 @@ import sys
 
 import _manual
 
-# slow_balance.py runs these, through bench/balance.
+# timed/slow_balance.py runs these, through bench/balance.
 NGINX_UPSTREAM = _manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie-upstream.conf")
 HAPROXY_OVER_TCP = _manual.block("docs/from-consul.md", "nameserver ")
 
