@@ -39,9 +39,13 @@ void start_named(unsigned member, const char *name) {
 }
 
 void start_reader(const char *saved) {
+    start_reader_keeping(saved, KEEP_S);
+}
+
+void start_reader_keeping(const char *saved, unsigned keep_s) {
     start_named(READER, "reader");
     catalog = catalog_new(
-        &(struct catalog_options){.node = node_of(READER), .has_store = true, .keep_failed_us = SELKIE_S(KEEP_S)});
+        &(struct catalog_options){.node = node_of(READER), .has_store = true, .keep_failed_us = SELKIE_S(keep_s)});
     view = catalog_view(catalog);
     assert_null(saved != NULL ? catalog_load(catalog, saved, strlen(saved)) : NULL);
     catalog_start(catalog, saved != NULL);

@@ -24,6 +24,13 @@ static char *make_undecided(char *saved) {
     return changed;
 }
 
+/* It keeps failed members for as long as an agent does, because a reader that is alone lists them only after KEEP_S. */
+static void start_reader_and_await_members(char *saved) {
+    start_reader_keeping(saved, 900);
+    free(saved);
+    RUN_UNTIL(view->has_all_remembered, 150)
+}
+
 /* Only the seed returns with the reader, and knows nothing. The others are listed as failed 30 s later. */
 static void restart_in_cut(char *saved, uint64_t downtime_us) {
     catalog_free(catalog);
@@ -33,9 +40,7 @@ static void restart_in_cut(char *saved, uint64_t downtime_us) {
     network_run(&network, downtime_us);
     network.members[1].snapshot_size = 0;
     start_named(1, "m1");
-    start_reader(saved);
-    free(saved);
-    RUN_UNTIL(view->has_all_remembered, 150)
+    start_reader_and_await_members(saved);
 }
 
 static bool is_web_kept(void) {
@@ -55,4 +60,32 @@ CLUSTER_TEST(missing_members_make_an_undecided_failure_part_of_a_cut_also_after_
 CLUSTER_TEST(missing_members_do_not_bring_back_a_member_that_failed_alone_long_before) {
     restart_in_cut(fail_first_member(), SELKIE_S(60));
     assert_false(is_web_kept());
+}
+
+/* The node then lists the missing members before the one that had failed. */
+CLUSTER_TEST(a_reader_that_stays_alone_keeps_the_first_member_too) {
+    char *saved = fail_first_member();
+    catalog_free(catalog);
+    network_crash(&network, READER);
+    network.partition = 1;
+    start_reader_and_await_members(saved);
+    assert_true(is_web_kept());
+}
+
+CLUSTER_TEST(one_crash_during_a_downtime_does_not_bring_back_an_undecided_failure) {
+    char *saved = make_undecided(fail_first_member());
+    catalog_free(catalog);
+    network_crash(&network, READER);
+    network_run(&network, SELKIE_S(300));
+    network_crash(&network, WEB - 1);
+    network_run(&network, SELKIE_S(200));
+    start_reader_and_await_members(saved);
+    assert_false(is_web_kept());
+}
+
+CLUSTER_TEST(missing_members_make_each_undecided_failure_part_of_a_cut) {
+    crash(WEB - 1);
+    run_ms(50000); /* so each of the two fails alone */
+    restart_in_cut(make_undecided(fail_first_member()), SELKIE_S(60));
+    assert_true(member_at(WEB - 1)->may_be_partitioned && is_web_kept());
 }

@@ -77,6 +77,7 @@ TEST(a_reader_that_loses_most_packets_lacks_at_most_one_instance_and_rarely_for_
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         const struct rotation_result result = rotation_run(scenario, seed);
         assert_in_range(result.most_missing, 0, 1);
+        assert_in_range(result.longest_missing_ms, 0, 20000); /* the worst case of performance.md */
         if (result.longest_missing_ms > 3000) {
             long_runs++;
         }
