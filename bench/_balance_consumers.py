@@ -186,7 +186,9 @@ class Library:
         command = f"./{self.program}", NAME, str(count)
         output = self.thread.submit(namespaces.call, self.machine.name, subprocess.check_output, command).result()
         instances = {instance.rpartition(":")[0]: instance for instance in self.site.running_instances()}
-        return [instances.get(ip, FAILED) for ip in output.decode().split()]
+        ips = output.decode().split()
+        assert len(ips) == count, output
+        return [instances.get(ip, FAILED) for ip in ips]
 
     def reload(self) -> None:
         pass

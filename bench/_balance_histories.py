@@ -11,7 +11,7 @@ from _balance_meter import FOLLOW_S, Meter
 from _balance_site import PORT, READER, Machine, Site, together
 
 LAN, ZONE, REGION = 0.3, 2.5, 40
-ROUNDS = 4  # of probes, so that each member has had a fast one, also on a busy machine
+ROUNDS = 3  # of probes, so that each member has had a fast one, also on a busy machine
 OVERLAP_S, CLOSE_AFTER_S = 5, 4  # old and new ports overlap, and a server closes so long after its removal
 
 # ---- Shares ----
@@ -90,7 +90,7 @@ def new_reader(site: Site, meter: Meter) -> None:
         site.add_machine(LAN)
     meter.start()
     site.reader.restart_agent()
-    for pause_s, when in (FOLLOW_S, "after the reader's start"), (45, "a minute later"), (140, "after two rounds"):
+    for pause_s, when in (FOLLOW_S, "after the reader's start"), (45, "a minute later"), (160, "after a round"):
         sleep(pause_s)
         meter.measure(f"100 members; six near, four at 40 ms: {when}")
 

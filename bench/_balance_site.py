@@ -205,6 +205,6 @@ class Site:
         return status == 200 and len(json.loads(body)) == len(self.servers.running)
 
     def wait_for_probes(self, rounds: int) -> None:
-        """An agent probes one member per second, and DNS caches a round-trip time for ten."""
+        """An agent probes every second, but its neighbour every other time. DNS caches a round-trip time for 10 s."""
         if self.system != "consul":
-            time.sleep(rounds * (len(self.machines) + 1) + 10)
+            time.sleep(rounds * 2 * (len(self.machines) + 1) + 10)

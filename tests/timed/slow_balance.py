@@ -52,21 +52,15 @@ def is_as_expected(run):
 
 @unittest.skipUnless(os.geteuid() == 0 and os.access(TUN, os.W_OK), f"it needs root and {TUN}")
 class Balance(unittest.TestCase):
-    def find_failures(self, histories):
-        """With a higher priority, other tests add little to the round trips."""
+    def test_requests_spread_and_none_fails(self):
+        """With a higher priority, other programs add little to the round trips."""
         with tempfile.NamedTemporaryFile() as file:
             command = "nice", "-n", "-10", sys.executable, _selkie.SOURCE / "bench/balance", "--systems", "selkie"
-            done = subprocess.run([*command, "--json", file.name, *histories], stderr=subprocess.PIPE, text=True)
+            done = subprocess.run([*command, "--json", file.name, *EXPECTED], stderr=subprocess.PIPE, text=True)
             if "is not installed" in done.stderr:
                 self.skipTest(done.stderr.splitlines()[-1])
             self.assertEqual(done.returncode, 0, done.stderr)
-            return [run["history"] for run in json.load(file) if not is_as_expected(run)]
-
-    def test_requests_spread_and_none_fails(self):
-        # A pause of the whole machine can outlast a timer of a recipe. A wrong ranking or recipe fails each time.
-        if failures := self.find_failures(EXPECTED):
-            print("repeating", *failures, flush=True)
-            self.assertEqual(self.find_failures(failures), [])
+            self.assertEqual([run["history"] for run in json.load(file) if not is_as_expected(run)], [])
 
 
 if __name__ == "__main__":
