@@ -17,7 +17,7 @@ import socket
 import subprocess
 from typing import Protocol
 
-from _balance_site import NAME, TRAEFIK_RECIPE, Site, start, together, write
+from _balance_site import HOST_IP, HOST_NAME, NAME, TRAEFIK_RECIPE, Site, start, together, write
 from _fault_site import DNS
 from _fixtures import CONDA, ROOT, agents, manual, namespaces, network, nginx, recipes, unbound
 
@@ -70,6 +70,7 @@ def start_dnsmasq() -> None:
 def start_unbound() -> None:
     write("hints", unbound.HINTS)
     base = replace(unbound.UNBOUND, "127.0.0.1", FORWARDERS["unbound"])
+    base += f'server:\n    local-data: "{HOST_NAME} A {HOST_IP}"\n'
     config = write("unbound.conf", base + manual.file("docs/dns.md", "/etc/unbound/unbound.conf.d/selkie.conf"))
     start("unbound", "unbound", "-d", "-c", config)
 

@@ -8,7 +8,7 @@ from time import sleep
 from typing import NamedTuple
 
 from _balance_meter import FOLLOW_S, Meter
-from _balance_site import PORT, READER, Machine, Site, together
+from _balance_site import HOST_NAME, PORT, READER, Machine, Site, together
 
 LAN, ZONE, REGION = 0.3, 2.5, 40
 ROUNDS = 3  # of probes, so that each member has had a fast one, also on a busy machine
@@ -82,6 +82,12 @@ def weights(site: Site, meter: Meter) -> None:
     for weight in 1, 256, 512:
         site.add_machine(LAN).add(weight=weight)
     measure_when_probed(site, meter, "weights 1, 256 and 512")
+
+
+def host_name(site: Site, meter: Meter) -> None:
+    site.add_machine(LAN).add(host_name=HOST_NAME)
+    site.add_webs(LAN)
+    measure_when_probed(site, meter, "one at a host name, one at an address")
 
 
 def new_reader(site: Site, meter: Meter) -> None:
@@ -205,7 +211,8 @@ HISTORIES = {
     "regions": History(regions, "nginx,glibc"),
     "everyday": History(everyday, "haproxy,nginx,traefik"),
     "deploy": History(deploy, "haproxy,nginx,traefik"),
-    "dead-reader": History(dead_reader, "nginx"),
+    "dead-reader": History(dead_reader, "nginx,traefik"),
+    "host-name": History(host_name, "haproxy+unbound,nginx+unbound"),
     "many-30": History(functools.partial(many, 30), "haproxy+dnsmasq,haproxy+dnsmasq+udp"),
     "many-200": History(functools.partial(many, 200), "haproxy+dnsmasq,haproxy+dnsmasq+udp"),
     "consumers": History(steady, on_all_paths("haproxy", "nginx", "glibc", "musl") + ",traefik"),

@@ -22,6 +22,7 @@ from _fixtures import agents, containers, manual, namespaces, network, slow_netw
 NAME, PORT = "web.service.selkie", 8080
 READER, SEED = (0, 1), (2, 1)  # the subnet and the number in it
 WEB_SUBNET = 1
+HOST_NAME, HOST_IP = "web.example", "10.0.1.2"  # unbound has this record for the first machine
 LINE = "1000", "1000", "0"  # Mbit/s, KB of queue, and loss
 TRAEFIK_RECIPE: list[str] = manual.section("docs/discovery.md", "Traefik")[0].commands
 Item = TypeVar("Item")
@@ -111,13 +112,13 @@ class Machine:
     def close(self, port: int = PORT) -> None:
         self.site.servers.stop(self.ip, port)
 
-    def add(self, port: int = PORT, address: str = "", weight: int = 1) -> None:
+    def add(self, port: int = PORT, address: str = "", weight: int = 1, host_name: str = "") -> None:
         """Starts a server, and registers it."""
         self.listen(port, address)
         service = {
             "Name": "web",
             "ID": f"web-{port}",
-            "Address": address,
+            "Address": host_name or address,
             "Port": port,
             "Tags": re.findall(r"--service-tag '(.*)'", "\n".join(TRAEFIK_RECIPE)),
             "Weights": {"Passing": weight, "Warning": 1},

@@ -37,6 +37,7 @@ EXPECTED = {
     "one-near": [is_shared],
     "own": [is_shared],
     "remote": [is_shared],
+    "host-name": [is_shared],
     "many-30": [is_shared],
     "many-200": [is_shared],
 }
