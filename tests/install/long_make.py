@@ -11,7 +11,7 @@ import tempfile
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "shape"))
 import _tree
 
-MAY_INSTALL_PACKAGES = {"demo", "docs", "test", "check", "slow", "deployment", "lint", "tidy", "packages", "release"}
+MAY_INSTALL_PACKAGES = "demo docs test check slow nightly deployment lint tidy packages release".split()
 ENVIRONMENT = {
     name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "MAKELEVEL", "DESTDIR", "PREFIX")
 }

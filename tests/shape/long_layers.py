@@ -48,7 +48,7 @@ MAY = {
     "tests/codec": ({"codec", "base", "common"} | PUBLIC, None),
     "tests/parts": ({"parts", "common"} | PUBLIC, None),
     "tests/node": ({"node", "common", "base"} | PUBLIC, None),
-    "tests/unequal_swarm": ({"swarm"} | PUBLIC, None),
+    "tests/unequal_swarm": ({"swarm", "common"} | PUBLIC, None),
     "tests/node_swarm": ({"node_swarm", "node", "swarm", "common"} | PUBLIC, None),
     "tests/discovery_swarm": ({"node_swarm", "agent"} | PUBLIC, None),
     "tests/network": ({"node"} | PUBLIC, None),
@@ -60,7 +60,7 @@ MAY = {
     "tests/agent": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/lab": ({"cli", "lab", "common"} | PUBLIC, None),
-    "tests/model": ({"model"} | PUBLIC, None),
+    "tests/model": ({"model", "common"} | PUBLIC, None),
     "bench/firmware": (PUBLIC | {"bench"}, FREESTANDING | {"stdio.h", "string.h"}),  # of tests/firmware/libc
     "tests/cluster/test_foca_bump.c": ({"common", "examples"} | PUBLIC, None),
     "tests/plain/test_first_program.c": ({"common", "examples"} | PUBLIC, None),

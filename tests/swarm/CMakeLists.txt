@@ -2,6 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(swarm ${sources})
 selkie_compile_options(swarm)
+target_include_directories(swarm PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_compile_definitions(swarm PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(swarm PRIVATE selkie::selkie-sim)
 

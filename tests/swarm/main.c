@@ -1,6 +1,6 @@
 /* The swarm: random clusters, each made from a seed. Each one goes through chaos and has to recover from it. The
  * program reports what went wrong, and how to reproduce it. */
-#include "../common/seed.h"
+#include "common/seed.h"
 #include "faults.h"
 #include "world.h"
 
