@@ -8,7 +8,7 @@
 
 enum {
     SERIES_MIN = 4,       /* a new process whose clock is behind may have to replace a few of its predecessors */
-    RENEWAL_STEP_MAX = 16 /* a renewal adds 1 or 2 to a generation, and a restart the milliseconds since the last start */
+    RENEWAL_STEP_MAX = 16 /* a renewal adds 1 or 2 to a generation, and a restart the time since the last start */
 };
 
 /* Counts that one process has taken an address from another, and warns once that has happened SERIES_MIN times in a
