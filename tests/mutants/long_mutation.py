@@ -1,6 +1,7 @@
 """The mutants that scripts/mutation.py makes of C sources, and how it plants the patches of this folder."""
 
 import pathlib
+import runpy
 import sys
 import unittest
 
@@ -90,6 +91,16 @@ class Patches(unittest.TestCase):
         for text in ("old();\ny();\n", "old();\nx();\nold();\nx();\n"):
             with self.subTest(text), self.assertRaisesRegex(mutation.Misfit, r"old\(\);\n +x\(\);"):
                 mutation.plant(self.PATCH, {"src/a.c": text})
+
+
+class Judges(unittest.TestCase):
+    def test_the_named_test_comes_first_and_only_short_tests_have_little_time(self):
+        copy = runpy.run_path(str(pathlib.Path(mutation.__file__).with_name("mutants")))["Copy"](1, None)
+        copy.tests = ["node/slow_a", "node/test_b", "discovery_swarm/test_c", "catalog/test_d"]
+        runs = []
+        copy.failing = lambda tests, quick=False: runs.extend((test, quick) for test in tests)
+        self.assertIsNone(copy.noticed_by("src/node/x.c", ["discovery_swarm/test_c"]))
+        self.assertEqual(runs, [("discovery_swarm/test_c", True), ("node/test_b", True), ("node/slow_a", False)])
 
 
 if __name__ == "__main__":
