@@ -37,7 +37,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = dict.fromkeys(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9"], "0.2")  # by release, oldest first
+SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10".split(), "0.2")  # by release, oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
 FORMER_NAMES = """
