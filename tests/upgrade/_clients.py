@@ -2,15 +2,20 @@
 
 import concurrent.futures
 import contextlib
+import http.client
 import itertools
 import threading
+import types
 
 from _machines import _agents
 
-import _dns  # isort: skip (_machines extends the path)
+import _consul_api  # isort: skip (_machines extends the path)
+import _dns  # isort: skip
 import _namespaces  # isort: skip
 
 DNS = "127.0.0.1:8600"
+CONSUL_PORT = 8500
+CONSUL_API = f"127.0.0.1:{CONSUL_PORT}"
 JOBS = [f"job-{number}" for number in range(7)]
 
 
@@ -57,6 +62,29 @@ class Resolver:
         self.queries += 1
         if code != "NOERROR" or records < len(self.sockets) - 1:
             self.failures.append(f"{machine.name} with {machine.version}: {code}, {records} records")
+
+
+def ask_consul_api(machine, *arguments):
+    """It needs no running agent."""
+    agent = types.SimpleNamespace(consul_port=CONSUL_PORT)
+    return _namespaces.call(machine.host, _consul_api.ask, agent, *arguments)
+
+
+class Watcher:
+    """Follows a service with blocking reads. Like Consul's clients, it keeps its list after an error, and takes only a
+    new index for a change."""
+
+    def __init__(self, machine, service):
+        self.machine, self.path = machine, f"health/service/{service}?passing&wait=2s"
+        self.index = 0
+        self.counts = []  # of passing instances, after each change
+
+    def read(self):
+        with contextlib.suppress(ConnectionError, http.client.IncompleteRead):  # the agent restarts
+            answer = ask_consul_api(self.machine, f"{self.path}&index={self.index}")
+            if answer.status == 200 and answer.index != self.index:
+                self.index = answer.index
+                self.counts.append(len(answer.json))
 
 
 class Cron:

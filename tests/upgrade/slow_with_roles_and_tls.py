@@ -1,27 +1,37 @@
-"""Three voters with credentials, HTTPS checks and two roles at one port are upgraded and rolled back as upgrading.md
-says, while clients write with confirmation. Each mix of versions registers and drains instances, and moves the primary.
-No confirmed write, drain or registration is lost, and no two leaders overlap."""
+"""Three voters with credentials, HTTPS and TTL checks, and two roles at one port are upgraded and rolled back as
+upgrading.md says, while clients write with confirmation, watch the catalog, and send requests through haproxy. Each mix
+of versions registers and drains instances, and moves the primary. No confirmed write, drain, registration or request is
+lost, and no two leaders overlap."""
 
+import contextlib
 import os
 import shutil
+import subprocess
+import sys
 import time
 import unittest
 import unittest.mock
 
 import _earlier
 import _leaders
-from _clients import DNS
+from _clients import CONSUL_API, DNS, Watcher, ask_consul_api, repeating
 from _machines import NEW, OLD, Case, _agents, _network, request
 
-import _dns  # isort: skip (_machines extends the path)
-import _namespaces  # isort: skip
-import _tls  # isort: skip
-from _kv_load import Load  # isort: skip
+sys.path.append(str(_earlier.ROOT / "tests/discovery"))
+import _dns  # noqa: E402
+import _manual  # noqa: E402
+import _namespaces  # noqa: E402
+import _recipes  # noqa: E402
+import _tls  # noqa: E402
+from _containers import WebServers  # noqa: E402
+from _kv_load import Load  # noqa: E402
 
 ROLES = "primary", "replica"
 SETTINGS = """
 election e quorum=2
 dns {dns}
+consul-api {consul_api}
+consul-anonymous catalog,register
 service db:5432 id=db-primary tag=primary strict
 service db:5432 id=db-replica tag=replica strict
 check db=every=1s failures=1 sh -c 'grep -qx $SELKIE_SERVICE_TAGS {role_file}'
@@ -32,7 +42,7 @@ WRITES = 5  # confirmed by each machine, in each step
 VOTER_PAUSE_S = 4  # upgrading.md asks for it
 
 
-@unittest.skipUnless(shutil.which("openssl") and shutil.which("curl"), "needs openssl and curl")
+@unittest.skipUnless(shutil.which("openssl") and shutil.which("haproxy"), "needs openssl and haproxy")
 class RolesAndTls(Case):
     def setUp(self):
         super().setUp()
@@ -44,9 +54,10 @@ class RolesAndTls(Case):
         for _ in range(3):
             machine = self.add_machine()
             settings = machine.state / "agent.conf"
-            settings.write_text(SETTINGS.format(dns=DNS, role_file=machine.state / "role"))
+            settings.write_text(SETTINGS.format(dns=DNS, consul_api=CONSUL_API, role_file=machine.state / "role"))
             machine.flags += ("--config", settings)
         self.issue_credentials()
+        self.watchers = [Watcher(machine, "web") for machine in self.machines]
 
     # ---- What the operator does ----
 
@@ -58,6 +69,34 @@ class RolesAndTls(Case):
         self.addCleanup(server.close)
         machine.run(f"selkie register {service}:{server.port} --id {service} {HTTPS}")
         self.expected[machine.name, service] = "passing" if signer else "failing"
+
+    def register_ttl(self, machine, service, report):
+        """It gets one report, whose status has to outlast all restarts."""
+        definition = {"Name": service, "Port": 8080, "Check": {"TTL": "1h"}}
+        self.assertEqual(ask_consul_api(machine, "agent/service/register", "PUT", definition).status, 200)
+        self.assertEqual(ask_consul_api(machine, f"agent/check/{report}/service:{service}", "PUT").status, 200)
+        self.expected[machine.name, service] = "passing" if report == "pass" else "failing"
+
+    def start_web_servers(self):
+        """Returns their addresses."""
+        servers = self.enterContext(WebServers())
+        for machine in self.machines:
+            servers.start(machine.host, machine.agent.address.partition(":")[0], 8080)
+            self.register_ttl(machine, "web", "pass")
+        return {f"{host}:{port}" for host, port in servers.running}
+
+    def start_haproxy(self, machine, webs):
+        admin_socket, config = machine.state / "haproxy.sock", machine.state / "haproxy.cfg"
+        recipe = _manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")
+        config.write_text(_recipes.HAPROXY_BASE.format(socket=admin_socket) + recipe)
+        command = ["nsenter", f"--net=/run/netns/{machine.host}", "haproxy", "-db", "-q", "-f", config]
+        self.addCleanup(self.enterContext(subprocess.Popen(command)).kill)
+
+        def uses_all():
+            with contextlib.suppress(FileNotFoundError, ConnectionRefusedError):  # it is still starting
+                return _recipes.haproxy_uses(admin_socket) == webs
+
+        _agents.until(uses_all)
 
     def promote(self, primary):
         for machine in self.machines:
@@ -71,6 +110,8 @@ class RolesAndTls(Case):
         self.step += 1
         self.register_https(machine, f"pay-{self.step}", self.authority)
         self.register_https(machine, f"untrusted-{self.step}", None)
+        self.register_ttl(machine, f"worker-{self.step}", "pass")
+        self.register_ttl(machine, f"stuck-{self.step}", "fail")
         drained = f"drained-{self.step}"
         self.register_https(machine, drained, self.authority)
         machine.run(f"selkie drain {drained}")
@@ -120,6 +161,8 @@ class RolesAndTls(Case):
             self.until_equal(self.states, self.expected, machine)
             self.until_equal(self.lost_writes, [], machine)
             self.until_equal(self.role_counts, [1, 2], machine)
+        for watcher in self.watchers:
+            _agents.until(lambda watcher=watcher: watcher.counts[-1:] == [len(self.machines)])
         _agents.until(self.has_one_leader)
 
     def test_a_rolling_upgrade_and_its_rollback(self):
@@ -128,10 +171,20 @@ class RolesAndTls(Case):
         for machine in self.machines:
             machine.start()
         self.until_synced()
+        webs = self.start_web_servers()
+        for watcher in self.watchers:
+            self.enterContext(repeating(watcher.read, 0.1))
         self.assert_site_works()
-        for version in NEW, OLD:
-            for machine in self.machines:
-                self.install(machine, version)
+        balancer = self.machines[0]
+        self.start_haproxy(balancer, webs)
+        with _recipes.Load(f"/run/netns/{balancer.host}", "127.0.0.1", per_second=10) as requests:
+            for version in NEW, OLD:
+                for machine in self.machines:
+                    self.install(machine, version)
+        self.assertEqual(set(requests.answers), webs, requests.answers)
+        for watcher in self.watchers:
+            since_complete = watcher.counts[watcher.counts.index(len(webs)) :]
+            self.assertGreaterEqual(min(since_complete), len(webs) - 1, "only the restarting machine may be missing")
         voters = {machine.name: machine.agent for machine in self.machines}
         _leaders.assert_no_overlap(self, voters, at_least=3)  # a handover in each direction
         print(f"{self.load.confirmed()} confirmed writes, {len(self.expected)} instances", flush=True)
