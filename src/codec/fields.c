@@ -263,120 +263,47 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
 
 /* ---- Records ----
  *
- * record_put and record_get take a pointer and a size instead of a writer or reader, so that both stay in registers.
- * Each is compiled twice, as a fast path and a slow path. The fast path calls no function for the fields of a typical
- * identity. This saves a twelfth of the instructions for a full packet. Firmware has only the slow path. */
+ * Both functions work on a local copy of the writer or reader, which the compiler can keep in registers. After an
+ * error, the position is unchanged. */
 
-static const unsigned char invalid_value = 0; /* only its address is used */
-
-typedef unsigned char *record_putter(unsigned char *next, size_t left, const struct selkie_field *fields,
-                                     const void *record);
-typedef const unsigned char *record_getter(const unsigned char *next, size_t left, const struct selkie_field *fields,
-                                           void *record);
-
-/* Encodes a record into the `left` bytes at `next`. Returns the position after it, NULL if the buffer is too short, or
- * &invalid_value if a field has an invalid value. For speed, it handles only u16 and IPv4 fields itself, as in a
- * typical identity. At the first other field, it hands the rest of the record to `slow_path`, which is this function
- * compiled with `slow_path` set to NULL, and handles all kinds. */
-static INLINE unsigned char *record_put(enum number_format format, unsigned char *next, size_t left,
-                                        const struct selkie_field *fields, const void *record,
-                                        record_putter *slow_path) {
-    const unsigned char *at = (const unsigned char *)record;
-    struct selkie_writer writer = {next, left, false};
+static INLINE bool record_put(enum number_format format, struct selkie_writer *writer,
+                              const struct selkie_field *fields, const unsigned char *at) {
+    struct selkie_writer local = {writer->next, writer->left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
-        size_t field_bytes;
-        if (!slow_path || SELKIE_FOR_SIZE) { /* this is the slow path */
-            field_bytes = field_put(format, &writer, fields->kind, fields->size, at);
-        } else if (fields->kind == SELKIE_FIELD_U16) {
-            field_bytes = field_put(format, &writer, SELKIE_FIELD_U16, 0, at);
-        } else if (fields->kind == SELKIE_FIELD_IPV4) {
-            field_bytes = field_put(format, &writer, SELKIE_FIELD_IPV4, 0, at);
-        } else {
-            return slow_path(writer.next, writer.left, fields, at);
-        }
+        size_t field_bytes = field_put(format, &local, fields->kind, fields->size, at);
         if (field_bytes == 0) {
-            /* The cast through uintptr_t only removes the const. */
-            return writer.failed ? NULL : (unsigned char *)(uintptr_t)&invalid_value;
+            writer->failed = local.failed;
+            return false;
         }
         at += field_bytes;
     }
-    return writer.next;
+    *writer = local;
+    return true;
 }
 
-/* Decodes a record from the `left` bytes at `next`. Returns the position after it, NULL if the buffer is too short, or
- * &invalid_value if a field has an invalid value. For speed, it handles only u16 and IPv4 fields itself, as in a
- * typical identity. At the first other field, it hands the rest of the record to `slow_path`, which is this function
- * compiled with `slow_path` set to NULL, and handles all kinds. */
-static INLINE const unsigned char *record_get(enum number_format format, const unsigned char *next, size_t left,
-                                              const struct selkie_field *fields, void *record,
-                                              record_getter *slow_path) {
-    unsigned char *at = (unsigned char *)record;
-    struct selkie_reader reader = {next, left, false};
+static INLINE bool record_get(enum number_format format, struct selkie_reader *reader,
+                              const struct selkie_field *fields, unsigned char *at) {
+    struct selkie_reader local = {reader->next, reader->left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
-        size_t field_bytes;
-        if (!slow_path || SELKIE_FOR_SIZE) { /* this is the slow path */
-            field_bytes = field_get(format, &reader, fields->kind, fields->size, at);
-        } else if (fields->kind == SELKIE_FIELD_U16) {
-            field_bytes = field_get(format, &reader, SELKIE_FIELD_U16, 0, at);
-        } else if (fields->kind == SELKIE_FIELD_IPV4) {
-            field_bytes = field_get(format, &reader, SELKIE_FIELD_IPV4, 0, at);
-        } else {
-            return slow_path(reader.next, reader.left, fields, at);
-        }
+        size_t field_bytes = field_get(format, &local, fields->kind, fields->size, at);
         if (field_bytes == 0) {
-            return reader.failed ? NULL : &invalid_value;
+            reader->failed = local.failed;
+            return false;
         }
         at += field_bytes;
     }
-    return reader.next;
-}
-
-/* ---- For each format ---- */
-
-/* Advances the writer to `next`, the result of record_put. If that is an error (NULL for a short buffer, or
- * &invalid_value), returns false and keeps the position. Only a short buffer marks the writer as failed, which lets the
- * caller tell the two apart. */
-static INLINE bool writer_advance_to(struct selkie_writer *writer, unsigned char *next) {
-    if (!next || next == &invalid_value) {
-        writer->failed = !next;
-        return false;
-    }
-    writer->left -= (size_t)(next - writer->next);
-    writer->next = next;
+    *reader = local;
     return true;
 }
 
-/* Advances the reader to `next`, the result of record_get. If that is an error (NULL for a short buffer, or
- * &invalid_value), returns false and keeps the position. Only a short buffer marks the reader as failed. */
-static INLINE bool reader_advance_to(struct selkie_reader *reader, const unsigned char *next) {
-    if (!next || next == &invalid_value) {
-        reader->failed = !next;
-        return false;
-    }
-    reader->left -= (size_t)(next - reader->next);
-    reader->next = next;
-    return true;
-}
-
-/* Defines fields_put_NAME and fields_get_NAME of fields.h, and their slow paths. */
+/* Defines fields_put_NAME and fields_get_NAME of fields.h. */
 #define DEFINE_FIELD_CODEC(name, format)                                                                               \
-    static OUTLINE unsigned char *slow_put_##name(unsigned char *next, size_t left, const struct selkie_field *fields, \
-                                                  const void *record) {                                                \
-        return record_put(format, next, left, fields, record, NULL);                                                   \
+    OUTLINE bool fields_put_##name(struct selkie_writer *writer, const struct selkie_field *fields,                    \
+                                   const void *record) {                                                               \
+        return !writer->failed && record_put(format, writer, fields, (const unsigned char *)record);                   \
     }                                                                                                                  \
-    static OUTLINE const unsigned char *slow_get_##name(const unsigned char *next, size_t left,                        \
-                                                        const struct selkie_field *fields, void *record) {             \
-        return record_get(format, next, left, fields, record, NULL);                                                   \
-    }                                                                                                                  \
-    bool fields_put_##name(struct selkie_writer *writer, const struct selkie_field *fields, const void *record) {      \
-        unsigned char *next =                                                                                          \
-            writer->failed ? NULL : record_put(format, writer->next, writer->left, fields, record, slow_put_##name);   \
-        return writer_advance_to(writer, next);                                                                        \
-    }                                                                                                                  \
-    bool fields_get_##name(struct selkie_reader *reader, const struct selkie_field *fields, void *record) {            \
-        const unsigned char *next =                                                                                    \
-            reader->failed ? NULL : record_get(format, reader->next, reader->left, fields, record, slow_get_##name);   \
-        return reader_advance_to(reader, next);                                                                        \
+    OUTLINE bool fields_get_##name(struct selkie_reader *reader, const struct selkie_field *fields, void *record) {    \
+        return !reader->failed && record_get(format, reader, fields, (unsigned char *)record);                         \
     }
 
 DEFINE_FIELD_CODEC(bincode1, NUMBERS_BINCODE1)

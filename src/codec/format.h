@@ -109,28 +109,22 @@ static INLINE bool leb128_put(struct selkie_writer *writer, uint64_t value) {
 }
 
 /* Reads an integer of postcard: seven bits from each byte, the least significant first, until a byte lacks the top bit,
- * LEB_MORE. Fails if the value overflows `width` bytes (P29.3). That check also limits the loop: fewer than seven bits
- * remain for the last possible byte, so LEB_MORE in it counts as an overflow. */
+ * LEB_MORE. Fails if the value overflows `width` bytes (P29.3). */
 static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, unsigned width) {
     unsigned bits = 8 * width;
-    const unsigned char *byte = reader->next;
-    if (!reader_pass(reader, 1)) { /* most integers have only this byte, which cannot overflow */
-        return false;
-    }
-    *value = *byte & (LEB_MORE - 1);
-    for (unsigned shift = LEB_BITS; *byte >= LEB_MORE; shift += LEB_BITS) {
-        byte = reader->next;
+    *value = 0;
+    for (unsigned shift = 0; shift < bits; shift += LEB_BITS) {
+        const unsigned char *byte = reader->next;
         if (!reader_pass(reader, 1)) {
             return false;
         }
-        unsigned bits_left = bits - shift;
-        bool overflows = bits_left < LEB_BITS && *byte >> bits_left != 0;
-        if (overflows) {
-            return false;
-        }
         *value |= (uint64_t)(*byte & (LEB_MORE - 1)) << shift;
+        if (*byte < LEB_MORE) {
+            unsigned bits_left = bits - shift;
+            return bits_left >= LEB_BITS || *byte >> bits_left == 0;
+        }
     }
-    return true;
+    return false;
 }
 
 /* ---- All formats ---- */

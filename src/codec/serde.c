@@ -55,8 +55,8 @@ static INLINE bool incarnation_get(enum number_format format, struct selkie_read
 }
 
 /* Encodes a header. Returns false if it does not fit, or if foca could not decode it. */
-static INLINE bool header_fields_put(enum number_format format, const struct selkie_codec *codec,
-                                     struct selkie_writer *writer, const struct selkie_header *header) {
+static INLINE bool header_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
+                              const struct selkie_header *header) {
     /* P29.4, P29.9: foca knows neither the messages that selkie added nor the request for a nack. */
     if (header->message > LAST_MESSAGE || header->flags != 0) {
         return false;
@@ -78,9 +78,8 @@ static INLINE bool header_fields_put(enum number_format format, const struct sel
 
 /* Decodes a header into *header, and its identities into the buffers `source`, `destination` and `peer`. Returns false
  * if it is truncated or invalid. */
-static INLINE bool header_fields_get(enum number_format format, const struct selkie_codec *codec,
-                                     struct selkie_reader *reader, struct selkie_header *header, void *source,
-                                     void *destination, void *peer) {
+static INLINE bool header_get(enum number_format format, const struct selkie_codec *codec, struct selkie_reader *reader,
+                              struct selkie_header *header, void *source, void *destination, void *peer) {
     if (!identity_get(format, codec, reader, source) || !incarnation_get(format, reader, &header->source_incarnation) ||
         !identity_get(format, codec, reader, destination) || !tag_get(format, reader, &header->message, LAST_MESSAGE)) {
         return false;
@@ -92,23 +91,6 @@ static INLINE bool header_fields_get(enum number_format format, const struct sel
         return reader_get_bytes(reader, &header->probe_number, 1);
     }
     return true;
-}
-
-/* header_put and header_get work on a local copy of the writer or reader, which the compiler can keep in registers. */
-static INLINE bool header_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
-                              const struct selkie_header *header) {
-    struct selkie_writer local = *writer;
-    bool succeeded = header_fields_put(format, codec, &local, header);
-    *writer = local;
-    return succeeded;
-}
-
-static INLINE bool header_get(enum number_format format, const struct selkie_codec *codec, struct selkie_reader *reader,
-                              struct selkie_header *header, void *source, void *destination, void *peer) {
-    struct selkie_reader local = *reader;
-    bool succeeded = header_fields_get(format, codec, &local, header, source, destination, peer);
-    *reader = local;
-    return succeeded;
 }
 
 /* P29.9: foca's members have neither the flag SELKIE_LEFT nor an accuser, so these are not encoded. */
@@ -158,17 +140,15 @@ static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, cons
 
 /* ---- The four codecs ----
  *
- * The macro defines the four functions of a codec, and its public constructor. FLATTEN, together with the local
- * copies in header_put and header_get, saves a twentieth of the time of a probe cycle. */
+ * The macro defines the four functions of a codec, and its public constructor. */
 
 #define DEFINE_SERDE_CODEC(name, format)                                                                               \
-    static FLATTEN bool name##_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,           \
-                                             const struct selkie_header *header) {                                     \
+    static bool name##_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,                   \
+                                     const struct selkie_header *header) {                                             \
         return header_put(format, codec, writer, header);                                                              \
     }                                                                                                                  \
-    static FLATTEN int name##_decode_header(const struct selkie_codec *codec, struct selkie_reader *reader,            \
-                                            struct selkie_header *header, void *source, void *destination,             \
-                                            void *peer) {                                                              \
+    static int name##_decode_header(const struct selkie_codec *codec, struct selkie_reader *reader,                    \
+                                    struct selkie_header *header, void *source, void *destination, void *peer) {       \
         return header_get(format, codec, reader, header, source, destination, peer) ? SELKIE_OK : SELKIE_E_DECODE;     \
     }                                                                                                                  \
     static bool name##_encode_member(const struct selkie_codec *codec, struct selkie_writer *writer,                   \
