@@ -99,7 +99,7 @@ static void prepare_news(void) {
 /* ---- Everyday packets ---- */
 
 /* Each item is sent ten times, so with a new one before every third Ping, an Ack carries about three. */
-enum { PINGS_PER_ITEM = 3, BROADCAST_BYTES = 100, KNOWN_BROADCASTS = 4 };
+enum { PINGS_PER_ITEM = 3, BROADCAST_BYTES = 100 };
 
 static uint64_t run_pings_with(void (*queue_item)(void)) {
     uint32_t count = PACKETS / bench_divisor;
@@ -132,15 +132,34 @@ static uint64_t run_ack_broadcasts(void) {
     return run_pings_with(queue_broadcast);
 }
 
-static void prepare_known_broadcasts(void) {
-    world.knows_broadcasts = true;
+enum { BROADCASTS_PER_PACKET = 4, TINY_BYTES = 4, TINY_PER_PACKET = 220 };
+
+/* All packets have the same keys, so a new broadcast replaces that of the previous packet. */
+static void write_broadcasts(unsigned count, size_t bytes, enum selkie_verdict verdict) {
+    world.knows_broadcasts = verdict == SELKIE_KNOWN;
     write_messages(SELKIE_GOSSIP);
     for (uint32_t i = 0; i < PACKETS / bench_divisor; i++) {
         bench_write_updates(&world, &packets[i], NULL, 0, 0);
-        for (unsigned key = 0; key < KNOWN_BROADCASTS; key++) {
-            bench_write_broadcast(&packets[i], (uint16_t)key, BROADCAST_BYTES);
+        for (unsigned key = 0; key < count; key++) {
+            bench_write_broadcast(&packets[i], (uint16_t)key, bytes);
         }
     }
+}
+
+static void prepare_known_broadcasts(void) {
+    write_broadcasts(BROADCASTS_PER_PACKET, BROADCAST_BYTES, SELKIE_KNOWN);
+}
+
+static void prepare_replacing_broadcasts(void) {
+    write_broadcasts(BROADCASTS_PER_PACKET, BROADCAST_BYTES, SELKIE_NEW);
+}
+
+static void prepare_tiny_known(void) {
+    write_broadcasts(TINY_PER_PACKET, TINY_BYTES, SELKIE_KNOWN);
+}
+
+static void prepare_tiny_replacing(void) {
+    write_broadcasts(TINY_PER_PACKET, TINY_BYTES, SELKIE_NEW);
 }
 
 /* ---- Probes and gossip ---- */
@@ -266,6 +285,9 @@ const struct bench_operation bench_operations[] = {
     {"ack_updates", init_populated, prepare_pings, run_ack_updates},
     {"ack_broadcasts", init_populated, prepare_pings, run_ack_broadcasts},
     {"broadcasts_known", init_populated, prepare_known_broadcasts, run_packets},
+    {"broadcasts_replacing", init_populated, prepare_replacing_broadcasts, run_packets},
+    {"tiny_known", init_populated, prepare_tiny_known, run_packets},
+    {"tiny_replacing", init_populated, prepare_tiny_replacing, run_packets},
     {"gossip_known", init_known, prepare_known, run_updates},
     {"gossip_news", init_news, prepare_news, run_updates},
     {"probe_cycle", init_populated, NULL, run_cycles},

@@ -4,9 +4,12 @@
 #include <string.h>
 
 /* The bytes in which the identities of members differ. */
-enum { MEMBER_OFFSET = 1, MEMBER_BYTES = 3 };
+enum { MEMBER_OFFSET = 13, MEMBER_BYTES = 3 };
 
-static const struct bench_identity self = {{11, 0, 0, 0, 0x1f, 0x90, 0, 1}};
+/* 11.0.0.0:8080 and 10.0.0.0:8080. The generation is a wall-clock time in seconds. */
+static const struct bench_identity self = {{[10] = 0xff, 0xff, 11, 0, 0, 0, 0x1f, 0x90, [22] = 0x6b, 0x36, 0xec, 0x80}};
+static const struct bench_identity first_member = {
+    {[10] = 0xff, 0xff, 10, 0, 0, 0, 0x1f, 0x90, [22] = 0x6b, 0x36, 0xec, 0x80}};
 
 uint32_t bench_random(uint64_t *state, uint32_t bound) {
     *state = *state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
@@ -14,17 +17,16 @@ uint32_t bench_random(uint64_t *state, uint32_t bound) {
 }
 
 struct bench_identity bench_identity(uint32_t n) {
-    struct bench_identity identity = {{10, 0, 0, 0, 0x1f, 0x90, 0, 1}};
-    identity.bytes[1] = (unsigned char)(n >> 16);
-    identity.bytes[2] = (unsigned char)(n >> 8);
-    identity.bytes[3] = (unsigned char)n;
+    struct bench_identity identity = first_member;
+    identity.bytes[MEMBER_OFFSET] = (unsigned char)(n >> 16);
+    identity.bytes[MEMBER_OFFSET + 1] = (unsigned char)(n >> 8);
+    identity.bytes[MEMBER_OFFSET + 2] = (unsigned char)n;
     return identity;
 }
 
 /* ---- The engine ---- */
 
-static const struct selkie_field fields[] = {
-    {SELKIE_FIELD_IPV4, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_U16, 0}, {SELKIE_FIELD_END, 0}};
+static const struct selkie_field fields[] = {{SELKIE_FIELD_SOCKADDR, 0}, {SELKIE_FIELD_U64, 0}, {SELKIE_FIELD_END, 0}};
 
 bool bench_codec(struct selkie_codec *codec, const char *name) {
     if (strcmp(name, "packed") == 0) {

@@ -6,8 +6,8 @@
 #include "selkie/codec.h"
 
 enum {
-    IDENTITY_BYTES = 8,
-    ADDRESS_BYTES = 6,
+    IDENTITY_BYTES = 26,
+    ADDRESS_BYTES = 18,
     PACKET_BYTES = 1400,
     PACKET_CAPACITY = 1536,
     UPDATES_MAX = 160,
@@ -16,7 +16,7 @@ enum {
     QUEUED_BYTES_MAX = 1 << 20
 };
 
-/* {IPv4 address, port, generation}, each big-endian. */
+/* A SocketAddr and a u64, as in struct selkie_inet and in foca's example agent. */
 struct bench_identity {
     unsigned char bytes[IDENTITY_BYTES];
 };
