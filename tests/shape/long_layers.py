@@ -63,6 +63,8 @@ MAY = {
     "tests/model": ({"model", "common"} | PUBLIC, None),
     "bench/firmware": (PUBLIC | {"bench"}, FREESTANDING | {"stdio.h", "string.h"}),  # of tests/firmware/libc
     "tests/cluster/test_foca_bump.c": ({"common", "examples"} | PUBLIC, None),
+    "tests/cluster/test_foca_identity.c": ({"common", "examples"} | PUBLIC, None),
+    "tests/codec/test_foca_example.c": ({"codec", "common", "examples"} | PUBLIC, None),
     "tests/plain/test_first_program.c": ({"common", "examples"} | PUBLIC, None),
     "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
