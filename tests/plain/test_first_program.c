@@ -47,3 +47,45 @@ TEST(members_return_after_a_restart_and_after_outages) {
         }
     }
 }
+
+enum { REBOOTED = 2 };
+
+static void boot(uint8_t address, uint8_t boot_count, size_t counter_offset) {
+    struct identity identity = {.address = address, .name = "board"};
+    identity.generation[counter_offset] = boot_count;
+    assert_true(start(identity));
+}
+
+/* Returns how many members see another identity after a quick reboot that follows an outage. */
+static size_t count_witnesses_of_a_reboot(size_t counter_offset) {
+    delivered = sent;
+    for (size_t i = 0; i < MEMBERS; i++) {
+        boot((uint8_t)i, 1, counter_offset);
+    }
+    run_for(SELKIE_S(5));
+    unreachable = &members[REBOOTED];
+    run_for(SELKIE_S(60));
+    unreachable = NULL;
+    run_for(SELKIE_S(140));
+    expect_one_cluster();
+
+    const struct identity renewed = *(const struct identity *)selkie_identity(members[REBOOTED].engine);
+    boot(REBOOTED, 2, counter_offset);
+    run_for(SELKIE_S(60));
+    expect_one_cluster();
+    size_t witnesses = 0;
+    for (size_t i = 0; i < REBOOTED; i++) {
+        struct selkie_member found = {.struct_size = sizeof found};
+        assert_true(selkie_find(members[i].engine, &renewed, &found));
+        if (memcmp(found.identity, &renewed, sizeof renewed) != 0) {
+            witnesses++;
+        }
+    }
+    return witnesses;
+}
+
+TEST(a_boot_counter_shows_a_reboot_only_in_the_upper_bytes) {
+    enum { ABOVE_TWO_ZERO_BYTES = 1, LOWEST_BYTE = 3 };
+    assert_int_equal(count_witnesses_of_a_reboot(ABOVE_TWO_ZERO_BYTES), MEMBERS - 1);
+    assert_int_equal(count_witnesses_of_a_reboot(LOWEST_BYTE), 0); /* the renewal has used that generation */
+}
