@@ -41,6 +41,17 @@ class WithKey(Case):
             self.run_cluster(versions, without_file)
         self.run_cluster([OLD])
 
+    def test_a_series_of_confirmed_writes_is_on_all_members_whichever_version_writes(self):
+        """A lone writer skips pauses, and gets a second answer. Version 0.9 neither sends nor expects that answer."""
+        for machine, version in zip(self.machines, (NEW, OLD, NEW, OLD)):
+            machine.version = version
+            machine.start()
+        self.until_synced()
+        for writer, number in itertools.product(self.machines, range(20)):
+            writer.write("k/series", f"{writer.name} {number}", wait=True)
+            for reader in self.machines:
+                self.assertEqual(reader.values("k/"), {"k/series": f"{writer.name} {number}"}, reader.name)
+
     def test_without_any_file_all_start_an_empty_store(self):
         for machine in self.machines:
             machine.file = None

@@ -41,6 +41,13 @@ struct kv_confirmations {
     struct selkie_cursor cursor; /* the next member to ask in this round */
     uint64_t rounds;             /* that have ended */
     uint64_t ask_at, backoff_us;
+
+    /* A lone writer (marks.h) that has asked us to flush gets a second answer when that is done. */
+    struct kv_owed_answer {
+        struct selkie_inet writer;
+        uint64_t origin;
+        uint64_t revision; /* that our file has to flush; 0: we owe no answer */
+    } owed;
 };
 
 /* Draws a new origin for our mark: at the start, and whenever the others may have marks that we do not remember. */
