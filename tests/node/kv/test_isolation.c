@@ -1,0 +1,38 @@
+/* A member that hears nobody does not blame its neighbours for the timeouts of its links. */
+#include "node/kv/stores.h"
+
+enum { COUNT = 3, LAST = COUNT - 1 };
+
+/* Rules: P39.13 */
+STORES_TEST(the_timeouts_of_an_unplugged_member_are_counted_as_isolated) {
+    enum { MANY = 16, ROUNDS = 8 }; /* with many members, it rarely probes its parent in time */
+    uint64_t timeouts = 0;
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        const unsigned unplugged = MANY - 1;
+        stores_form(MANY, LIMIT);
+        stores_run(SELKIE_S(5) + round * SELKIE_MS(2300));
+        stores_set(unplugged, "a", "1");
+        stores_partition(unplugged, SELKIE_S(20));
+        const uint64_t count = stores_stats(unplugged).kv_link_timeouts;
+        assert_int_equal(selkie_node_kv_isolated_timeouts(stores_node(unplugged)), count);
+        assert_int_equal(stores_logged(unplugged, "large datagrams") + stores_logged(unplugged, "it is alive"), 0);
+        timeouts += count;
+    }
+    assert_true(timeouts > 0);
+}
+
+/* Rules: P39.13 */
+STORES_TEST(a_member_with_one_broken_path_is_not_isolated) {
+    stores_form(COUNT, LIMIT);
+    stores_run(SELKIE_S(5));
+    stores_cut(LAST, (unsigned)stores_parent(LAST));
+    stores_set(LAST, "a", "1");
+    stores_run(SELKIE_S(20));
+    assert_true(stores_stats(LAST).kv_link_timeouts > 0);
+    assert_int_equal(selkie_node_kv_isolated_timeouts(stores_node(LAST)), 0);
+}
+
+STORES_TEST(a_member_without_a_store_has_no_timeouts) {
+    stores_start_all(1, 0);
+    assert_int_equal(selkie_node_kv_isolated_timeouts(stores_node(0)), 0);
+}
