@@ -1,6 +1,7 @@
 #include "agent/consul/confirmations.h"
 
 #include "agent/consul/call.h"
+#include "agent/kv/store.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -16,12 +17,25 @@ struct unconfirmed_write {
     uint64_t began_ms;
 };
 
+/* An error of the wait does not undo the write, and may concern an earlier write of another client. So a write gets an
+ * error only if neither the file nor another member can take it. */
+static void respond_to_write(const struct consul *consul, struct http_request *request) {
+    const struct selkie_kv_status status = kv_status_of(consul->store);
+    if (status.is_file_failing && status.links == 0) {
+        consul_fail(request, 500,
+                    "the write is in effect, but a restart may undo it: the agent cannot write the store's file, and "
+                    "reaches no other member with a store");
+        return;
+    }
+    consul_respond(request, "true");
+}
+
 void consul_respond_when_confirmed(struct consul *consul, struct http_request *request) {
     const bool is_short = uv_now(consul->context->loop) < consul->short_confirmations_end_ms;
     const uint64_t timeout_ms = is_short ? SHORT_CONFIRMATION_MS : CONFIRMATION_MS;
     uint64_t wait;
     if (selkie_node_kv_wait(consul->context->member->node, SELKIE_MS(timeout_ms), &wait) != 0) {
-        consul_respond(request, "true"); /* as after a timeout */
+        respond_to_write(consul, request); /* as after a timeout */
         return;
     }
     struct unconfirmed_write *write = memory_zeroed(1, sizeof *write);
@@ -29,10 +43,9 @@ void consul_respond_when_confirmed(struct consul *consul, struct http_request *r
     list_append(&consul->unconfirmed_writes, &write->link);
 }
 
-/* An error of the wait does not undo the write, and may concern an earlier write of another client. */
 static void finish_write(struct consul *consul, struct unconfirmed_write *write) {
     list_remove(&consul->unconfirmed_writes, &write->link);
-    consul_respond(write->request, "true");
+    respond_to_write(consul, write->request);
     free(write);
 }
 
