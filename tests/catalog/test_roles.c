@@ -183,7 +183,7 @@ CLUSTER_TEST(a_primary_without_tags_is_replaced_while_it_is_only_suspect) {
 }
 
 CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag) {
-    PASS(PRIMARY, "primary");
+    PASS(PRIMARY, "primary", "zone-a");
     PASS(STANDBY, "replica");
     cut_off_primary();
     PASS(STANDBY, "primary");
@@ -191,13 +191,19 @@ CLUSTER_TEST(a_passing_replica_replaces_the_primary_by_taking_its_tag) {
     assert_false(is_primary_kept());
 }
 
-CLUSTER_TEST(instances_with_other_tags_or_of_other_services_replace_nothing) {
+CLUSTER_TEST(a_primary_is_replaced_by_a_successor_in_another_zone) {
+    PASS(PRIMARY, "primary", "zone-a");
+    cut_off_primary();
+    PASS(STANDBY, "primary", "zone-b");
+    FAIL(STANDBY, "primary", "zone-b");
+    assert_false(is_primary_kept());
+}
+
+CLUSTER_TEST(failing_instances_and_those_of_other_services_replace_nothing) {
     PASS(PRIMARY, "primary", "orders");
     cut_off_primary();
-    PASS(STANDBY, "replica", "orders");
-    FAIL(STANDBY, "replica", "orders");
-    PASS(OTHER_STANDBY, "primary", "users");
-    FAIL(OTHER_STANDBY, "primary", "users");
+    FAIL(OTHER_STANDBY, "replica", "orders");
+    FAIL(OTHER_STANDBY, "primary", "orders");
     OFFER(STANDBY, "cache", .tags = "primary,orders");
     assert_true(is_primary_kept());
 }
@@ -206,8 +212,8 @@ CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing) {
     PASS(PRIMARY, "shard");
     PASS(STANDBY, "shard");
     cut_off_primary();
-    PASS(STANDBY, "shard", "v2");
-    FAIL(STANDBY, "shard", "v2");
+    PASS(STANDBY, "shard");
+    FAIL(STANDBY, "shard");
     assert_true(is_primary_kept());
 }
 
@@ -233,9 +239,9 @@ CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced) {
     assert_true(is_primary_kept());
 }
 
-/* The reader is off when the cut begins. The standby passes and fails before the reader lists the primary. */
-static void restart_reader_beside(const char *role_of_standby) {
-    PASS(PRIMARY, "primary");
+/* The reader is off when the cut begins, and has not listed the primary yet when this returns. */
+static void restart_reader_in_cut(void) {
+    PASS(PRIMARY, "primary", "zone-a");
     run_ms(15000); /* until the snapshot has it */
     char *saved = catalog_save(catalog);
     network_crash(&network, READER);
@@ -244,17 +250,20 @@ static void restart_reader_beside(const char *role_of_standby) {
     network_run(&network, SELKIE_S(20));
     start_reader(saved);
     free(saved);
-    PASS(STANDBY, role_of_standby);
-    FAIL(STANDBY, role_of_standby);
-    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
 }
 
 CLUSTER_TEST(a_restarted_reader_does_not_keep_a_primary_whose_successor_it_has_seen) {
-    restart_reader_beside("primary");
+    restart_reader_in_cut();
+    PASS(STANDBY, "primary", "zone-b");
+    FAIL(STANDBY, "primary", "zone-b");
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
     assert_false(is_primary_kept());
 }
 
-CLUSTER_TEST(a_restarted_reader_keeps_a_primary_beside_a_flapping_replica) {
-    restart_reader_beside("replica");
+CLUSTER_TEST(a_restarted_reader_keeps_a_primary_if_only_another_service_has_passed) {
+    restart_reader_in_cut();
+    FAIL(STANDBY, "primary", "zone-a");
+    OFFER(OTHER_STANDBY, "cache", .tags = "primary,zone-a");
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
     assert_true(is_primary_kept());
 }

@@ -70,6 +70,9 @@ struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned var
     if (variant > 0 && (kind->service == WEB || kind->service == API)) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=v%u", variant);
     }
+    if (kind->service == API) {
+        length += snprintf(words + length, sizeof words - (size_t)length, " tag=z%u", machine); /* its zone */
+    }
     if (kind->service == TWINS) {
         length += snprintf(words + length, sizeof words - (size_t)length, " tag=%s", slot_role(slot));
     }

@@ -1,4 +1,4 @@
-/* Each variant of the instance has one tag of its own, except variant 0, which has none. */
+/* Follows the instances of `api`. Their tags differ between machines and variants, and must decide nothing. */
 #include "takeovers.h"
 
 #include <string.h>
@@ -15,17 +15,13 @@ static const struct catalog_instance *find_passing(const struct catalog_member *
     return NULL;
 }
 
-static uint64_t variant_bit(const struct catalog_instance *instance) {
-    return bit(instance->record.weight - 1U);
+/* The weight tells the variant. */
+static bool has_begun_or_changed(const struct catalog_change *change) {
+    const struct catalog_instance *before = find_passing(change->before), *after = find_passing(change->after);
+    return after != NULL && (before == NULL || before->record.weight != after->record.weight);
 }
 
-/* Returns the set of variants whose tags all pass on the member. */
-static uint64_t find_covered_variants(const struct catalog_member *member) {
-    const struct catalog_instance *instance = find_passing(member);
-    return instance != NULL ? variant_bit(instance) | bit(0) : 0;
-}
-
-static void note_successor(struct process *reader, const struct catalog_member *successor, uint64_t variants) {
+static void note_successor(struct process *reader, const struct catalog_member *successor) {
     struct guest_process *agent = reader->guest;
     for (unsigned address = 0; address < ADDRESSES_MAX; address++) {
         const struct selkie_inet inet = network_inet(reader->world, address);
@@ -35,9 +31,9 @@ static void note_successor(struct process *reader, const struct catalog_member *
         if (member == successor || (is_alive && instance != NULL)) {
             continue;
         }
-        agent->taken_variants[address] |= variants;
+        agent->may_be_replaced[address] = true;
         const bool may_be_behind_same_cut = successor->is_suspect && !catalog_view(agent->catalog)->has_all_remembered;
-        if (instance != NULL && (variants & variant_bit(instance)) != 0 && !may_be_behind_same_cut) {
+        if (instance != NULL && !may_be_behind_same_cut) {
             agent->was_seen_replaced[address] = true;
         }
     }
@@ -48,21 +44,20 @@ void takeovers_follow(struct process *reader, const struct catalog_change *chang
     if (member == NULL) {
         return;
     }
-    const uint64_t covered = find_covered_variants(change->after);
-    const uint64_t begun = covered & ~find_covered_variants(change->before);
-    if (begun != 0 && !member->is_failed) {
-        note_successor(reader, member, begun);
+    if (has_begun_or_changed(change) && !member->is_failed) {
+        note_successor(reader, member);
     }
     if (is_visitor(&member->address)) {
         return;
     }
     const unsigned address = network_address(&member->address);
     const bool is_alive = !member->is_suspect && !member->is_failed;
-    if (is_alive || covered == 0) {
+    const bool is_passing = find_passing(change->after) != NULL;
+    if (is_alive || !is_passing) {
         reader->guest->was_seen_replaced[address] = false;
     }
-    if (is_alive && covered != 0) {
-        reader->guest->taken_variants[address] = 0;
+    if (is_alive && is_passing) {
+        reader->guest->may_be_replaced[address] = false;
     }
 }
 
@@ -75,5 +70,5 @@ bool takeovers_may_have_replaced(const struct process *reader, unsigned machine,
     const unsigned address = reader->world->machines[machine].address;
     const struct selkie_inet inet = network_inet(reader->world, address);
     const struct catalog_instance *instance = find_passing(catalog_find_member(reader->guest->catalog, &inet));
-    return service == API && instance != NULL && (reader->guest->taken_variants[address] & variant_bit(instance)) != 0;
+    return service == API && instance != NULL && reader->guest->may_be_replaced[address];
 }

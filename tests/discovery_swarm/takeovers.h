@@ -7,8 +7,8 @@
 
 void takeovers_follow(struct process *reader, const struct catalog_change *change);
 
-/* Returns true if an instance with all its tags has begun to pass while the reader listed this one as passing, on a
- * member that has not been alive since. */
+/* Returns true if another instance has begun to pass, or has changed while it passed, while the reader listed this one
+ * as passing, on a member that has not been alive since. */
 bool takeovers_was_seen_replaced(const struct process *reader, const struct catalog_instance *instance);
 
 /* The same, but the successor may also have come before a restarted reader listed the machine's instance. */
