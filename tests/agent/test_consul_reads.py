@@ -8,8 +8,9 @@ import urllib.parse
 import uuid
 
 import _consul_api
-from _agents import until
+from _agents import request, until
 from _consul_api import ask, metric, receive, send, until_waiting
+from _credentials import Authority
 
 WEB = {"ID": "web/1", "Name": "Web", "Port": 80, "Tags": ["rule=Host(`a`)", 'q"\\\u00e4'], "Meta": {"v": "1"}}
 INDEXES = {"CreateIndex": 1, "ModifyIndex": 1}
@@ -204,7 +205,7 @@ class Blocking(_consul_api.Case):
 
         def agreed_index(path):
             index = ask(one, path).index
-            until(lambda: ask(other, path).index == index, other)
+            until(lambda: ask(other, f"{path}?index={index}&wait=1ms").index == index, other)
             return index
 
         def expect_wakeup(*request):
@@ -224,6 +225,14 @@ class Blocking(_consul_api.Case):
         index = ask(one, "catalog/services").index
         self.put(one, "agent/check/pass/service:web/1")
         self.assertEqual(ask(one, "catalog/services").index, index)
+
+    def test_all_checks_have_a_new_index_after_a_change_that_was_undone(self):
+        agent, _ = self.cluster([], [])
+        self.put(agent, "agent/service/register", WEB)
+        before = ask(agent, "health/state/any")
+        self.put(agent, "agent/service/deregister/web/1")
+        self.put(agent, "agent/service/register", WEB)
+        self.assertNotEqual(ask(agent, "health/state/any").index, before.index)
 
     def test_a_missing_key_has_an_index_and_other_keys_end_no_wait(self):
         one, other = self.cluster([], [])
@@ -334,13 +343,23 @@ class Unavailable(_consul_api.Case):
             self.put(writer, f"kv/large/{number}", "v" * 1000)
         self.assertEqual([receive(waiter).status, ask(small, "catalog/nodes").status], [503, 200])
 
-    def test_losing_all_other_members_ends_waits_with_an_error(self):
+    def test_a_revocation_ends_waits_immediately(self):
+        authority = Authority(self.agents.folder)
+        other, revoked = self.cluster(*(["--credential", authority.issue(name)] for name in ("m0", "m1")))
+        path = f"health/service/web?index={ask(revoked, 'health/service/web').index}"
+        waiter = send(revoked, path)
+        until_waiting(revoked, 1)
+        request(other, "POST", "revoke", {"text": authority.revocation("m1")})
+        until(lambda: "revoked" in ask(revoked, "catalog/nodes").text, revoked)
+        waiter.sock.settimeout(20)  # in a cut, it would wait for 30 s
+        self.assertEqual([receive(waiter).status, ask(revoked, path).status], [503, 503])
+
+    def test_losing_all_other_members_makes_waits_end_with_an_error(self):
         agent, *others = self.cluster([], [], [])
-        waiter = send(agent, f"health/service/web?index={ask(agent, 'health/service/web').index}")
-        until_waiting(agent, 1)
+        index = ask(agent, "health/service/web").index
         for other in others:
             other.signal(signal.SIGSTOP)
-        self.assertEqual(receive(waiter).status, 503)
+        until(lambda: ask(agent, f"health/service/web?index={index}&wait=100ms").status == 503, agent)
         self.assertEqual([ask(agent, path).status for path in ("catalog/nodes", "kv/a")], [503, 404])
         for other in others:
             other.signal(signal.SIGCONT)

@@ -1,4 +1,4 @@
-"""Reads of the Consul-compatible API in an agent's first 20 seconds, in virtual time."""
+"""Reads of the Consul-compatible API while an agent starts or is cut off, in virtual time."""
 
 import select
 import signal
@@ -15,7 +15,7 @@ PATHS = "health/service/web", "kv/settings"
 HELD_MAX = 256
 
 
-class FirstReads(unittest.TestCase):
+class Reads(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(self)
         (self.reader,) = self.cluster.add(1)
@@ -34,6 +34,8 @@ class FirstReads(unittest.TestCase):
         answered = select.select([connection.sock for connection in connections], [], [], 0)[0]
         return [int(each.sock.recv(12, socket.MSG_PEEK)[9:]) if each.sock in answered else None for each in connections]
 
+
+class FirstReads(Reads):
     def start_without_files(self, number, *flags):
         """It has no seeds. Its address is not on loopback, so it cannot tell that it is alone."""
         ip = f"10.9.0.{number}"
@@ -65,14 +67,14 @@ class FirstReads(unittest.TestCase):
         self.assertEqual([len(receive(read).json) for read in (reads[0], reads[2])], [1, 0])
         self.assertEqual(metric(self.reader.agent, "unavailable_total"), 0)
 
-    def test_reads_fail_after_their_wait_or_20_seconds_after_the_start(self):
+    def test_reads_fail_after_their_wait_or_25_seconds_after_the_start(self):
         self.reader.start()
         self.cluster.run(5)
         reads = self.send(self.reader.agent, "kv/settings?index=7", "kv/settings?wait=2s", *PATHS)
         self.assertEqual(self.statuses_after(0, reads), [503, None, None, None])
         self.assertEqual(self.statuses_after(1.8, reads), [503, None, None, None])
         self.assertEqual(self.statuses_after(0.2, reads), [503, 503, None, None])
-        self.assertEqual(self.statuses_after(12.8, reads), [503, 503, None, None])
+        self.assertEqual(self.statuses_after(17.8, reads), [503, 503, None, None])
         self.assertEqual(self.statuses_after(0.2, reads), [503] * 4)
         self.assertEqual(self.statuses_after(0, self.send(self.reader.agent, *PATHS)), [503] * 2)
         self.assertEqual(metric(self.reader.agent, "unavailable_total"), 6)
@@ -89,6 +91,31 @@ class FirstReads(unittest.TestCase):
             other.start()
         self.assertEqual(self.statuses_after(10, reads), [200])
         self.assertEqual(len(receive(reads[0]).json), 3)
+
+    def stop_reader_in_running_cluster(self):
+        self.cluster.start(*self.cluster.machines)
+        self.cluster.run(15)
+        self.cluster.stop(self.reader)
+        self.cluster.run(2)
+
+    def test_a_restarted_agent_does_not_wait_for_members_that_left_meanwhile(self):
+        leaving = self.cluster.add(2)
+        self.stop_reader_in_running_cluster()
+        self.cluster.stop(*leaving)
+        self.cluster.run(20)  # gossip has stopped spreading their departure
+        self.reader.start()
+        reads = self.send(self.reader.agent, "health/service/web")
+        self.assertEqual(self.statuses_after(4, reads), [200])
+        self.assertEqual(len(receive(reads[0]).json), 3)
+
+    def test_a_read_outlasts_the_wait_for_a_member_that_crashed_meanwhile(self):
+        self.stop_reader_in_running_cluster()
+        self.cluster.crash(self.others[-1])
+        self.cluster.run(30)
+        self.reader.start()
+        reads = self.send(self.reader.agent, "health/service/web?passing")
+        self.assertEqual(self.statuses_after(25, reads), [200])
+        self.assertEqual(len(receive(reads[0]).json), 2)
 
     def test_a_lone_seed_answers_after_15_seconds_and_its_replacement_denies_no_key(self):
         seed = self.start_without_files(1)
@@ -108,12 +135,13 @@ class FirstReads(unittest.TestCase):
 
     def test_a_leaving_agent_holds_no_read(self):
         self.reader.start()
-        reads = self.send(self.reader.agent, *PATHS)
+        reads = self.send(self.reader.agent, *PATHS, "catalog/nodes?index=7")
         self.reader.request("event", name="unsent")  # which delays the leave by 5 s
         self.reader.agent.signal(signal.SIGTERM)
-        _network._agents.until(lambda: "leaving" in ask(self.reader.agent, "catalog/nodes?index=7").text)
-        self.assertEqual(self.statuses_after(0.2, reads), [503] * 2)
-        self.assertEqual(self.statuses_after(0, self.send(self.reader.agent, *PATHS)), [503] * 2)
+        _network._agents.until(lambda: "leaving" in ask(self.reader.agent, "catalog/nodes?wait=1ms").text)
+        self.assertEqual(self.statuses_after(0.2, reads), [503] * 3)
+        reads = self.send(self.reader.agent, *PATHS, "catalog/nodes?index=7")
+        self.assertEqual(self.statuses_after(0, reads), [503] * 3)
 
     def test_a_stalled_store_and_a_cut_are_reported_immediately(self):
         began = self.cluster.clock.uptime
@@ -126,7 +154,7 @@ class FirstReads(unittest.TestCase):
         self.assertEqual(self.statuses_after(0, self.send(agent, *PATHS)), [200, 503])
         _network.drop("udp dport 7946")
         self.cluster.run(14)
-        self.assertLess(self.cluster.clock.uptime - began, 20)
+        self.assertLess(self.cluster.clock.uptime - began, 25)
         self.assertEqual(self.statuses_after(0, self.send(agent, "health/service/web")), [503])
 
     def test_waiting_reads_are_limited_and_abandoned_reads_give_way(self):
@@ -140,6 +168,61 @@ class FirstReads(unittest.TestCase):
         reads += self.send(self.reader.agent, "kv/settings")
         self.others[0].start()
         self.assertEqual(self.statuses_after(10, reads), [404] * HELD_MAX)
+
+
+class BlockingReads(Reads):
+    def setUp(self):
+        super().setUp()
+        self.cluster.start(*self.cluster.machines)
+        self.cluster.run(15)
+
+    def with_index(self, path):
+        return f"{path}?index={ask(self.reader.agent, path).index}"
+
+    def register(self, machine, name):
+        self.assertEqual(ask(machine.agent, "agent/service/register", "PUT", {"Name": name, "Port": 81}).status, 200)
+
+    def run_until_catalog_has_status(self, status):
+        for _ in range(60):
+            self.cluster.run(1)
+            if ask(self.reader.agent, "catalog/nodes?wait=1ms").status == status:
+                return
+        self.fail(f"no status {status}")
+
+    def test_they_outlast_a_short_cut_and_then_report_its_changes(self):
+        paths = [self.with_index(f"health/service/{name}") for name in ("own", "remote", "unchanged")]
+        reads = self.send(self.reader.agent, *paths)
+        self.cluster.cut(self.reader)
+        self.run_until_catalog_has_status(503)
+        reads += self.send(self.reader.agent, *paths)
+        self.register(self.reader, "own")
+        self.register(self.others[0], "remote")
+        self.assertEqual(self.statuses_after(2, reads), [None] * 6)
+        self.cluster.cut()
+        self.run_until_catalog_has_status(200)
+        self.assertEqual(self.statuses_after(3, reads), [200, 200, None] * 2)
+        self.assertEqual([len(receive(read).json) for read in reads[:2]], [1, 1])
+
+    def test_in_a_long_cut_they_fail_after_their_wait_or_30_seconds_unless_they_read_keys(self):
+        path = self.with_index("health/service/db")
+        reads = self.send(self.reader.agent, path, self.with_index("kv/settings"))
+        self.cluster.cut(self.reader)
+        self.run_until_catalog_has_status(503)
+        reads += self.send(self.reader.agent, f"{path}&wait=5s")
+        self.assertEqual(self.statuses_after(4, reads), [None, None, None])
+        self.assertEqual(self.statuses_after(2, reads), [None, None, 503])
+        self.assertEqual(self.statuses_after(22, reads), [None, None, 503])
+        self.assertEqual(self.statuses_after(3, reads), [503, None, 503])
+
+    def test_a_watcher_of_all_checks_rests_while_it_asks_the_agents_in_turn(self):
+        index = ask(self.reader.agent, "health/state/any").index
+        for machine in self.others:
+            reads = self.send(machine.agent, f"health/state/any?index={index}")
+            self.assertEqual(self.statuses_after(2, reads), [None])
+            self.register(machine, "db")
+            self.assertEqual(self.statuses_after(3, reads), [200])
+            former, index = index, receive(reads[0]).index
+            self.assertGreater(index, former)
 
 
 if __name__ == "__main__":
