@@ -8,12 +8,7 @@
 
 #include "agent/consul/call.h"
 #include "agent/consul/catalog_reads.h"
-
-enum consul_source {
-    CONSUL_FROM_AGENT,   /* always answers, and never blocks */
-    CONSUL_FROM_CATALOG, /* 503 while the catalog may be incomplete */
-    CONSUL_FROM_STORE    /* 503 while the store is stalled or not synced. Depends on the prefix `name` */
-};
+#include "agent/consul/sources.h"
 
 struct consul_read {
     enum consul_source source;
@@ -30,8 +25,5 @@ struct consul_read {
 /* Responds now or later, as `index` and `wait` demand. `read` is static, and follows from the path and the selecting
  * parameters. A route without a handler of its own names its read in the table. */
 void consul_read(const struct consul_call *call, const struct consul_read *read);
-
-/* Returns why the store may lack entries, or NULL. */
-const char *consul_store_unavailable(struct consul *consul);
 
 #endif

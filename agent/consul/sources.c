@@ -1,0 +1,57 @@
+#include "agent/consul/sources.h"
+
+#include "agent/base/rights.h"
+#include "agent/kv/store.h"
+
+enum { MEETING_MS = 10000 };
+
+/* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
+static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
+    const struct agent_context *context = consul->context;
+    if (status->has_met_member) {
+        return false;
+    }
+    const bool has_waited_enough = context->has_joined && uv_now(context->loop) - context->joined_ms >= MEETING_MS;
+    return !has_waited_enough && catalog_expects_members(consul->catalog);
+}
+
+const char *consul_store_unavailable(struct consul *consul) {
+    const struct selkie_kv_status status = kv_status_of(consul->store);
+    if (own_is_revoked(consul->context->member->node)) {
+        return REVOKED_TEXT;
+    }
+    if (!kv_is_on(consul->store)) {
+        return "this member's credential lacks the right store-read";
+    }
+    if (status.is_stalled) {
+        return "this agent's store is too full for the writes of other members, and may be outdated";
+    }
+    if (!status.is_synced) {
+        return "the key-value store is not synced yet";
+    }
+    return is_store_alone(consul, &status) ? "this agent has not compared its store with another member yet" : NULL;
+}
+
+bool consul_source_is_starting(const struct consul *consul, enum consul_source source) {
+    const struct catalog_view *view = catalog_view(consul->catalog);
+    if (consul->context->is_leaving || own_is_revoked(consul->context->member->node)) {
+        return false;
+    }
+    if (source == CONSUL_FROM_STORE) {
+        const struct selkie_kv_status status = kv_status_of(consul->store);
+        return kv_is_on(consul->store) && !status.is_stalled && !status.waits_for_orphans;
+    }
+    if (!consul->context->has_joined || view->readiness == CATALOG_JOINING || view->readiness == CATALOG_ARRIVING) {
+        return true;
+    }
+    /* After an ordinary restart, the agent counts as cut off until it has met most members again. */
+    return view->readiness == CATALOG_CUT_OFF && !view->has_all_remembered;
+}
+
+bool consul_source_is_awaited(const struct consul *consul, enum consul_source source) {
+    if (source != CONSUL_FROM_CATALOG || consul->context->is_leaving) {
+        return false;
+    }
+    const enum catalog_readiness readiness = catalog_view(consul->catalog)->readiness;
+    return readiness != CATALOG_READY && readiness != CATALOG_REVOKED;
+}
