@@ -21,6 +21,17 @@ from _network import _agents, _selkie  # noqa: E402
 API = "127.0.0.1:8500"
 CONDA = _selkie.SOURCE / "build/conda/bin"  # not in the path: Debian's Prometheus lacks Consul discovery
 LISTENER = ("--consul-api", API, "--consul-anonymous", "catalog,register,kv:,kv-write:")
+NOMAD_AGENT = """
+disable_update_check = true
+log_level = "INFO"
+client {
+  cpu_total_compute = 2000
+  options = {
+    "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,vault"
+    "driver.allowlist" = "raw_exec"
+  }
+}
+"""
 main = _network.main
 until = _agents.until
 

@@ -6,17 +6,6 @@ import sys
 import _lab
 
 NOMAD = "127.0.0.1:4646"
-AGENT = """
-disable_update_check = true
-log_level = "INFO"
-client {
-  cpu_total_compute = 2000
-  options = {
-    "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,vault"
-    "driver.allowlist" = "raw_exec"
-  }
-}
-"""
 CHECK = 'check {{\n name = "{0}"\n type = "{0}"\n interval = "2s"\n timeout = "2s"\n {1}\n }}\n'
 JOB = """
 job "site" {
@@ -94,7 +83,7 @@ class Clients(_lab.Lab):
         self.there.register(ID="db-1", Name="db", Port=5432, Tags=["primary"], Meta={"zone": "a"})
         self.there.register(ID="db-2", Name="db", Port=5433, Tags=["replica"])
         self.folder.chmod(0o755)
-        config = self.write("agent.hcl", AGENT)
+        config = self.write("agent.hcl", _lab.NOMAD_AGENT)
         self.here.start("nomad", "agent", "-dev", f"-config={config}", f"-data-dir={self.folder}/nomad")
         self.expect(["ready"], lambda: [node["Status"] for node in self.here.get("nodes", NOMAD) or []])
         self.here.run("nomad", "job", "run", "-detach", self.write("job.hcl", JOB))
