@@ -2,6 +2,7 @@
 time. tests/consul/slow_service_histories.py compares such histories with Consul."""
 
 import json
+import select
 import socket
 import unittest
 
@@ -66,9 +67,9 @@ class Removal(Case):
         self.register("proves", tcp(81, "40s", SuccessBeforePassing=3, **REMOVAL))
         self.register("dead", tcp(82, "1h", **REMOVAL))
         self.register("hangs", {"HTTP": "http://127.0.0.1:83/", "Interval": "1s", "Timeout": "7s", **REMOVAL})
-        self.wait(1)
+        self.wait(33)  # the last early retry before the deadline is over
         self.listen(81)
-        self.expect_after(58, recovers="failing", proves="failing", dead="failing", hangs="failing")
+        self.expect_after(26, recovers="failing", proves="failing", dead="failing", hangs="failing")
         self.expect_after(2, recovers="passing", proves="failing", hangs="failing")
         self.expect_after(58, recovers="passing", proves="failing")  # the deadline does not hurry its successes
         self.expect_after(2, recovers="passing", proves="passing")
@@ -107,7 +108,7 @@ class FirstResults(Case):
         self.register("late", tcp(82, "10s", SuccessBeforePassing=3))
         self.expect_after(1, ready="passing", late="failing")
         self.listen(82)
-        self.expect_after(28, ready="passing", late="failing")
+        self.expect_after(20, ready="passing", late="failing")
         self.expect_after(2, ready="passing", late="passing")
 
     def test_a_restart_does_not_apply_the_initial_status_again(self):
@@ -148,6 +149,45 @@ class FirstResults(Case):
         check_with("failures=1 timeout=9s http://127.0.0.1:81/")
         self.expect_after(8, entry="passing", host="passing", name="passing")
         self.expect_after(3, entry="failing", host="failing", name="failing")
+
+
+class EarlyRetries(Case):
+    def seconds_of_runs(self, seconds, *servers):
+        """For each server, the seconds in which a check has connected."""
+        runs = {server: [] for server in servers}
+        for second in range(seconds):
+            self.wait(1 if second else 0.5)
+            while ready := select.select(servers, [], [], 0)[0]:
+                ready[0].accept()[0].close()
+                runs[ready[0]].append(second)
+        return list(runs.values())
+
+    def test_a_server_that_listens_late_does_not_wait_for_the_interval(self):
+        self.register("edited", tcp(82, "30s"))
+        self.wait(40)
+        self.register("edited", tcp(81, "30s"))
+        self.register("new", tcp(81, "30s"))
+        self.expect_after(0.5, new="failing", edited="failing")
+        self.listen(81)
+        self.expect_after(2, new="passing", edited="passing")
+
+    def test_retries_back_off_and_end_with_the_first_interval(self):
+        def register_failing(port, interval, **fields):
+            check = {"HTTP": f"http://127.0.0.1:{port}/", "Interval": interval, "Timeout": "100ms"}
+            self.register(f"s{port}", check | fields)
+
+        servers = [self.listen(port) for port in range(81, 86)]
+        register_failing(81, "1h")
+        register_failing(82, "20s")
+        register_failing(83, "17s")
+        register_failing(84, "20s", Status="passing", FailuresBeforeCritical=3)
+        self.register("healthy", tcp(85, "20s"))
+        hourly, usual, odd, not_critical, healthy = self.seconds_of_runs(45, *servers)
+        self.assertEqual(hourly, [0, 2, 4, 8, 16, 32])
+        self.assertEqual(usual, [0, 2, 4, 8, 16, 20, 40])
+        self.assertEqual(odd, [0, 2, 4, 8, 16, 17, 34])
+        self.assertEqual(not_critical, [0, 20, 40])
+        self.assertEqual(healthy, [0, 20, 40])
 
 
 if __name__ == "__main__":
