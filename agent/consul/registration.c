@@ -1,5 +1,6 @@
 #include "agent/consul/registration.h"
 
+#include "agent/checks/checks.h"
 #include "agent/definitions/translate.h"
 #include "agent/definitions/unicode.h"
 #include "agent/registry/by_id.h"
@@ -51,6 +52,19 @@ static void respond_after_storing(const struct consul_call *call, enum service_r
         consul_respond(call->request, "");
     } else {
         registry_file_wait(call->consul->registry->file, respond_with_outcome, call->request);
+    }
+}
+
+/* A server that has restarted registers as passing, and expects a whole TTL for its first heartbeat. `given` is a check
+ * of a request that has succeeded. */
+static void count_as_heartbeat(const struct consul *consul, const char *service_id, const json_t *given) {
+    const char *id = json_text_of(given, "id");
+    const struct checks *checks = by_id_checks(consul->services, service_id);
+    const struct check *check = checks != NULL ? checks_find(checks, id) : NULL;
+    if (check != NULL && check_is_renewed_by_registration(check)) {
+        struct error ignored; /* the TTL check exists */
+        bool has_changed;
+        (void)by_id_report(consul->registry, id, "passing", check_describe(check).output, &has_changed, &ignored);
     }
 }
 
@@ -116,10 +130,17 @@ void consul_register_service(const struct consul_call *call) {
     if (definition == NULL) {
         return;
     }
+    /* The checks that are only kept come after these, and get no heartbeat. */
+    const size_t given_count = json_array_size(json_object_get(definition, "checks"));
     if (!consul_flag(call, "replace-existing-checks")) {
         keep_old_checks(call->consul->registry, definition);
     }
-    respond_after_storing(call, by_id_put(call->consul->registry, definition, &error), &error);
+    const enum service_result result = by_id_put(call->consul->registry, definition, &error);
+    for (size_t i = 0; result == SERVICE_OK && i < given_count; i++) {
+        const json_t *given = json_array_get(json_object_get(definition, "checks"), i);
+        count_as_heartbeat(call->consul, json_text_of(definition, "id"), given);
+    }
+    respond_after_storing(call, result, &error);
     json_decref(definition);
 }
 
@@ -163,6 +184,9 @@ void consul_register_check(const struct consul_call *call) {
         const char *service_id = json_text_of(translated, "service_id");
         const enum service_result result =
             change_check(call->consul->registry, service_id, json_text_of(check, "id"), check, &error);
+        if (result == SERVICE_OK) {
+            count_as_heartbeat(call->consul, service_id, check);
+        }
         respond_after_storing(call, result, &error);
     }
     json_decref(translated);

@@ -14,6 +14,7 @@ import _consul_api  # isort: skip (_network extends the path)
 from _registration import instances  # isort: skip
 
 REMOVAL = {"DeregisterCriticalServiceAfter": "1m"}
+PASSING = {"TTL": "10s", "Status": "passing"}
 
 
 def tcp(port, interval, **fields):
@@ -35,6 +36,9 @@ class Case(unittest.TestCase):
 
     def register(self, name, check):
         self.put("service/register", {"Name": name, "Check": check})
+
+    def checks(self):
+        return _consul_api.ask(self.machine.agent, "agent/checks").json
 
     def listen(self, port):
         """The server never responds, so only TCP checks pass."""
@@ -188,6 +192,54 @@ class EarlyRetries(Case):
         self.assertEqual(odd, [0, 2, 4, 8, 16, 17, 34])
         self.assertEqual(not_critical, [0, 20, 40])
         self.assertEqual(healthy, [0, 20, 40])
+
+
+class RegisteringAgain(Case):
+    def test_a_registration_as_passing_is_a_heartbeat(self):
+        def register_all(notes):
+            self.register("same", PASSING)
+            self.register("edited", PASSING | {"Notes": notes})
+            self.register("added", None)
+            self.put("check/register", {"Name": "alive", "ServiceID": "added", **PASSING})
+
+        register_all("first")
+        self.put("check/pass/service:same?note=ready")
+        self.wait(8)
+        register_all("second")
+        self.expect_after(9, same="passing", edited="passing", added="passing")
+        self.assertEqual(self.checks()["service:same"]["Output"], "ready")
+        self.expect_after(2, same="failing", edited="failing", added="failing")
+
+    def test_it_overrides_no_problem_even_after_a_restart(self):
+        problems = {"expired": "critical", "fail": "critical", "warn": "warning"}
+        for name in problems:
+            self.register(name, PASSING)
+        self.wait(11)
+        for name in "fail", "warn":
+            self.put(f"check/{name}/service:{name}")
+        for _ in range(2):
+            self.wait(1)
+            for name in problems:
+                self.register(name, PASSING)
+            self.assertEqual({each["ServiceID"]: each["Status"] for each in self.checks().values()}, problems)
+            self.cluster.crash(self.machine)
+            self.machine.start()
+
+    def test_other_registrations_extend_no_ttl(self):
+        def register_all():
+            self.register("plain", {"TTL": "10s"})
+            self.register("bare", None)
+            self.register("kept", {"CheckID": "other", **PASSING})
+            checks = [{"ttl_s": 10, "initial_status": "passing"}]
+            self.machine.request("register", service="native:80", id="native", checks=checks)
+
+        self.register("bare", PASSING)
+        self.register("kept", {"CheckID": "alive", **PASSING})
+        register_all()
+        self.put("check/pass/service:plain")
+        self.expect_after(8, plain="passing", bare="passing", kept="passing", native="passing")
+        register_all()
+        self.expect_after(3, plain="failing", bare="failing", kept="failing", native="failing")
 
 
 if __name__ == "__main__":
