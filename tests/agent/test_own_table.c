@@ -157,6 +157,23 @@ TABLE_TEST(only_an_inactive_registration_keeps_its_drain_for_over_an_hour) {
     assert_string_equal(published(), "a:1 draining;b:1 passing;");
 }
 
+TABLE_TEST(a_status_that_a_reboot_has_ended_is_never_published) {
+    struct definition definition = {.is_resumed = true};
+    json_t *contents = json_pack("{s{s{s{ss}ss}}}", "states", "operator a", "checks", "c", "passing", "boot_id", "1");
+    table.boot_id[0] = '2';
+    own_states_restore(&table, contents);
+    json_decref(contents);
+    assert_true(instance_spec_read(&definition.spec, "web:80 id=a", &error));
+    const struct own_request request = {.definition = &definition,
+                                        .checks = &(struct record_check){"c", "", "ttl", STATUS_PASSING},
+                                        .ends_at_reboot = &(bool){true},
+                                        .check_count = 1};
+    assert_int_equal(own_table_put(&table, &request, &error), SERVICE_OK);
+    instance_spec_free(&definition.spec);
+    commit();
+    assert_string_equal(published(), "web:80 failing;[a 80 critical]");
+}
+
 static void put_definition(void *context, const struct definition *definition) {
     (void)context;
     assert_int_equal(own_table_put(&table, &(struct own_request){.definition = definition}, &error), SERVICE_OK);

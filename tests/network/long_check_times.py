@@ -6,6 +6,7 @@ import select
 import socket
 import unittest
 
+import _boot
 import _network
 import _virtual_cluster
 from _network import _agents
@@ -240,6 +241,77 @@ class RegisteringAgain(Case):
         self.expect_after(8, plain="passing", bare="passing", kept="passing", native="passing")
         register_all()
         self.expect_after(3, plain="failing", bare="failing", kept="failing", native="failing")
+
+
+class Reboots(Case):
+    def restart(self):
+        self.cluster.run(1)
+        self.cluster.crash(self.machine)
+        self.machine.start()
+
+    def reboot(self, boot_id=None):
+        _boot.change_id(self, boot_id)
+        self.restart()
+
+    def test_only_a_reboot_ends_a_status_and_only_with_a_short_ttl(self):
+        self.settings.write_text("service setting:80 id=setting check-ttl=10s\n")
+        self.restart()
+        self.register("claims", PASSING)
+        self.register("server", {"TTL": "300s"})
+        self.register("job", {"TTL": "301s"})
+        for name in "setting", "server", "job":
+            self.put(f"check/pass/service:{name}")
+        self.restart()
+        self.expect_after(1, setting="passing", claims="passing", server="passing", job="passing")
+        for start_again in self.reboot, self.restart:
+            start_again()
+            self.expect_after(0, setting="failing", claims="failing", server="failing", job="passing")
+
+    def test_a_server_returns_with_a_heartbeat_or_by_registering_as_passing(self):
+        for name in "reports", "registers", "dead":
+            self.register(name, PASSING | REMOVAL)
+        self.reboot()
+        self.wait(1)
+        self.put("check/pass/service:reports")
+        self.register("registers", PASSING | REMOVAL)
+        self.assertEqual(instances(self.machine.agent)["registers"], "passing")
+        self.restart()
+        self.expect_after(9, reports="passing", registers="passing", dead="failing")
+
+    def test_a_new_id_of_its_service_saves_no_status_from_a_reboot(self):
+        def define(suffix):
+            ttls = {"server": "10s", "job": "1h"}
+            services = [{"name": name + suffix, "check": {"id": name, "ttl": ttl}} for name, ttl in ttls.items()]
+            (directory / "all.json").write_text(json.dumps({"services": services}))
+
+        directory = self.cluster.agents.folder / "consul.d"
+        directory.mkdir()
+        self.settings.write_text(f"consul-config-dir {directory}\n")
+        define("1")
+        self.restart()
+        for name in "server", "job":
+            self.put(f"check/pass/{name}")
+        define("2")
+        self.reboot()
+        self.expect_after(0, server2="failing", job2="passing")
+
+    def test_an_unknown_boot_id_is_no_reboot(self):
+        self.register("server", PASSING)
+        self.reboot(boot_id="")
+        self.expect_after(1, server="passing")
+        self.reboot()  # now the file has no ID
+        self.expect_after(1, server="passing")
+
+    def test_heartbeats_write_no_file(self):
+        file = self.cluster.agents.folder / "m1.snapshot.registrations"
+        self.register("server", PASSING)
+        self.cluster.run(1)
+        written = file.stat().st_mtime_ns
+        for _ in range(5):
+            self.put("check/pass/service:server")
+            self.register("server", PASSING)
+            self.cluster.run(5)
+        self.assertEqual(file.stat().st_mtime_ns, written)
 
 
 if __name__ == "__main__":

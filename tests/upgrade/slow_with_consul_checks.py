@@ -5,6 +5,8 @@ import json
 from _machines import NEW, OLD, Case, _agents, _network
 from _registration import instances
 
+import _boot  # isort: skip (_network extends the path)
+
 
 class Checks(Case):
     def test_checks_with_and_without_redirects_outlast_a_rollback(self):
@@ -35,6 +37,27 @@ class Checks(Case):
             machine.change_to(version)
             found = instances(machine.agent)
             self.assertEqual((set(found), found["a:1"]), (registered, "draining"))
+        self.assertNotIn("is damaged", machine.agent.text())
+
+    def test_the_status_of_a_ttl_check_outlasts_upgrades_and_rollbacks(self):
+        def start_as(version, expected):
+            machine.stop()
+            machine.version = version
+            machine.start()
+            self.assertEqual(instances(machine.agent), {"web:80": expected})
+            machine.run("selkie report web passing")
+
+        machine = self.add_machine()
+        machine.start()
+        machine.run("selkie register web:80 --check-ttl 5m", "selkie report web passing")
+        start_as(NEW, "passing")
+        start_as(OLD, "passing")
+        # The boot ID from before the rollback must not end a status that was reported after a reboot.
+        _boot.change_id(self)
+        machine.run("systemctl restart selkie", "selkie report web passing")
+        start_as(NEW, "passing")
+        _boot.change_id(self)
+        start_as(NEW, "failing")
         self.assertNotIn("is damaged", machine.agent.text())
 
 

@@ -16,6 +16,10 @@ bool process_control_is_complete(void);
 /* Writes the path of the running program, or "". */
 void process_own_path(char *path, size_t size);
 
+/* Writes the ID that the kernel drew when it booted, or "". */
+enum { BOOT_ID_SIZE = 37 };
+void process_read_boot_id(char id[BOOT_ID_SIZE]);
+
 /* Sets the name by which `ps` and `killall` know this process. */
 void process_set_name(const char *name);
 

@@ -12,6 +12,10 @@ void process_own_path(char *path, size_t size) {
     path[0] = '\0';
 }
 
+void process_read_boot_id(char id[BOOT_ID_SIZE]) {
+    id[0] = '\0';
+}
+
 void process_set_name(const char *name) {
     (void)name;
 }
