@@ -172,6 +172,7 @@ static void list_own_check(struct listed_checks *list, const struct instance_rec
     if (list->is_object) {
         answer_string(list->answer, "", check.id);
     }
+    check.has_durations = true;
     consul_write_check(list->answer, list->is_object ? ":" : "", catalog_view(list->call->consul->catalog)->self,
                        service, &check);
 }
@@ -194,7 +195,9 @@ static void list_own_checks(struct listed_checks *list, const struct own_view *o
                                              .status = check_status_name(view.state),
                                              .type = view.type,
                                              .notes = view.notes,
-                                             .output = view.output});
+                                             .output = view.output,
+                                             .interval_ms = view.every_ms,
+                                             .timeout_ms = view.timeout_ms});
     }
     if (record->is_draining) {
         list_own_check(list, record, consul_drain_check(id, record->id, record->drain_reason));

@@ -3,6 +3,7 @@
 #include "base/fnv.h"
 #include "base/siphash.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum { REPEATED_TAGS_SIZE_MAX = 64 << 10 };
@@ -160,6 +161,24 @@ static const char *or_empty(const char *text) {
     return text != NULL ? text : "";
 }
 
+/* Clients compare the text, so it is that of Go: "500ms", "1.5s", "1m0s", "1h0m0s". Consul has "" for 0. */
+static void write_go_duration(struct consul_answer *answer, const char *before, uint64_t ms) {
+    enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS };
+    const uint64_t minutes = ms % HOUR_MS / MINUTE_MS;
+    const double seconds = (double)(ms % MINUTE_MS) / SECOND_MS;
+    char text[64] = "";
+    if (ms >= HOUR_MS) {
+        snprintf(text, sizeof text, "%" PRIu64 "h%" PRIu64 "m%gs", ms / HOUR_MS, minutes, seconds);
+    } else if (ms >= MINUTE_MS) {
+        snprintf(text, sizeof text, "%" PRIu64 "m%gs", minutes, seconds);
+    } else if (ms >= SECOND_MS) {
+        snprintf(text, sizeof text, "%gs", seconds);
+    } else if (ms > 0) {
+        snprintf(text, sizeof text, "%" PRIu64 "ms", ms);
+    }
+    answer_string(answer, before, text);
+}
+
 /* Only the agent that runs a check knows its notes and its output. */
 void consul_write_check(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                         const struct instance_record *service, const struct consul_check *check) {
@@ -174,6 +193,10 @@ void consul_write_check(struct consul_answer *answer, const char *before, const 
     answer_string(answer, ",\"Output\":", or_empty(check->output));
     answer_resume_hash(answer);
     answer_string(answer, ",\"Type\":", or_empty(check->type));
+    if (check->has_durations) {
+        write_go_duration(answer, ",\"Interval\":", check->interval_ms);
+        write_go_duration(answer, ",\"Timeout\":", check->timeout_ms);
+    }
     if (service == NULL) {
         answer_raw(answer, ",\"ServiceID\":\"\",\"ServiceName\":\"\",\"ServiceTags\":[]}");
         return;

@@ -38,6 +38,8 @@ void consul_write_service(struct consul_answer *answer, const char *before, cons
 /* The texts may be NULL, except for the first three. */
 struct consul_check {
     const char *id, *name, *status, *type, *notes, *output;
+    bool has_durations;               /* only below agent/: records lack them */
+    uint64_t interval_ms, timeout_ms; /* 0: none */
 };
 
 /* `service` is NULL for a check of the node. */
