@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -182,6 +183,11 @@ static const char *method_name(const http_library_parser *parser) {
 static bool is_method_unknown(const http_library_parser *parser) {
     return llhttp_get_errno(parser) == HPE_INVALID_METHOD;
 }
+
+static const char *describe_syntax_error(const http_library_parser *parser) {
+    const char *reason = llhttp_get_error_reason(parser);
+    return reason != NULL ? reason : llhttp_errno_name(llhttp_get_errno(parser));
+}
 #else
 static void init_parser(struct http_message *message, enum http_kind kind) {
     http_parser_settings_init(&message->settings);
@@ -198,6 +204,10 @@ static const char *method_name(const http_library_parser *parser) {
 
 static bool is_method_unknown(const http_library_parser *parser) {
     return HTTP_PARSER_ERRNO(parser) == HPE_INVALID_METHOD;
+}
+
+static const char *describe_syntax_error(const http_library_parser *parser) {
+    return http_errno_description(HTTP_PARSER_ERRNO(parser));
 }
 #endif
 
@@ -275,18 +285,25 @@ enum http_progress http_message_read(struct http_message *message, const char *b
     return HTTP_REFUSED;
 }
 
-unsigned http_message_refusal(const struct http_message *message, const char **reason) {
+unsigned http_message_refusal(const struct http_message *message, char reason[HTTP_REASON_SIZE]) {
+    if (message->refusal == 400) {
+        snprintf(reason, HTTP_REASON_SIZE, "invalid HTTP request: %s", describe_syntax_error(&message->parser));
+        reason[strcspn(reason, "\"\\\r\n")] = '\0'; /* the text is the library's, and goes into JSON as it is */
+        return message->refusal;
+    }
     static const struct {
         unsigned status;
         const char *reason;
-    } refusals[] = {{400, "this is not an HTTP request"}, {413, "the body is too large"},
-                    {414, "the path is too long"},        {431, "the request headers are too large"},
-                    {501, "unknown HTTP method"},         {503, "out of memory: try again later"}};
+    } refusals[] = {{413, "the body is too large"},
+                    {414, "the path is too long"},
+                    {431, "the request headers are too large"},
+                    {501, "unknown HTTP method"},
+                    {503, "out of memory: try again later"}};
     size_t i = 0;
     while (refusals[i].status != message->refusal) {
         i++;
     }
-    *reason = refusals[i].reason;
+    snprintf(reason, HTTP_REASON_SIZE, "%s", refusals[i].reason);
     return message->refusal;
 }
 

@@ -40,8 +40,9 @@ void http_message_allow_long(struct http_message *message, const char *prefix);
 /* Parses the next bytes. */
 enum http_progress http_message_read(struct http_message *message, const char *bytes, size_t size);
 
-/* Returns the HTTP status for a refused request, and the reason as a static string. */
-unsigned http_message_refusal(const struct http_message *message, const char **reason);
+/* Returns the HTTP status for a refused request, and writes the reason, which never quotes the request. */
+enum { HTTP_REASON_SIZE = 128 };
+unsigned http_message_refusal(const struct http_message *message, char reason[HTTP_REASON_SIZE]);
 
 /* The client waits for "100 Continue" before it sends the body. True at most once. */
 bool http_message_wants_continue(struct http_message *message);

@@ -46,6 +46,25 @@ class Clients(unittest.TestCase):
         self.assertEqual(self.status("GET /healthz HTTP/1.1"), 400)
         self.assertEqual(self.status("GET /healthz HTTP/1.0", "Host: a", "Host: b"), 400)
 
+    def test_a_malformed_request_gets_the_reason_of_the_parser(self):
+        def answer_to(request):
+            with self.connect(request).makefile("rb") as stream:
+                head, _, body = stream.read().partition(b"\r\n\r\n")
+            return int(head.split()[1]), json.loads(body).get("error")
+
+        self.start()
+        # Only llhttp refuses the last two.
+        for request, statuses, cause in (
+            ("GET /v1/\x01 HTTP/1.0\r\n\r\n", {400}, "url|path"),
+            ("GET /v1/agent HTTP/1.0\r\nContent-Length: x\r\n\r\n", {400}, "content-length"),
+            ("GET /v1/\u00e4 HTTP/1.0\r\n\r\n", {400, 404}, "url|path"),
+            ("GET /v1/members HTTP/1.0\n\n", {400, 200}, "crlf"),
+        ):
+            status, error = answer_to(request)
+            self.assertIn(status, statuses, request)
+            if status == 400:
+                self.assertRegex(error.lower(), cause)
+
     def test_a_burst_of_clients_that_do_not_block_waits(self):
         self.start()
         clients = [self.enterContext(socket.socket(socket.AF_UNIX)) for _ in range(200)]
