@@ -48,7 +48,7 @@ class Clients(unittest.TestCase):
 
     def test_a_malformed_request_gets_the_reason_of_the_parser(self):
         def answer_to(request):
-            with self.connect(request).makefile("rb") as stream:
+            with self.connect(request, is_tcp=False).makefile("rb") as stream:
                 head, _, body = stream.read().partition(b"\r\n\r\n")
             return int(head.split()[1]), json.loads(body).get("error")
 
