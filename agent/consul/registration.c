@@ -281,7 +281,7 @@ void consul_set_node_maintenance(const struct consul_call *call) {
     }
 }
 
-/* ---- The files of --consul-config-dir ---- */
+/* ---- The files of --consul-files ---- */
 
 /* Consul, too, answers a wrong file with status 500. */
 void consul_reload(const struct consul_call *call) {

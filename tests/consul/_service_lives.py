@@ -16,6 +16,7 @@ INTERVAL, TTL = 2, 8  # of checks. All times are in seconds
 THRESHOLD = 6  # SuccessBeforePassing and FailuresBeforeCritical
 ROUND = 17  # between two steps of a life. It outlasts INTERVAL * THRESHOLD
 ROUNDS = 10
+FIRST_RETRY = 2  # of a new check that fails, in selkie
 SLACK = 4  # for a change to reach a client
 REAP_INTERVAL = 30  # at which Consul looks for services to deregister
 FOREVER = 999
@@ -165,12 +166,13 @@ class Crashing(Life):
     """A program with everyday intervals, which registers when it starts, and never deregisters."""
 
     listed_by_both = False
+    lag_after_start = None  # until the server crashes, selkie is critical at most so much longer than Consul
 
     def make_check(self):
         if self.one_in(3):
             self.phase = self.pick(10, 30, 150)
             self.heartbeat_interval = self.phase / 2
-            return {"TTL": f"{self.phase}s"}
+            return {"TTL": f"{self.phase}s"} | self.pick({}, {"Status": "passing"})
         interval, successes = self.pick(5, 10, 30, 60), self.pick(1, 1, 1, 3)
         self.phase = interval * successes
         url = f"http://127.0.0.1:{self.server.port}/"
@@ -178,6 +180,17 @@ class Crashing(Life):
 
     def own_views(self):
         return [agent.view("checks", None, self.id) for agent in self.pair]
+
+    async def note_registration(self, check, warm_up):
+        """In two cases, the phase of the check excuses no delay."""
+        if "Status" in check:
+            _, selkie = self.pair
+            listed = (await selkie.get("agent/checks") or {}).get(f"service:{self.id}", {})
+            if listed.get("Status") == "passing":  # the TTL had not expired, so it has begun anew
+                self.lag_after_start = 0
+        elif not self.checks and check.get("SuccessBeforePassing") == 1:
+            self.lag_after_start = max(FIRST_RETRY, warm_up)  # each retry doubles the age of a new check
+        self.checks = {f"service:{self.id}": check}
 
     async def live(self):
         check = self.make_check() | {"DeregisterCriticalServiceAfter": "1m"}
@@ -193,17 +206,20 @@ class Crashing(Life):
             may_be_removed = outage + max(warm_up, first_heartbeat) > 60 - SLACK
             if self.one_in(2) or may_be_removed:
                 await self.put("service/register", definition)
-                self.checks = {f"service:{self.id}": check}
+                await self.note_registration(check, warm_up)
             if warm_up:
                 await asyncio.sleep(warm_up)
                 self.become("up")
             await asyncio.sleep(least_uptime + self.pick(4, 10, 20, FOREVER) if self.site.now() < 60 else FOREVER)
             self.become("down")
+            self.lag_after_start = None
             outage = self.pick(self.random.uniform(5, 100), self.random.uniform(52, 66))
             await asyncio.sleep(outage)
 
     def allowed_lag(self):
         consul, selkie = self.own_views()
+        if self.lag_after_start is not None and "passing" in str(consul) and "critical" in str(selkie):
+            return SLACK + self.lag_after_start
         if (consul is None) == (selkie is None):
             self.listed_by_both = consul is not None
         elif self.server.state == "down" and tolerated("removal"):
@@ -257,13 +273,17 @@ class Registered(Life):
         self.definition |= self.pick({}, {"Tags": [self.pick("a", "b=c")]}, {"Meta": {"v": self.pick("1", "2")}})
         self.definition |= self.pick({}, {"Weights": {"Passing": weight, "Warning": weight + WARNING_EXTRA}})
 
+    def is_heartbeat(self, check_id, check):
+        return check_id in self.checks and check.get("Status") == "passing"
+
     def add_checks(self, checks):
+        may_differ_in_ttl = any("TTL" in check and not self.is_heartbeat(key, check) for key, check in checks.items())
         are_known = bool(self.checks.keys() & checks.keys())
         has_initial_status = any({"Status", "FailuresBeforeCritical"} <= check.keys() for check in checks.values())
         self.checks = self.checks | checks
         if (are_known and tolerated("registering again")) or (has_initial_status and tolerated("initial status")):
             self.excuse_thresholds()
-        if any("TTL" in check for check in checks.values()) and tolerated("registering again"):
+        if may_differ_in_ttl and tolerated("registering again"):
             self.excuse_ttl()
 
     async def register(self, replaces=False):
@@ -337,6 +357,9 @@ class Registered(Life):
 
 class InFile(Registered):
     """An instance in Consul's configuration directory."""
+
+    def is_heartbeat(self, check_id, check):
+        return False
 
     async def change_registration(self, action):
         if not tolerated("instances of files"):

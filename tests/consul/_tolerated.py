@@ -8,13 +8,14 @@ import os
 TABLE = {
     "first run": (
         "at a random time within the first `Interval`",
-        "immediately, so a server that registers before it listens stays critical for a whole `Interval`",
+        "immediately, with [early retries](#registration)",
     ),
     "interval": ("begins when a run ends", "begins when a run starts"),
     "initial status": ("the first failure ends it", "it takes `FailuresBeforeCritical` failures"),
     "registering again": (
         "resets the counts of successes and failures, and extends a TTL. So does a reload",
-        "does neither. The only TTL check with a default ID keeps its status if that ID changes",
+        "only [renews a passing TTL](#registration). The only TTL check with a default ID keeps its status if that "
+        "ID changes",
     ),
     "another type": ("a check keeps its status if its ID stays", "it starts anew if its type changes"),
     "default IDs": ("checks with former default IDs stay", "a registration with checks replaces them"),
@@ -25,7 +26,7 @@ TABLE = {
     ),
     "TTL after a restart": (
         "the status is lost if the TTL ended while the agent was down",
-        "the status stays for one TTL",
+        "the status stays for one TTL, [unless a reboot ends it](registration.md#health-checks)",
     ),
     "removal": (
         "up to 30 seconds after `DeregisterCriticalServiceAfter`, by the last result",
@@ -43,8 +44,8 @@ TABLE = {
     "instances of files": ("the API can change them until the next reload", "only their files can"),
     "unconfirmed write": (
         "fails without a quorum",
-        "[succeeds after a short wait](#key-value-store). Until it has spread, a crash can lose it, and a recursive "
-        "delete can miss it",
+        "[succeeds](#key-value-store) if a file or link can take it. Until it has spread, a crash can lose it, and "
+        "a recursive delete can miss it",
     ),
     "recursive delete after a start": ("works once a leader is known", "gets status 503 until the store is synced"),
     "restart beside failed machines": (
@@ -57,7 +58,7 @@ TABLE = {
     ),
     "last instances on failed machines": (
         "are critical",
-        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together",
+        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together, until a successor passes",
     ),
 }
 
