@@ -50,7 +50,7 @@ TABLE = {
     "recursive delete after a start": ("works once a leader is known", "gets status 503 until the store is synced"),
     "restart beside failed machines": (
         "the catalog answers",
-        "status 503 while the agent [waits for them](catalog.md#when-the-catalog-is-unavailable)",
+        "reads [wait](catalog.md#when-the-catalog-is-unavailable), and can get status 503 if several have failed",
     ),
     "machines that failed before a start": (
         "are listed as critical, with their instances",
