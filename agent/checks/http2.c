@@ -12,7 +12,7 @@
 #define STATUS_PREFIX "HTTP/2 "
 
 /* Frames such as PING add nothing to the response, so they have limits of their own. */
-enum { FRAMES_MAX = 1000, RECEIVED_MAX = 2 * HTTP2_RESPONSE_MAX };
+enum { FRAMES_MAX = 1000, BODY_MAX = 1 << 20, RECEIVED_MAX = BODY_MAX + 2 * HTTP2_RESPONSE_MAX };
 
 struct http2 {
     nghttp2_session *session;
@@ -80,13 +80,15 @@ static bool begins_with_status(const struct http2 *http2) {
     return http2->response_size > length && memcmp(http2->response, STATUS_PREFIX, length) == 0;
 }
 
+/* Only the start of a body is kept. The rest is still read, because servers log a cancelled request as an error. */
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *bytes, size_t size,
-                   void *http2) {
+                   void *context) {
+    struct http2 *http2 = context;
     (void)session, (void)flags, (void)stream;
     if (!begins_with_status(http2)) { /* the body must not be read as a head */
         end_exchange(http2, HTTP2_MALFORMED);
     }
-    append_bytes(http2, bytes, size);
+    append_bytes(http2, bytes, min_size(size, HTTP2_RESPONSE_MAX - http2->response_size));
     return callback_result(http2);
 }
 
@@ -96,7 +98,8 @@ static int on_frame_begun(nghttp2_session *session, const nghttp2_frame_hd *head
     if (header->type == NGHTTP2_PUSH_PROMISE) { /* nghttp2 allows it until the server has acknowledged our settings */
         end_exchange(http2, HTTP2_MALFORMED);
     }
-    if (++http2->frame_count > FRAMES_MAX) {
+    const bool has_body = header->type == NGHTTP2_DATA && header->length > 0;
+    if (!has_body && ++http2->frame_count > FRAMES_MAX) {
         end_exchange(http2, HTTP2_TOO_LARGE);
     }
     return callback_result(http2);
@@ -232,10 +235,17 @@ static ssize_t write_body(nghttp2_session *session, int32_t stream, uint8_t *out
     return (ssize_t)size;
 }
 
+/* With the default windows of 64 KiB, a large page would need more round trips than a check waits for. */
+static bool submit_settings(nghttp2_session *session) {
+    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
+                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, BODY_MAX}};
+    return nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, sizeof settings / sizeof *settings) == 0 &&
+           nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, BODY_MAX) == 0;
+}
+
 static bool submit_request(struct http2 *http2, const struct target *target) {
-    const nghttp2_settings_entry no_push = {NGHTTP2_SETTINGS_ENABLE_PUSH, 0};
     const nghttp2_data_provider body = {.read_callback = write_body};
-    if (nghttp2_submit_settings(http2->session, NGHTTP2_FLAG_NONE, &no_push, 1) != 0) {
+    if (!submit_settings(http2->session)) {
         return false;
     }
     if (target->kind == CHECK_GRPC) {

@@ -1,7 +1,7 @@
 /* The request of a health check over HTTP/2. This module does no I/O.
  *
  * It writes the response in the form of HTTP/1.1, so that one reader judges both: a line such as "HTTP/2 200", a line for
- * each header, an empty line, the body, and the trailers. */
+ * each header, an empty line, the start of the body, and the trailers. */
 #ifndef SELKIE_AGENT_CHECKS_HTTP2_H
 #define SELKIE_AGENT_CHECKS_HTTP2_H
 

@@ -23,10 +23,12 @@ struct paths {
 };
 
 struct kept_file {
-    X509_STORE *store; /* NULL before the first handshake */
+    X509_STORE *store; /* NULL until the file has been read */
     uv_stat_t file;
     struct tls_failure failure; /* UV_EPROTO is about the contents, and lasts until they change */
 };
+
+static struct tls_failure pending_warning;
 
 /* ---- Paths ---- */
 
@@ -86,28 +88,45 @@ static bool is_unchanged(const uv_stat_t *now, const uv_stat_t *before) {
            now->st_ctim.tv_sec == before->st_ctim.tv_sec && now->st_ctim.tv_nsec == before->st_ctim.tv_nsec;
 }
 
+/* A file that has become unreadable says nothing about the services, so its former certificates stay. */
 static void load_file(struct kept_file *kept, const char *path) {
     char what[TLS_FAILURE_SIZE];
-    X509_STORE_free(kept->store);
-    kept->store = X509_STORE_new();
+    ERR_clear_error(); /* or the failure gets the reason of another file */
+    X509_STORE *store = X509_STORE_new();
     kept->failure.error = 0;
-    if (kept->store == NULL) {
+    if (store == NULL) {
         tls_failure_from_openssl(&kept->failure, UNREADABLE);
-    } else if (path != NULL && X509_STORE_load_file(kept->store, path) != 1) {
+    } else if (path != NULL && X509_STORE_load_file(store, path) != 1) {
         snprintf(what, sizeof what, UNREADABLE " in %.100s", path);
         tls_failure_from_openssl(&kept->failure, what);
+        X509_STORE_free(store);
+    } else {
+        X509_STORE_free(kept->store);
+        kept->store = store;
     }
 }
 
 static bool refresh_file(struct kept_file *kept, const char *path, struct tls_failure *failure) {
     const uv_stat_t file = examine_file(path);
-    const bool was_read = kept->store != NULL && (kept->failure.error == 0 || kept->failure.error == UV_EPROTO);
+    const bool was_good = kept->store != NULL && kept->failure.error == 0;
+    const bool was_read = was_good || kept->failure.error == UV_EPROTO;
     if (!was_read || !is_unchanged(&file, &kept->file)) {
         kept->file = file;
         load_file(kept, path);
     }
-    *failure = kept->failure;
-    return failure->error == 0;
+    if (was_good && kept->failure.error != 0) {
+        pending_warning = kept->failure;
+    }
+    if (kept->store == NULL) {
+        *failure = kept->failure;
+    }
+    return kept->store != NULL;
+}
+
+struct tls_failure tls_authorities_take_warning(void) {
+    const struct tls_failure warning = pending_warning;
+    pending_warning.error = 0;
+    return warning;
 }
 
 /* ---- Chains ---- */
@@ -190,7 +209,12 @@ bool tls_authorities_verify(X509_STORE_CTX *chain, struct tls_failure *failure) 
     }
     if (result != X509_V_OK) {
         X509_STORE_CTX_set_error(chain, result); /* for the alert */
-        explain_result(result, &paths, failure);
+        const struct tls_failure *unread = file.failure.error != 0 ? &file.failure : &further_file.failure;
+        if (unread->error != 0 && is_unknown_issuer(result)) { /* that file may have the issuer by now */
+            *failure = *unread;
+        } else {
+            explain_result(result, &paths, failure);
+        }
         return false;
     }
     ERR_clear_error(); /* or an earlier attempt fails the handshake */

@@ -147,6 +147,7 @@ void tls_session_step(struct tls_session *session, const char *input, size_t siz
     step->size = 0;
     advance_session(session, input, size, step);
     step->failure = session->failure;
+    step->warning = tls_authorities_take_warning();
     ERR_clear_error();
 }
 

@@ -24,6 +24,7 @@ struct tls_options {
 
 /* The result of a step. Any of these can occur together, in this order. */
 struct tls_step {
+    struct tls_failure warning; /* see tls_authorities_take_warning */
     bool has_ended_handshake;
     char plaintext[TLS_INPUT_MAX + TLS_RECORD_MAX]; /* the input may complete a record */
     size_t size;

@@ -5,13 +5,14 @@
 
 #include "agent/base/background.h"
 #include "base/list.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { TLS_RECEIVED_MAX = 256 << 10 /* OpenSSL accepts 100 KiB of certificates, and a check 64 KiB of headers */ };
+enum { TLS_OVERHEAD_MAX = 256 << 10 /* OpenSSL accepts 100 KiB of certificates */ };
 
 /* With a few steps in hand, the thread need not wait for the loop. But a step cannot be taken back, or overtaken. */
 enum { STEPS_MAX = 4 };
@@ -27,7 +28,8 @@ struct stream {
     bool is_ready;
     char *unsent; /* plaintext */
     char *input;  /* for the next step, or NULL */
-    size_t unsent_size, received_size, input_size;
+    size_t unsent_size, input_size;
+    size_t overhead; /* the received bytes, minus their plaintext */
 };
 
 /* Handshakes that have begun go first. Otherwise, without enough CPU time for all, none would end in time. */
@@ -35,6 +37,12 @@ static struct {
     struct list begun, fresh;
     unsigned step_count; /* that the thread has been given */
 } turns;
+
+static const struct log *warning_log; /* or NULL */
+
+void streams_set_log(const struct log *log) {
+    warning_log = log;
+}
 
 static bool is_open(const struct stream *stream) {
     return stream->tcp != NULL;
@@ -122,8 +130,8 @@ static void provide_buffer(uv_handle_t *tcp, size_t size, uv_buf_t *buffer) {
 /* The limit ends what the observer never sees, such as endless session tickets or renegotiations. */
 static void receive_records(struct stream *stream, const char *bytes, size_t size) {
     static const struct tls_failure too_much = {UV_EPROTO, "the server has sent over 256 KiB without a response"};
-    stream->received_size += size;
-    if (stream->received_size > TLS_RECEIVED_MAX) {
+    stream->overhead += size;
+    if (stream->overhead > TLS_OVERHEAD_MAX) {
         stream->observer.ended(stream->observer.context, &too_much);
         return;
     }
@@ -180,10 +188,15 @@ static void on_step_done(void *context) {
     free(stream->input);
     stream->input = NULL;
     turns.step_count--;
+    if (step->warning.error != 0 && warning_log != NULL) {
+        log_write(warning_log, SELKIE_LOG_WARNING, "%s: checks keep trusting the last good contents of the file",
+                  step->warning.text);
+    }
     if (is_open(stream) && step->has_ended_handshake) {
         become_ready(stream);
     }
     if (is_open(stream) && step->size > 0) {
+        stream->overhead -= min_size(step->size, stream->overhead); /* the observer has limits of its own */
         stream->observer.received(stream->observer.context, step->plaintext, step->size);
     }
     if (is_open(stream) && step->failure.error != 0) {

@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_TLS_STREAM_H
 #define SELKIE_AGENT_TLS_STREAM_H
 
+#include "agent/base/log.h"
 #include "agent/tls/session.h"
 
 #include <uv.h>
@@ -13,6 +14,9 @@ struct stream_observer {
     void (*ended)(void *context, const struct tls_failure *failure);
     void *context;
 };
+
+/* Sets the log for warnings about the certificate authorities, which all streams share. */
+void streams_set_log(const struct log *log);
 
 /* Takes ownership of an allocated and connected socket. `tls` is NULL for plaintext. */
 struct stream *stream_new(uv_tcp_t *tcp, const struct tls_options *tls, struct stream_observer observer);
