@@ -36,6 +36,8 @@ static void try_redirect(const uint8_t *bytes, size_t size) {
     char *path = redirect_path(&target, http_message_status(response.message), response.location);
     FUZZ_MUST(path == NULL || (path[0] == '/' && strpbrk(path, " \t\r\n#") == NULL));
     free(path);
+    const uint16_t tls_port = redirect_tls_port(&target, http_message_status(response.message), response.location);
+    FUZZ_MUST(tls_port == 0 || strpbrk(response.location, "aA") == response.location + strlen("https://"));
     http_message_free(response.message);
 }
 

@@ -4,6 +4,7 @@
 #include "cli/memory.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -61,9 +62,26 @@ static void remove_dot_segments(char *path) {
     memmove(end, rest, strlen(rest) + 1);
 }
 
+static bool is_redirect(unsigned status) {
+    return (status >= 301 && status <= 303) || status == 307 || status == 308;
+}
+
+uint16_t redirect_tls_port(const struct target *target, unsigned status, const char *location) {
+    const size_t scheme_length = strlen("https://");
+    if (!is_redirect(status) || target->uses_tls || strncasecmp(location, "https://", scheme_length) != 0) {
+        return 0;
+    }
+    /* target_read would refuse a path that is not encoded, and would read options after a blank. */
+    char *origin = memory_copy_part(location, scheme_length + strcspn(location + scheme_length, "/?#"));
+    struct target next;
+    struct error ignored;
+    const bool is_valid = strpbrk(origin, " \t") == NULL && target_read(&next, origin, &ignored);
+    free(origin);
+    return is_valid && strcasecmp(next.host, target->host) == 0 ? next.port : 0;
+}
+
 char *redirect_path(const struct target *target, unsigned status, const char *location) {
-    const bool is_redirect = (status >= 301 && status <= 303) || status == 307 || status == 308;
-    if (!is_redirect || location[0] == '\0') {
+    if (!is_redirect(status) || location[0] == '\0') {
         return NULL;
     }
     const char *rest = skip_origin(target, location);

@@ -9,4 +9,7 @@
  * the response redirects to the same scheme, and to the host and port of the URL or of the Host header. */
 char *redirect_path(const struct target *target, unsigned status, const char *location);
 
+/* Returns the port if a plain HTTP check is sent to HTTPS on the host of its URL, and otherwise 0. */
+uint16_t redirect_tls_port(const struct target *target, unsigned status, const char *location);
+
 #endif

@@ -40,6 +40,25 @@ TEST(references_resolve_as_in_rfc_3986) {
     expect_path("http://a?q", 303, "#s", "/?q");
 }
 
+static uint16_t tls_port(const char *url, unsigned status, const char *location) {
+    struct target target;
+    struct error error;
+    assert_true(target_read(&target, url, &error));
+    return redirect_tls_port(&target, status, location);
+}
+
+TEST(a_check_switches_to_https_only_on_the_host_of_its_url) {
+    static const char *const others[] = {"/g",          "http://a:443/", "https://b/",      "https://a@b/",
+                                         "https://:1/", "https://a:0/",  "https://a host=b"};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        assert_int_equal(tls_port("http://a/ host=b", 301, others[i]), 0);
+    }
+    assert_int_equal(tls_port("http://a/", 304, "https://a/"), 0);
+    assert_int_equal(tls_port("https://a/", 301, "https://a:8443/"), 0);
+    assert_int_equal(tls_port("http://a:8080/", 301, "HTTPS://A/not encoded"), 443);
+    assert_int_equal(tls_port("http://[::1]/", 308, "https://[::1]:8443?q"), 8443);
+}
+
 TEST(a_redirect_never_leaves_the_server) {
     static const char *const others[] = {
         "", "//b/", "///g", "http://a:81/", "http://a.b/", "http://a:80@b/", "https://a:80/", "g:h"};
