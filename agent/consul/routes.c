@@ -328,7 +328,10 @@ static void dispatch(const struct consul_call *call, const struct consul_route *
         error_set(&error, "method %s is not allowed: use %s", request->method, request->allow);
         consul_fail(request, 405, error.text);
     } else if (!check_access(call, route->access, &error)) {
-        call->consul->denied_requests++;
+        if (call->consul->denied_requests++ == 0) { /* some clients ignore the status */
+            log_write(call->consul->context->log, SELKIE_LOG_WARNING,
+                      "the Consul-compatible API denied a request (%s, logged once): %s", route->path, error.text);
+        }
         consul_fail(request, 403, error.text);
     } else if (!check_parameters(call, route)) {
         return;

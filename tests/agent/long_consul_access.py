@@ -33,6 +33,15 @@ class Access(_consul_api.Case):
             self.assertEqual(ask(agent, "agent/self", **fields).status, 403, fields)
         self.assertEqual(metric(agent, "denied_total"), 7)
 
+    def test_the_first_denial_is_logged_with_the_setting_that_allows_it(self):
+        agent = self.start("m0")
+        for _ in range(2):
+            self.assertEqual(ask(agent, f"agent/service/register?token={TOKEN}", "PUT", {"Name": "web"}).status, 403)
+        agent.process.terminate()  # so that the log is complete
+        self.assertEqual(agent.exit_code(), 0)
+        self.assertEqual(agent.text().count("--consul-anonymous register"), 1)
+        self.assertNotIn(TOKEN[:16], agent.text())
+
     def test_a_wildcard_address_needs_the_token_in_any_form(self):
         token = self.write("token", TOKEN)
         agent = self.agents.start("--consul-api", "0.0.0.0:0", "--consul-token", token)
