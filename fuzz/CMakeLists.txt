@@ -29,7 +29,7 @@ set(of_node credentials envelope events frames key_request kv kv_file kv_signed 
     signed_data signed_events snapshot tags)
 set(of_uv seed_sources)
 set(of_agent answers authority dns dns_tcp http_check instances kv_export program_output requests settings)
-list(APPEND of_agent records consul_definitions http2)
+list(APPEND of_agent records consul_definitions hcl http2)
 set(names)
 foreach(source IN LISTS fuzzers)
     string(REGEX REPLACE ".*/fuzz_(.*)\\.c$" "\\1" name ${source})

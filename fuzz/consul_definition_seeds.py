@@ -1,4 +1,4 @@
-"""The seed corpus of fuzz_consul_definitions.c, which fuzz/seeds.py writes."""
+"""The seed corpora of fuzz_consul_definitions.c and fuzz_hcl.c, which fuzz/seeds.py writes."""
 
 import json
 from collections.abc import Iterator
@@ -11,6 +11,7 @@ GOOD_FIELDS: list[Any] = [
     {"Weights": {"Passing": 2}, "TaggedAddresses": {"lan": {"Address": "10.0.0.1", "Port": 1}}, "token": "t"},
     {"Check": HTTPS, "Checks": [None, {}, {"TCP": ":1", "Interval": 10**8, "Timeout": "0s"}], "Proxy": {"A": {}}},
     {"Checks": [{"GRPC": ":1/a.B", "GRPCUseTLS": True, "TLSSkipVerify": True}, {"grpc": "a:1"}]},
+    {"check": {**HTTPS, "tls_server_name": "db.test"}},
     {"meta": [{"k": "v"}], "tagged_addresses": [{"lan": [{"port": 1}]}], "connect": [{}]},
     {"check": {**TTL, "notes": "n", "status": "passing", "deregister_critical_service_after": "1s"}},
 ]
@@ -48,3 +49,13 @@ def definitions() -> Iterator[tuple[str, bytes]]:
         yield f"other-{number}", json.dumps(other).encode()
     yield "not-unicode", b'{"Output": "\\u0000 \xe9 \\ud83d \\ude00 \\ud83d\\ude00 \\\\ \\u00fc \\uwxyz"}\\'
     yield "not-json", b' \0# web\nservice {\n}\0service:\n  name: a\0{"a" 1}\0[1, ]\0{"'
+
+
+def hcl() -> Iterator[tuple[str, bytes]]:
+    yield "blocks", b'# a\nservice { // b\n"name" = "a", /* c */ check {} check = [{ ttl = "1s" },,] a "b" c {} }'
+    yield "words", b"a = [true, false, -1, 0x1f, 017, 1.5] b = 1 b = 2"
+    yield "escapes", rb'a = "\n\"\u00e9\U0001f9ad\x41\101 ${ {"\"} }"'
+    yield "heredocs", b"a = <<E\n x\n E\nb = <<-E\n  x\n E\nc = <<-E\nx\n E\n"
+    values = b'" "${ "\\q" "\\000" "\xff" ""a <<\n <<E\n /* { {=} {a} [1"a"] null'.split(b" ")
+    for number, value in enumerate([*values, 40 * b"[", b"{" + 40 * b"a "]):
+        yield f"wrong-{number}", b"\na = " + value

@@ -21,7 +21,7 @@ static void must_have_one_kind(const json_t *check) {
     FUZZ_MUST(kinds == 1 && json_text_of(check, "id")[0] != '\0');
 }
 
-/* As `consul-config-dir` does. A second file with the same ID is refused, and a reload begins without the files. */
+/* As `consul-files` does. A second file with the same ID is refused, and a reload begins without the files. */
 static void add_to_settings(const struct instance_spec *spec) {
     static struct agent_options options;
     struct error error = {0};
@@ -67,9 +67,10 @@ static void try_file(const char *text) {
     for (size_t i = 0; i < json_array_size(definitions); i++) {
         use_definition(json_array_get(definitions, i));
     }
-    json_t *sections = consul_translate_sections(text, TRUST_OF_SETTINGS, &error);
+    json_t *sections = consul_translate_sections(text, CONSUL_JSON_OR_HCL, TRUST_OF_SETTINGS, &error);
     FUZZ_MUST(sections != NULL || (definitions == NULL && is_one_line(error.text)));
     json_decref(sections);
+    json_decref(consul_translate_sections(text, CONSUL_ONLY_JSON, TRUST_OF_SETTINGS, &error));
     json_decref(definitions);
 }
 

@@ -63,6 +63,7 @@ WHOLE_FILES = {
     "agent/instances/instance_options.c": "their options",
     "agent/instances/instance_words.c": "their words and quotes",
     "agent/definitions/fields.c": "fields of Consul's definitions",
+    "agent/definitions/hcl.c": "Consul's files in HCL",
     "agent/definitions/translate.c": "Consul's definitions of services and checks",
     "agent/definitions/unicode.c": "the output in a heartbeat",
     "agent/dns/answer.c": "DNS queries",

@@ -992,6 +992,7 @@ def all_seeds() -> Iterator[tuple[pathlib.Path, bytes]]:
         ("payloads", payloads),
         ("seed_sources", seed_sources),
         ("consul_definitions", consul_definition_seeds.definitions),
+        ("hcl", consul_definition_seeds.hcl),
         ("instances", instance_seeds.instances),
         ("records", instance_seeds.records),
         *agent_seeds.CORPORA,

@@ -119,7 +119,7 @@ static const struct {
     {"snapshot", "selkie has no Raft snapshots: use `selkie kv export`"},
     {"operator", "selkie has no servers to operate: see `selkie members` and `selkie keys`"},
     {"coordinate", "selkie has no network coordinates: use `selkie rtt`"},
-    {"agent/reload", "this agent has no --consul-config-dir to read again: `selkie reload` reads its settings"},
+    {"agent/reload", "this agent has no --consul-files to read again: `selkie reload` reads its settings"},
     {"catalog/register", NO_EXTERNAL},
     {"catalog/deregister", NO_EXTERNAL},
 };
@@ -352,7 +352,8 @@ void consul_handle(struct consul *consul, struct http_request *request) {
     const char *path = skip_path_prefix(request->path, "/v1/");
     path = path != NULL ? path + strspn(path, "/") : request->path;
     const struct consul_route *route = find_consul_route(path, request->method);
-    if (route != NULL && route->handle == consul_reload && consul->context->options->consul_config_dir[0] == '\0') {
+    const bool has_directory = *agent_options_consul_directory(consul->context->options) != '\0';
+    if (route != NULL && route->handle == consul_reload && !has_directory) {
         route = NULL;
     }
     struct consul_call call;

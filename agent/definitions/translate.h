@@ -22,13 +22,16 @@ json_t *consul_translate_check(json_t *check, struct error *error);
 json_t *consul_translate_update(json_t *update, struct error *error);
 
 /* Returns the list of the services in a file of Consul's configuration directory, or in a body for its API. `text` is as
- * from text_file_read. */
+ * from text_file_read, in JSON or HCL. */
 json_t *consul_translate_file(const char *text, struct error *error);
+
+enum consul_syntax { CONSUL_ONLY_JSON, CONSUL_JSON_OR_HCL };
 
 /* The same for one of several files. Returns an object with the list "services"; the list "checks", for those outside
  * a service, as from consul_translate_check; and the object "skipped", with Consul's other settings. With the trust of
  * the settings, a check of the whole machine is no error, and is null in "checks". */
-json_t *consul_translate_sections(const char *text, enum check_trust trust, struct error *error);
+json_t *consul_translate_sections(const char *text, enum consul_syntax syntax, enum check_trust trust,
+                                  struct error *error);
 
 /* Adds a result of consul_translate_check to the checks of its service. */
 bool consul_attach_check(const json_t *definition, const json_t *translated, struct error *error);

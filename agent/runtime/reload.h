@@ -15,7 +15,7 @@ json_t *reload_settings(struct agent *agent, bool force, enum reload_failure *fa
 /* The same for a caller that does not need the result. */
 void reload_all(struct agent *agent);
 
-/* Reads only the files of --consul-config-dir again, with the same rules and the same log. The error is for a client
+/* Reads only the files of --consul-files again, with the same rules and the same log. The error is for a client
  * that may not read those files, so it names only the file and the position. */
 bool reload_consul_files(struct agent *agent, struct error *error);
 

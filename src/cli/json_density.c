@@ -1,10 +1,14 @@
 #include "cli/json_density.h"
 
-/* A unit is about 80 bytes of jansson's memory. `{"key":"a","value":""},` in an export has 7 units in 23 bytes. */
-enum { OBJECT_UNITS = 3, ARRAY_UNITS = 2, FREE_UNITS = 1 << 18, BYTES_PER_UNIT = 3 };
+/* `{"key":"a","value":""},` in an export has 7 units in 23 bytes. */
+enum { FREE_UNITS = 1 << 18, BYTES_PER_UNIT = 3 };
+
+size_t json_units_max(size_t size) {
+    return FREE_UNITS + size / BYTES_PER_UNIT;
+}
 
 bool json_is_too_dense(const char *text, size_t size) {
-    const size_t limit = FREE_UNITS + size / BYTES_PER_UNIT;
+    const size_t limit = json_units_max(size);
     size_t units = 0;
     bool is_in_string = false;
     for (size_t i = 0; i < size && units <= limit; i++) {
@@ -13,7 +17,7 @@ bool json_is_too_dense(const char *text, size_t size) {
         } else if (is_in_string) {
             i += text[i] == '\\';
         } else if (text[i] == '{' || text[i] == '[') {
-            units += text[i] == '{' ? OBJECT_UNITS : ARRAY_UNITS;
+            units += text[i] == '{' ? JSON_OBJECT_UNITS : JSON_ARRAY_UNITS;
         } else {
             units += text[i] == ',' || text[i] == ':';
         }

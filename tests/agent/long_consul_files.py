@@ -1,4 +1,4 @@
-"""The setting consul-config-dir, and `consul reload`."""
+"""The setting consul-files, its older form, and `consul reload`."""
 
 import http.server
 import json
@@ -35,7 +35,7 @@ class Files(_consul_api.Case):
         super().setUp()
         self.directory = self.agents.folder / "consul.d"
         self.directory.mkdir()
-        self.setting = "--consul-config-dir", self.directory
+        self.setting = "--consul-files", self.directory
 
     def write(self, name, contents):
         contents = contents if isinstance(contents, (str, bytes)) else json.dumps(contents)
@@ -194,6 +194,8 @@ class Files(_consul_api.Case):
         grpc_checks = 129 * [{"grpc": "127.0.0.1:1", "grpc_use_tls": True}]
         for contents, position, reason in (
             ("", "", "the file is empty"),
+            ("# generated\n", ": line 1, column 1", "not valid JSON"),
+            ('service { name = "a" }', "", "this is HCL"),
             (f'{{\n"encrypt": "{SECRET}', ": line 2, column 19", "not valid JSON"),
             (f'{{"encrypt": {SECRET}}}', ": line 1, column 18", "not valid JSON"),
             (bytes(100), ":1", "binary file"),
@@ -260,7 +262,7 @@ class Files(_consul_api.Case):
             until(lambda: f"keeping the current services: {config}:{logged}" in agent.text(), agent)
 
         config = self.agents.folder / "agent.conf"
-        config.write_text(f"consul-config-dir {self.directory}\ncheck web=tcp\n")
+        config.write_text(f"consul-files {self.directory}\ncheck web=tcp\n")
         self.write("web.json", service("web"))
         agent = self.start("m0", *_consul_api.EVERYTHING, "--config", config)
         (self.directory / "web.json").unlink()
@@ -269,7 +271,7 @@ class Files(_consul_api.Case):
         config.write_text("# moved\n" + config.read_text())
         self.assertEqual(agent.run("reload")[0], 0)
         self.directory.rename(self.agents.folder / "moved")
-        assert_refused(f"2: --consul-config-dir {self.directory}: No such file")
+        assert_refused(f"2: --consul-files {self.directory}: No such file")
 
     def test_a_half_written_file_changes_nothing(self):
         text = json.dumps(service("web", check={**TTL, "status": "passing"}))
@@ -287,7 +289,7 @@ class Files(_consul_api.Case):
         for encoding in encodings:
             text = json.dumps(service(encoding), indent=2).replace("\n", "\r\n")
             self.write(f"{encoding}.json", text.encode(encoding))
-        for name in "web.json~", "web.json.bak", "#web.json#", ".web.json.swp", ".#web.json", "web.hcl":
+        for name in "web.json~", "web.json.bak", "#web.json#", ".web.json.swp", ".#web.json", "web.hcl.old", ".web.hcl":
             self.write(name, f"not JSON {SECRET}")
         self.write(".hidden.json", service("hidden"))
         (self.directory / "..data").mkdir()
@@ -298,7 +300,7 @@ class Files(_consul_api.Case):
         log = self.agent.text()
         self.assertRegex(log, r"info .*/\.hidden\.json is skipped: hidden")
         self.assertNotRegex(log, r"\.\.data|\.swp|/\.+ is skipped")
-        self.assertRegex(log, r"warning .*/web\.hcl is skipped")
+        self.assertRegex(log, r"info .*/\.web\.hcl is skipped: hidden")
         self.assertRegex(log, r"warning .*/late\.json: service 1: deregister_critical_service_after has no effect")
         self.assertRegex(log, r"/agent\.json: skipping .*: encrypt, acl\n")
         self.assertEqual((log.count("agent.json"), log.count(SECRET)), (1, 0))
@@ -328,7 +330,7 @@ class Files(_consul_api.Case):
         self.write("web.json", service("web"))
         self.assertEqual(validate("--check", "web=tcp", "--election", "db service=web quorum=1")[::2], (0, ""))
         self.assertRegex(validate("--kv", "off")[2], r"web\.json: service 1: .*`kv on`")
-        self.assertIn("/none: No such file", validate("--consul-config-dir", self.directory / "none")[2])
+        self.assertIn("/none: No such file", validate("--consul-files", self.directory / "none")[2])
         self.write("web.json", service("web", check={"args": ["/missing"]}))
         self.assertEqual(validate()[0], 1)
         self.write("web.json", "{")
@@ -389,6 +391,7 @@ class Files(_consul_api.Case):
         self.assertIn("no checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
 
     def test_skipped_settings_get_a_warning_only_if_they_steer_clients(self):
+        self.setting = "--consul-config-dir", self.directory
         watch = {"type": "service", "service": "db", "args": ["repoint", SECRET]}
         self.write("harmless.json", {"data_dir": "/data", "watches": [], "dns_config": {"only_passing": False}})
         self.write("pool.json", {"watches": [watch]})
@@ -399,10 +402,105 @@ class Files(_consul_api.Case):
         self.start_with_files()
         for text in validation, self.agent.text():
             self.assertRegex(text, r"warning.*/pool\.json: the watches are skipped.*`consul watch`")
-            self.assertRegex(text, r"warning.*/dns\.json: only_passing is skipped.*exit status 2")
+            self.assertRegex(text, r"warning.*/dns\.json: only_passing is skipped.*consul-files")
             self.assertRegex(text, r"warning.*/from-hcl\.json: only_passing is skipped")
             self.assertNotRegex(text, f"warning.*harmless|{SECRET}")
         self.agent.until_prints("skips 3 definitions", "status")
+
+    def test_a_script_in_hcl_runs_as_it_is_written(self):
+        seen = self.directory / ".seen"
+        seen.touch()
+        lines = ['service { name = "web" check { args = ["/bin/sh", "-c", <<-END', '  printf %s "${0}" \\']
+        lines += [f"    >{seen}", "  END", ', "${1} \\"b\\" # c"] } }']
+        self.write("web.hcl", "\r\n".join(lines).encode("utf-8-sig"))
+        self.write("json.hcl", service("db"))
+        self.start_with_files()
+        until(lambda: seen.read_text() == '${1} "b" # c', self.agent)
+        self.assertEqual(set(instances(self.agent)), {"web", "db"})
+
+    def test_a_wrong_hcl_file_changes_nothing(self):
+        self.write("web.hcl", 'service { name = "web" }')
+        self.start_with_files()
+        for contents, position, reason in (
+            ("", "", "the file is empty"),
+            (f'\nencrypt = "{SECRET}', ": line 2", "no end"),
+            ('service { name = "web" port = 8', ": line 1", "} is expected"),
+            ('service { name = "web" "a.json:1" = 8 }', ": service 1", "unknown field"),
+            (200_000 * "a {", ": line 1", "levels"),
+            ((9 << 20) * "#", "", "at most 8 MiB"),
+        ):
+            with self.subTest(reason):
+                self.write("web.hcl", contents)
+                self.assert_reload_is_refused(f"web.hcl{position}", reason)
+
+    def test_an_unreadable_file_is_an_error_with_advice(self):
+        self.write("consul.hcl", f'encrypt = "{SECRET}"')
+        (self.directory / "consul.hcl").chmod(0)
+        unprivileged = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+        program, *words = *unprivileged, _selkie.SELKIE, "validate", "--socket", self.agents.folder / "socket"
+        code, _, errors = _selkie.run(*words, *self.setting, program=program)
+        self.assertNotEqual(code, 0)
+        self.assertRegex(errors, r"consul\.hcl: Permission denied.*-config-file")
+        self.assertEqual(_selkie.run(*words, "--consul-config-dir", self.directory, program=program)[0], 0)
+
+    def test_consuls_own_settings_leave_no_notice_in_the_status(self):
+        self.write("consul.hcl", "enable_agent_tls_for_checks = true\ndns_config { only_passing = true }")
+        self.write("unused.hcl", "# server = true\n")
+        self.start_with_files()
+        self.assertRegex(self.agent.text(), r"warning .*/consul\.hcl: enable_agent_tls_for_checks")
+        self.assertNotIn("definitions-skipped", self.agent.run("status", "--json")[1])
+        self.write("unused.hcl", 'watches = [{ type = "nodes" }]')
+        self.put(self.agent, "agent/reload")
+        self.agent.until_prints("skips 1 definition", "status")
+
+    def test_only_passing_makes_the_warnings_of_the_files_critical(self):
+        def expect(status):
+            self.put(self.agent, "agent/reload")
+            for name in "ttl", "registered":
+                self.put(self.agent, f"agent/check/warn/{name}")
+            until(lambda: self.statuses() == {"role": status, "ttl": status, "registered": "warning"}, self.agent)
+
+        self.write("db.json", service("db", checks=[script("exit 1", id="role"), {"id": "ttl", **TTL}]))
+        self.start_with_files()
+        self.put(self.agent, "agent/service/register", {"Name": "job", "Check": {"CheckID": "registered", **TTL}})
+        expect("warning")
+        self.write("a.hcl", "dns_config { only_passing = true }")
+        self.write("b.json", {"dns_config": {"allow_stale": True}})
+        expect("critical")
+        self.write("c.json", {"dns_config": {"only_passing": False}})
+        expect("warning")
+
+    def test_the_older_form_skips_hcl_and_only_passing_in_each_spelling(self):
+        self.write("db.json", {**service("db", check=TTL), "dns_config": {"only_passing": True}})
+        self.write("stale.hcl", 'service { name = "stale" }')
+        self.write("draft.hcl", "service {")
+        (self.directory / "unreadable.hcl").symlink_to("none")
+        spellings = [([f"--consul-{end}", self.directory], {}) for end in ("config-dir", "config", "conf")]
+        for flags, variables in *spellings, ([], {"SELKIE_CONSUL_CONFIG_DIR": self.directory}):
+            self.agent = self.start("m0", *_consul_api.EVERYTHING, *flags, environment=variables)
+            self.put(self.agent, "agent/reload")
+            self.put(self.agent, "agent/check/warn/service:db")
+            self.assertEqual((set(instances(self.agent)), self.statuses()), ({"db"}, {"service:db": "warning"}))
+            self.assertRegex(self.agent.text(), r"warning .*/draft\.hcl is skipped.*consul-files")
+
+    def test_a_reload_switches_between_the_two_forms(self):
+        config = self.agents.folder / "agent.conf"
+        older, newer = f"consul-config-dir {self.directory}\n", f"consul-files {self.directory}\n"
+        self.write("db.json", service("db", check=TTL))
+        self.write("web.hcl", 'service { name = "web" }')
+        config.write_text(older)
+        self.agent = self.start("m0", *_consul_api.EVERYTHING, "--config", config)
+        self.put(self.agent, "agent/check/pass/service:db")
+        for settings, status, names in (
+            (newer, 200, {"db", "web"}),
+            (newer + older, 200, {"db", "web"}),
+            (f"{older}consul-files {self.agents.folder}\n", 400, {"db", "web"}),
+            (older, 200, {"db"}),
+        ):
+            config.write_text(settings)
+            self.assertEqual(request(self.agent, "POST", "reload", {})[0], status)
+            self.put(self.agent, "agent/reload")
+            self.assertEqual((set(instances(self.agent)), self.statuses()), (names, {"service:db": "passing"}))
 
     def test_a_credential_limits_the_services_of_the_files(self):
         authority, credential = self.agents.folder / "authority", self.agents.folder / "credential"

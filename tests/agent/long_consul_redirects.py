@@ -83,13 +83,21 @@ class Redirects(_consul_api.Case):
     def test_the_page_behind_a_redirect_decides_unless_another_server_has_it(self):
         self.check_redirects(None)
 
-    @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
-    def test_the_same_holds_for_https(self):
+    def make_context(self):
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout k -out c"
         subprocess.run(command.split(), cwd=self.agents.folder, check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.agents.folder / "c", self.agents.folder / "k")
-        self.check_redirects(context)
+        return context
+
+    @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
+    def test_the_same_holds_for_https(self):
+        self.check_redirects(self.make_context())
+
+    @unittest.skipUnless(shutil.which("openssl"), "needs openssl")
+    def test_tls_skip_verify_applies_after_a_redirect_to_https(self):
+        agent, secure = self.start("m0", *_consul_api.EVERYTHING), self.serve(self.make_context())
+        self.expect(agent, self.serve(), [f"/301?{secure.url}/200"], [f"/301?{secure.url}/502"])
 
     def test_ten_redirects_are_the_limit(self):
         agent = self.start("m0", *_consul_api.EVERYTHING)

@@ -403,10 +403,16 @@ class Files(Case):
                 put(one, "agent/service/deregister/file")
         self.assertIn("file_2", get(one, "agent/services"))
 
+    def test_the_content_decides_whether_a_file_is_hcl(self):
+        self.assertEqual(self.register('service { name = "hcl-file" }')[0], 0)
+        text = 'services = [{ name = "hcl-input" }]'
+        self.assertEqual(_agents._selkie.run("register", "--socket", one.socket, "-", input=text)[0], 0)
+        self.assertLessEqual({"hcl-file", "hcl-input"}, set(get(one, "agent/services")))
+
     def test_an_error_names_its_cause_and_nothing_is_registered(self):
         for text, message in (
-            ('# web\nservice {\n  name = "bad"\n}\n', "this is HCL"),
-            ('services = [{ name = "bad" }]', "this is HCL"),
+            ('# web\nservice {\n  name = "bad"\n', "line 2: not valid HCL"),
+            ('service { name = "bad" check { args = ["x"] } }', "cannot be registered"),
             ('{"service": {"name": "bad",\n}}', "line 2, column 1: not valid JSON in UTF-8: remove the comma"),
             ('// web\n{"service": {"name": "bad"}}', "comments"),
             ('{"service": {"name": "bad", "token": "hunter2\n"}}', "line 1"),

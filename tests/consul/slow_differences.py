@@ -76,7 +76,7 @@ class Both(_lab.Lab):
         self.directory = self.folder / "consul.d"
         self.directory.mkdir()
         self.write_directory()
-        directory = "--consul-config-dir", self.directory
+        directory = "--consul-files", self.directory
         self.network.start_member(self.here.host, *_lab.LISTENER, *directory, "--tag", "rack=a", name="m1")
         flags = "agent -dev -node=m1 -node-meta=rack:a -bind=10.0.0.1 -http-port=8510 -hcl=disable_update_check=true"
         self.here.start("consul", *flags.split(), "-enable-local-script-checks", "-config-dir", self.directory)

@@ -20,13 +20,11 @@ CONFIG = "--config /etc/selkie/agent.conf --config /etc/selkie/conf.d"
 HCL = """service {
   name = "web"
   port = 8080
+  tags = ["primary", "traefik.enable=true"]
   meta { version = "1" }
   weights {
     passing = 5
     warning = 1
-  }
-  tagged_addresses {
-    lan { address = "10.0.0.9" }
   }
   check {
     http     = "http://localhost:8080/health"
@@ -35,7 +33,10 @@ HCL = """service {
   }
 }
 """
-SELKIE = f"exec selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
+DIRECTORY = pathlib.Path("/etc/consul.d")
+GOSSIP_KEY = "bWFkZSB1cCBmb3IgdGVzdA=="
+UNPRIVILEGED = "setpriv --bounding-set=-dac_override,-dac_read_search"  # the modes of files apply, as to a user
+SELKIE = f"exec {UNPRIVILEGED} selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
 
 
 def write(block):
@@ -66,31 +67,20 @@ class FromConsul(unittest.TestCase):
         stop(server)
         second.until(f"{curl} -s", "404 page not found")
 
-    @_lab.needs("consul", "hcl2json")
-    def test_both_agents_read_a_converted_hcl_file(self):
-        (host,) = self.hosts("host1")
-        convert = _manual.block("docs/from-consul.md", "cd /etc/consul.d")
-        directory = pathlib.Path("/etc/consul.d")
-        directory.mkdir(exist_ok=True)
-        (directory / "web.hcl").write_text("service {")
-        (directory / "web.hcl").chmod(0o640)
-        self.assertFalse(host.attempt(convert))
-        self.assertEqual([path.name for path in directory.glob("web.[hj]*")], ["web.hcl"])
+    def write_directory(self):
+        DIRECTORY.mkdir(exist_ok=True)
+        (DIRECTORY / "web.hcl").write_text(HCL)
+        (DIRECTORY / "consul.hcl").write_text(f'encrypt = "{GOSSIP_KEY}"\n')
+        (DIRECTORY / "consul.hcl").chmod(0)  # only Consul can read it, as root
 
-        (directory / "web.hcl").write_text(HCL)
-        host.run(convert)
-        self.assertEqual((directory / "web.json").stat().st_mode & 0o777, 0o640)
-        host.start(CONSUL.format("10.0.0.5", "-server -bootstrap"))
-        host.start_agent("dns off\nconsul-config-dir /etc/consul.d\nconsul-api 127.0.0.1:8510")
-        fields = "[.Meta.version, .Weights.Passing, .TaggedAddresses.lan.Address]"
-        for port in 8500, 8510:
-            host.until(f"curl -s 127.0.0.1:{port}/v1/agent/service/web | jq -c '{fields}'", r'^\["1",5,"10.0.0.9"\]$')
+    def check_directory(self, host):
+        validate = f"{UNPRIVILEGED} {_manual.block('docs/from-consul.md', 'selkie validate')}"
+        self.assertFalse(host.attempt(validate))
+        self.assertRegex(host.output, "consul.hcl: Permission denied: let the agent's user read")
+        (DIRECTORY / "consul.hcl").chmod(0o640)
+        self.assertNotIn(GOSSIP_KEY, host.run(validate, "the settings are valid"))
 
     def start_consul(self, first, second):
-        check = {"http": "http://localhost:8080/health", "interval": "1s"}
-        service = {"name": "web", "port": 8080, "tags": ["primary", "traefik.enable=true"], "check": check}
-        pathlib.Path("/etc/consul.d").mkdir(exist_ok=True)
-        pathlib.Path("/etc/consul.d/web.json").write_text(json.dumps({"service": service}))
         agents = [
             first.start(CONSUL.format("10.0.0.5", "-server -bootstrap")),
             second.start(CONSUL.format("10.0.0.6", "-retry-join host1 -retry-interval 1s")),
@@ -99,7 +89,6 @@ class FromConsul(unittest.TestCase):
         return agents
 
     def move_services_and_dns(self, hosts):
-        hosts[0].run(_manual.block("docs/from-consul.md", "selkie validate"), "the settings are valid")
         write(_manual.file("docs/from-consul.md", "/etc/selkie/conf.d/cluster.conf"))
         packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
         pathlib.Path("/etc/selkie/agent.conf").write_text(packaged)
@@ -110,7 +99,7 @@ class FromConsul(unittest.TestCase):
         for host in hosts:
             host.until("selkie wait --members 2 --synced", "")
         hosts[0].until(compare, r"\A\Z")
-        extra = pathlib.Path("/etc/consul.d/extra.json")
+        extra = DIRECTORY / "extra.json"
         extra.write_text('{"service": {"name": "extra"}}')
         hosts[0].run("consul reload")
         hosts[0].until("consul catalog services", "extra")
@@ -151,10 +140,13 @@ class FromConsul(unittest.TestCase):
         hosts = first, second = self.hosts("host1", "host2")
         for host in hosts:
             host.start(slow_manual.WEB_SERVER.format(8080))
+        self.write_directory()
         consul_agents = self.start_consul(first, second)
+        self.check_directory(first)
         self.move_services_and_dns(hosts)
         self.assert_resolves(first)
         self.move_store(first, second)
+        self.assertNotIn(GOSSIP_KEY, first.log.read_text())
 
         for agent in reversed(consul_agents):
             stop(agent)

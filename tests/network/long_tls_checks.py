@@ -4,8 +4,10 @@ The verdicts of `Servers` and `Authorities` are those of version 0.8 with Debian
 confirm that, name that program in SELKIE_CURL_AGENT; the reasons are not compared then."""
 
 import itertools
+import json
 import os
 import pathlib
+import queue
 import random
 import re
 import resource
@@ -34,6 +36,7 @@ GRPC_HEAD = head(200, END_HEADERS, content_type="application/grpc")
 GRPC_OK = GRPC_HEAD + frame(DATA, 0, 1, b"\0\0\0\0\2" + SERVING)
 GRPC_OK += frame(HEADERS, END_HEADERS | END_STREAM, 1, fields(grpc_status="0"))
 TLS_1_2 = {"maximum_version": ssl.TLSVersion.TLSv1_2}
+AS_IN_CONSUL = {"status": "200-399", "warning_status": "429"}  # such a check follows redirects
 request, until = _agents.request, _agents.until
 
 
@@ -238,8 +241,7 @@ class Servers(CaseWithAgent):
         self.expect("HTTP 503", self.serve_http2(head(503)))
         no_status = frame(HEADERS, END_HEADERS, 1) + frame(DATA, END_STREAM, 1, OK)
         self.expect("not valid HTTP/2", self.serve_http2(no_status))
-        as_in_consul = {"status": "200-399", "warning_status": "429"}  # such a check follows redirects
-        self.expect("HTTP 503", self.serve_http2(head(302, location="/a"), head(503)), **as_in_consul)
+        self.expect("HTTP 503", self.serve_http2(head(302, location="/a"), head(503)), **AS_IN_CONSUL)
         self.expect("closed the HTTP/2 stream", self.serve_http2(_tls.reset(2)))
 
     def test_a_request_is_repeated_if_the_server_asks_for_that(self):
@@ -261,6 +263,87 @@ class Servers(CaseWithAgent):
     def test_grpc_needs_no_alpn(self):
         self.expect(PASSES, self.serve_http2(GRPC_OK), "grpcs://127.0.0.1")
         self.expect(PASSES, self.serve(GRPC_OK), "grpcs://127.0.0.1")
+
+
+class ServerNames(CaseWithAgent):
+    def test_the_name_is_sent_and_verified_and_the_host_header_stays(self):
+        server, address = self.serve(host="127.0.0.2"), "https://127.0.0.2"  # which the certificate lacks
+        self.expect(PASSES, server, address, tls_server_name="shop.test")
+        self.assertEqual(server.names, ["shop.test"])
+        self.assertIn(b"Host: 127.0.0.2:", server.requests[0])
+        self.expect(WRONG_NAME, server, address, host="shop.test", tls_server_name="other.test")
+
+    def test_consuls_definitions_have_the_name_where_it_applies(self):
+        address, wrong = f"127.0.0.1:{self.serve().port}", {"tls_server_name": "other.test"}
+        for reason, check in (
+            (WRONG_NAME, {"http": f"https://{address}", **wrong}),
+            (WRONG_NAME, {"grpc": address, "grpc_use_tls": True, **wrong}),
+            (PASSES, {"tcp": address, **wrong}),
+            (PASSES, {"http": f"https://{address}", "tls_server_name": ""}),
+            (PASSES, {"http": f"https://{address}", "TLSServerName": None}),
+        ):
+            text = json.dumps({"name": "web", "port": 80, "check": {"status": "warning", "timeout": "1m", **check}})
+            self.assertEqual(_selkie.run("register", "--socket", self.agent.socket, "-", input=text)[0], 0)
+            until(lambda: self.instance("web")["checks"][0]["status"] != "warning", self.agent)
+            self.until_verdict(reason, "web")
+
+
+class LargePages(CaseWithAgent):
+    def test_a_page_of_a_megabyte_is_read_to_its_end(self):
+        """Only a client that has read all before it answers the PING. The server waits for no larger window."""
+        ping, answers = frame(_tls.PING, 0, 0, b"the end?"), queue.Queue()
+
+        def respond(stream):
+            received = b""
+            try:
+                stream.sendall(head(200, END_HEADERS) + 2000 * frame(DATA, 0, 1, bytes(500)) + ping)
+                while b"the end?" not in received and (more := stream.recv(4096)):
+                    received += more
+                stream.sendall(frame(DATA, END_STREAM, 1))
+            finally:
+                answers.put(b"the end?" in received)
+
+        def is_read():
+            self.expect(PASSES, server)
+            return answers.get()
+
+        server = self.serve_http2(respond)
+        until(is_read)  # on a busy machine, a check may stop waiting for the body
+
+
+class RedirectsToHttps(CaseWithAgent):
+    def expect_behind(self, reason, port, address="127.0.0.1", **options):
+        host = f"[{address}]" if ":" in address else address
+        moved = f"HTTP/1.1 301 Moved\r\nContent-Length: 0\r\nLocation: https://{host}:{port}/a\r\n\r\n".encode()
+        self.expect(reason, self.serve_plain(moved, host=address), f"http://{host}", **AS_IN_CONSUL | options)
+
+    def test_an_error_of_the_server_fails_the_check(self):
+        self.expect_behind(PASSES, self.serve().port)
+        self.expect_behind("HTTP 502", self.serve(OK.replace(b"200", b"502")).port)
+        self.expect_behind("HTTP 503", self.serve_http2(head(302, location="/b"), head(503), host="::1").port, "::1")
+        self.expect_behind(PASSES, self.serve_http2(head(503)).port, status="200-299,300-399")  # it follows none
+        self.assertNotIn("passes, but", self.agent.text())
+
+    def test_nothing_else_does(self):
+        for response in head(401), head(404), head(429), head(302, location="/a"), head(302, location="//other.test"):
+            self.expect_behind(PASSES, self.serve_http2(response).port)
+        self.expect_behind(PASSES, self.serve(verify_mode=ssl.CERT_REQUIRED).port)
+        self.expect_behind(PASSES, self.serve_http2(head(503), certificate=self.certify(by=None)).port)
+        refusing = self.enterContext(socket.socket())
+        refusing.bind(("127.0.0.1", 0))
+        self.expect_behind(PASSES, refusing.getsockname()[1])
+        until(lambda: "passes, but it got a redirect to HTTPS" in self.agent.text(), self.agent)
+
+    def test_nor_does_a_timeout(self):
+        filtered, names = self.serve(), []
+        self.addCleanup(_network.drop)
+        _network.drop(f"tcp dport {filtered.port}")
+        for server in filtered, self.serve_plain(b""), self.serve(b""):  # it ends each phase of a request
+            moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % server.port
+            port = self.serve_plain(closing(moved)).port
+            names.append(self.register(port, "http://127.0.0.1", timeout_s=1, every_s=1, **AS_IN_CONSUL))
+        for name in names:
+            until(lambda: self.instance(name)["checks"][0]["status"] == "passing", self.agent)
 
 
 class Authorities(Case):
@@ -301,7 +384,7 @@ class Authorities(Case):
             shutil.copy(source, bundle)
             self.expect(reason, server, count=2)
         bundle.unlink()
-        self.expect("no such file", server)
+        self.expect("no such file" if CURL_AGENT else PASSES, server)
 
     def test_each_run_uses_the_current_directory(self):
         server, replacement = self.serve(), self.certify(AUTHORITY, by=None, common_name=CA.name)
@@ -324,6 +407,18 @@ class Machines(Case):
             shutil.copy(CA, path)
             self.expect(PASSES, server)
             path.unlink()
+
+    def test_an_emptied_file_keeps_its_authorities_with_one_warning_each_time(self):
+        bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=-1))
+        self.start(SSL_CERT_FILE=bundle)
+        for count, damaged in enumerate(("", CA.read_text()[:100]), 1):
+            shutil.copy(CA, bundle)
+            self.expect(PASSES, server)
+            bundle.write_text(damaged)
+            self.expect(PASSES, server, count=3)
+            self.expect("HTTP 503", self.serve_http2(head(503)))
+            self.expect("has expired", expired)
+            until(lambda: len(re.findall(f"warning .*{bundle}", self.agent.text())) == count, self.agent)
 
     def test_a_hundred_checks_parse_the_authorities_once(self):
         def cpu_seconds_of(count):
