@@ -19,6 +19,7 @@
 #include <uv.h>
 
 #define ASK_EVERY_US SELKIE_MS(100)
+#define SHORTEST_SUCCESS_US SELKIE_S(10)
 #define GOODBYE_MS 1000 /* how long an exiting supervisor waits for the agent */
 
 /* What is left of the lease at each step. A healthy leader always has more than 1.5 s. */
@@ -41,9 +42,10 @@ struct leader {
     bool has_result; /* the supervisor exits as its command did */
     struct wrapper command;
     uint64_t term;        /* in which the command runs; 0 unless there is a command */
+    uint64_t started_at;  /* of the command */
     uint64_t lease_ends;  /* of that term */
     bool is_lease_final;  /* the command was stopped for lack of a renewal, so a late renewal must not keep it alive */
-    uint64_t failed_term; /* in which the command exited by itself */
+    uint64_t failed_term; /* in which the command failed */
     int request;          /* the connection of the unanswered request; -1: none */
     uint64_t asked_at, asked_term;
     struct error problem; /* the last one that was printed; "": the agent answers */
@@ -85,6 +87,7 @@ static void start_command(struct leader *leader, uint64_t term, uint64_t lease_e
     (void)setenv("SELKIE_ELECTION", leader->election, 1);
     extend_lease(leader, lease_ends); /* first, since this process can be frozen at any point */
     leader->term = term;
+    leader->started_at = now_us();
     leader->state = STATE_RUNNING;
     if (!wrapper_start(&leader->command, error)) {
         leader->failed_term = term;
@@ -109,9 +112,15 @@ static void kill_command(struct leader *leader) {
     supervisor_kill(&leader->command.supervisor);
 }
 
+/* Workers with a time limit exit with status 0. But so does a broken command behind a pipe, or one that daemonizes.
+ * Without a backoff, two voters with such a command would take turns, and a working voter would never lead. */
+static bool has_succeeded(const struct leader *leader) {
+    return wrapper_exit_status(&leader->command) == 0 && now_us() - leader->started_at >= SHORTEST_SUCCESS_US;
+}
+
 static void on_command_exit(struct leader *leader) {
     bool is_by_itself = leader->state == STATE_RUNNING;
-    leader->failed_term = is_by_itself ? leader->term : 0;
+    leader->failed_term = is_by_itself && !has_succeeded(leader) ? leader->term : 0;
     leader->has_result = is_by_itself || leader->is_exiting;
     forget_term(leader, leader->has_result ? STATE_DONE : STATE_WAITING);
 }

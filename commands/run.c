@@ -198,7 +198,8 @@ const struct command run_command = {
         "cron's shell runs the rest of the line on every machine.\n\n"
         "With --leader, it supervises a long-running command, which runs only while this member leads the election.\n"
         "The command gets its term in SELKIE_LEADER_TERM. When the term ends, it gets SIGTERM, and SIGKILL before the\n"
-        "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n",
+        "lease expires. If it exits by itself, the member steps down and `selkie run` exits with the same status.\n"
+        "The member also backs off, unless the command ran for at least 10 seconds and its status is 0.\n",
     .flags = {.title = "Placement", .settings = run_settings},
     .least_words = 1,
     .most_words = SIZE_MAX,
