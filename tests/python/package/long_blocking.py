@@ -118,6 +118,69 @@ class Blocking(Case):
             wait_until(lambda: len(terms) > 1)
 
 
+class SimultaneousStarts(Case):
+    def setUp(self):
+        self.cluster = selkie.BlockingCluster(**OPTIONS)
+        self.addCleanup(self.cluster.stop)
+
+    def before_each_start(self, function):
+        """The function runs when a call has found the member stopped, and has not started it yet."""
+
+        def make_thread(workers):
+            function()
+            return selkie._loop_thread.LoopThread(workers)
+
+        return mock.patch("selkie._blocking.LoopThread", make_thread)
+
+    def start_in_three_threads(self, failures):
+        def pause_or_fail():
+            threading.Event().wait(0.2)  # so that the calls overlap
+            if failures:
+                raise failures.pop()
+
+        def start(_):
+            try:
+                self.cluster.start()
+            except RuntimeError:
+                return "refused" if self.cluster._is_running else "refused before the member runs"
+            except OSError:
+                return "failed"
+            return "started"
+
+        with self.before_each_start(pause_or_fail), concurrent.futures.ThreadPoolExecutor(3) as pool:
+            return sorted(pool.map(start, range(3)))
+
+    def test_one_call_starts_the_member_and_no_thread_outlives_it(self):
+        threads = set(threading.enumerate())
+        self.assertEqual(self.start_in_three_threads(failures=[]), ["refused", "refused", "started"])
+        self.cluster.stop()
+        wait_until(lambda: set(threading.enumerate()) <= threads)
+
+    def test_the_next_call_starts_the_member_if_the_first_fails(self):
+        self.assertEqual(self.start_in_three_threads(failures=[OSError()]), ["failed", "refused", "started"])
+
+    def test_the_child_of_a_fork_does_not_wait_for_a_start_in_its_parent(self):
+        parent, is_starting, has_forked = os.getpid(), threading.Event(), threading.Event()
+
+        def wait_for_fork():
+            if os.getpid() == parent:
+                is_starting.set()
+                has_forked.wait(SECONDS)
+
+        with self.before_each_start(wait_for_fork), concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pool.submit(self.cluster.start)
+            self.assertTrue(is_starting.wait(SECONDS))
+            child = fork()
+            if child == 0:
+                try:
+                    signal.alarm(int(SECONDS))
+                    self.cluster.start()
+                finally:
+                    os._exit(0 if self.cluster._is_running else 1)
+            has_forked.set()
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+
+
 class Requests(Case):
     def setUp(self):
         self.may_end, self.begun = threading.Event(), []
