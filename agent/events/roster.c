@@ -232,14 +232,26 @@ static void deliver_instances(const struct roster *roster, const struct selkie_n
 
 /* ---- Members ---- */
 
+enum audience { TO_ALL, NOT_TO_SERF };
+
 /* `known` has the member's instances, and may be NULL. */
-static void deliver_member(const struct roster *roster, enum selkie_node_change kind,
+static void deliver_member(const struct roster *roster, enum audience audience, enum selkie_node_change kind,
                            const struct selkie_node_member *member, const struct catalog_member *known) {
     struct agent_event event;
     if (agent_event_from_change(&event, kind, member)) {
+        event.is_hidden_from_serf = audience == NOT_TO_SERF;
         event.instances = packed_instances_make(roster->catalog, known);
         roster->deliver(roster->context, &event);
         packed_instances_free(event.instances);
+    }
+}
+
+static void deliver_to_serf(const struct roster *roster, enum selkie_node_change kind,
+                            const struct catalog_member *known) {
+    const struct selkie_node_member member = catalog_describe_member(known);
+    struct agent_event event;
+    if (roster->deliver_to_serf != NULL && agent_event_from_change(&event, kind, &member)) {
+        roster->deliver_to_serf(roster->context, &event);
     }
 }
 
@@ -251,27 +263,23 @@ static bool is_announced(const struct roster *roster, const struct catalog_membe
     return !member->is_failed && (!member->is_self || roster->announces_self);
 }
 
-static void deliver_present(const struct roster *roster, enum selkie_node_change kind,
+static void deliver_present(const struct roster *roster, enum audience audience, enum selkie_node_change kind,
                             const struct catalog_member *present) {
     struct selkie_node_member member = catalog_describe_member(present);
     member.status = SELKIE_MEMBER_ALIVE;
     if (is_announced(roster, present)) {
-        deliver_member(roster, kind, &member, present);
+        deliver_member(roster, audience, kind, &member, present);
     }
     deliver_instances(roster, &member, NULL, present);
     if (present->is_impaired) {
-        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, &member, present);
+        deliver_member(roster, TO_ALL, SELKIE_NODE_IMPAIRMENT, &member, present);
     }
 }
 
-/* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again.
- * `last` is the member as the catalog had it, or NULL. If it had failed, its instances are removed already. */
-static void deliver_end(const struct roster *roster, enum selkie_node_change kind,
-                        const struct selkie_node_member *member, const struct catalog_member *last) {
-    const struct catalog_members others = catalog_find_name(roster->catalog, member->name);
+/* Returns the latest announced member with this name, or NULL. */
+static const struct catalog_member *find_latest(const struct roster *roster, const char *name) {
+    const struct catalog_members others = catalog_find_name(roster->catalog, name);
     const struct catalog_member *latest = NULL;
-    deliver_member(roster, kind, member, last);
-    deliver_instances(roster, member, if_live(last), NULL);
     for (size_t i = 0; i < others.count; i++) {
         const struct catalog_member *other = others.items[i];
         if (!is_announced(roster, other)) {
@@ -281,8 +289,20 @@ static void deliver_end(const struct roster *roster, enum selkie_node_change kin
             latest = other;
         }
     }
+    return latest;
+}
+
+/* Consumers that key by name remove this name. If other members have it, the latest of them is delivered again.
+ * `last` is the member as the catalog had it, or NULL. If it had failed, its instances are removed already. */
+static void deliver_end(const struct roster *roster, enum selkie_node_change kind,
+                        const struct selkie_node_member *member, const struct catalog_member *last) {
+    const struct catalog_member *latest = find_latest(roster, member->name);
+    const bool forgets_former_address = kind == SELKIE_NODE_FORGOTTEN && latest != NULL && if_live(last) == NULL;
+    const enum audience audience = forgets_former_address ? NOT_TO_SERF : TO_ALL;
+    deliver_member(roster, audience, kind, member, last);
+    deliver_instances(roster, member, if_live(last), NULL);
     if (latest != NULL) {
-        deliver_present(roster, SELKIE_NODE_MOVED, latest);
+        deliver_present(roster, audience, SELKIE_NODE_MOVED, latest);
     }
 }
 
@@ -306,7 +326,8 @@ static bool contains_tags(const char *tags, const char *wanted) {
     return true;
 }
 
-bool roster_has_same_tags(const struct catalog_member *before, const struct catalog_member *after) {
+/* Ignores the order of the tags, which a restart can change. */
+static bool has_same_tags(const struct catalog_member *before, const struct catalog_member *after) {
     if (tag_text_equal(before->tags, after->tags)) {
         return true; /* the usual case needs no search */
     }
@@ -314,28 +335,34 @@ bool roster_has_same_tags(const struct catalog_member *before, const struct cata
 }
 
 static bool has_same_labels(const struct catalog_member *before, const struct catalog_member *after) {
-    return roster_has_same_tags(before, after) && catalog_has_same_maintenance(before, after);
+    return has_same_tags(before, after) && catalog_has_same_maintenance(before, after);
 }
 
 static void deliver_live(const struct roster *roster, enum selkie_node_change kind,
                          const struct selkie_node_member *member, const struct catalog_member *before,
                          const struct catalog_member *after) {
-    if (kind == SELKIE_NODE_JOINED || kind == SELKIE_NODE_RESTARTED) {
-        deliver_member(roster, kind, member, after);
-    } else if (before == NULL || before->has_name != after->has_name) {
-        deliver_member(roster, SELKIE_NODE_JOINED, member, after);
+    const bool is_new = before == NULL || before->has_name != after->has_name;
+    if (kind == SELKIE_NODE_RESTARTED && !is_new) {
+        deliver_member(roster, NOT_TO_SERF, kind, member, after);
+        if (!has_same_tags(before, after)) {
+            deliver_to_serf(roster, SELKIE_NODE_UPDATED, after);
+        }
+    } else if (kind == SELKIE_NODE_JOINED || kind == SELKIE_NODE_RESTARTED) {
+        deliver_member(roster, TO_ALL, kind, member, after);
+    } else if (is_new) {
+        deliver_member(roster, TO_ALL, SELKIE_NODE_JOINED, member, after);
     } else if (!has_same_labels(before, after)) {
-        deliver_member(roster, SELKIE_NODE_UPDATED, member, after);
+        deliver_member(roster, TO_ALL, SELKIE_NODE_UPDATED, member, after);
     }
     if (before == NULL || before->version != after->version || before->services != after->services) {
         deliver_instances(roster, member, before, after);
     }
     if (kind == SELKIE_NODE_SUSPECTED || kind == SELKIE_NODE_RECOVERED) {
-        deliver_member(roster, kind, member, after);
+        deliver_member(roster, TO_ALL, kind, member, after);
     }
     const bool was_impaired = before != NULL && before->is_impaired;
     if (after->is_impaired != was_impaired) {
-        deliver_member(roster, SELKIE_NODE_IMPAIRMENT, member, after);
+        deliver_member(roster, TO_ALL, SELKIE_NODE_IMPAIRMENT, member, after);
     }
 }
 
@@ -356,6 +383,15 @@ static struct selkie_node_member describe_unreported(const struct roster *roster
     return is_current ? with_data_of(found, known) : catalog_describe_member(known);
 }
 
+/* The node does not report that a failed member is marked as left, but the catalog notices it. */
+static bool is_leave_after_failure(const selkie_node *node, const struct catalog_change *change) {
+    struct selkie_node_member found;
+    if (change->reported != NULL || change->after != NULL || change->before == NULL || !change->before->is_failed) {
+        return false;
+    }
+    return selkie_node_find(node, &change->before->address, &found) && found.status == SELKIE_MEMBER_LEFT;
+}
+
 void roster_follow(const struct roster *roster, const struct catalog_change *change) {
     const struct catalog_member *before = if_live(change->before), *after = if_live(change->after);
     const struct catalog_member *known = after != NULL ? after : before;
@@ -364,6 +400,13 @@ void roster_follow(const struct roster *roster, const struct catalog_change *cha
     }
     if (change->kind == SELKIE_NODE_IMPAIRMENT && after == NULL) {
         return; /* only the impairment of a live member is an event */
+    }
+    if (is_leave_after_failure(roster->node, change)) {
+        /* Serf's handlers know members by name, so the leave of a replaced member would remove its successor. */
+        if (find_latest(roster, change->before->name) == NULL) {
+            deliver_to_serf(roster, SELKIE_NODE_LEFT, change->before);
+        }
+        return;
     }
     if (after == NULL && (change->reported == NULL || change->kind == SELKIE_NODE_MOVED)) {
         if (before != NULL) { /* without a report, this member has taken its address, which is no failure */
@@ -381,6 +424,8 @@ void roster_follow(const struct roster *roster, const struct catalog_change *cha
     if (before != NULL && before->has_name && strcmp(before->name, member.name) != 0) {
         deliver_gone(roster, SELKIE_NODE_LEFT, before);
         last = NULL;
+    } else if (before != NULL && !before->has_name && member.name[0] != '\0') {
+        deliver_to_serf(roster, SELKIE_NODE_LEFT, before);
     }
     if (after != NULL) {
         deliver_live(roster, change->kind, &member, if_live(last), after);
@@ -408,7 +453,7 @@ void roster_replay(const struct roster *roster) {
     qsort(sorted, all.count, sizeof(void *), compare_generations);
     for (size_t i = 0; i < all.count; i++) {
         if (!sorted[i]->is_failed) {
-            deliver_present(roster, SELKIE_NODE_JOINED, sorted[i]);
+            deliver_present(roster, TO_ALL, SELKIE_NODE_JOINED, sorted[i]);
         }
     }
     free(sorted);

@@ -10,6 +10,9 @@
 
 unsigned notify_event(struct agent *agent, const struct agent_event *event) {
     agent->publish_event(agent, event);
+    if (agent->options.serf_handlers && event->is_hidden_from_serf) {
+        return 0;
+    }
     return handlers_run(&agent->handlers, event);
 }
 
@@ -56,62 +59,26 @@ static void log_and_deliver(void *context, const struct agent_event *change) {
 }
 
 static struct roster make_roster(const struct agent *agent, agent_event_cb *deliver, void *context) {
-    return (struct roster){agent->member.node, agent->catalog, agent->options.serf_handlers, deliver, context};
+    return (struct roster){.node = agent->member.node,
+                           .catalog = agent->catalog,
+                           .announces_self = agent->options.serf_handlers,
+                           .deliver = deliver,
+                           .context = context};
 }
 
 /* For the events that only Serf has. Monitors and the log do not get them. */
-static void run_serf_handlers(struct agent *agent, enum selkie_node_change kind, struct selkie_node_member member) {
-    struct agent_event event;
-    if (agent->options.serf_handlers && agent_event_from_change(&event, kind, &member)) {
-        (void)handlers_run(&agent->handlers, &event);
-    }
-}
-
-static bool is_name_in_use(const struct catalog *catalog, const char *name) {
-    const struct catalog_members members = catalog_find_name(catalog, name);
-    for (size_t i = 0; i < members.count; i++) {
-        if (!members.items[i]->is_failed) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The node does not report that a failed member is marked as left, but the catalog notices it. */
-static bool is_leave_after_failure(const selkie_node *node, const struct catalog_change *change) {
-    struct selkie_node_member found;
-    if (change->reported != NULL || change->after != NULL || !change->before->is_failed) {
-        return false;
-    }
-    return selkie_node_find(node, &change->before->address, &found) && found.status == SELKIE_MEMBER_LEFT;
-}
-
-static bool is_restart_with_other_tags(const struct catalog_change *change) {
-    if (change->kind != SELKIE_NODE_RESTARTED || change->after == NULL || change->before->is_failed) {
-        return false;
-    }
-    return strcmp(change->before->name, change->after->name) == 0 &&
-           !roster_has_same_tags(change->before, change->after);
-}
-
-/* Serf's handlers know members by name, so the leave of a member that was replaced would remove its successor. */
-static void follow_change_for_serf(struct agent *agent, const struct catalog_change *change) {
-    if (change->before == NULL || !change->before->has_name) {
-        return;
-    }
-    if (is_restart_with_other_tags(change)) {
-        run_serf_handlers(agent, SELKIE_NODE_UPDATED, catalog_describe_member(change->after));
-    }
-    if (is_leave_after_failure(agent->member.node, change) && !is_name_in_use(agent->catalog, change->before->name)) {
-        run_serf_handlers(agent, SELKIE_NODE_LEFT, catalog_describe_member(change->before));
+static void run_serf_handlers(void *context, const struct agent_event *event) {
+    struct agent *agent = context;
+    if (agent->options.serf_handlers) {
+        (void)handlers_run(&agent->handlers, event);
     }
 }
 
 static void on_catalog_changed(void *agent, const struct catalog_change *change) {
-    const struct roster roster = make_roster(agent, log_and_deliver, agent);
+    struct roster roster = make_roster(agent, log_and_deliver, agent);
+    roster.deliver_to_serf = run_serf_handlers;
     lost_follow_change(&((struct agent *)agent)->lost, change);
     roster_follow(&roster, change);
-    follow_change_for_serf(agent, change);
 }
 
 static void on_catalog_batch_ended(void *agent) {

@@ -5,6 +5,7 @@ import os
 import pathlib
 import resource
 import signal
+import subprocess
 import unittest
 
 import _agents
@@ -12,6 +13,7 @@ from _agents import _selkie, until
 from _loopback import member_address
 from _status import until_finding
 
+NAMELESS_NODE = _selkie.BUILD / "examples" / "node"
 STRANGE = "a \"b\" 'c' $(touch x) `d` \\ \x1b[31m %s\n\u202e"
 KEEP = """#!/bin/sh
 cat >"$0.$SELKIE_EVENT$SERF_EVENT.input"
@@ -360,16 +362,29 @@ class HandlersOfSerf(Case):
         self.until_logged("member-leave gone")
         self.assertNotIn("member-leave replaced", read(self.log))
 
-    def test_a_restart_with_other_tags_is_also_an_update(self):
+    def test_a_restart_with_other_tags_is_only_an_update(self):
         agent, address = self.start_observer("--failed-after", "1m"), member_address()
         for first, second in ("a=1", "b=1"), ("b=1", "a=1"), ("a=2", "b=1"):
             other = self.agents.start("--name", "other", "--tag", first, "--tag", second, join=agent, bind=address)
-            self.until_logged("member-join other", len(self.agents.all) - 1)
             agent.until_prints(first, "members")
+            until(lambda: agent.text().count(" restarted\n") == len(self.agents.all) - 2, agent)
             other.signal(signal.SIGKILL)
             other.exit_code()
         self.until_logged("member-update other\ta=2")
         self.assertEqual(read(self.log).count("member-update"), 1, "another order is no update")
+        self.assertEqual(read(self.log).count("member-join other"), 1)
+
+    @unittest.skipUnless(NAMELESS_NODE.exists(), "the examples are not built")
+    def test_a_member_without_a_name_goes_by_its_address(self):
+        agent, address = self.start_observer("--profile", "local"), member_address()
+        name = "member-" + address.replace(".", "-").replace(":", "-")
+        node = self.enterContext(subprocess.Popen([NAMELESS_NODE, address, agent.address], stdout=subprocess.DEVNULL))
+        self.addCleanup(node.kill)
+        self.until_logged(f"member-join {name}\t")
+        node.kill()
+        self.until_logged(f"member-failed {name}\t")
+        agent.run("force-leave", address)
+        self.until_logged(f"member-leave {name}\t")
 
     def test_both_outputs_are_the_answer_and_none_is_none(self):
         both = self.program("both", "#!/bin/sh\necho one\necho two >&2\necho three\n")

@@ -189,6 +189,67 @@ TEST(services_of_a_duplicate_name_are_delivered_again) {
     catalog_free(heard.catalog);
 }
 
+/* ---- Serf's handlers ---- */
+
+static void hear_as_serf(void *context, const struct agent_event *event) {
+    if (!event->is_hidden_from_serf) {
+        hear(context, event);
+    }
+}
+
+static const char *for_serf(struct heard *heard, enum selkie_node_change change, struct selkie_node_member member) {
+    heard->text[0] = '\0';
+    report(&heard->catalog, change, member,
+           (struct roster){.deliver = hear_as_serf, .deliver_to_serf = hear, .context = heard});
+    return heard->text;
+}
+
+TEST(for_serf_a_restart_is_at_most_an_update) {
+    struct heard heard = {.text = ""};
+    (void)for_serf(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(1, "web", "", 2)), "");
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(1, "web", "a=b\0", 3)), "updated 1 web;");
+    (void)for_serf(&heard, SELKIE_NODE_JOINED, member_at(2, "", "", 1));
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(2, "", "", 2)), "");
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(2, "", "a=b\0", 3)), "updated 2 ;");
+    catalog_free(heard.catalog);
+}
+
+TEST(for_serf_a_member_joins_after_it_was_gone_or_with_another_name) {
+    struct heard heard = {.text = ""};
+    (void)for_serf(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 1));
+    (void)for_serf(&heard, SELKIE_NODE_FAILED, member_at(1, "web", "", 1));
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 2)), "joined 1 web;");
+    (void)for_serf(&heard, SELKIE_NODE_LEFT, member_at(1, "web", "", 2));
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_JOINED, member_at(1, "web", "", 3)), "joined 1 web;");
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(1, "db", "", 4)),
+                        "left 1 web;restarted 1 db;");
+    catalog_free(heard.catalog);
+}
+
+TEST(for_serf_a_member_leaves_without_its_name_when_the_name_arrives) {
+    struct heard heard = {.text = ""};
+    for (unsigned address = 1; address <= 3; address++) {
+        (void)for_serf(&heard, SELKIE_NODE_JOINED, member_at(address, "", "", 1));
+    }
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_UPDATED, member_at(1, "a", "", 1)), "left 1 ;joined 1 a;");
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_RESTARTED, member_at(2, "b", "", 2)), "left 2 ;restarted 2 b;");
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_FAILED, member_at(3, "c", "", 1)), "left 3 ;failed 3 c;");
+    catalog_free(heard.catalog);
+}
+
+TEST(for_serf_a_name_is_not_forgotten_while_it_is_in_use) {
+    struct heard heard = {.text = ""};
+    const struct selkie_node_member first = member_at(1, "web", "", 1), second = member_at(2, "web", "", 2);
+    (void)for_serf(&heard, SELKIE_NODE_JOINED, first);
+    (void)for_serf(&heard, SELKIE_NODE_LEFT, first);
+    (void)for_serf(&heard, SELKIE_NODE_JOINED, second);
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_FORGOTTEN, first), "");
+    (void)for_serf(&heard, SELKIE_NODE_LEFT, second);
+    assert_string_equal(for_serf(&heard, SELKIE_NODE_FORGOTTEN, second), "forgotten 2 web;");
+    catalog_free(heard.catalog);
+}
+
 /* ---- Random changes ---- */
 
 /* One cluster, and the lists that a slow handler keeps. */

@@ -1,10 +1,12 @@
-"""A cluster of Serf moves to selkie as docs/from-serf.md says, and its balancers keep all back ends all the time."""
+"""A cluster of Serf moves to selkie as docs/from-serf.md says, and its balancers keep all back ends all the time.
+Handlers that the guide has corrected write the same files as under Serf."""
 
 import itertools
 import json
 import shutil
 import unittest
 
+import _file_handlers
 import _machines
 import _manual
 import _network  # from the folder that _machines knows
@@ -14,23 +16,27 @@ NAMES = ("host1", "host2", "web-3")
 HANDLER = """#!/bin/sh
 # A back end is a line of the file; what happens to it is logged.
 exec 9>>/run/lock && flock 9
-while read -r name address role tags; do
+members=$(cat)
+echo "$members" | sh /run/file-handlers
+echo "$members" | while read -r name address role tags; do
     echo "$SERF_EVENT $name" >>/run/balancer.log
     touch /run/backends
     grep -vx "$name" /run/backends >/run/new || true
-    if [ "$SERF_EVENT" = member-join ]; then echo "$name" >>/run/new; fi
+    case $SERF_EVENT in member-join | member-update) echo "$name" >>/run/new ;; esac
     mv /run/new /run/backends
 done
 """
 SERF = {
     "retry_join": ["host1"],
     "retry_interval": "1s",
-    "event_handlers": ["member-join,member-leave,member-failed=/etc/serf/balance.sh"],
+    "tags": {"role": "web"},
+    "event_handlers": ["member-join,member-update,member-leave,member-failed=/etc/serf/balance.sh"],
 }
 STEPS = _manual.section("docs/from-serf.md", "Migration steps")
 
 
 @unittest.skipUnless(shutil.which("serf"), "there is no serf")
+@unittest.skipUnless(shutil.which("jq"), "there is no jq")
 class Moving(unittest.TestCase):
     def setUp(self):
         self.network = self.enterContext(_network.Network())
@@ -45,9 +51,27 @@ class Moving(unittest.TestCase):
             self.addCleanup(machine.stop)
             machine.write("/etc/serf/serf.json", json.dumps(SERF))
             machine.write("/etc/serf/balance.sh", HANDLER)
+            _file_handlers.clear(self.directory(machine))
+            machine.write("/run/file-handlers", _file_handlers.script(self.directory(machine)))
             machine.run("chmod 755 /etc/serf/balance.sh; systemctl start serf")
             self.machines.append(machine)
         self.until_all_have(NAMES)
+
+    def directory(self, machine):
+        return self.network.agents.folder / f"{machine.name}.files"
+
+    def correct_handlers(self):
+        for machine in self.machines:
+            script = _file_handlers.script(self.directory(machine), _file_handlers.SELKIE_MEMBERS, deletes_first=True)
+            machine.run("flock /run/lock tee /run/file-handlers", script)
+
+    def until_files_have(self, names, web_servers):
+        addresses = {name: f"10.0.0.{number}" for number, name in enumerate(NAMES, 1)}
+        servers = [f"server {name} {addresses[name]}:80" for name in names]
+        hosts = [f"{addresses[name]} {name}" for name in web_servers]
+        expected = {"appended": servers, "split": hosts, "rebuilt": servers}
+        for machine in self.machines:
+            _agents.until(lambda machine=machine: _file_handlers.read(self.directory(machine)) == expected)
 
     def until_all_have(self, names):
         for machine in self.machines:
@@ -70,7 +94,7 @@ class Moving(unittest.TestCase):
         key = self.machines[0].run("selkie keygen")
         for machine in self.machines:
             machine.write("/var/lib/selkie/cluster.key", key)
-            machine.write("/etc/selkie/conf.d/cluster.conf", settings)
+            machine.write("/etc/selkie/conf.d/cluster.conf", f"{settings}tag role=web\n")
         self.everywhere("chmod 600 /var/lib/selkie/cluster.key", start)
         for machine in self.machines:
             _agents.until(lambda machine=machine: self.members(machine) == sorted(NAMES))
@@ -81,7 +105,9 @@ class Moving(unittest.TestCase):
 
     def test_no_balancer_loses_a_back_end(self):
         settings, start, handlers, hand_over, stop = STEPS
+        self.until_files_have(NAMES, web_servers=NAMES)
         self.start_selkie(settings, start)
+        self.correct_handlers()
         for machine in self.machines:
             machine.write("/run/settings", handlers)
             machine.run("cat /run/settings >>/etc/selkie/conf.d/cluster.conf")
@@ -89,9 +115,12 @@ class Moving(unittest.TestCase):
         self.until_all_have(NAMES)
         self.everywhere(stop)
         self.assertEqual(self.removed(), [])
+        self.until_files_have(NAMES, web_servers=NAMES)
 
+        self.machines[0].run("selkie tags set role=db")
         self.machines.pop().run("pkill -KILL -x selkie")
         self.until_all_have(NAMES[:-1])
+        self.until_files_have(NAMES[:-1], web_servers=["host2"])
 
     def test_serf_that_stops_with_its_handlers_takes_live_machines_out(self):
         """Otherwise the order would not matter, and the test above would find nothing."""

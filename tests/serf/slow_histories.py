@@ -1,5 +1,5 @@
 """Each machine runs Serf and selkie with the same handlers, and both agents get the same random history. After each
-step, their handlers must have seen the same, apart from TOLERATED.
+step, their handlers must have seen the same and written the same files, apart from TOLERATED.
 
 SELKIE_SEED repeats a history. SELKIE_STRICT=NAME,NAME withdraws rows, which shows whether they are still needed."""
 
@@ -16,6 +16,7 @@ import shutil
 import time
 import unittest
 
+import _file_handlers
 import _machines
 import _manual
 import _network  # from the folder that _machines knows
@@ -28,7 +29,6 @@ TOLERATED = {
         "keeps only a member's last event within a second",
         "does not wait, and keeps only a member's last event of each type while handlers are busy",
     ),
-    "restart before a failure": ("no event, or `member-update` for other tags", "also `member-join`"),
     "time of failures": (
         "after several seconds, and much later on an agent that is cut off",
         "[sooner](failure-detection.md), so a short outage can be a failure and a join in only one of the two",
@@ -104,10 +104,6 @@ def is_coalesced(theirs, ours):
     return kinds(theirs + ours) == {UPDATE} and theirs[-1:] == ours[-1:] and tolerated("coalescing")
 
 
-def is_restart(theirs, ours):
-    return [call for call in ours if call.kind != JOIN] == theirs and tolerated("restart before a failure")
-
-
 def is_brief_failure(calls):
     return FAILED in kinds(calls) and LEAVE not in kinds(calls) and tolerated("time of failures")
 
@@ -129,12 +125,19 @@ class Machine(_machines.Machine):
         super().__init__(f"m{number}", self.namespace, "", "/bin/false")
         self.configured_tags = {"role": "web"}
         self.run("cat >/run/bin/handler; chmod 755 /run/bin/handler", HANDLER)
+        for program, members in ("serf", _file_handlers.SERF_MEMBERS), ("selkie", _file_handlers.SELKIE_MEMBERS):
+            self.write(f"/run/bin/{program}-files", _file_handlers.script(self.directory(program), members))
+            self.run(f"chmod 755 /run/bin/{program}-files")
+
+    def directory(self, program):
+        return self.folder / f"{self.name}.{program}.files"
 
     def log(self, program):
         return self.folder / f"{self.name}.{program}"
 
     def handlers(self, program):
-        return [f"{events}=/run/bin/handler {self.log(program)} {name}" for name, events in FILTERS.items()]
+        logging = [f"{events}=/run/bin/handler {self.log(program)} {name}" for name, events in FILTERS.items()]
+        return [*logging, f"{JOIN},{UPDATE},{LEAVE},{FAILED}=/run/bin/{program}-files"]
 
     def configure(self):
         serf = {
@@ -163,6 +166,7 @@ class Machine(_machines.Machine):
         self.awaited = []  # calls that this step must bring, since two empty logs would agree
         for program, flag in ("serf", "-config-dir=/etc/serf"), ("selkie", "--config /etc/selkie/conf.d"):
             self.log(program).write_text("")
+            _file_handlers.clear(self.directory(program))  # an agent that starts repeats all joins
             self.run(f"setsid {program} agent {flag} >>/run/{program}.log 2>&1 & echo $! >>/run/pids")
 
     def signal(self, name):
@@ -191,6 +195,7 @@ class Machine(_machines.Machine):
 
 
 @unittest.skipUnless(shutil.which("serf"), "there is no serf")
+@unittest.skipUnless(shutil.which("jq"), "there is no jq")
 class Histories(unittest.TestCase):
     def setUp(self):
         print(f"SELKIE_SEED={SEED}", flush=True)
@@ -235,8 +240,6 @@ class Histories(unittest.TestCase):
                 return tolerated("lost leave")
             is_new_to_serf = all(call.subject != subject for call in observer.calls("serf"))
             return is_new_to_serf and kinds(ours) <= {FAILED, LEAVE} and tolerated("members that are gone at a start")
-        if subject == self.step.restarted and is_restart(theirs, ours):
-            return True
         if subject == self.step.retagged and is_coalesced(theirs, ours):
             return True
         had_outage = subject == self.step.restarted or observer.name == self.step.isolated
@@ -250,6 +253,18 @@ class Histories(unittest.TestCase):
                 theirs, ours = ([call for call in log if call.topic == topic] for log in logs)
                 if not self.agree(machine, topic[1], theirs, ours):
                     yield f"on {machine.name}, Serf has {theirs}, and selkie has {ours}"
+
+    def different_files(self):
+        for machine in self.running:
+            theirs, ours = (_file_handlers.read(machine.directory(program)) for program in BOTH)
+            if tolerated("coalescing"):  # of a mistaken failure, only a second join may remain
+                theirs["appended"] = sorted(set(theirs["appended"]))
+            if theirs != ours:
+                yield f"on {machine.name}, Serf's files have {theirs}, and selkie's have {ours}"
+            web_servers = sum(other.tags.get("role") == "web" for other in self.running)
+            expected = {"appended": len(self.running), "split": web_servers, "rebuilt": len(self.running)}
+            if {name: len(lines) for name, lines in ours.items()} != expected:
+                yield f"on {machine.name}, the files have {ours}, and not so many lines: {expected}"
 
     def until_quiet(self):
         """An excuse holds only in its own step, so the last handlers of the step must have run."""
@@ -268,6 +283,7 @@ class Histories(unittest.TestCase):
         print(description, flush=True)
         self.until_none(self.missing_calls)
         self.until_quiet()
+        self.until_none(self.different_files)
         self.until_none(self.differences)
         for machine, (theirs, ours) in self.calls.items():
             self.agreed.update(call.kind for call in theirs if call in ours)

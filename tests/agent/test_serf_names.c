@@ -1,0 +1,53 @@
+/* The names under which Serf's handlers get members that have none. */
+#define _POSIX_C_SOURCE 200809L
+#include "agent/base/own_member.h"
+#include "agent/handlers/run.h"
+#include "served.h"
+
+#include <string.h>
+
+#include "common/test.h"
+
+static void assert_input(const struct handler_input *input, const char *expected) {
+    assert_int_equal(input->input_size, strlen(expected));
+    assert_memory_equal(input->input, expected, strlen(expected));
+}
+
+TEST(a_name_from_an_address_has_nothing_that_is_special_in_a_pattern) {
+    struct selkie_node_member member = {.struct_size = sizeof member, .name = "", .tags = "role=web\0"};
+    struct handler_input input = {.environment = environment_make("")};
+    assert_true(selkie_inet_parse(&member.address, "10.0.0.9:7946"));
+    handler_input_add_member(&input, &member);
+    assert_true(selkie_inet_parse(&member.address, "[fd00::9]:7946"));
+    handler_input_add_member(&input, &member);
+    assert_input(&input, "member-10-0-0-9-7946\t10.0.0.9\tweb\trole=web\n"
+                         "member--fd00--9--7946\tfd00::9\tweb\trole=web\n");
+    handler_input_free(&input);
+}
+
+TEST(a_queued_join_does_not_take_a_name_that_has_arrived_since) {
+    static struct served served;
+    struct agent *agent = &served.agent;
+    served_init(&served);
+    agent->options.serf_handlers = true;
+    text_list_add(&agent->options.handlers, "member-join=exec sleep 1000");
+    handlers_use_settings(&agent->handlers); /* queues the join with the name */
+
+    struct selkie_node_member nameless = own_member(agent->member.node);
+    struct agent_event join;
+    nameless.name = "";
+    assert_true(agent_event_from_change(&join, SELKIE_NODE_JOINED, &nameless));
+    assert_int_equal(handlers_run(&agent->handlers, &join), 1);
+    while (list_is_empty(&agent->handlers.runs)) {
+        (void)uv_run(&agent->loop, UV_RUN_NOWAIT);
+    }
+    const struct run *run = LIST_FRONT(&agent->handlers.runs, struct run, link);
+    assert_input(&run->input, "node\t10.0.0.1\t\t\n"
+                              "member-10-0-0-1-7946\t10.0.0.1\t\t\n");
+    served_free(&served);
+    text_list_free(&agent->options.handlers);
+}
+
+int main(void) {
+    return tests_run(NULL, NULL);
+}
