@@ -6,7 +6,8 @@
 #include "base/minmax.h"
 
 enum {
-    PAUSE_MIN_MS = 30000, /* between two changes of the published code */
+    PAUSE_MIN_MS = 30000,         /* between two changes of the published code */
+    PAUSE_AFTER_OUTAGE_MS = 9000, /* until the second sample */
     PAUSE_PER_PROBLEM_MS = 1000,
     PAUSE_PER_BYTE_MS = 4,       /* for each problem, if that is more */
     FULL_SAMPLE_EVERY_MS = 29000 /* every sixth sample, also if the timer is not exact */
@@ -47,6 +48,14 @@ static uint64_t choose_pause_ms(const selkie_node *node) {
 static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t code, uint64_t now_ms) {
     const bool is_steady = code == problem->sampled_code;
     problem->sampled_code = code;
+    if (is_steady) {
+        problem->steady_code = code;
+    }
+    const bool is_alone = selkie_active_count(selkie_node_engine(node)) == 0;
+    if (code != 0 && is_alone) {
+        /* The others would get the code only after the outage, which is usually its cause. */
+        problem->next_change_ms = max_u64(problem->next_change_ms, now_ms + PAUSE_AFTER_OUTAGE_MS);
+    }
     if (!is_steady || code == problem->published_code || now_ms < problem->next_change_ms) {
         return;
     }

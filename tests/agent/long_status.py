@@ -366,6 +366,15 @@ class Status(unittest.TestCase):
         self.assertEqual(agent.run("reload")[0], 0)
         self.assertEqual(problems(agent), {})
 
+    def test_a_lone_agent_has_its_problem_in_its_metrics(self):
+        settings = self.agents.folder / "agent.conf"
+        settings.write_text("tag zone=a\n")
+        agent = self.start("web-1", "--config", settings)
+        settings.write_text("servce web:80\n")
+        agent.signal(signal.SIGHUP)
+        until(lambda: agent.json("members")["members"][0].get("problem") == "reload-failed", agent)
+        self.assertRegex(agent.run("stats", "--prometheus")[1], r'(?m)^selkie_member_problem{.*"reload-failed"} 1$')
+
     def test_consuls_directory_has_findings_for_skipped_and_for_rejected_files(self):
         folder = self.agents.folder / "consul.d"
         folder.mkdir()

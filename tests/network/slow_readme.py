@@ -1,13 +1,17 @@
 """The README's quick start and program, typed as they are written on three hosts. The test adds no step.
 
 What the text asks for in words is done here: selkie is installed, host1 resolves, the key is copied, and a cable is
-pulled. The installation has a prefix of its own; tests/bare runs `sudo make install` itself."""
+pulled. The installation has a prefix of its own; tests/bare runs `sudo make install` itself.
+
+SELKIE_UNPLUGGED_S sets the length of the outage. SELKIE_HEALTHY_WITHIN_S limits the time from its end until the status
+is healthy, which needs an idle machine."""
 
 import os
 import pty
 import re
 import select
 import signal
+import time
 import unittest.mock
 
 import _manual
@@ -15,6 +19,10 @@ import _network
 import slow_manual
 from _manual import block
 from _network import _agents, _selkie
+
+UNPLUGGED_S = int(os.environ.get("SELKIE_UNPLUGGED_S", 20))  # a person reads the output, and walks to the machine
+HEALTHY_WITHIN_S = int(os.environ.get("SELKIE_HEALTHY_WITHIN_S", _agents.DEADLINE))
+WATCHED_S = 40  # a local problem reaches the other machines within this time
 
 
 class Readme(unittest.TestCase):
@@ -46,8 +54,11 @@ class Readme(unittest.TestCase):
         first.until("selkie members", r"(?m)^host3 .*\d ms ")
 
         _network.run("ip", "link", "set", third.namespace, "down")
+        return_time = time.monotonic() + UNPLUGGED_S
         first.transcript(unplugged)
+        time.sleep(max(0, return_time - time.monotonic()))
         _network.run("ip", "link", "set", third.namespace, "up")
+        self.check_recovery(first)
         first.transcript(block("README.md", "$ selkie status"))
         first.transcript(plugged)
 
@@ -58,6 +69,21 @@ class Readme(unittest.TestCase):
         second.until("selkie members", r"10\.0\.0\.6:7000 +failed")
         second.run(slow_manual.inline_command("README.md", "selkie force-leave"))
         first.until("selkie status", r"\AHealthy: all 3 members are alive")
+
+    def check_recovery(self, host):
+        def is_healthy():
+            host.attempt("selkie status")
+            self.assertNotIn("host3 (", host.output, "host3 reports a problem that ended with its outage")
+            return host.output.startswith("Healthy")
+
+        start = time.monotonic()
+        _agents.until(is_healthy)
+        duration = time.monotonic() - start
+        print(f"unplugged for {UNPLUGGED_S} s: healthy after {duration:.1f} s")
+        self.assertLessEqual(duration, HEALTHY_WITHIN_S)
+        for _ in range(WATCHED_S):
+            time.sleep(1)
+            host.run("selkie status")  # any warning makes it fail
 
     def start_program(self, host):
         source = re.search(r"(?s)```c\n(.*?)```", (_selkie.SOURCE / "README.md").read_text())[1]

@@ -66,6 +66,15 @@ class LocalProblems(Case):
         self.assertGreaterEqual(min(durations[1:-1]), 29)
         self.assertFalse(seen[-1])
 
+    def test_a_problem_from_an_outage_is_in_the_own_metrics_and_spreads_afterwards(self):
+        self.cluster.cut(self.machine)
+        self.cluster.run(40)
+        self.reload(is_valid=False)
+        self.assertRegex(self.machine.agent.run("stats", "--prometheus")[1], r'(?m)^selkie_member_problem{name="m4"')
+        self.cluster.cut()
+        self.cluster.run(25)
+        self.assertIn("m4 (reload-failed)", problems(self.observer.agent)["member-problem"]["text"])
+
     def test_only_a_voter_reports_the_problems_of_its_election(self):
         self.add("--election", "db quorum=1 supervised")
         self.assertTrue(self.watch(20)[-1])
@@ -158,6 +167,23 @@ class Checks(Case):
 
 
 class Cuts(Case):
+    def check_returns(self, count):
+        self.form(count, "--kv", "off")  # the store's links have findings of their own
+        for outage_s in 12, 21, 32, 63:  # each ends at another time between two samples
+            self.cluster.cut(self.machines[-1])
+            self.cluster.run(outage_s)
+            self.cluster.cut()
+            for _ in range(40):
+                self.cluster.run(1)
+                self.assertIsNone(problems(self.observer.agent).get("member-problem"), f"after {outage_s} s")
+            self.assertEqual(len(self.observer.members("alive")), count)
+
+    def test_one_of_three_machines_does_not_report_its_outage_after_its_return(self):
+        self.check_returns(3)
+
+    def test_nor_does_a_machine_that_needs_longer_to_find_that_it_is_alone(self):
+        self.check_returns(12)
+
     def test_a_machine_that_is_cut_off_says_so_first_and_one_cut_is_no_flapping(self):
         self.form(9, "--election", "db quorum=5")
         self.cluster.cut(self.observer)
