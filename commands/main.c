@@ -98,6 +98,7 @@ static void print_row(FILE *out, const char *name, const char *text) {
 
 static void print_commands(FILE *out) {
     fprintf(out, "usage: selkie COMMAND [...]\n");
+    fprintf(out, "selkie provides cluster membership, service discovery and leader election, without servers.\n");
     for (size_t i = 0; i < COMMAND_COUNT; i++) {
         if (i == 0 || commands[i].task != commands[i - 1].task) {
             fprintf(out, "\n%s\n", task_titles[commands[i].task]);
