@@ -189,7 +189,9 @@ class Settings(unittest.TestCase):
 
     def test_a_refused_field_points_to_the_version_only_if_the_agent_is_older(self):
         self.assertIn("nein; the agent is older than this command", self.refused("reload", status=400)[2])
-        self.assertEqual(self.refused("reload", status=400, version="1.0.0"), (1, "", "selkie reload: nein\n"))
+        self.assertIn("is older", self.refused("reload", status=400, version="0.9.12")[2])  # as text, it is later
+        for version in _selkie.run("version")[1].split()[1], "0.100.0", "1.0.0":
+            self.assertEqual(self.refused("reload", status=400, version=version), (1, "", "selkie reload: nein\n"))
 
     def test_an_agent_of_an_earlier_version_is_named(self):
         code, out, err = self.refused("reload")

@@ -149,6 +149,8 @@ def later_versions_are_accepted(work, prefix, libdir):
         ("0.2.0", "0.1", True),
         ("2.0.0", "0.1.5", True),
         ("0.1.0", "0.2", False),
+        ("0.10.0", "0.9", True),
+        ("0.9.0", "0.10", False),
     ):
         (work / "version.cmake").write_text(text.replace(_consumer.VERSION, version))
         script = work / "asks.cmake"

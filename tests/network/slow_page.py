@@ -210,7 +210,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 "/v1/status": {"findings": [self.server.describe_finding()]},
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
-                "/v1/versions": {"members": [{**member, "version": "0.4.0"} for member in members]},
+                "/v1/versions": {"members": [{"version": "0.9.0", **member} for member in members]},
                 "/v1/views": {"members": [self.server.describe_view(member) for member in members]},
             }
             self.answer("application/json", json.dumps(answers[path]).encode())
@@ -276,6 +276,13 @@ class Large(unittest.TestCase):
         durations = "performance.getEntriesByName('selkie: draw').map(({duration}) => duration).sort((a, b) => a - b)"
         times = browser.value(durations)
         print(f"{len(times)} drawings took {times[len(times) // 2]:.0f} ms in the median, {times[-1]:.0f} at most")
+
+    def test_versions_are_sorted_by_their_numbers(self):
+        mock, browser = self.open(3)
+        mock.members[0]["version"], mock.members[1]["version"] = "0.10.0", "0.9.1"
+        browser.wait_for_text("0.9.0", "0.9.1", "0.10.0", selector="#table")
+        browser.value("[...document.querySelectorAll('th button')].find((b) => b.textContent === 'Version').click()")
+        self.assertRegex(browser.text("#table"), r"(?s)0\.9\.0.*0\.9\.1.*0\.10\.0")
 
     def test_a_third_of_100_members_disagrees(self):
         mock, browser = self.open(100)
