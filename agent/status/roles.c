@@ -6,6 +6,13 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+/* The sorted hashes of the endpoints and tags of a service's passing instances. */
+struct passing_set {
+    uint64_t *hashes;
+    size_t count, capacity;
+    uint64_t version; /* of the service */
+};
+
 static uint64_t hash_ignoring_case(const char *text) {
     uint64_t hash = FNV64_INIT;
     for (; *text != '\0'; text++) {
@@ -27,34 +34,53 @@ static int compare_hashes(const void *a, const void *b) {
     return (one > other) - (one < other);
 }
 
-static void add_passing(struct roles *roles, uint64_t hash) {
-    roles->passing = memory_for_one_more(roles->passing, roles->count, &roles->capacity, sizeof hash);
-    roles->passing[roles->count++] = hash;
+static void add_passing(struct passing_set *set, uint64_t hash) {
+    set->hashes = memory_for_one_more(set->hashes, set->count, &set->capacity, sizeof hash);
+    set->hashes[set->count++] = hash;
 }
 
-static bool is_passing(const struct roles *roles, uint64_t hash) {
-    return roles->count > 0 && bsearch(&hash, roles->passing, roles->count, sizeof hash, compare_hashes) != NULL;
+static bool is_passing(const struct passing_set *set, uint64_t hash) {
+    return set->count > 0 && bsearch(&hash, set->hashes, set->count, sizeof hash, compare_hashes) != NULL;
 }
 
-static void collect_passing(struct roles *roles, const struct catalog_service *service) {
-    roles->service = service;
-    roles->count = 0;
+static void collect_passing(struct passing_set *set, const struct catalog_service *service) {
+    set->version = service->version;
+    set->count = 0;
     for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_instance *instance = service->instances.items[i];
         if (instance->health != INSTANCE_PASSING || instance->member->is_failed) {
             continue;
         }
-        add_passing(roles, hash_endpoint(instance));
+        add_passing(set, hash_endpoint(instance));
         for (size_t tag = 0; tag < instance->record.tag_count; tag++) {
-            add_passing(roles, hash_ignoring_case(instance->record.tags[tag]));
+            add_passing(set, hash_ignoring_case(instance->record.tags[tag]));
         }
     }
-    if (roles->count > 1) {
-        qsort(roles->passing, roles->count, sizeof *roles->passing, compare_hashes);
+    if (set->count > 1) {
+        qsort(set->hashes, set->count, sizeof *set->hashes, compare_hashes);
     }
 }
 
-bool roles_is_in_other_role(struct roles *roles, const struct catalog_instance *instance) {
+/* A list of members alternates between services, so with a single set it would take quadratic time. */
+static const struct passing_set *find_passing(struct roles *roles, const char *name) {
+    const struct catalog_service *service = catalog_find_service(roles->catalog, name);
+    if (roles->indexes == NULL) {
+        roles->indexes = json_object();
+    }
+    if (json_object_get(roles->indexes, service->name) == NULL) {
+        (void)json_object_set_new_nocheck(roles->indexes, service->name, json_count(roles->count));
+        roles->sets = memory_for_one_more(roles->sets, roles->count, &roles->capacity, sizeof *roles->sets);
+        roles->sets[roles->count++] = (struct passing_set){0};
+    }
+    struct passing_set *set = &roles->sets[json_count_of(roles->indexes, service->name)];
+    if (set->version != service->version) {
+        collect_passing(set, service);
+    }
+    return set;
+}
+
+/* Returns true for a failing instance with tags whose server passes under another ID. */
+static bool is_unused_role(struct roles *roles, const struct catalog_instance *instance) {
     const struct instance_record *record = &instance->record;
     if (instance->health != INSTANCE_FAILING || record->tag_count == 0) {
         return false;
@@ -63,18 +89,38 @@ bool roles_is_in_other_role(struct roles *roles, const struct catalog_instance *
     if (record->port == 0 || !catalog_shares_endpoint(roles->catalog, instance)) {
         return false;
     }
-    const struct catalog_service *service = catalog_find_service(roles->catalog, record->service);
-    if (service != roles->service) {
-        collect_passing(roles, service);
-    }
+    return is_passing(find_passing(roles, record->service), hash_endpoint(instance));
+}
+
+/* Returns the first of the instance's tags under which nothing passes, or NULL. */
+static const char *find_missing_tag(struct roles *roles, const struct instance_record *record) {
+    const struct passing_set *set = find_passing(roles, record->service);
     for (size_t i = 0; i < record->tag_count; i++) {
-        if (!is_passing(roles, hash_ignoring_case(record->tags[i]))) {
-            return false;
+        if (!is_passing(set, hash_ignoring_case(record->tags[i]))) {
+            return record->tags[i];
         }
     }
-    return is_passing(roles, hash_endpoint(instance));
+    return NULL;
+}
+
+bool roles_is_in_other_role(struct roles *roles, const struct catalog_instance *instance) {
+    return is_unused_role(roles, instance) && find_missing_tag(roles, &instance->record) == NULL;
+}
+
+const char *roles_missing_tag(struct roles *roles, const struct catalog_instance *instance) {
+    return is_unused_role(roles, instance) ? find_missing_tag(roles, &instance->record) : NULL;
+}
+
+void roles_describe(struct roles *roles, const struct catalog_instance *instance, json_t *object) {
+    if (roles_is_in_other_role(roles, instance)) {
+        json_put(object, "in_other_role", json_true());
+    }
 }
 
 void roles_free(struct roles *roles) {
-    free(roles->passing);
+    for (size_t i = 0; i < roles->count; i++) {
+        free(roles->sets[i].hashes);
+    }
+    free(roles->sets);
+    json_decref(roles->indexes);
 }

@@ -67,6 +67,15 @@ static void add_down_service(struct service_tally *tally, const char *name, cons
     }
 }
 
+static void add_to_set(json_t **set, const char *name) {
+    if (*set == NULL) {
+        *set = json_object();
+    }
+    if (json_object_get(*set, name) == NULL) {
+        (void)json_object_set_new_nocheck(*set, name, json_true());
+    }
+}
+
 /* A member in maintenance has a finding of its own. */
 static void add_affected(struct affected_services *affected, const struct catalog *catalog,
                          const struct catalog_service *service, enum instance_health health) {
@@ -80,12 +89,11 @@ static void add_affected(struct affected_services *affected, const struct catalo
         if (roles_is_in_other_role(&roles, service->instances.items[i])) {
             continue;
         }
-        if (affected->members == NULL) {
-            affected->members = json_object();
+        const char *tag = roles_missing_tag(&roles, service->instances.items[i]);
+        if (tag != NULL) {
+            add_to_set(&affected->missing_tags, phrase_format("%s (%s)", tag, service->name).text);
         }
-        if (json_object_get(affected->members, member->name) == NULL) {
-            (void)json_object_set_new_nocheck(affected->members, member->name, json_true());
-        }
+        add_to_set(&affected->members, member->name);
         is_affected = true;
     }
     roles_free(&roles);
@@ -132,6 +140,7 @@ void service_tally_free(struct service_tally *tally) {
     json_decref(tally->lost.counts);
     json_decref(tally->lost.ages);
     json_decref(tally->failing.members);
+    json_decref(tally->failing.missing_tags);
     json_decref(tally->draining.members);
 }
 
@@ -153,14 +162,22 @@ static void report_down(const struct service_tally *tally, struct findings *find
     findings_set_brief(findings, FINDING_SERVICE_DOWN, "%zu services down", tally->down.count);
 }
 
-static struct phrase join_members(const struct affected_services *affected) {
+static struct phrase join_set(json_t *set) {
     struct names names = {0};
     const char *name;
     const json_t *unused;
-    json_object_foreach(affected->members, name, unused) {
+    json_object_foreach(set, name, unused) {
         names_add(&names, name);
     }
     return names_join(&names);
+}
+
+static struct phrase describe_missing_tags(json_t *tags) {
+    if (tags == NULL) {
+        return (struct phrase){""};
+    }
+    return phrase_format(" No instance passes with the %s %s.", by_number(json_object_size(tags), "tag", "tags"),
+                         join_set(tags).text);
 }
 
 void service_tally_report(const struct service_tally *tally, struct findings *findings) {
@@ -174,12 +191,12 @@ void service_tally_report(const struct service_tally *tally, struct findings *fi
                      phrase_count(tally->lost_count, "instance").text);
     }
     if (failing->count > 0) {
-        findings_add(findings, FINDING_INSTANCES_FAILING, SEVERITY_WARNING, "%s %s health checks on %s.",
+        findings_add(findings, FINDING_INSTANCES_FAILING, SEVERITY_WARNING, "%s %s health checks on %s.%s",
                      names_join(failing).text, by_number(failing->count, "is failing its", "are failing their"),
-                     join_members(&tally->failing).text);
+                     join_set(tally->failing.members).text, describe_missing_tags(tally->failing.missing_tags).text);
     }
     if (draining->count > 0) {
         findings_add(findings, FINDING_DRAINING, SEVERITY_NOTICE, "%s %s draining on %s.", names_join(draining).text,
-                     by_number(draining->count, "is", "are"), join_members(&tally->draining).text);
+                     by_number(draining->count, "is", "are"), join_set(tally->draining.members).text);
     }
 }

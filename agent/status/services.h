@@ -10,7 +10,8 @@
 /* The services that have instances in one state, and the members of these instances. */
 struct affected_services {
     struct names services;
-    json_t *members; /* has a field for each name; NULL: none */
+    json_t *members;      /* has a field for each name; NULL: none */
+    json_t *missing_tags; /* likewise, for the roles that no server has: "primary (db)" */
 };
 
 /* Set the first two fields, and leave the rest zero. */

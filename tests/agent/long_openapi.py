@@ -180,6 +180,10 @@ class Responses(unittest.TestCase):
         self.post("/v1/register", "{}", service="worker:none", check_ttl_s=60)
         self.expect("api '/v1/services?name=worker'", '{"services": [{"in_dns": true, "checks": [{"type": "ttl"}]}]}')
         self.post("/v1/deregister", "{}", service="worker")
+        for name, check in ("up", {}), ("down", {"check": "tcp", "check_failures": 1}):
+            self.post("/v1/register", "{}", service="pair:1", id=name, tags=["primary"], **check)
+        self.expect("api '/v1/services?name=pair&state=failing'", '{"services": [{"in_other_role": true}]}')
+        self.post("/v1/deregister", "{}", service="pair")
         self.expect("api '/v1/jobs?brief=true'", '{"omitted": 0}')
 
     @contextlib.contextmanager

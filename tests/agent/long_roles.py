@@ -5,7 +5,7 @@ import re
 import unittest
 
 import _consul_api
-from _agents import Connection, until
+from _agents import Connection, request, until
 from _status import until_finding, until_healthy
 
 ROLES = "primary", "replica"
@@ -16,6 +16,14 @@ def ids_in_other_role(agent):
         connection.request("GET", "/v1/metrics")
         metrics = connection.getresponse().read().decode()
     return re.findall(r'^selkie_instance_in_other_role{service="\w+",id="(.*)"} 1$', metrics, re.M)
+
+
+def listed_in_other_role(agent):
+    """The members and IDs, from the list of services and from that of members."""
+    services = request(agent, "GET", "services?stale=true")[1]["services"]
+    members = agent.json("members")["members"]
+    of_members = [{**one, "member": member["name"]} for member in members for one in member["services"]]
+    return [{(one["member"], one["id"]) for one in each if one.get("in_other_role")} for each in (services, of_members)]
 
 
 class Roles(_consul_api.Case):
@@ -43,17 +51,43 @@ class Roles(_consul_api.Case):
         until_healthy(*agents)
 
         self.become(third, None)
-        until_finding(first, "SelkieServiceFails", "db is failing its health checks on m2.")
+        self.assertNotIn("tag", until_finding(first, "SelkieServiceFails", "db is failing its health checks on m2."))
         self.assertEqual(ids_in_other_role(third), [])
         self.assert_undrain_fails(third, "--all")
 
         for agent in first, third:
             self.become(agent, "replica")
-        until_finding(second, "SelkieServiceFails", "db is failing", "m0", "m1", "m2")
+        until_finding(second, "SelkieServiceFails", "db is failing", "m0", "m1", "m2", "the tag primary (db).")
         self.assertEqual(ids_in_other_role(second), [])
         for instances in "--all", "db", "primary":  # the maintenance of a replica needs no primary
             self.assertEqual(third.run("drain", instances)[0], 0)
             self.assertEqual(third.run("undrain", instances)[0], 0)
+
+    def test_the_lists_and_the_status_follow_a_failover(self):
+        first, second = agents = self.cluster((), ())
+        for agent, actual, zone in zip(agents, ROLES, ("east", "west")):
+            for role in ROLES:
+                self.register(agent, role, "critical", Tags=[zone, role])
+                # Another service has the same tags, and keeps its roles.
+                status = "passing" if role == actual else "critical"
+                self.register(agent, f"cache-{role}", status, Name="cache", Port=6379, Tags=[role])
+            self.become(agent, actual)
+        of_cache = {("m0", "cache-replica"), ("m1", "cache-primary")}
+        until(lambda: listed_in_other_role(second) == 2 * [of_cache | {("m0", "replica"), ("m1", "primary")}], second)
+        second.until_prints(r"(?m)^m0 .* id=primary, db:5432 id=replica in another role", "members")
+        second.until_prints(r"(?m)^db +failing +m0 .* in another role$", "services")
+
+        self.become(first, None)
+        until_finding(second, "SelkieServiceFails", "the tag primary (db).")
+        self.assertEqual(listed_in_other_role(second), 2 * [of_cache])
+        self.become(second, "primary")
+        until_finding(second, "SelkieServiceFails", "the tag replica (db).")
+
+    def test_the_list_names_the_machine_that_has_the_output_of_a_check(self):
+        first, second = self.cluster((), ())
+        self.register(first, "external", "critical", Address="db.example.com")
+        second.until_prints("see `selkie services` on m0", "services")
+        self.assertNotIn("see `", first.run("services")[1])
 
     def test_a_failing_instance_that_is_no_role_is_a_problem(self):
         (agent,) = self.cluster(())
