@@ -107,12 +107,12 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text(MARKUP, f"zone={MARKUP}", first.json("info")["version"], selector="#table")
         browser.wait_for_text("web: 2 of 2", selector="#services")
         first.run("kv", "set", "password", "hunter2 " * 230)
-        browser.wait_for_text("synced", "1 entry, 1.9 KiB of 2 KiB", selector="#store")
+        browser.wait_for_text("synced", "1.9 KiB of 2 KiB", selector="#store")
         browser.wait_for_text("The store is 94 % full")
         until(lambda: browser.value("document.getElementById('store-state').innerText") == "synced", first)
         self.assertNotRegex(browser.value("document.body.innerText"), "hunter2|password")
         first.run("kv", "delete", "password")
-        browser.wait_for_text("0 entries", selector="#store")
+        until(lambda: " B of 2 KiB" in browser.text("#store"), first)
         first.run("drain", "web")
         browser.wait_for_text("web: 1 of 2", "web-1 draining", selector="#services")
         first.run("event", "deploy", MARKUP)
@@ -151,6 +151,35 @@ class InBrowser(unittest.TestCase):
         self.assertEqual(browser.errors, [])
         first.signal(signal.SIGKILL)
         browser.wait_for_text("The agent has not responded for")
+
+    def test_a_pair_of_databases_has_a_warning_only_while_a_role_is_missing(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+
+        def start(name, role, **options):
+            (agents.folder / f"{name}.{role}").touch()
+            flags = ["--name", name, "--http", "127.0.0.1:0", *_jobs.PATIENT]
+            for tag in "primary", "replica":
+                flags += "--service", f"db:5432 id=db-{tag} tag={tag} strict"
+            check = f"sh -c 'test -e {agents.folder}/{name}.$SELKIE_SERVICE_TAGS'"
+            return agents.start(*flags, "--check", f"db=every=1s timeout=100s failures=1 {check}", **options)
+
+        first = start("host1", "primary")
+        start("host2", "replica", join=first)
+        browser.open(f"http://{first.json('info')['http']}/")
+        browser.wait_for_text("Healthy: all 2 members are alive")
+        browser.wait_for_text("host1 db-primary (primary)", "host2 db-replica (replica)", selector="#services .dots")
+        browser.wait_for_text("db-replica on host1", "db-primary on host2", selector="#services p")
+        marks = "document.querySelectorAll('#services :is(.failed, .warning, .is-warning)').length"
+        browser.check_widths("pair")
+        self.assertEqual(browser.value(marks), 0)
+        self.assertNotIn("failing", browser.text("#table"))
+        self.assertRegex(browser.text("#store-size"), "^0 B of")  # the instance records are not the user's
+
+        (agents.folder / "host1.primary").unlink()
+        browser.wait_for_text("the tag primary")
+        browser.wait_for_text("host2 db-primary (primary) failing", selector="#services .is-warning")
+        self.assertEqual(browser.errors, [])
 
     def test_the_summary_names_lost_services_and_jobs(self):
         agents = self.enterContext(_agents.Agents())
@@ -231,6 +260,8 @@ class InBrowser(unittest.TestCase):
         self.assertIn("selkie undrain --all", commands)
         self.assertIn(commands[0], browser.text("#advice"))  # the headline's advice, too
         self.assertNotIn("reboot", "".join(commands))
+        self.assertIn("/docs/", agent.run("status")[1])
+        self.assertNotIn("/docs/", browser.text("#summary"))  # a browser cannot open the agent's files
         self.assertNotIn("`", "".join(browser.value(texts % ".advice")))
         self.assertEqual((browser.value(texts % "b"), browser.errors), ([], []))
 

@@ -12,6 +12,6 @@ function drawStore() {
   if (!store) return;
   setClass($('store-state'), `state end ${store.synced ? 'alive' : 'warning'}`);
   setText($('store-state'), store.synced ? 'synced' : 'not synced');
-  setText($('store-size'), `${store.entries.toLocaleString('en')} ${store.entries === 1 ? 'entry' : 'entries'}, ` +
-    `${formatBytes(store.size)} of ${formatBytes(store.limit)}`);
+  /* `entries` includes selkie's own, such as instance records. `size` counts only the user's. */
+  setText($('store-size'), `${formatBytes(store.size)} of ${formatBytes(store.limit)} used`);
 }

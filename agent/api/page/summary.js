@@ -8,9 +8,15 @@ const TIMES = /just now|\d+ (s|min|h|days)( ago)?/g;
 const diagnosis = (state, topic, ...sentence) => ({state, topic, sentence});
 const withStatus = (subset, status) => subset.filter((member) => member.status === status);
 
+/* Advice can end with a page of the manual. That is a file on the agent's machine, which a browser cannot open. */
+function withoutPath(advice) {
+  return advice.replace(/ ?See .*\/docs\/\S+$/, '') || '`selkie status` names the page of the manual.';
+}
+
 function showFinding({kind, severity, text, advice, brief}) {
   const state = severity === 'notice' && noticeStates[kind] || severityStates[severity];
-  return {...diagnosis(state, `${kind} ${text.replace(TIMES, '')}`, sanitize(text)), advice, brief};
+  const topic = `${kind} ${text.replace(TIMES, '')}`;
+  return {...diagnosis(state, topic, sanitize(text)), advice: advice && withoutPath(advice), brief};
 }
 
 /* A network problem comes first, because it is the cause of the others. */
