@@ -213,6 +213,18 @@ class Manual(unittest.TestCase):
         by_machine = 'label_replace(ALERTS, "instance", "$1", "address", "(.+)")'
         first.until(f"{query} '{by_machine}'", lambda output: alerts(output) == expected)
 
+    def test_a_pair_of_databases_shows_its_roles(self):
+        """tests/timed has the recipe with real servers."""
+        first, second = self.cluster("host1", "host2")
+        install("/usr/local/bin/has-role", _manual.file("docs/failover.md", "/usr/local/bin/has-role"))
+        for host, role in (first, "primary"), (second, "replica"):
+            install(host.home / "psql", f"#!/bin/sh\necho {role}\n")
+            host.configure(_manual.file("docs/failover.md", "/etc/selkie/conf.d/postgres.conf"))
+        listing, resolve = block("docs/failover.md", "$ selkie services").split("...\n")
+        command, shown = listing.removeprefix("$ ").split("\n", 1)
+        second.until(command, lambda output: set(comparable(shown)) < set(comparable(output)))
+        second.transcript(resolve)
+
     def test_an_external_service_outlives_one_of_its_agents(self):
         first, second, client = self.cluster("host1", "host2", "client")
         database = Host(self, "db.example.com", "10.0.0.9")

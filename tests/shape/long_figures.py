@@ -6,19 +6,15 @@ import _tree
 
 # The words in the README, the page, and the words there.
 FIGURES = [
-    (r"(\d+) KB of memory for 32 members", "docs/engine.md", r"\| Cortex-M4 \|[^|]*\| (\d+) KB"),
     (r"(\d,\d+) simulated members\]", "docs/dev/performance.md", r"was tested has (\S+) simulated members"),
     (r"(\d+) real agents", "docs/dev/performance.md", r"cluster of real agents has \[(\d+)"),
-    (r"by up to (\d+) percentage points", "docs/comparison.md", r"lost by (\d+) points"),
+    (r"up to (\d+) % of the requests", "docs/comparison.md", r"`agent-pauses` falls from (\d+) %"),
     (r"(\d+) of (\d+) faults", "docs/comparison.md", r"under (\d+) of the (\d+) faults"),
-    (r"out of DNS in \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
+    (r"DNS in \(mean\) \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
 ]
 
 # The words in the README, which gives flash in KB, and the row of docs/engine.md that gives it in bytes.
-FLASH = [
-    (r"(\d+) KB of flash", "full engine"),
-    (r"flash, or (\d+) KB", "plain build"),
-]
+FLASH = [(r"(\d+) KB of flash", "plain build")]
 
 
 def find(pattern, page):
