@@ -36,8 +36,7 @@ class Readme(unittest.TestCase):
         paths = {"PKG_CONFIG_PATH": str(package.parent), "LD_LIBRARY_PATH": str(package.parents[1])}
         self.enterContext(unittest.mock.patch.dict(os.environ, paths))
 
-    def test_the_quick_start_ends_healthy_and_the_program_joins(self):
-        self.install()
+    def start_cluster(self):
         first, second, third = self.hosts("host1", "host2", "host3")
         for host in second, third:
             host.start(block("README.md", "python3 -m http.server"))
@@ -46,6 +45,10 @@ class Readme(unittest.TestCase):
         first.start(on_first)
         for host in second, third:
             host.start(on_others)
+        return first, second, third
+
+    def test_the_quick_start_ends_healthy(self):
+        first, _, third = self.start_cluster()
         plugged, unplugged = _manual.blocks("README.md", "$ dig")
         first.transcript(plugged)
         # DNS falls back to failing instances, so its answer alone does not show that the web servers run.
@@ -62,6 +65,10 @@ class Readme(unittest.TestCase):
         first.transcript(block("README.md", "$ selkie status"))
         first.transcript(plugged)
 
+    def test_the_program_joins(self):
+        self.install()
+        first, second, _ = self.start_cluster()
+        first.until("selkie status", r"\AHealthy: all 3 members are alive")
         program = self.start_program(second)
         first.until("selkie status", r"\AHealthy: all 4 members are alive")
 
