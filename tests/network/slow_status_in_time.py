@@ -168,7 +168,7 @@ class Checks(Case):
 
 class Cuts(Case):
     def check_returns(self, count):
-        self.form(count, "--kv", "off")  # the store's links have findings of their own
+        self.form(count)
         for outage_s in 12, 21, 32, 63:  # each ends at another time between two samples
             self.cluster.cut(self.machines[-1])
             self.cluster.run(outage_s)
