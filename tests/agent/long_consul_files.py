@@ -470,6 +470,14 @@ class Files(_consul_api.Case):
         self.write("c.json", {"dns_config": {"only_passing": False}})
         expect("warning")
 
+    def test_only_passing_needs_no_new_report(self):
+        self.write("old.json", service("old", check={**TTL, "status": "warning"}))
+        self.start_with_files()
+        self.write("new.json", service("new", check={**TTL, "status": "warning"}))
+        self.write("consul.hcl", "dns_config { only_passing = true }")
+        self.put(self.agent, "agent/reload")
+        until(lambda: instances(self.agent) == {"old": "failing", "new": "failing"}, self.agent)
+
     def test_the_older_form_skips_hcl_and_only_passing_in_each_spelling(self):
         self.write("db.json", {**service("db", check=TTL), "dns_config": {"only_passing": True}})
         self.write("stale.hcl", 'service { name = "stale" }')
