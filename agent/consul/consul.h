@@ -20,7 +20,7 @@ struct consul {
     size_t listener_count;
     const char *token;                                                            /* a reload changes it in place */
     bool (*set_maintenance)(void *host, const char *reason, struct error *error); /* a reason of NULL ends it */
-    bool (*reload_files)(void *host, struct error *error);                        /* those of --consul-config-dir */
+    bool (*reload_files)(void *host, struct error *error);                        /* those of --consul-files */
     void *host;
     /* For metrics: */
     uint64_t requests, consistent_reads, unavailable_reads, denied_requests, refused_requests;

@@ -59,7 +59,7 @@ class Run:
     # ---- The agent ----
 
     def start(self):
-        flags = "--config", self.config, "--consul-config-dir", self.directory, "--snapshot", self.files / "snapshot"
+        flags = "--config", self.config, "--consul-files", self.directory, "--snapshot", self.files / "snapshot"
         flags += "--client-socket", f"{self.client.socket} allow=service:*", "--name", "a"
         flags += ("--consul-api", "127.0.0.1:0") if self.has_store else ("--kv", "off")
         self.agent = self.agents.start(*flags, name="a")

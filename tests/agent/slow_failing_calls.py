@@ -118,7 +118,7 @@ class Site(unittest.TestCase):
             http {_loopback.free_address()}
             consul-api {cls.consul}
             consul-anonymous catalog,register
-            consul-config-dir {folder}/consul.d
+            consul-files {folder}/consul.d
             on event:e={folder}/record
             on kv:h/={folder}/record
             """

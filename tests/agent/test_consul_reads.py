@@ -42,7 +42,7 @@ class Answers(_consul_api.Case):
         local = self.until(owner, "health/service/wEB", lambda got: got[0]["Checks"][1]["Output"] == "slow")
         self.assertEqual(local.index, remote.index)
         self.assertEqual(ask(owner, "agent/services").json, {"web/1": {**service, "Address": ""}})
-        own_check = {**check, "Output": "slow", "Notes": "note"}
+        own_check = {**check, "Output": "slow", "Notes": "note", "Interval": "", "Timeout": ""}
         self.assertEqual(ask(owner, "agent/checks").json, {"service:web/1": own_check})
         for path, expected in {
             "catalog/services": {"Web": sorted(WEB["Tags"])},

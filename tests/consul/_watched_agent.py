@@ -140,5 +140,5 @@ class Selkie(Agent):
     def spawn(self):
         flags = f"--bind {self.ip} --join {self.seed} --dns {self.ip}:{DNS_PORT} --dns-domain consul"
         flags += f" --consul-api {self.ip} --consul-anonymous catalog,register"
-        flags = *flags.split(), "--snapshot", self.state, "--consul-config-dir", self.directory
+        flags = *flags.split(), "--snapshot", self.state, "--consul-files", self.directory
         return self.machine.test.network.start_member(self.machine.host, *flags, name=f"m{self.number}").process

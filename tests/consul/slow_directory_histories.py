@@ -223,7 +223,7 @@ class Histories(_lab.Lab):
         self.gate = self.enterContext(open(self.directory.gate, "w"))
         self.here, self.there = _lab.Machine(self, 1), _lab.Machine(self, 2)
         patient = "--failed-after", "1m", "--never-impaired"
-        files = "--consul-config-dir", self.directory.path, "--snapshot", self.folder / "snapshot"
+        files = "--consul-files", self.directory.path, "--snapshot", self.folder / "snapshot"
         self.here.start_agent(*patient, *files)
         self.there.start_agent(*patient)
         # With -dev, Consul would forget maintenance at each reload.

@@ -286,7 +286,7 @@ class Reboots(Case):
 
         directory = self.cluster.agents.folder / "consul.d"
         directory.mkdir()
-        self.settings.write_text(f"consul-config-dir {directory}\n")
+        self.settings.write_text(f"consul-files {directory}\n")
         define("1")
         self.restart()
         for name in "server", "job":

@@ -33,7 +33,7 @@ class Recipes(_postgres_site.Site):
         directory.mkdir()
         (directory / "postgres.json").write_text(_manual.file("docs/failover.md", "/etc/consul.d/postgres.json"))
         recipe = _manual.block("docs/failover.md", "dns-keep-failed")
-        self.start_site(f"consul-config-dir {directory}\n", defaults="", storeless="kv off\n", recipe=recipe)
+        self.start_site(f"consul-files {directory}\n", defaults="", storeless="kv off\n", recipe=recipe)
         self.check_status()
         self.check_faults()
         self.check_cut_without_failover()

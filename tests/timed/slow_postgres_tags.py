@@ -29,7 +29,7 @@ class ZonedDatabase(_postgres_site.Database):
         directory = self.folder / "consul.d"
         directory.mkdir(exist_ok=True)
         (directory / "postgres.json").write_text(json.dumps(definitions))
-        super().start_agent("--consul-config-dir", directory)
+        super().start_agent("--consul-files", directory)
 
 
 class ZoneTags(_postgres_site.Site):
