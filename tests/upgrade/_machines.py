@@ -74,7 +74,7 @@ class Machine:
 
     def change_to(self, version):
         """An upgrade or a rollback, as upgrading.md says."""
-        (commands,) = documented_commands("Upgrading")
+        (commands,) = documented_commands("Steps")
         self.version = version
         self.run(*commands)
 

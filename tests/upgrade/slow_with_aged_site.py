@@ -113,7 +113,7 @@ class AgedSite(Site):
 
     def install(self, machine, is_upgrade):
         """The other members confirm writes while the agent is down, so that it has to catch up."""
-        ((restart, wait),) = documented_commands("Upgrading")
+        ((restart, wait),) = documented_commands("Steps")
         self.assertEqual(restart, "systemctl restart selkie")
         self.stop(machine)
         self.until_all_confirm_writes()
