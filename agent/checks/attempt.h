@@ -21,6 +21,9 @@ struct attempt *attempt_connect(uv_loop_t *loop, const struct target *target, ch
 struct attempt *attempt_run(uv_loop_t *loop, const struct target *target, struct environment environment,
                             check_ended *ended, void *context);
 
+/* Also true after a redirect to HTTPS. `ended` may call it. */
+bool attempt_uses_tls(const struct attempt *attempt);
+
 /* Ends an attempt whose result is already known, so that `ended` gets that result. Returns false if it is not. */
 bool attempt_conclude(struct attempt *attempt);
 

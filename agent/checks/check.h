@@ -35,6 +35,7 @@ struct check {
     uint64_t failed_run_ms;  /* when the last run that failed had started */
     bool is_registered;      /* not from the settings */
     bool is_hindered;        /* the agent could not carry out the last run */
+    bool has_used_tls;       /* in its last run */
     bool has_warned;         /* of a run that passed and proved little */
     bool is_counted;         /* in the named_count of the host */
     bool is_closed;          /* the timer */

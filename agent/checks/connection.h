@@ -19,6 +19,9 @@ struct connection;
 /* Starts a check. The target must be resolved, and stay valid until `ended` is called. */
 struct connection *connection_start(uv_loop_t *loop, const struct target *target, check_ended *ended, void *context);
 
+/* Also true after a redirect to HTTPS. */
+bool connection_uses_tls(const struct connection *connection);
+
 /* At the timeout: stops waiting for the body of a response, or for a handshake. Returns false if there is no result yet. */
 bool connection_conclude(struct connection *connection);
 

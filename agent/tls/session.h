@@ -20,6 +20,7 @@ struct tls_options {
     const char *host; /* as in a URL, and it may have a port */
     bool verifies;    /* that the certificate is trusted, and valid for the host */
     enum tls_protocols protocols;
+    bool is_optional; /* its timeout fails no check, so it gets CPU time last */
 };
 
 /* The result of a step. Any of these can occur together, in this order. */

@@ -25,7 +25,7 @@ struct stream {
     struct list *queue;  /* in which it waits for its turn, or NULL */
     struct list_link link;
     struct tls_step *step; /* or NULL. During a step, the session and the input belong to the thread too */
-    bool is_ready;
+    bool is_ready, is_optional;
     char *unsent; /* plaintext */
     char *input;  /* for the next step, or NULL */
     size_t unsent_size, input_size;
@@ -33,8 +33,9 @@ struct stream {
 };
 
 /* Handshakes that have begun go first. Otherwise, without enough CPU time for all, none would end in time. */
+enum priority { BEGUN, FRESH, OPTIONAL_BEGUN, OPTIONAL_FRESH, PRIORITY_COUNT };
 static struct {
-    struct list begun, fresh;
+    struct list queues[PRIORITY_COUNT];
     unsigned step_count; /* that the thread has been given */
 } turns;
 
@@ -118,7 +119,7 @@ void stream_write(struct stream *stream, const void *bytes, size_t size) {
 
 /* ---- Reading ---- */
 
-static void wait_for_turn(struct stream *stream, struct list *queue);
+static void wait_for_turn(struct stream *stream, enum priority priority);
 
 /* The streams share it, because most of them are waiting. Its bytes are valid only until on_read returns. */
 static void provide_buffer(uv_handle_t *tcp, size_t size, uv_buf_t *buffer) {
@@ -139,7 +140,7 @@ static void receive_records(struct stream *stream, const char *bytes, size_t siz
     stream->input_size = size;
     memcpy(stream->input, bytes, size);
     (void)uv_read_stop((uv_stream_t *)stream->tcp);
-    wait_for_turn(stream, &turns.begun);
+    wait_for_turn(stream, stream->is_optional ? OPTIONAL_BEGUN : BEGUN);
 }
 
 static void on_read(uv_stream_t *tcp, ssize_t size, const uv_buf_t *buffer) {
@@ -224,8 +225,10 @@ static void start_step(struct stream *stream) {
 
 static void start_waiting_steps(void) {
     while (turns.step_count < STEPS_MAX) {
-        struct list *queue = list_is_empty(&turns.begun) ? &turns.fresh : &turns.begun;
-        struct stream *stream = LIST_POP(queue, struct stream, link);
+        struct stream *stream = NULL;
+        for (size_t i = 0; i < PRIORITY_COUNT && stream == NULL; i++) {
+            stream = LIST_POP(&turns.queues[i], struct stream, link);
+        }
         if (stream == NULL) {
             return;
         }
@@ -233,9 +236,9 @@ static void start_waiting_steps(void) {
     }
 }
 
-static void wait_for_turn(struct stream *stream, struct list *queue) {
-    stream->queue = queue;
-    list_append(queue, &stream->link);
+static void wait_for_turn(struct stream *stream, enum priority priority) {
+    stream->queue = &turns.queues[priority];
+    list_append(stream->queue, &stream->link);
     start_waiting_steps();
 }
 
@@ -245,6 +248,7 @@ struct stream *stream_new(uv_tcp_t *tcp, const struct tls_options *tls, struct s
     struct stream *stream = memory_zeroed(1, sizeof *stream);
     stream->tcp = tcp;
     stream->session = tls != NULL ? tls_session_new(tls) : NULL;
+    stream->is_optional = tls != NULL && tls->is_optional;
     stream->observer = observer;
     stream->references = 1;
     tcp->data = stream;
@@ -253,7 +257,7 @@ struct stream *stream_new(uv_tcp_t *tcp, const struct tls_options *tls, struct s
 
 void stream_start(struct stream *stream) {
     if (stream->session != NULL) {
-        wait_for_turn(stream, &turns.fresh);
+        wait_for_turn(stream, stream->is_optional ? OPTIONAL_FRESH : FRESH);
     } else {
         become_ready(stream);
         send_and_read(stream);

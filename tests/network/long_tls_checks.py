@@ -332,7 +332,24 @@ class RedirectsToHttps(CaseWithAgent):
         refusing = self.enterContext(socket.socket())
         refusing.bind(("127.0.0.1", 0))
         self.expect_behind(PASSES, refusing.getsockname()[1])
-        until(lambda: "passes, but it got a redirect to HTTPS" in self.agent.text(), self.agent)
+        for cause in "HTTP 404", UNTRUSTED, "connection refused":
+            until(lambda: f"redirect to HTTPS, where it cannot check ({cause}" in self.agent.text(), self.agent)
+
+    def test_a_filtered_port_does_not_take_the_whole_timeout(self):
+        filtered = self.serve()
+        self.addCleanup(_network.drop)
+        _network.drop(f"tcp dport {filtered.port}")
+        began = time.monotonic()
+        self.expect_behind(PASSES, filtered.port, timeout_s=60)
+        self.assertLess(time.monotonic() - began, 50)
+
+    def test_their_handshakes_are_spread_across_the_interval(self):
+        count, every_s, server = 20, 40, self.serve()
+        moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % server.port
+        began = time.monotonic()
+        self.register(self.serve_plain(closing(moved)).port, "http://127.0.0.1", count, every_s=every_s, **AS_IN_CONSUL)
+        until(lambda: len(server.requests) > count, self.agent)
+        self.assertLess(time.monotonic() - began, every_s - 1, "no second run has moved forward")
 
     def test_nor_does_a_timeout(self):
         filtered, names = self.serve(), []
