@@ -202,6 +202,7 @@ class BlockingReads(Reads):
         self.run_until_catalog_has_status(200)
         self.assertEqual(self.statuses_after(3, reads), [200, 200, None] * 2)
         self.assertEqual([len(receive(read).json) for read in reads[:2]], [1, 1])
+        self.assertEqual(self.statuses_after(40, reads[2::3]), [None] * 2)  # they have their whole wait again
 
     def test_in_a_long_cut_they_fail_after_their_wait_or_30_seconds_unless_they_read_keys(self):
         path = self.with_index("health/service/db")
