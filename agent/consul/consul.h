@@ -28,6 +28,7 @@ struct consul {
     /* The remaining fields are private. */
     const struct consul_settings *settings;
     json_t *logged_refusals; /* an object with their kinds as keys */
+    json_t *logged_denials;  /* likewise, by route */
     bool is_on;
     unsigned waiting_max;
     struct list unconfirmed_writes;

@@ -328,7 +328,9 @@ static void dispatch(const struct consul_call *call, const struct consul_route *
         error_set(&error, "method %s is not allowed: use %s", request->method, request->allow);
         consul_fail(request, 405, error.text);
     } else if (!check_access(call, route->access, &error)) {
-        if (call->consul->denied_requests++ == 0) { /* some clients ignore the status */
+        call->consul->denied_requests++;
+        if (!json_flag_of(call->consul->logged_denials, route->path)) { /* some clients ignore the status */
+            json_put(call->consul->logged_denials, route->path, json_true());
             log_write(call->consul->context->log, SELKIE_LOG_WARNING,
                       "the Consul-compatible API denied a request (%s, logged once): %s", route->path, error.text);
         }

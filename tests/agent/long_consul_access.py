@@ -35,6 +35,7 @@ class Access(_consul_api.Case):
 
     def test_the_first_denial_is_logged_with_the_setting_that_allows_it(self):
         agent = self.start("m0")
+        self.assertEqual(ask(agent, "kv/settings").status, 403)  # clients read these before they register
         for _ in range(2):
             self.assertEqual(ask(agent, f"agent/service/register?token={TOKEN}", "PUT", {"Name": "web"}).status, 403)
         agent.process.terminate()  # so that the log is complete
