@@ -349,18 +349,31 @@ static json_t *read_list(struct reader *reader, unsigned depth) {
     return list;
 }
 
-/* Integers can be octal or hexadecimal, as in C. The other words are those of JSON, except null. */
-static json_t *read_word(struct reader *reader) {
-    const size_t length = word_length(reader->at);
-    char *end;
+/* Numbers are those of C: 010, 0x10, .5, 1e+3. Returns NULL if there is none, or if it is out of range. */
+static json_t *parse_number(const char *text, char **end) {
     errno = 0;
-    const long long integer = strtoll(reader->at, &end, 0);
-    const bool is_integer = length > 0 && end == reader->at + length && errno == 0;
-    json_t *value = is_integer ? json_integer(integer) : json_loadb(reader->at, length, JSON_DECODE_ANY, NULL);
-    if (value == NULL || json_is_null(value)) {
+    const long long integer = strtoll(text, end, 0);
+    if (**end == '.' || **end == 'e' || **end == 'E' || starts_with(text, "-.")) {
+        const double real = strtod(text, end);
+        return *end > text && errno == 0 ? json_real(real) : NULL;
+    }
+    return *end > text && errno == 0 ? json_integer(integer) : NULL;
+}
+
+static json_t *read_word(struct reader *reader) {
+    json_t *value;
+    if (starts_with(reader->at, "true") || starts_with(reader->at, "false")) {
+        value = json_boolean(*reader->at == 't');
+        reader->at += strlen(json_is_true(value) ? "true" : "false");
+    } else {
+        char *end;
+        value = parse_number(reader->at, &end);
+        reader->at = end;
+    }
+    if (value == NULL || word_length(reader->at) > 0) {
+        json_decref(value);
         return fail(reader, "a string in double quotes, a number, true, false, [ or { is expected");
     }
-    reader->at += length;
     return value;
 }
 

@@ -36,6 +36,10 @@ TEST(repeated_blocks_and_lists_add_up_and_other_values_replace) {
     expect_json("# nothing", "{}");
 }
 
+TEST(numbers_are_those_of_c) {
+    expect_json("a = [010, 0x1e, -1, .5, -.5, 1e+3, 2.]", "{\"a\":[8,30,-1,0.5,-0.5,1000.0,2.0]}");
+}
+
 TEST(a_heredoc_loses_only_an_indentation_that_all_lines_have) {
     expect_json("a = <<-E\n  x\n E2\n E\n", "{\"a\":\" x\\nE2\\n\"}");
     expect_json("a = <<-E\n x\n\n E\n", "{\"a\":\" x\\n\\n\"}");
@@ -58,6 +62,9 @@ TEST(an_error_has_the_line_of_its_cause_and_what_was_expected) {
                                            {"a = 'b'", "double quotes"},
                                            {"a = 10s", "double quotes"},
                                            {"a = null", "double quotes"},
+                                           {"a = truer", "double quotes"},
+                                           {"a = 1e999", "a number"},
+                                           {"a = 10.0.0.1", "double quotes"},
                                            {"a = 99999999999999999999", "a number"},
                                            {"a = <<E x\nE\n", "a line break"},
                                            {"a = <<E\nb\n", "heredoc has no end"},
