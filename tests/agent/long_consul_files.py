@@ -469,6 +469,10 @@ class Files(_consul_api.Case):
         expect("critical")
         self.write("c.json", {"dns_config": {"only_passing": False}})
         expect("warning")
+        self.write("d.hcl", "dns_config { allow_stale = true } dns_config { only_passing = true }")
+        self.write("e.hcl", 'dns_config { only_passing = "false" }')
+        expect("critical")
+        until(lambda: "e.hcl: only_passing is skipped: true or false" in self.agent.text(), self.agent)
 
     def test_only_passing_needs_no_new_report(self):
         self.write("old.json", service("old", check={**TTL, "status": "warning"}))
