@@ -26,7 +26,8 @@
 enum role { GATEWAY, WORKER };
 
 /* At most 255 bytes, with big-endian numbers. The engine compares all bytes, so those of an absent value must be zero.
- * Write a `renew` that does what Rust's does: selkie_renew_by_one would change the last field. */
+ * Write a `renew` that does what Rust's does: selkie_renew_by_one would change the last field. If the generation can
+ * be negative, write `wins` too. */
 struct id {
     uint8_t addr[18];   /* in C, the address comes first */
     uint8_t started[8]; /* the default `wins` compares the remaining bytes, unsigned, so the generation is next */
@@ -36,7 +37,7 @@ struct id {
     char pool[12]; /* of a worker */
 };
 
-/* An upper bound on what put_id writes. No call of a put_* adds more than 8 bytes to its value. */
+/* An upper bound on what put_id writes. It makes ID_VALUES calls, and none adds more than 8 bytes to its value. */
 enum { ID_VALUES = 7, ID_ENCODED_MAX = (int)sizeof(struct id) + 8 * ID_VALUES };
 
 /* Both functions follow the order of the Rust struct. */
