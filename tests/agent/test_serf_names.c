@@ -48,6 +48,39 @@ TEST(a_queued_join_does_not_take_a_name_that_has_arrived_since) {
     text_list_free(&agent->options.handlers);
 }
 
+static void queue_change(struct agent *agent, enum selkie_node_change kind, const char *name, const char *address) {
+    struct selkie_node_member member = {.struct_size = sizeof member, .name = name, .tags = "role=web\0"};
+    struct agent_event event;
+    assert_true(selkie_inet_parse(&member.address, address));
+    assert_true(agent_event_from_change(&event, kind, &member));
+    assert_int_equal(handlers_run(&agent->handlers, &event), 1);
+}
+
+TEST(late_names_share_one_run_for_their_leaves) {
+    static struct served served;
+    struct agent *agent = &served.agent;
+    served_init(&served);
+    agent->options.serf_handlers = true;
+    text_list_add(&agent->options.handlers,
+                  "member-join,member-leave=[ $SERF_EVENT = member-join ] || exec sleep 1000");
+    handlers_use_settings(&agent->handlers);
+    queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.2:1");
+    queue_change(agent, SELKIE_NODE_JOINED, "b", "10.0.0.2:1");
+    queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.3:1");
+    queue_change(agent, SELKIE_NODE_JOINED, "c", "10.0.0.3:1");
+    queue_change(agent, SELKIE_NODE_LEFT, "b", "10.0.0.2:1"); /* it must not overtake its own join */
+
+    const struct run *run = NULL;
+    while (run == NULL || run->events->event->change != SELKIE_NODE_LEFT) { /* the agent's own join comes first */
+        (void)uv_run(&agent->loop, UV_RUN_NOWAIT);
+        run = LIST_FRONT(&agent->handlers.runs, struct run, link);
+    }
+    assert_input(&run->input, "member-10-0-0-2-1\t10.0.0.2\tweb\trole=web\n"
+                              "member-10-0-0-3-1\t10.0.0.3\tweb\trole=web\n");
+    served_free(&served);
+    text_list_free(&agent->options.handlers);
+}
+
 int main(void) {
     return tests_run(NULL, NULL);
 }
