@@ -194,7 +194,8 @@ class InBrowser(unittest.TestCase):
             "api has no instance in use: 1 lost.", "The job backup has failed.", "The job reports is overdue."
         )
         for line in agent.run("status")[1].splitlines():
-            self.assertIn(line.partition(": ")[2].replace("`", ""), " ".join(browser.text("#summary").split()))
+            without_path = line.partition(": ")[2].partition(" See /")[0]
+            self.assertIn(without_path.replace("`", ""), " ".join(browser.text("#summary").split()))
         browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
         browser.wait_for_text("api on web-1 is removed", selector="#events")
         browser.wait_for_text("backup", "failed", "started on web-1", "exit status 1", selector="#jobs")

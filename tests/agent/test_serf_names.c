@@ -62,7 +62,7 @@ TEST(late_names_share_one_run_for_their_leaves) {
     served_init(&served);
     agent->options.serf_handlers = true;
     text_list_add(&agent->options.handlers,
-                  "member-join,member-leave=[ $SERF_EVENT = member-join ] || exec sleep 1000");
+                  "member-join,member-leave=read -r line; [ $SERF_EVENT = member-join ] || exec sleep 1000");
     handlers_use_settings(&agent->handlers);
     queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.2:1");
     queue_change(agent, SELKIE_NODE_JOINED, "b", "10.0.0.2:1");

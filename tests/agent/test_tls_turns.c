@@ -34,8 +34,13 @@ TEST(a_handshake_that_can_fail_its_check_overtakes_the_optional_ones) {
         start_client(loop, &optional[i], (struct tls_options){.host = "a.test", .is_optional = true});
     }
     start_client(loop, &required, (struct tls_options){.host = "a.test"});
+    uv_async_t keeps_loop_alive; /* the thread's jobs do not */
+    assert_int_equal(uv_async_init(loop, &keeps_loop_alive, NULL), 0);
+    while (ended_count < OPTIONAL_COUNT + 1) {
+        (void)uv_run(loop, UV_RUN_ONCE);
+    }
+    uv_close((uv_handle_t *)&keeps_loop_alive, NULL);
     (void)uv_run(loop, UV_RUN_DEFAULT);
-    assert_int_equal(ended_count, OPTIONAL_COUNT + 1);
     assert_true(required.rank < OPTIONAL_COUNT / 3); /* a few steps were in the thread's hands already */
 }
 
