@@ -118,9 +118,9 @@ class Flood(unittest.TestCase):
                 time.sleep(0.0001)
 
     def waiting(self):
-        """How many bytes wait in the socket of the target."""
-        (socket_of_agent,) = pathlib.Path(f"/proc/{self.target.process.pid}/net/udp6").read_text().splitlines()[1:]
-        return int(socket_of_agent.split()[4].split(":")[1], 16)
+        """How many bytes wait in the sockets of the target. The table can briefly have a second line."""
+        sockets = pathlib.Path(f"/proc/{self.target.process.pid}/net/udp6").read_text().splitlines()[1:]
+        return sum(int(line.split()[4].split(":")[1], 16) for line in sockets)
 
     def memory(self):
         status = pathlib.Path(f"/proc/{self.target.process.pid}/status").read_text()
