@@ -552,6 +552,7 @@ class Users(Case):
             request(self.web, "POST", route, {"service": "web:1"})
         request(agent, "POST", "kv/set", {"key": "hunter2", "value": "hunter2"})
         request(agent, "POST", "query", {"name": "a\nb%s", "payload": "hunter2"})
+        stop(agent)  # so that the log is complete
         lines = re.findall(rf"info +uid {os.getuid()}\b.*? on (.*)", agent.text())
         expected = [f"{self.web.socket}: POST /v1/{r} web:1" for r in ("register", "drain", "undrain", "deregister")]
         self.assertEqual(lines[:5], [*expected, "the control socket: POST /v1/kv/set"])
