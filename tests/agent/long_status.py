@@ -62,7 +62,7 @@ class Alerts(unittest.TestCase):
     def test_a_finding_reads_the_counter_of_its_alert(self):
         """Some of these counters rise only after hours, or with a modified member."""
         source = (_selkie.SOURCE / "agent/status/counters.c").read_text()
-        counters = dict(re.findall(r"values\[FINDING_(\w+)\] = (?:node|engine)\.(\w+);", source))
+        counters = dict(re.findall(r"values\[FINDING_(\w+)\] = (?:node|engine)\.(\w+)(?: - .*)?;", source))
         rules = dict(re.findall(r"- alert: (\w+)\n(.*?)labels:", RULES.read_text(), re.S))
         kinds = {alert: kind.upper().replace("-", "_") for alert, kind in FINDING_OF.items()}
         compared = [(alert, counters[kind]) for alert, kind in kinds.items() if kind in counters]
