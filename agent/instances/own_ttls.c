@@ -58,6 +58,7 @@ void own_ttls_inherit(struct own_instance *instance, const struct own_instance *
         json_t *statuses = own_ttls_describe(replaced);
         restore_checks(instance, statuses);
         json_decref(statuses);
+        instance->has_rebooted = instance->has_saved_checks && replaced->has_rebooted;
     }
 }
 

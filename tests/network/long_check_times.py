@@ -278,6 +278,24 @@ class Reboots(Case):
         self.restart()
         self.expect_after(9, reports="passing", registers="passing", dead="failing")
 
+    def test_a_server_also_returns_after_a_further_restart_unless_it_has_reported_a_failure(self):
+        for name in "returns", "fails":
+            self.register(name, PASSING)
+        self.reboot()
+        self.put("check/fail/service:fails")
+        self.restart()
+        for name in "returns", "fails":
+            self.register(name, PASSING)
+        self.expect_after(1, returns="passing", fails="failing")
+
+    def test_a_server_can_return_with_a_further_check(self):
+        self.listen(81)
+        self.register("server", PASSING)
+        self.reboot()
+        self.wait(1)
+        self.put("service/register", {"Name": "server", "Checks": [PASSING, tcp(81, "1s")]})
+        self.assertEqual(self.checks()["service:server:1"]["Status"], "passing")
+
     def test_a_new_id_of_its_service_saves_no_status_from_a_reboot(self):
         def define(suffix):
             ttls = {"server": "10s", "job": "1h"}
