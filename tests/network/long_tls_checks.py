@@ -351,6 +351,11 @@ class RedirectsToHttps(CaseWithAgent):
         until(lambda: len(server.requests) > count, self.agent)
         self.assertLess(time.monotonic() - began, every_s - 1, "no second run has moved forward")
 
+    def test_a_redirect_whose_body_outlasts_the_timeout_passes(self):
+        moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % self.serve().port
+        name = self.register(self.serve_plain(moved).port, "http://127.0.0.1", timeout_s=0.2, every_s=1, **AS_IN_CONSUL)
+        until(lambda: self.instance(name)["checks"][0]["status"] == "passing", self.agent)
+
     def test_nor_does_a_timeout(self):
         filtered, names = self.serve(), []
         self.addCleanup(_network.drop)
