@@ -37,8 +37,10 @@ static const char *read_variable(const char *name) {
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* The static program runs on every distribution, so the path that OpenSSL was built with is not enough. */
+/* The static program runs on every distribution, so the path that OpenSSL was built with is not enough. If the
+ * file vanishes, this still returns its path, so that it counts as unreadable. */
 static const char *find_system_file(void) {
+    static const char *found;
     const char *const paths[] = {"/etc/ssl/certs/ca-certificates.crt",                /* Debian, Alpine */
                                  "/etc/pki/tls/certs/ca-bundle.crt",                  /* RHEL */
                                  "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora */
@@ -47,10 +49,11 @@ static const char *find_system_file(void) {
                                  X509_get_default_cert_file()};
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
         if (access(paths[i], F_OK) == 0) {
-            return paths[i];
+            found = paths[i];
+            break;
         }
     }
-    return NULL;
+    return found;
 }
 
 /* Beside SSL_CERT_DIR, Debian 12's curl reads the system's file and ignores SSL_CERT_FILE, which other clients read. A

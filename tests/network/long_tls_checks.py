@@ -429,6 +429,9 @@ class Machines(Case):
             shutil.copy(CA, path)
             self.expect(PASSES, server)
             path.unlink()
+            self.expect(PASSES, server)  # a deleted file keeps its authorities
+            until(lambda: re.search(f"warning .*{path.name}", self.agent.text()), self.agent)
+            self.start()
 
     def test_an_emptied_file_keeps_its_authorities_with_one_warning_each_time(self):
         bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=-1))
