@@ -329,8 +329,9 @@ static void dispatch(const struct consul_call *call, const struct consul_route *
         consul_fail(request, 405, error.text);
     } else if (!check_access(call, route->access, &error)) {
         call->consul->denied_requests++;
-        if (!json_flag_of(call->consul->logged_denials, route->path)) { /* some clients ignore the status */
-            json_put(call->consul->logged_denials, route->path, json_true());
+        const char *key = is_for_store(route) ? route->method : route->path; /* the store's routes share a path */
+        if (!json_flag_of(call->consul->logged_denials, key)) {              /* some clients ignore the status */
+            json_put(call->consul->logged_denials, key, json_true());
             log_write(call->consul->context->log, SELKIE_LOG_WARNING,
                       "the Consul-compatible API denied a request (%s, logged once): %s", route->path, error.text);
         }

@@ -36,11 +36,13 @@ class Access(_consul_api.Case):
     def test_the_first_denial_is_logged_with_the_setting_that_allows_it(self):
         agent = self.start("m0")
         self.assertEqual(ask(agent, "kv/settings").status, 403)  # clients read these before they register
+        self.assertEqual(ask(agent, "kv/settings", "PUT").status, 403)
         for _ in range(2):
             self.assertEqual(ask(agent, f"agent/service/register?token={TOKEN}", "PUT", {"Name": "web"}).status, 403)
         agent.process.terminate()  # so that the log is complete
         self.assertEqual(agent.exit_code(), 0)
         self.assertEqual(agent.text().count("--consul-anonymous register"), 1)
+        self.assertIn("--consul-anonymous kv-write:", agent.text())
         self.assertNotIn(TOKEN[:16], agent.text())
 
     def test_a_wildcard_address_needs_the_token_in_any_form(self):
