@@ -448,6 +448,7 @@ class Files(_consul_api.Case):
         self.write("unused.hcl", "# server = true\n")
         self.start_with_files()
         self.assertRegex(self.agent.text(), r"warning .*/consul\.hcl: enable_agent_tls_for_checks")
+        self.assertRegex(self.agent.text(), "only_passing is used.*stay in DNS")
         self.assertNotIn("definitions-skipped", self.agent.run("status", "--json")[1])
         self.write("unused.hcl", 'watches = [{ type = "nodes" }]')
         self.put(self.agent, "agent/reload")
