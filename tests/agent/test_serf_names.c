@@ -56,6 +56,15 @@ static void queue_change(struct agent *agent, enum selkie_node_change kind, cons
     assert_int_equal(handlers_run(&agent->handlers, &event), 1);
 }
 
+static const struct run *find_run_for_leaves(const struct agent *agent) {
+    LIST_EACH (run, &agent->handlers.runs, const struct run, link) {
+        if (run->events->event->change == SELKIE_NODE_LEFT) {
+            return run;
+        }
+    }
+    return NULL;
+}
+
 TEST(late_names_share_one_run_for_their_leaves) {
     static struct served served;
     struct agent *agent = &served.agent;
@@ -63,17 +72,21 @@ TEST(late_names_share_one_run_for_their_leaves) {
     agent->options.serf_handlers = true;
     text_list_add(&agent->options.handlers,
                   "member-join,member-leave=read -r line; [ $SERF_EVENT = member-join ] || exec sleep 1000");
+    text_list_add(&agent->options.handlers, "member-suspect=exec sleep 1000");
     handlers_use_settings(&agent->handlers);
     queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.2:1");
     queue_change(agent, SELKIE_NODE_JOINED, "b", "10.0.0.2:1");
+    for (int i = 0; i < 2; i++) { /* Serf has no such event. The second one stays in the other handler's queue */
+        queue_change(agent, SELKIE_NODE_SUSPECTED, "b", "10.0.0.2:1");
+    }
     queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.3:1");
     queue_change(agent, SELKIE_NODE_JOINED, "c", "10.0.0.3:1");
     queue_change(agent, SELKIE_NODE_LEFT, "b", "10.0.0.2:1"); /* it must not overtake its own join */
 
     const struct run *run = NULL;
-    while (run == NULL || run->events->event->change != SELKIE_NODE_LEFT) { /* the agent's own join comes first */
+    while (run == NULL) { /* the agent's own join comes first */
         (void)uv_run(&agent->loop, UV_RUN_NOWAIT);
-        run = LIST_FRONT(&agent->handlers.runs, struct run, link);
+        run = find_run_for_leaves(agent);
     }
     assert_input(&run->input, "member-10-0-0-2-1\t10.0.0.2\tweb\trole=web\n"
                               "member-10-0-0-3-1\t10.0.0.3\tweb\trole=web\n");
