@@ -22,6 +22,31 @@ STORES_TEST(the_timeouts_of_an_unplugged_member_are_counted_as_isolated) {
 }
 
 /* Rules: P39.13 */
+STORES_TEST(a_timeout_just_after_an_outage_is_counted_as_isolated) {
+    enum { MANY = 16, ROUNDS = 12, UNPLUGGED = MANY - 1 };
+    static struct selkie_config wan; /* its links time out long before a member fails */
+    selkie_config_wan(&wan, MANY);
+    uint64_t timeouts = 0;
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        stores_init(MANY, LIMIT);
+        stores.network.options.config = &wan;
+        for (unsigned i = 0; i < MANY; i++) {
+            stores_start(i, 0);
+        }
+        stores_until_equal(SELKIE_S(60));
+        stores_run(SELKIE_S(5) + round * SELKIE_MS(2300));
+        stores_partition(UNPLUGGED, 0);
+        stores_set(UNPLUGGED, "a", "1");
+        stores_run(SELKIE_MS(4500));
+        stores_partition(0, SELKIE_S(15));
+        const uint64_t count = stores_stats(UNPLUGGED).kv_link_timeouts;
+        assert_int_equal(selkie_node_kv_isolated_timeouts(stores_node(UNPLUGGED)), count);
+        timeouts += count;
+    }
+    assert_true(timeouts > 0);
+}
+
+/* Rules: P39.13 */
 STORES_TEST(a_member_with_one_broken_path_is_not_isolated) {
     stores_form(COUNT, LIMIT);
     stores_run(SELKIE_S(5));
