@@ -6,7 +6,7 @@
 #include "agent/catalog/catalog.h"
 #include "cli/json.h"
 
-/* Caches what passes in each service that has roles. Set only `catalog`, which may change between two calls. */
+/* Caches what passes in each service that has roles. Set only `catalog`, whose contents may change at any time. */
 struct roles {
     const struct catalog *catalog;
     struct passing_set *sets;
