@@ -76,9 +76,8 @@ TEST(late_names_share_one_run_for_their_leaves) {
     handlers_use_settings(&agent->handlers);
     queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.2:1");
     queue_change(agent, SELKIE_NODE_JOINED, "b", "10.0.0.2:1");
-    for (int i = 0; i < 2; i++) { /* Serf has no such event. The second one stays in the other handler's queue */
-        queue_change(agent, SELKIE_NODE_SUSPECTED, "b", "10.0.0.2:1");
-    }
+    queue_change(agent, SELKIE_NODE_SUSPECTED, "d", "10.0.0.4:1"); /* Serf has no such event */
+    queue_change(agent, SELKIE_NODE_SUSPECTED, "e", "10.0.0.5:1"); /* this one stays in the other handler's queue */
     queue_change(agent, SELKIE_NODE_LEFT, "", "10.0.0.3:1");
     queue_change(agent, SELKIE_NODE_JOINED, "c", "10.0.0.3:1");
     queue_change(agent, SELKIE_NODE_LEFT, "b", "10.0.0.2:1"); /* it must not overtake its own join */
