@@ -37,7 +37,7 @@ STORES_TEST(a_timeout_just_after_an_outage_is_counted_as_isolated) {
         stores_run(SELKIE_S(5) + round * SELKIE_MS(2300));
         stores_partition(UNPLUGGED, 0);
         stores_set(UNPLUGGED, "a", "1");
-        stores_run(SELKIE_MS(4500));
+        stores_run(SELKIE_MS(4500) + round * SELKIE_MS(400));
         stores_partition(0, SELKIE_S(15));
         const uint64_t count = stores_stats(UNPLUGGED).kv_link_timeouts;
         assert_int_equal(selkie_node_kv_isolated_timeouts(stores_node(UNPLUGGED)), count);
