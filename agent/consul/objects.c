@@ -165,7 +165,7 @@ static const char *or_empty(const char *text) {
 static void write_go_duration(struct consul_answer *answer, const char *before, uint64_t ms) {
     enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS };
     const uint64_t minutes = ms % HOUR_MS / MINUTE_MS;
-    const double seconds = (double)(ms % MINUTE_MS) / SECOND_MS;
+    const double seconds = (double)(ms % MINUTE_MS) / (double)SECOND_MS;
     char text[64] = "";
     if (ms >= HOUR_MS) {
         snprintf(text, sizeof text, "%" PRIu64 "h%" PRIu64 "m%gs", ms / HOUR_MS, minutes, seconds);
