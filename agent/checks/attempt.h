@@ -24,6 +24,9 @@ struct attempt *attempt_run(uv_loop_t *loop, const struct target *target, struct
 /* Also true after a redirect to HTTPS. `ended` may call it. */
 bool attempt_uses_tls(const struct attempt *attempt);
 
+/* At the timeout: returns how much longer the attempt may take, or 0. */
+uint64_t attempt_extension_ms(const struct attempt *attempt);
+
 /* Ends an attempt whose result is already known, so that `ended` gets that result. Returns false if it is not. */
 bool attempt_conclude(struct attempt *attempt);
 

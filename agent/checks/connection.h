@@ -22,7 +22,11 @@ struct connection *connection_start(uv_loop_t *loop, const struct target *target
 /* Also true after a redirect to HTTPS. */
 bool connection_uses_tls(const struct connection *connection);
 
-/* At the timeout: stops waiting for the body of a response, or for a handshake. Returns false if there is no result yet. */
+/* At the timeout: returns how much longer the check must wait, or 0. After a redirect to HTTPS, the handshake waits for
+ * those of other checks. That is not the server's fault, so its timeout counts from when the request was sent. */
+uint64_t connection_extension_ms(const struct connection *connection);
+
+/* After that: stops waiting for the body of a response, or for a handshake. Returns false if there is no result yet. */
 bool connection_conclude(struct connection *connection);
 
 /* Aborts the check. Only a name resolution in progress delays `ended`. */

@@ -140,7 +140,9 @@ static void receive_records(struct stream *stream, const char *bytes, size_t siz
     stream->input_size = size;
     memcpy(stream->input, bytes, size);
     (void)uv_read_stop((uv_stream_t *)stream->tcp);
-    wait_for_turn(stream, stream->is_optional ? OPTIONAL_BEGUN : BEGUN);
+    /* Only the handshake is optional. A response that waited here would look like a server that hangs. */
+    const bool can_wait = stream->is_optional && !stream->is_ready;
+    wait_for_turn(stream, can_wait ? OPTIONAL_BEGUN : BEGUN);
 }
 
 static void on_read(uv_stream_t *tcp, ssize_t size, const uv_buf_t *buffer) {

@@ -324,6 +324,28 @@ class RedirectsToHttps(CaseWithAgent):
         self.expect_behind(PASSES, self.serve_http2(head(503)).port, status="200-299,300-399")  # it follows none
         self.assertNotIn("passes, but", self.agent.text())
 
+    def test_so_does_a_server_that_hangs(self):
+        for server in self.serve(b""), self.serve_http2(b""):
+            moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % server.port
+            port = self.serve_plain(closing(moved)).port
+            name = self.register(port, "http://127.0.0.1", timeout_s=1, every_s=1, **AS_IN_CONSUL)
+            until(lambda: server.requests and "timed out after" in str(self.instance(name)["reason"]), self.agent)
+
+    def test_a_late_handshake_leaves_the_server_its_whole_timeout(self):
+        """The agent's thread waits 5 s for its authorities, and the server needs 2 s. The timeout is 6 s."""
+
+        def respond(stream):
+            time.sleep(2)
+            stream.sendall(OK)
+
+        bundle = self.etc / "bundle"
+        os.mkfifo(bundle)
+        self.start(CURL_CA_BUNDLE=bundle)
+        writer = threading.Timer(5, bundle.write_text, [CA.read_text()])
+        writer.daemon = True
+        writer.start()
+        self.expect_behind(PASSES, self.serve(respond).port, timeout_s=6)
+
     def test_nothing_else_does(self):
         for response in head(401), head(404), head(429), head(302, location="/a"), head(302, location="//other.test"):
             self.expect_behind(PASSES, self.serve_http2(response).port)
@@ -356,11 +378,11 @@ class RedirectsToHttps(CaseWithAgent):
         name = self.register(self.serve_plain(moved).port, "http://127.0.0.1", timeout_s=0.2, every_s=1, **AS_IN_CONSUL)
         until(lambda: self.instance(name)["checks"][0]["status"] == "passing", self.agent)
 
-    def test_nor_does_a_timeout(self):
+    def test_a_timeout_before_the_request_passes(self):
         filtered, names = self.serve(), []
         self.addCleanup(_network.drop)
         _network.drop(f"tcp dport {filtered.port}")
-        for server in filtered, self.serve_plain(b""), self.serve(b""):  # it ends each phase of a request
+        for server in filtered, self.serve_plain(b""):  # one never connects, and one never ends the handshake
             moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % server.port
             port = self.serve_plain(closing(moved)).port
             names.append(self.register(port, "http://127.0.0.1", timeout_s=1, every_s=1, **AS_IN_CONSUL))
