@@ -239,6 +239,10 @@ static int run(int argc, char **argv) {
     if (strcmp(name, "version") == 0 || strcmp(name, "--version") == 0) {
         return version(argc - 1, argv + 1);
     }
+    if (name[0] == '-' && argc > 2) {
+        fputs("selkie: flags follow the command, as in `selkie members --socket PATH`\n", stderr);
+        return EXIT_USAGE;
+    }
     const struct command *command = find(name);
     return command != NULL ? command->main(command, argc - 1, argv + 1) : refuse(name, "command", others);
 }

@@ -249,6 +249,7 @@ static const char *group_of(const char *path) {
 }
 
 #define UNIT_ADVICE "see `systemctl status selkie`, and start the agent with `systemctl start selkie`"
+#define SOCKET_ADVICE ", or pass --socket if it has another socket"
 
 /* An agent that is started by hand would take the port and the socket of the unit, and keep the unit from starting. */
 static void explain_no_agent(const char *path, struct error *error) {
@@ -256,9 +257,10 @@ static void explain_no_agent(const char *path, struct error *error) {
     const bool is_default = path[0] == '\0';
     const bool is_of_system = is_default || strncmp(path, system_directory, strlen(system_directory)) == 0;
     if (is_of_system && systemd_has_unit()) {
-        error_set(error, "no agent is running %s%s: " UNIT_ADVICE, is_default ? "on this machine" : "at ", path);
+        error_set(error, "no agent is running %s%s: " UNIT_ADVICE "%s", is_default ? "on this machine" : "at ", path,
+                  is_default ? SOCKET_ADVICE : "");
     } else if (is_default) {
-        error_set(error, "no agent is running on this machine: start one with `selkie agent`");
+        error_set(error, "no agent is running on this machine: start one with `selkie agent`" SOCKET_ADVICE);
     } else {
         error_set(error,
                   "no agent is running at %s: if this is a client socket, ask the operator; otherwise "

@@ -94,6 +94,17 @@ class Refusals(unittest.TestCase):
             self.assertIn(complaint, err)
             self.assertEqual((out, err.count("\n")), ("", 1), flags)
 
+    def test_misplaced_names_and_flags_get_a_hint(self):
+        for words, hint in (
+            ("services web", "did you mean --name web?"),
+            ("members h2", "did you mean --name h2?"),
+            ("info web", 'unexpected "web": see `selkie help info`'),  # it has no such flag
+            ("--socket a.sock drain web", "flags follow the command"),
+        ):
+            code, out, err = _selkie.run(*words.split())
+            self.assertEqual((code, out), (2, ""), words)
+            self.assertIn(hint, err)
+
     def test_commands_without_an_agent_say_how_to_start_one(self):
         for command in ("members", "leave"):
             code, out, err = _selkie.run(command, "--socket", "/nonexistent/a.sock")
@@ -107,8 +118,8 @@ class Refusals(unittest.TestCase):
         unit = "mkdir -p /run/systemd/system && touch /run/systemd/system/selkie.service"
         environment = {name: value for name, value in os.environ.items() if name != "SELKIE_SOCKET"}
         for setup, flags, advice in (
-            ("true", (), "`selkie agent`"),
-            (unit, (), "`systemctl start selkie`"),
+            ("true", (), "`selkie agent`, or pass --socket if it has another socket"),
+            (unit, (), "`systemctl start selkie`, or pass --socket if it has another socket"),
             (unit, ("--socket", "/run/selkie/agent.sock"), "`systemctl start selkie`"),
             (unit, ("--socket", "/nonexistent/a.sock"), "`selkie agent --socket /nonexistent/a.sock`"),
         ):
