@@ -92,7 +92,7 @@ bench: bench-build
 bench-sim: bench-build
 	@build/default/bench/bench_sim $(BENCH_SIZES)
 
-# What nodes and agents cost, compared with serf if it is installed. Takes a quarter of an hour.
+# What nodes and agents cost, compared with serf if it is installed. Takes two hours; BENCH_ARGS="--crashes 3" is faster.
 bench-agents: bench-build
 	@build/default/bench/bench_node
 	@bench/compare $(BENCH_ARGS)

@@ -69,6 +69,7 @@ class Tables(unittest.TestCase):
         for name, figure in figures.items():
             self.assertTrue(0 < figure < float("inf"), name)
         self.assertLess(figures["killed, s"], figures["machine, s"])  # a crashed machine sends no ICMP errors
+        self.assertTrue(3 < figures["safe pause, s"] <= figures["machine, s"])
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_failed_requests_are_counted(self):
