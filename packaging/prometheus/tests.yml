@@ -205,6 +205,16 @@ tests:
         exp_samples: [{labels: '{alertname="SelkieServiceDown", severity="critical", service="api"}', value: 1}]
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 11m}
 
+  - name: the targets have a label `service`, and the job lacks honor_labels
+    interval: 1m
+    input_series:
+      - {series: 'selkie_service_passing_instances{service="infra", exported_service="db"}', values: 0x5}
+      - {series: 'selkie_service_passing_instances{service="infra", exported_service="web"}', values: 2x5}
+    promql_expr_test:
+      - expr: count by (alertname, service) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="SelkieServiceDown", service="db"}', value: 1}]
+
   - name: a cluster with one leader, then with none, and then with two
     interval: 1m
     input_series:

@@ -220,6 +220,7 @@ class Rules(unittest.TestCase):
             self.assertIn(f"# TYPE {re.sub('_(bucket|count)$', '', name)} ", text)
         for bucket in re.findall(r"selkie_\w+_bucket{.*?}", rules):
             self.assertIn(f"\n{bucket} ", text)
+        self.assertNotRegex(text, r"[{,](job|instance)=", "with honor_labels, this would replace the target's label")
 
 
 class RemoteClients(unittest.TestCase):

@@ -18,7 +18,7 @@ class LastInstance(_site.Case):
         self.until_passing(service)
 
     def assert_named(self, service, state):
-        self.prometheus.until_firing(f"critical SelkieServiceDown: the service {service} has no instance in use")
+        self.prometheus.until_firing(f"critical SelkieServiceDown: the service {service} has no passing instance")
         self.browser.wait_for_text(f"{service} has no ")
         self.assertRegex(self.app.run("selkie services"), rf"(?m)^{service} +{state} ")
 
