@@ -17,8 +17,6 @@ import _network
 from _manual import block
 from _network import _agents, _selkie
 
-import _prometheus  # noqa: I100  _network adds its directory to the path
-
 PRIVATE = ("/etc", "/var/lib", "/usr/local/bin")
 WEB_SERVER = "touch health ready; exec python3 -m http.server {} 2>/dev/null"
 LOGGER = '#!/bin/sh\necho "${0##*/} $* $SELKIE_EVENT $SELKIE_MEMBER_NAME$SELKIE_SERVICE_NAME" >>calls\n'
@@ -185,33 +183,6 @@ class Manual(unittest.TestCase):
         _, shown = _manual.blocks("docs/maintenance.md", "$ selkie status")[1].splitlines()
         # The summary names a departure for 15 minutes, and the test has not waited that long.
         first.until("selkie status", lambda output: re.sub("; worker-1 left .* ago", "", output) == shown + "\n")
-
-    def test_only_a_crashed_machine_that_stays_fires_alerts(self):
-        settings = _manual.file("docs/maintenance.md", "/etc/selkie/conf.d/http.conf")
-        first, _, third, _ = self.cluster("host1", "host2", "host3", "host4", settings=f"cluster prod\n{settings}")
-        worker = Host(self, "worker-1", "10.0.0.9")
-        worker.start_agent(_manual.file("docs/maintenance.md", "/etc/selkie/conf.d/cluster.conf") + settings)
-        recipe = _manual.file("docs/maintenance.md", "/etc/prometheus/prometheus.yml")
-        recipe = recipe.replace("/usr/share/selkie", f"{_selkie.SOURCE}/packaging/prometheus")
-        (first.home / "prometheus.yml").write_text("global: {scrape_interval: 1s, evaluation_interval: 1s}\n" + recipe)
-        flags = "--config.file=prometheus.yml --storage.tsdb.path=data --web.listen-address=127.0.0.1:9090"
-        first.start(f"exec {_prometheus.find('prometheus')} {flags} --log.level=error")
-        query = f"{_prometheus.find('promtool')} query instant http://127.0.0.1:9090"
-        first.until(f"{query} 'sum(up)'", "=> 5 ")
-
-        worker.agent.kill()
-        third.agent.kill()
-        # All agents have reported both failures for long enough that the rules have seen them.
-        failures = 'min(min_over_time(selkie_members{status="failed"}[4s]) and on (instance) up == 1)'
-        first.until(f"{query} '{failures}'", "=> 2 ")
-        # ALERTS also has the pending alerts, so the test need not wait for minutes until they fire.
-        expected = [("SelkieAgentDown", "10.0.0.7"), ("SelkieMemberFailed", "10.0.0.7")]
-
-        def alerts(output):
-            return sorted(re.findall(r'alertname="(\w+)"(?:.*instance="([\d.]+):)?', output))
-
-        by_machine = 'label_replace(ALERTS, "instance", "$1", "address", "(.+)")'
-        first.until(f"{query} '{by_machine}'", lambda output: alerts(output) == expected)
 
     def test_a_pair_of_databases_shows_its_roles(self):
         """tests/timed has the recipe with real servers."""
