@@ -55,6 +55,8 @@ class Recipes(unittest.TestCase):
         database.agent.kill()
         until_alerts(first, 'alertname="SelkieMemberFailed"', "name", {"host3"})
         until_alerts(first, 'service="db"', "alertname", {"SelkieServiceDown"})
+        history = slow_manual.inline_command("docs/troubleshooting.md", "selkie monitor --last 100 service:")
+        first.until(history.replace("NAME", "db"), "service-removed.*host3")
 
         # Agents forget the loss when they restart, so the site's own rule has to take over.
         for host in first, second:
