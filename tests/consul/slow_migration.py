@@ -37,6 +37,7 @@ DIRECTORY = pathlib.Path("/etc/consul.d")
 GOSSIP_KEY = "bWFkZSB1cCBmb3IgdGVzdA=="
 UNPRIVILEGED = "setpriv --bounding-set=-dac_override,-dac_read_search"  # the modes of files apply, as to a user
 SELKIE = f"exec {UNPRIVILEGED} selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
+RELOAD, COMPARE = _manual.block("docs/from-consul.md", "consul reload").split("\n", 1)
 
 
 def write(block):
@@ -93,19 +94,18 @@ class FromConsul(unittest.TestCase):
         packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
         pathlib.Path("/etc/selkie/agent.conf").write_text(packaged)
         shutil.copy(self.network.key, "/var/lib/selkie/cluster.key")
-        reload, compare = _manual.block("docs/from-consul.md", "consul reload").commands
         for host in hosts:
             host.agent = host.start(SELKIE)
         for host in hosts:
             host.until("selkie wait --members 2 --synced", "")
-        hosts[0].until(compare, r"\A\Z")
+        hosts[0].until(COMPARE, r"\A\Z")
         extra = DIRECTORY / "extra.json"
         extra.write_text('{"service": {"name": "extra"}}')
         hosts[0].run("consul reload")
         hosts[0].until("consul catalog services", "extra")
-        self.assertFalse(hosts[0].attempt(compare), "the comparison overlooks a missing service")
-        hosts[0].run(reload)
-        hosts[0].until(compare, r"\A\Z")
+        self.assertFalse(hosts[0].attempt(COMPARE), "the comparison overlooks a missing service")
+        hosts[0].run(RELOAD)
+        hosts[0].until(COMPARE, r"\A\Z")
         extra.unlink()
         write(_manual.file("docs/from-consul.md", "/etc/dnsmasq.d/consul.conf"))
         pathlib.Path("/etc/resolv.conf").unlink(missing_ok=True)  # in the overlay
@@ -160,6 +160,28 @@ class FromConsul(unittest.TestCase):
         first.run("consul kv get app/color", "^blue$")
         first.run(_manual.block("docs/from-consul.md", "(umask 077; consul kv export -http-addr"))
         second.run("consul kv get app/color", "^green$")
+
+    @_lab.needs("consul")
+    def test_the_comparison_finds_an_instance_that_fails_only_under_selkie_also_with_acls(self):
+        (host,) = self.hosts("host1")
+        # The check needs a variable that only Consul's agent has.
+        check = {"args": ["sh", "-c", 'test -n "$DB_USER" || test -e repaired || exit 2'], "interval": "1s"}
+        services = [{"name": "db", "port": 5432, "check": check}, {"name": "far", "address": "10.0.0.9", "port": 80}]
+        token = "made-up-for-this-test"
+        acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": token, "agent": token}}
+        services = [{**service, "token": token} for service in services]
+        settings = {"primary_datacenter": "dc1", "acl": acl, "services": services}
+        DIRECTORY.mkdir(exist_ok=True)
+        (DIRECTORY / "consul.json").write_text(json.dumps(settings))
+        consul = CONSUL.format("10.0.0.5", "-server -bootstrap -enable-local-script-checks")
+        host.start(f"export DB_USER=probe; {consul}")
+        host.run("(umask 077; selkie keygen >consul.token)")
+        host.start_agent(f"dns off\nconsul-files {DIRECTORY}\nconsul-api 127.0.0.1:8510\nconsul-token consul.token")
+
+        compare = f"export CONSUL_HTTP_TOKEN={token}\n{COMPARE}"
+        host.until(f"! ({compare})", r'\A1d0\n< [^\n]*"host1","db"[^\n]*\n\Z')
+        host.run("touch repaired")
+        host.until(compare, r"\A\Z")
 
 
 class Refused(_lab.Lab):
