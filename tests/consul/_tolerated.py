@@ -14,8 +14,8 @@ TABLE = {
     "initial status": ("the first failure ends it", "it takes `FailuresBeforeCritical` failures"),
     "registering again": (
         "resets the counts of successes and failures, and extends a TTL. So does a reload",
-        "only [renews a passing TTL](#registration). The only TTL check with a default ID keeps its status if that "
-        "ID changes",
+        "keeps the counts, and only [renews a passing TTL](#registration). If an instance has just one TTL check with"
+        " a default ID, that check keeps its status when it is renumbered, as from `service:web` to `service:web:1`",
     ),
     "another type": ("a check keeps its status if its ID stays", "it starts anew if its type changes"),
     "default IDs": ("checks with former default IDs stay", "a registration with checks replaces them"),
@@ -38,14 +38,14 @@ TABLE = {
     ),
     "maintenance of a new ID": (
         "ends with the former ID",
-        "[passes to the instance](service-rules.md#drains) that replaces it in the files",
+        "[passes to the instance](health-checks.md#drains) that replaces it in the files",
     ),
     "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
     "instances of files": ("the API can change them until the next reload", "only their files can"),
     "unconfirmed write": (
         "fails without a quorum",
-        "[succeeds](#key-value-store) if a file or link can take it. Until it has spread, a crash can lose it, and "
-        "a recursive delete can miss it",
+        "[succeeds](#key-value-store), unless the store's file is failing and the agent reaches no other member with "
+        "a store. Until the write has spread, a crash can lose it, and a recursive delete can miss it",
     ),
     "recursive delete after a start": ("works once a leader is known", "gets status 503 until the store is synced"),
     "restart beside failed machines": (
@@ -58,7 +58,8 @@ TABLE = {
     ),
     "last instances on failed machines": (
         "are critical",
-        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together, until a successor passes",
+        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together, until another instance of"
+        " the service takes over",
     ),
 }
 
