@@ -1,6 +1,7 @@
 #include "commands/leader_command.h"
 
 #include "agent/base/log.h"
+#include "agent/elections/elections.h"
 #include "agent/settings/elections.h"
 #include "agent/supervisor/wrapper.h"
 #include "base/minmax.h"
@@ -22,8 +23,7 @@
 #define SHORTEST_SUCCESS_US SELKIE_S(10)
 #define GOODBYE_MS 1000 /* how long an exiting supervisor waits for the agent */
 
-/* What is left of the lease at each step. A healthy leader always has more than 1.5 s. */
-#define START_MARGIN_US SELKIE_MS(1500)
+/* What is left of the lease at each step. A healthy leader always has more than START_MARGIN_US. */
 #define TERM_MARGIN_US SELKIE_MS(1100)
 #define KILL_MARGIN_US SELKIE_MS(500)
 #define SELF_KILL_MARGIN_US SELKIE_MS(100) /* the supervisor has not run, so the kernel kills it and the command */

@@ -279,7 +279,7 @@ static unsigned supervise(struct change *change) {
     const bool may_run = election->is_supervised || report.term != 0; /* a removed election starts no new command */
     bool is_granted = false;
     if (is_accepted && failed_term == 0 && may_run) {
-        is_granted = supervision_grant(&election->supervision, &report, state, now);
+        is_granted = elections_grant(&change->agent->elections, election, &report, state, now);
     }
     json_put(change->answer, "term", json_count(is_granted ? state->term : 0));
     json_put(change->answer, "lease_us", json_count(is_granted ? state->lease_us : 0));
