@@ -11,7 +11,7 @@ from typing import Any, Optional
 
 from selkie._convert import c_text
 from selkie._handle import Handle
-from selkie._native import lib
+from selkie._native import ffi, lib
 from selkie._values import Election
 
 log = logging.getLogger("selkie")
@@ -79,16 +79,26 @@ class Leadership:
                 timer.cancel()
 
     async def _supervise(self) -> None:
+        worked_term = 0
         while True:
             election = self._handle.election(self._job.election)
             term = own_term(election)
             if working_seconds(election) > 0 and not self._is_resigning:
-                await self._lead(term)
+                is_handing_over = term == worked_term and self._hand_over()
+                if not is_handing_over:
+                    worked_term = term
+                    await self._lead(term)
             if term != 0:  # no work runs here. This has no effect unless the term has to end, or has ended
                 self._handle.call(lib.selkie_thread_confirm_stop, self._name, term)
             if self._is_resigning:
                 return
             await self._wait(RECHECK_SECONDS if term != 0 else math.inf)
+
+    def _hand_over(self) -> bool:
+        """A late renewal has cancelled the task in this term. If this machine is the cause, that can repeat for ever
+        without ending the lease. Returns False if no other candidate is alive."""
+        failed: int = self._handle.call(lib.selkie_thread_transfer_leader, self._name, ffi.NULL)
+        return failed == 0
 
     async def _lead(self, term: int) -> None:
         work = asyncio.create_task(self._work_for(term))
