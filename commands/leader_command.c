@@ -151,6 +151,7 @@ static void enforce_deadlines(struct leader *leader) {
             stop_command(leader, "the lease was not renewed");
         } else {
             kill_command(leader);
+            log_print("selkie run: killed the command: it had not exited, and the lease is ending\n");
         }
     }
 }

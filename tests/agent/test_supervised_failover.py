@@ -41,6 +41,7 @@ class Failover(unittest.TestCase):
         old, new = self.begin(STUBBORN)
         self.members[old].signal(signal.SIGSTOP)
         self.expect(f"start m{old}", f"sigterm m{old}", f"start m{new}")
+        self.assertIn("selkie run: killed the command", self.election.log())
         self.members[old].signal(signal.SIGCONT)
         self.members[new].signal(signal.SIGKILL)
         self.expect(f"start m{old}", f"sigterm m{old}", f"start m{new}", f"sigterm m{new}", f"start m{old}")
