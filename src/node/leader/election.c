@@ -9,7 +9,7 @@
 #define VACANCY_CHECK_US SELKIE_MS(250)
 #define OBJECTION_WAIT_US SELKIE_MS(500) /* without a quorum: how long a pre-candidate waits for objections */
 #define ROUND_US SELKIE_MS(1500)         /* the longest round of an election: half the lease is left to renew it */
-#define RENEW_AFTER_US SELKIE_MS(1250)   /* after the start of the lease */
+#define RENEW_AFTER_US SELKIE_MS(500)    /* after the start of the lease: the rest of it has to bridge an outage */
 #define RETRY_PAUSE_US SELKIE_MS(500)    /* the maximum of the random pause after a campaign that failed */
 
 enum { TIMEOUTS_MAX = 5 };

@@ -65,7 +65,7 @@ static uint64_t lease_of(unsigned member) {
 }
 
 static void assert_lease_was_renewed(unsigned leader, bool is_renewed) {
-    uint64_t expected_us = is_renewed ? SELKIE_S(3) : SELKIE_MS(1750);
+    uint64_t expected_us = is_renewed ? SELKIE_S(3) : SELKIE_MS(2500);
     assert_in_range(lease_of(leader), expected_us, expected_us + SELKIE_MS(2));
 }
 
@@ -137,7 +137,7 @@ ELECTION_TEST(a_voter_that_was_forgotten_no_longer_counts) {
 ELECTION_TEST(a_lease_that_expired_during_a_pause_does_not_resume) {
     unsigned leader = election_settle(3, 2, 7);
     hold_next_renewal();
-    cluster.members[leader].paused_until = cluster.now + SELKIE_S(2);
+    cluster.members[leader].paused_until = cluster.now + SELKIE_MS(2750);
     assert_lease_was_renewed(leader, false);
     deliver(leader, &held[0]); /* it would grant a lease that is still running */
     assert_false(election_leads(leader));
