@@ -82,6 +82,9 @@ static void form(struct cluster *cluster, size_t size,
 static bool all_know_incarnations(const selkie_sim *sim) {
     for (uint32_t member = 0; member < MEMBERS; member++) {
         for (uint32_t observer = 0; observer < MEMBERS; observer++) {
+            if (observer == member) {
+                continue; /* its table can only have a former identity of its own */
+            }
             struct selkie_member known = {.struct_size = sizeof known};
             if (selkie_find(selkie_sim_engine(sim, observer), selkie_sim_identity(sim, member), &known) &&
                 known.incarnation != selkie_incarnation(selkie_sim_engine(sim, member))) {
