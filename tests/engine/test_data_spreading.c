@@ -1,4 +1,5 @@
-/* Tests that member data spreads without periodic gossip, and past items that the requester does not store. */
+/* Tests that member data spreads without periodic gossip, while gossip never becomes idle, and past items that the
+ * requester does not store. */
 #include "common/test.h"
 
 #include "data_packets.h"
@@ -32,6 +33,52 @@ ENGINE_TEST(with_periodic_gossip_probe_cycles_send_no_data) {
     assert_int_equal(selkie_set_data(f->engine, "blue", 4), SELKIE_OK);
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
     assert_int_equal(count_lines(f, "> member-data"), 0);
+}
+
+/* Knows three members, and is past the 60 gossip rounds in which a newcomer sends extra digests. */
+static void start_established(struct fixture *f) {
+    with_data(f);
+    know(f, "B1@0 alive, C1@0 alive, D1@0 alive");
+    for (int round = 0; round < 60; round++) {
+        fire(f, TIMER_PERIODIC_GOSSIP);
+        forget(f);
+    }
+}
+
+static void gossip_new_data(struct fixture *f, int value) {
+    assert_int_equal(selkie_set_data(f->engine, &value, sizeof value), SELKIE_OK);
+    forget(f);
+    fire(f, TIMER_PERIODIC_GOSSIP);
+}
+
+/* Rules: P17.4 */
+ENGINE_TEST(every_fifth_round_sends_a_digest_while_data_keeps_changing) {
+    struct fixture *f = *state;
+    start_established(f);
+    for (int burst = 0; burst < 2; burst++) {
+        for (int round = 1; round <= 14; round++) {
+            gossip_new_data(f, round);
+            assert_int_equal(count_lines(f, "> sync"), round % 5 == 0);
+        }
+        /* An idle round restarts the count, so that single changes cost no further digests. */
+        while (data_has_changes(f->engine)) {
+            assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
+        }
+        fire(f, TIMER_PERIODIC_GOSSIP);
+    }
+}
+
+/* Rules: P17.4 */
+ENGINE_TEST(digests_wait_for_queued_updates_even_while_data_keeps_changing) {
+    struct fixture *f = *state;
+    start_established(f);
+    for (int round = 1; round <= 10; round++) {
+        char update[TEXT_MAX] = "";
+        text_add(update, "B1@%d alive", round);
+        learn_and_tell(f, update);
+        gossip_new_data(f, round);
+        assert_int_equal(count_lines(f, "> sync"), 0);
+    }
 }
 
 /* B1 requests all data, and has none. */
