@@ -316,6 +316,10 @@ TEST(empty_datagrams_are_counted) {
     end_loop(&loop);
 }
 
+static bool has_reported_a_join(const struct member *member) {
+    return member->changes[SELKIE_NODE_JOINED] > 0;
+}
+
 static bool suspects_another(const struct member *member) {
     return member->changes[SELKIE_NODE_SUSPECTED] > 0;
 }
@@ -374,7 +378,7 @@ TEST(a_member_is_suspect_when_its_machine_refuses_packets) {
     memcpy(address, seed, sizeof address);
     assert_int_equal(start_with(&second, "127.0.0.1:0", NULL, &config), 0);
     assert_int_equal(selkie_node_join(second.handle.node, address), 0);
-    until(knows_another, &first, &loop);
+    until(has_reported_a_join, &first, &loop);
     struct selkie_inet gone = selkie_uv_bound(&second.handle);
     const bool has_refusals = selkie_inet_enable_icmp_errors(first.handle.inner->socket);
 #if defined(__linux__) && !defined(SELKIE_PORTABLE)

@@ -3,15 +3,14 @@
 #include <string.h>
 
 #include "base/fnv.h"
-#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/instance_list.h"
 
-/* How long the report of a new member waits for its data. After a join the data of many members trickles in, so each
- * arrival restarts the wait, up to the maximum. */
-#define AWAIT_US SELKIE_S(1)
-#define AWAIT_MAX_US SELKIE_S(10)
+/* How long the report of a member waits for its data (P31.46, P41.5). Without new data, a member that has returned is
+ * reported with the health of its previous run. So the wait has to outlast a pause that does not count as a failure. */
+#define AWAIT_US SIGNED_DATA_WAIT_US
+#define RETRY_US SELKIE_S(1) /* after a lack of memory */
 
 enum { INITIAL_CAPACITY = 16 };
 enum { REPORTS_PER_WAKE = 128 }; /* of members without data: after a join, the wait can end for thousands at once */
@@ -57,9 +56,7 @@ static void free_item(selkie_node *node, const struct change *item) {
 static void note_dropped_change(selkie_node *node) {
     problem_report(node, PROBLEM_MEMORY, NULL, "membership notifications are delayed");
     node->changes.has_gaps = true;
-    if (node->deadlines[DEADLINE_CHANGES] == NEVER) {
-        node_set_deadline(node, DEADLINE_CHANGES, AWAIT_US);
-    }
+    node_lower_deadline(node, DEADLINE_CHANGES, node->now + RETRY_US);
 }
 
 /* Appends a change to the queue, with a deep copy of the member. `former` is the failed member that this one replaces,
@@ -297,9 +294,7 @@ static void await_data(selkie_node *node, const struct selkie_member *member) {
         reported->waits_for_data = true;
         reported->waits_since = node->now;
     }
-    if (node->deadlines[DEADLINE_CHANGES] == NEVER) {
-        node_set_deadline(node, DEADLINE_CHANGES, AWAIT_US);
-    }
+    node_lower_deadline(node, DEADLINE_CHANGES, node->now + AWAIT_US);
 }
 
 void changes_withdraw(selkie_node *node, const struct selkie_member *member) {
@@ -349,15 +344,18 @@ void changes_review(selkie_node *node, const struct selkie_member *member) {
     }
 }
 
-/* Returns the time at which we stop waiting for a member's data (P31.46). A member that needs signed data gets a fixed
- * time. For other members, the wait starts over whenever the data of any waiting member arrives, up to AWAIT_MAX_US. */
-static uint64_t wait_ends_at(const selkie_node *node, const struct selkie_member *member,
-                             const struct reported_member *reported) {
-    if (signed_data_is_missing(node, member)) {
-        return reported->waits_since + SIGNED_DATA_WAIT_US;
+/* A suspicion normally waits for the member's data too. But after a quick restart, the host still uses the member,
+ * and has to learn of the suspicion now. A member that lacks the signed data that it needs keeps waiting, because the
+ * end of its wait would report it as failed (P41.5). */
+static void report_suspicion(selkie_node *node, const struct selkie_member *member) {
+    if (!waits_for_data(node, member)) {
+        queue_change(node, SELKIE_NODE_SUSPECTED, member);
+        return;
     }
-    uint64_t latest_progress = max_u64(reported->waits_since, node->changes.data_arrived_at);
-    return min_u64(latest_progress + AWAIT_US, reported->waits_since + AWAIT_MAX_US);
+    const bool is_in_use = find_reported(node, member->slot)->status == REPORTED_ALIVE;
+    if (is_in_use && !signed_data_is_missing(node, member)) {
+        (void)report_if_waiting(node, member);
+    }
 }
 
 /* Reports a member that is down as left or as failed. A revoked member counts as having left (P41.9). */
@@ -442,7 +440,7 @@ static void end_overdue_waits(selkie_node *node) {
         if (reported == NULL || !reported->waits_for_data) {
             continue;
         }
-        const uint64_t end = wait_ends_at(node, &member, reported);
+        const uint64_t end = reported->waits_since + AWAIT_US;
         if (end > node->now) {
             node_lower_deadline(node, DEADLINE_CHANGES, end);
             continue;
@@ -452,7 +450,7 @@ static void end_overdue_waits(selkie_node *node) {
         }
         if (count == REPORTS_PER_WAKE) {
             /* Go on in the next wake-up. But pause if memory is short, or the same reports would fail again at once. */
-            node_lower_deadline(node, DEADLINE_CHANGES, node->changes.has_gaps ? node->now + AWAIT_US : node->now);
+            node_lower_deadline(node, DEADLINE_CHANGES, node->changes.has_gaps ? node->now + RETRY_US : node->now);
             return;
         }
         count++;
@@ -483,9 +481,7 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
         }
         break;
     case SELKIE_NOTIFY_MEMBER_DATA:
-        if (report_if_waiting(node, member)) {
-            node->changes.data_arrived_at = node->now;
-        } else {
+        if (!report_if_waiting(node, member)) {
             report_data(node, member);
         }
         break;
@@ -493,9 +489,7 @@ void changes_notify(selkie_node *node, const struct selkie_notification *notific
         report_down(node, member);
         break;
     case SELKIE_NOTIFY_MEMBER_SUSPECT:
-        if (!waits_for_data(node, member)) {
-            queue_change(node, SELKIE_NODE_SUSPECTED, member);
-        }
+        report_suspicion(node, member);
         break;
     case SELKIE_NOTIFY_MEMBER_REFUTED:
         if (!waits_for_data(node, member)) {

@@ -44,13 +44,12 @@ struct changes {
     struct change *items;
     size_t first, end; /* of the queued items */
     uint32_t capacity;
-    bool has_gaps;            /* changes were dropped for lack of memory */
-    bool is_self_impaired;    /* as the host knows it */
-    uint64_t data_arrived_at; /* when awaited data last arrived */
+    bool has_gaps;         /* changes were dropped for lack of memory */
+    bool is_self_impaired; /* as the host knows it */
 };
 
 /* Handles a notification of the engine: queues the change for the host. A member that joins or restarts (RENAME) first
- * waits for its data, and suspicions of it are not reported during that wait. */
+ * waits for its data. A suspicion ends that wait only if the host knows the member as alive (P31.46). */
 void changes_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Records a member of the previous run that has not come back. `is_unreported` means that the member was alive when

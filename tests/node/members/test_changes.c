@@ -77,21 +77,6 @@ static void count_names(struct member *member, enum selkie_node_change change) {
     }
 }
 
-static uint64_t progress_at; /* the start, or the latest arrival of a name */
-
-/* Loss can interrupt the data for a second, and only that may end the wait for a name. */
-static void expect_name_or_silence(struct member *member, enum selkie_node_change change) {
-    if (member != &network.members[0] || change != SELKIE_NODE_JOINED) {
-        return;
-    }
-    count_names(member, change);
-    if (member->last.name[0] != '\0') {
-        progress_at = network.now;
-    } else {
-        assert_true(network.now - progress_at >= SELKIE_S(1));
-    }
-}
-
 /* The data takes seconds to arrive: it is large, and the network is slow and lossy. */
 /* Rules: P31.46 */
 NETWORK_TEST(members_join_with_their_names_while_data_keeps_arriving) {
@@ -104,13 +89,12 @@ NETWORK_TEST(members_join_with_their_names_while_data_keeps_arriving) {
         network_run(&network, SELKIE_S(30));
         network.options.name = "node 0";
         joined = 0;
-        progress_at = network.now;
-        network.on_change = expect_name_or_silence;
+        network.on_change = count_names;
         network_start(&network, 0, "10.0.0.2");
         network_run(&network, SELKIE_S(10));
         assert_true(joined >= 99);
     }
-    assert_in_range(nameless, 0, 2 * 99); /* most rounds have no such interruption */
+    assert_int_equal(nameless, 0);
 }
 
 /* Injects gossip into the first node that the second one is suspect, or alive again. */
@@ -149,6 +133,74 @@ NETWORK_TEST(a_suspicion_waits_for_the_name_too) {
                          network.members[0].changes[SELKIE_NODE_RECOVERED]);
         network_free(&network);
     }
+}
+
+/* The second member starts again without its tags. The first learns of that start, but gets no data. */
+static void return_without_data(void) {
+    network.on_datagram = drop_member_data;
+    network.options.name = "node 1";
+    memset(network.members[0].changes, 0, sizeof network.members[0].changes);
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_MS(500));
+    assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
+}
+
+static void form_pair_and_crash_second(void) {
+    enum { MEMBERS = 2, TAGS = 1, SEED = 5 };
+    form(MEMBERS, TAGS, SEED);
+    network_crash(&network, 1);
+}
+
+/* Rules: P31.46 */
+NETWORK_TEST(a_member_that_stalls_as_it_returns_joins_with_its_new_data) {
+    form_pair_and_crash_second();
+    const struct member *host = &network.members[0];
+    network_run(&network, SELKIE_S(30)); /* until it has failed */
+    return_without_data();
+    network.members[1].paused_until = network.now + SELKIE_S(3);
+    hear(SELKIE_SUSPECT, 0); /* the host does not use the member, so the wait goes on */
+    network_run(&network, SELKIE_MS(2900));
+    assert_int_equal(host->changes[SELKIE_NODE_JOINED], 0);
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(host->changes[SELKIE_NODE_JOINED], 1);
+    assert_int_equal(host->changes[SELKIE_NODE_UPDATED], 0);
+}
+
+/* Rules: P31.46 */
+NETWORK_TEST(a_member_that_dies_as_it_returns_joins_and_fails_under_its_name) {
+    form_pair_and_crash_second();
+    const struct member *host = &network.members[0];
+    network_run(&network, SELKIE_S(30)); /* until it has failed */
+    joined = nameless = 0;
+    network.on_change = count_names;
+    return_without_data();
+    network_crash(&network, 1);
+    network_run(&network, SELKIE_S(30));
+    assert_int_equal(joined, 1);
+    assert_int_equal(nameless, 0);
+    assert_int_equal(host->changes[SELKIE_NODE_FAILED], 1);
+}
+
+/* Rules: P31.46 */
+NETWORK_TEST(a_suspicion_ends_the_wait_for_a_restarted_member_that_is_in_use) {
+    form_pair_and_crash_second();
+    const struct member *host = &network.members[0];
+    return_without_data();
+    network_crash(&network, 1);
+    assert_int_equal(host->changes[SELKIE_NODE_RESTARTED], 0);
+    hear(SELKIE_SUSPECT, 0);
+    selkie_node_wake(host->node);
+    assert_int_equal(host->changes[SELKIE_NODE_RESTARTED], 1);
+    assert_int_equal(host->changes[SELKIE_NODE_SUSPECTED], 1);
+}
+
+/* The long wait relies on every node having data. */
+/* Rules: P31.46 */
+NETWORK_TEST(a_node_without_a_name_or_tags_is_not_reported_late) {
+    form_cluster(2, 1);
+    network_run(&network, SELKIE_MS(700));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 1);
 }
 
 /* ---- The changes add up to the member list ---- */
@@ -253,6 +305,14 @@ static void force_leave_without_memory(void) {
     assert_true(network.members[0].node->changes.has_gaps);
 }
 
+/* Rules: P31.51 */
+NETWORK_TEST(a_wait_for_data_does_not_delay_the_report_of_a_dropped_change) {
+    start_ledger(); /* the timer of the wait that began with the join has 5 s left */
+    force_leave_without_memory();
+    network_run(&network, SELKIE_MS(1500));
+    assert_int_equal(ledger[1], SELKIE_MEMBER_LEFT);
+}
+
 /* Rules: P31.49, P31.51 */
 NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted) {
     for (unsigned delay_ms = 0; delay_ms < 1000; delay_ms += 900) {
@@ -261,7 +321,7 @@ NETWORK_TEST(a_member_that_is_back_before_its_absence_was_reported_has_restarted
         network_run(&network, SELKIE_MS(delay_ms));
         network.on_datagram = delay_ms > 0 ? drop_member_data : NULL; /* it is announced after the host has caught up */
         network_start(&network, 1, "10.0.0.1");
-        network_run(&network, SELKIE_S(5));
+        network_run(&network, SELKIE_S(15));
         assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 1);
         assert_memory_equal(&network.members[0].last.address, &network.members[1].address, sizeof(struct selkie_inet));
         network_free(&network);
@@ -394,7 +454,7 @@ NETWORK_TEST(a_mass_change_is_reported_over_several_calls) {
     selkie_node_wake(network.members[0].node);
     const uint64_t heard_at = network.now;
     expect_in_parts(SELKIE_NODE_JOINED);
-    assert_int_equal(network.now - heard_at, SELKIE_S(1));
+    assert_int_equal(network.now - heard_at, SELKIE_S(10));
     hear_of_many(SELKIE_DOWN);
     selkie_node_wake(network.members[0].node);
     expect_in_parts(SELKIE_NODE_FAILED);

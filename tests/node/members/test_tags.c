@@ -80,13 +80,13 @@ NETWORK_TEST(both_nodes_report_a_duplicate_name) {
 }
 
 /* Rules: P31.46 */
-NETWORK_TEST(a_member_without_data_joins_after_a_second) {
+NETWORK_TEST(a_member_without_data_joins_after_ten_seconds) {
     network_init(&network, 2, 5);
     network.on_datagram = drop_member_data;
     network_start(&network, 0, "");
     network.options.name = "late";
     network_start(&network, 1, "10.0.0.1");
-    network_run(&network, SELKIE_MS(900));
+    network_run(&network, SELKIE_MS(9900));
     assert_int_equal(network_status(&network, 0, 1), SELKIE_MEMBER_ALIVE);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_JOINED], 0);
     network_run(&network, SELKIE_MS(200));
@@ -167,4 +167,43 @@ NETWORK_TEST(the_format_of_member_data_is_stable) {
     assert_string_equal(tags_read("\2name\0", 8).name, "");
     assert_string_equal(tags_read("\1na\nme\0", 9).name, "");
     assert_string_equal(tags_read("\1name\0key\0", 12).name, "");
+}
+
+/* ---- A busy cluster ---- */
+
+static bool drop_data_to_first(struct network *where, struct datagram *datagram) {
+    return member_number(&datagram->to) != 0 || drop_member_data(where, datagram);
+}
+
+/* The third member changes a tag so often that no member's gossip becomes idle. */
+static void run_busily(uint64_t duration_us) {
+    for (const uint64_t end = network.now + duration_us; network.now < end;) {
+        char load[20];
+        snprintf(load, sizeof load, "%u", (unsigned)network.now);
+        assert_int_equal(selkie_node_set_tag(node_of(2), "load", load), 0);
+        network_run(&network, SELKIE_MS(200));
+    }
+}
+
+static bool has_tag_at_first(unsigned member, const char *key) {
+    struct selkie_node_member found;
+    assert_true(selkie_node_find(node_of(0), &network.members[member].address, &found));
+    return selkie_node_tag(&found, key) != NULL;
+}
+
+/* Rules: P17.4 */
+NETWORK_TEST(a_change_that_gossip_missed_is_repaired_while_other_tags_keep_changing) {
+    form_cluster(8, 1);
+    network_run(&network, SELKIE_S(15)); /* new members send extra digests for 12 s */
+    /* With several tries, the digests of every 30 s cannot pass the test. */
+    for (char key[] = "a"; key[0] <= 'e'; key[0]++) {
+        run_busily(SELKIE_S(1));
+        network.on_datagram = drop_data_to_first;
+        assert_int_equal(selkie_node_set_tag(node_of(1), key, "new"), 0);
+        run_busily(SELKIE_S(2)); /* until no member gossips that change */
+        assert_false(has_tag_at_first(1, key));
+        network.on_datagram = NULL;
+        run_busily(SELKIE_S(5));
+        assert_true(has_tag_at_first(1, key));
+    }
 }

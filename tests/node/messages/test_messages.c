@@ -315,7 +315,7 @@ NETWORK_TEST(a_new_member_gets_messages_once_its_data_has_arrived) {
     network_start(&network, 0, "");
     network.options.name = "newcomer";
     network_start(&network, 1, "10.0.0.1");
-    for (unsigned i = 0; i < 15; i++) { /* after a few seconds its host is notified of a member without a name */
+    for (unsigned i = 0; i < 15; i++) { /* after 10 s its host is notified of a member without a name */
         network_run(&network, SELKIE_S(1));
         send_one(0, 1, 100);
     }
