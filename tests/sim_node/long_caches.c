@@ -10,6 +10,11 @@ TEST(a_sharded_cache_keeps_old_values_only_without_tenures) {
     assert_true(result.hit_percent >= 50);
 }
 
+TEST(members_that_stop_together_lose_no_entry) {
+    const unsigned first_seed = 1, seeds = 5;
+    assert_int_equal(sharded_cache_stop_together(first_seed, seeds), 0);
+}
+
 TEST(a_read_through_cache_keeps_no_old_values) {
     const uint64_t first_seed = 11; /* this and the next need the notice to a member that restarts in a partition */
     const struct cache_result result = sharded_cache_run(CACHE_READ_THROUGH, first_seed, 2);

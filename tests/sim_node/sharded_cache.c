@@ -44,6 +44,7 @@ struct write {
 struct cache {
     selkie_node *node; /* NULL: it does not run */
     bool is_paused;
+    bool is_paced; /* it hands over one entry per step, and so takes as long as a large cache */
     struct entry {
         struct write write;
         uint64_t tenure;
@@ -94,18 +95,34 @@ static void ask_owner(const struct cache *cache, unsigned key, const char *name,
     assert_int_not_equal(error, SELKIE_NODE_E_INVALID);
 }
 
+/* Returns false if the member has no entry for the key, or owns the key. */
+static bool move_entry(struct cache *cache, unsigned key) {
+    struct selkie_inet owner;
+    if (cache->entries[key].write.version == 0 ||
+        selkie_node_owners(cache->node, &key, sizeof key, CACHES, &owner, 1) == 0 ||
+        &world.caches[selkie_sim_member_at(world.sim, &owner)] == cache) {
+        return false;
+    }
+    const struct write write = {cache->entries[key].write.version, value_of(cache, key)};
+    cache->entries[key] = (struct entry){.tenure = 0};
+    ask_owner(cache, key, "move", 0, write);
+    return true;
+}
+
+/* Returns false if the handover is complete. */
+static bool move_next_entry(struct cache *cache) {
+    for (unsigned key = 0; key < KEYS; key++) {
+        if (move_entry(cache, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void hand_over(void *ctx) {
     struct cache *cache = ctx;
-    for (unsigned key = 0; key < KEYS; key++) {
-        struct selkie_inet owner;
-        if (cache->entries[key].write.version == 0 ||
-            selkie_node_owners(cache->node, &key, sizeof key, CACHES, &owner, 1) == 0 ||
-            &world.caches[selkie_sim_member_at(world.sim, &owner)] == cache) {
-            continue;
-        }
-        const struct write write = {cache->entries[key].write.version, value_of(cache, key)};
-        cache->entries[key] = (struct entry){.tenure = 0};
-        ask_owner(cache, key, "move", 0, write);
+    for (unsigned key = 0; key < KEYS && !cache->is_paced; key++) {
+        (void)move_entry(cache, key);
     }
 }
 
@@ -200,9 +217,13 @@ static void check_response(void *ctx, const struct selkie_node_response *respons
     }
 }
 
+static bool can_send(const struct cache *cache) {
+    return cache->node != NULL && !cache->is_paused && selkie_node_get_state(cache->node) < SELKIE_NODE_STATE_LEAVING;
+}
+
 static void operate(unsigned member, enum operation_kind kind, unsigned key) {
     const struct cache *cache = &world.caches[member];
-    if (cache->node == NULL || cache->is_paused || selkie_node_get_state(cache->node) >= SELKIE_NODE_STATE_LEAVING) {
+    if (!can_send(cache)) {
         return;
     }
     const uint32_t number = ++world.operation_count;
@@ -391,8 +412,7 @@ static void run_episode(void) {
     totals.reads += KEYS;
 }
 
-/* Returns the number of episodes that have left old values. */
-static unsigned run_seed(enum cache_design design, uint64_t seed) {
+static void start_world(enum cache_design design, uint64_t seed) {
     static const struct selkie_sim_nodes nodes = {.struct_size = sizeof nodes, .start = on_start, .stop = on_stop};
     memset(&world, 0, sizeof world);
     world.design = design;
@@ -402,6 +422,11 @@ static unsigned run_seed(enum cache_design design, uint64_t seed) {
     for (unsigned member = 0; member < SERVERS; member++) {
         restart(member);
     }
+}
+
+/* Returns the number of episodes that have left old values. */
+static unsigned run_seed(enum cache_design design, uint64_t seed) {
+    start_world(design, seed);
     selkie_sim_loss(world.sim, SELKIE_SIM_PERCENT(1));
     selkie_sim_run(world.sim, SELKIE_S(10));
     unsigned bad_episodes = 0;
@@ -434,4 +459,90 @@ struct cache_result sharded_cache_run(enum cache_design design, uint64_t first_s
     printf("%s: %u of %u episodes leave old values; %u of %u reads are excused; %u %% hits afterwards\n", names[design],
            result.episodes_with_old_values, result.episodes, result.excused_reads, totals.reads, result.hit_percent);
     return result;
+}
+
+/* ---- Members that stop together ---- */
+
+struct scaling {
+    enum { SCALING_NONE, SCALING_WILL_JOIN, SCALING_WILL_STOP, SCALING_HANDS_OVER } state;
+    uint64_t begins_at;
+};
+
+/* The first member always stays, so that the others have a seed. Those that stop can join in a later episode. */
+static void plan_scaling(struct scaling plans[MEMBERS]) {
+    static const uint64_t spreads_us[] = {0, SELKIE_MS(20), SELKIE_MS(200), SELKIE_S(2)};
+    const uint64_t spread_us = spreads_us[draw_below(&world.draw, sizeof spreads_us / sizeof *spreads_us)];
+    for (unsigned member = 0; member < MEMBERS; member++) {
+        struct cache *cache = &world.caches[member];
+        cache->is_paced = draw_chance(&world.draw, 75);
+        plans[member] = (struct scaling){SCALING_NONE, now() + draw_between(&world.draw, 0, spread_us)};
+        if (member > 0 && draw_chance(&world.draw, 70)) {
+            plans[member].state = can_send(cache) ? SCALING_WILL_STOP : SCALING_WILL_JOIN;
+        }
+    }
+}
+
+static void follow_scaling(unsigned member, struct scaling *plan) {
+    struct cache *cache = &world.caches[member];
+    if (plan->state == SCALING_WILL_JOIN && now() >= plan->begins_at) {
+        plan->state = SCALING_NONE;
+        restart(member);
+    } else if (plan->state == SCALING_WILL_STOP && now() >= plan->begins_at) {
+        plan->state = SCALING_HANDS_OVER;
+        assert_int_equal(selkie_node_set_available(cache->node, false), 0);
+    }
+    if (!can_send(cache) || move_next_entry(cache)) {
+        return;
+    }
+    if (plan->state == SCALING_HANDS_OVER) {
+        plan->state = SCALING_NONE;
+        assert_int_equal(selkie_node_leave(cache->node, SELKIE_S(5)), 0);
+    }
+}
+
+static void operate_on_first_member(enum operation_kind kind) {
+    for (unsigned key = 0; key < KEYS; key++) {
+        operate(0, kind, key);
+    }
+    selkie_sim_run(world.sim, SELKIE_S(2));
+}
+
+/* Only half of the keys are written meanwhile, because a write would hide a loss. */
+static void run_scaling_episode(void) {
+    struct scaling plans[MEMBERS];
+    operate_on_first_member(OPERATION_PUT);
+    plan_scaling(plans);
+    const uint64_t writes_end_at = now() + SELKIE_S(2);
+    while (now() < writes_end_at + SELKIE_S(8)) {
+        for (unsigned member = 0; member < MEMBERS; member++) {
+            follow_scaling(member, &plans[member]);
+        }
+        if (now() < writes_end_at) {
+            const unsigned writer = draw_below(&world.draw, MEMBERS);
+            operate(writer, OPERATION_PUT, draw_below(&world.draw, KEYS / 2));
+        }
+        selkie_sim_run(world.sim, SELKIE_MS(20));
+    }
+    operate_on_first_member(OPERATION_FINAL_GET);
+    totals.reads += KEYS;
+}
+
+unsigned sharded_cache_stop_together(uint64_t first_seed, unsigned seeds) {
+    unsigned lost = 0;
+    for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++) {
+        memset(&totals, 0, sizeof totals);
+        start_world(CACHE_WITH_TENURES, seed);
+        selkie_sim_latency(world.sim, 100, SELKIE_MS(1));
+        selkie_sim_run(world.sim, SELKIE_S(10));
+        for (unsigned episode = 0; episode < EPISODES_PER_SEED; episode++) {
+            run_scaling_episode();
+        }
+        selkie_sim_free(world.sim);
+        if (totals.hits < totals.reads) {
+            printf("seed %" PRIu64 ": %u of %u reads are hits, and %u are old\n", seed, totals.hits, totals.reads,
+                   totals.old_reads);
+        }
+        lost += totals.reads - totals.hits;
+    }
+    return lost;
 }

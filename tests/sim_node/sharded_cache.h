@@ -30,4 +30,8 @@ struct cache_result {
 /* Also prints the result. */
 struct cache_result sharded_cache_run(enum cache_design design, uint64_t first_seed, unsigned seeds);
 
+/* Runs episodes without faults, on a LAN. In each, some members stop and others join, all within 0 to 2 s. Returns the
+ * number of entries that were missing or old afterwards. */
+unsigned sharded_cache_stop_together(uint64_t first_seed, unsigned seeds);
+
 #endif

@@ -22,6 +22,10 @@ TEST(a_thousand_episodes_leave_no_old_value) {
     }
 }
 
+TEST(a_thousand_episodes_in_which_members_stop_together_lose_no_entry) {
+    assert_int_equal(sharded_cache_stop_together(first_seed, 1000 / EPISODES_PER_SEED), 0);
+}
+
 static const struct scenario scenarios[] = {
     {"5 % loss", SCENARIO_LOSS, .servers = 5, .loss_percent = 5, .seconds = 120},
     {"10 % loss", SCENARIO_LOSS, .servers = 5, .loss_percent = 10, .seconds = 120},

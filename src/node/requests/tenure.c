@@ -175,13 +175,42 @@ static bool has_same_rank_in(const struct candidate_list *list, const struct can
            bsearch(candidate, list->candidates, list->count, sizeof *candidate, compare_ranks) != NULL;
 }
 
+/* A candidate of a higher tier outranks us for every key. `own` is NULL if we are no candidate. */
+static bool can_own_keys(const struct candidate *own, const struct candidate_list *list) {
+    if (own == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->candidates[i].tier > own->tier) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Such a candidate has not handed over its state, which may be newer than ours. */
+static bool may_have_crashed(const selkie_node *node, const struct candidate *former) {
+    struct selkie_node_member member;
+    if (!selkie_node_find(node, &former->address, &member)) {
+        return true;
+    }
+    const bool has_restarted = !node_same_identity(&member.address, &former->address);
+    return has_restarted || member.status == SELKIE_MEMBER_FAILED;
+}
+
 /* Remembers the candidates that have gone or changed. Returns false if only a break can account for them. */
 static bool add_formers(selkie_node *node, struct tenure *tenure, const struct candidate_list *current) {
     const struct candidate *own = find_own_candidate(node, current);
     const bool is_lowered = own == NULL || tenure->own.input.weight == 0 || compare_ranks(own, &tenure->own) != 0;
+    const bool owns_nothing = !can_own_keys(own, current);
     for (uint32_t i = 0; i < tenure->candidates.count; i++) {
         const struct candidate *former = &tenure->candidates.candidates[i];
         if (selkie_inet_same_address(&former->address, node_self(node)) || has_same_rank_in(current, former)) {
+            continue;
+        }
+        /* P38.15: we may both be handing over, and need our tenures for that. No key returns to us now, and the change
+         * that lets us own keys again starts a new tenure of all keys. */
+        if (owns_nothing && !may_have_crashed(node, former)) {
             continue;
         }
         if (is_lowered) { /* it may have outranked us for more keys than a comparison with tenure->own shows */

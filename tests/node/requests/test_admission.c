@@ -68,6 +68,15 @@ LEDGER_TEST(requests_for_keys_wait_for_half_a_second_after_a_break) {
 }
 
 /* Rules: P38.12 */
+LEDGER_TEST(a_new_owner_waits_for_half_a_second_while_the_former_may_still_take_writes) {
+    keeper_form(2);
+    const uint32_t key = ledger_key("0");
+    keeper_set_tag(0, "weight", "0");
+    set_tag_silently(0, "weight", "1"); /* it becomes a candidate */
+    assert_in_range(keeper_time_request(key), SELKIE_MS(500), SELKIE_MS(700));
+}
+
+/* Rules: P38.12 */
 LEDGER_TEST(a_break_holds_up_no_message_and_no_request_to_an_address) {
     keeper_form(2);
     set_tag_silently(1, "weight", "2");

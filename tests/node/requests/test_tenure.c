@@ -243,6 +243,62 @@ LEDGER_TEST(a_candidate_that_goes_while_the_own_rank_is_lowered_is_a_break) {
     expect_break();
 }
 
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_keeps_its_tenures_while_others_step_back_and_leave) {
+    keeper_form(4);
+    look();
+    set_available(0, false);
+    set_available(1, false);
+    expect_no_change();
+    assert_int_equal(selkie_node_leave(ledger_node(1), SELKIE_S(1)), 0);
+    ledger_run(SELKIE_S(2));
+    expect_no_change();
+    keeper_set_tag(0, "weight", "0"); /* the other way to give up all keys */
+    keeper_set_tag(2, "weight", "0");
+    expect_no_change();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_has_a_break_when_a_successor_fails) {
+    keeper_form(3);
+    set_available(0, false);
+    look();
+    crash(1); /* its writes are lost, so nothing would displace the older values that member 0 hands over */
+    expect_break();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_has_a_break_when_a_successor_restarts_with_another_rank) {
+    keeper_form(3);
+    keeper_set_tag(1, "weight", "2"); /* the next process lacks this tag */
+    set_available(0, false);
+    look();
+    exchange_restart(1);
+    ledger_run(SELKIE_S(5));
+    expect_break();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(keys_that_return_to_an_unavailable_member_have_new_tenures) {
+    keeper_form(3);
+    set_available(0, false);
+    set_available(1, false);
+    look();
+    set_available(2, false); /* all members are equal again */
+    expect_break();
+    assert_true(count_own_keys() > 0);
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_with_a_lowered_weight_has_a_break_when_another_steps_back) {
+    keeper_form(3);
+    keeper_set_tag(0, "weight", "9");
+    keeper_set_tag(0, "weight", "1");
+    look();
+    set_available(1, false);
+    expect_break();
+}
+
 static bool has_memory;
 
 static void *resize_if_allowed(void *ctx, void *memory, size_t old_size, size_t size) {
