@@ -181,6 +181,9 @@ static void add_message(selkie_thread *thread, enum selkie_thread_notification_k
         .thread = thread,
         .message = *message};
     item->message.scratch = NULL;
+    if (kind == SELKIE_THREAD_NOTIFY_REQUEST) {
+        item->deadline_us = selkie_clock_with_sleep_us(NULL) + message->timeout_us;
+    }
     if (kind == SELKIE_THREAD_NOTIFY_REQUEST && message->key != NULL) {
         item->visible.tenure = selkie_node_tenure(thread->member.node, message->key, (size_t)message->key_size);
     }

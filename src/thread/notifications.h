@@ -27,6 +27,7 @@ struct notification {
         struct {
             struct selkie_node_message message;
             struct selkie_inet receiver; /* of a lost message */
+            uint64_t deadline_us;        /* of a request, by the node's clock */
         };
         struct selkie_node_response response;
         struct selkie_node_leader leader;

@@ -335,9 +335,22 @@ int selkie_thread_leave(selkie_thread *thread, uint64_t timeout_us) {
 
 /* ---- Notifications and members ---- */
 
+/* CANCELLED is queued behind its request, so only the timeout can tell a slow reader that nobody waits any longer. */
+static void update_timeout(struct notification *request) {
+    const uint64_t now_us = selkie_clock_with_sleep_us(NULL);
+    const uint64_t expired_us = 1; /* 0 would mark a message */
+    request->message.timeout_us = now_us < request->deadline_us ? request->deadline_us - now_us : expired_us;
+}
+
 struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) {
     struct notification *item = thread_call_is_possible(thread) ? notifications_next(&thread->queue) : NULL;
-    return item != NULL ? &item->visible : NULL;
+    if (item == NULL) {
+        return NULL;
+    }
+    if (item->visible.kind == SELKIE_THREAD_NOTIFY_REQUEST) {
+        update_timeout(item);
+    }
+    return &item->visible;
 }
 
 struct selkie_thread_notification *selkie_thread_wait(selkie_thread *thread, uint64_t timeout_us) {

@@ -185,6 +185,28 @@ TEST(both_sides_learn_of_a_cancellation) {
     stop_pair(pair);
 }
 
+TEST(a_late_reader_gets_all_requests_with_the_time_that_remains) {
+    selkie_thread *thread = start(NULL);
+    const struct selkie_node_message request = message_with("request", ""), message = message_with("message", "");
+    const struct selkie_inet self = inet_of(thread); /* its own requests enter its queue during the call */
+    const uint64_t wait_us = SELKIE_MS(20);
+    assert_int_equal(selkie_thread_request(thread, &self, &request, wait_us / 2, NULL), 0);
+    assert_int_equal(selkie_thread_request(thread, &self, &request, DEADLINE, NULL), 0);
+    send_to(thread, thread, &message);
+    assert_int_equal(poll(NULL, 0, (int)(wait_us / 1000)), 0);
+
+    struct selkie_thread_notification *notification = await(thread, SELKIE_THREAD_NOTIFY_REQUEST);
+    assert_int_equal(notification->message->timeout_us, 1); /* 0 would make it a message */
+    selkie_thread_notification_acknowledge(notification);
+    notification = await(thread, SELKIE_THREAD_NOTIFY_REQUEST);
+    assert_in_range(notification->message->timeout_us, DEADLINE / 2, DEADLINE - wait_us / 2);
+    selkie_thread_notification_acknowledge(notification);
+    notification = await(thread, SELKIE_THREAD_NOTIFY_MESSAGE);
+    assert_int_equal(notification->message->timeout_us, 0);
+    selkie_thread_notification_acknowledge(notification);
+    selkie_thread_stop(thread, ENOUGH);
+}
+
 TEST(responses_are_never_dropped_but_limit_new_requests) {
     selkie_thread *thread = start(NULL);
     const struct selkie_node_message request = message_with("", "");
