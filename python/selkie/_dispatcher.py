@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -126,8 +127,7 @@ class Dispatcher:
             if self._handle.has_tenures and native.tenure != 0:
                 attach_tenure(notification, native.tenure)
             if isinstance(notification, Incoming):
-                attach_receipt(notification, Receipt(self._handle, native, self._incomplete))
-                self._dispatch(notification, native.message.id if isinstance(notification, Request) else 0)
+                self._receive_request_or_query(notification, native)
                 return
             self.has_lost_while_leaving |= isinstance(notification, Lost) and self.runner.is_leaving
             if isinstance(notification, Missed):
@@ -137,6 +137,14 @@ class Dispatcher:
                 self._on_change()
             self._dispatch(notification, 0)
         lib.selkie_thread_notification_free(native)
+
+    def _receive_request_or_query(self, notification: Incoming, native: Any) -> None:
+        receipt, request_id = Receipt(self._handle, native, self._incomplete), 0
+        if isinstance(notification, Request):
+            receipt.deadline = time.monotonic() + notification.timeout
+            request_id = native.message.id
+        attach_receipt(notification, receipt)
+        self._dispatch(notification, request_id)
 
     def _receive_message(self, native: Any) -> None:
         """Messages come in streams, so they skip the checks for other kinds."""

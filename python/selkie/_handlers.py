@@ -6,6 +6,7 @@ import abc
 import asyncio
 import dataclasses
 import logging
+import time
 from collections.abc import Callable
 from typing import Any, Optional
 
@@ -48,6 +49,13 @@ class Registry:
             return [found] if found is not None else []
         named = [handler for handler in self.handlers if handler.name in (name, None)]
         return [handler for handler in named if isinstance(notification, handler.kind)]
+
+
+def check_deadline(notification: Notification) -> None:
+    """Call it just before a handler. The library reports an expiry too, but behind the backlog that has caused it."""
+    receipt = receipt_of(notification)
+    if receipt is not None and time.monotonic() >= receipt.deadline:
+        raise Rejected("the request expired before its handler could start")
 
 
 def deliver_result(notification: Notification, result: Any) -> None:

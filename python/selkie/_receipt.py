@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 from selkie._convert import c_text
@@ -13,6 +14,8 @@ REASON_MAX = 1000  # characters
 
 class Receipt:
     """Owns a C notification until it is completed. Any thread may complete it; only the first time counts."""
+
+    deadline = math.inf  # of a request, by time.monotonic
 
     def __init__(self, handle: Handle, native: Any, incomplete: dict[Receipt, Any]) -> None:
         self.handle = handle

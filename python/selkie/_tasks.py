@@ -7,7 +7,7 @@ import inspect
 import time
 from typing import Any, Optional
 
-from selkie._handlers import CANCELLED, HandlerCall, Runner, deliver_result
+from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
 from selkie._notifications import Incoming, Message, Notification, Request
 
 EXIT_GRACE_SECONDS = 1  # from the cancellation of all tasks until the event loop ends, or the member begins to leave
@@ -24,6 +24,7 @@ class TaskRunner(Runner):
 
     async def _run(self, call: HandlerCall) -> None:
         try:
+            check_deadline(call.notification)
             result = call.function(call.notification)
             deliver_result(call.notification, await result if inspect.isawaitable(result) else result)
         except Exception as error:

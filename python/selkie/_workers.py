@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from typing import Any, Optional
 
-from selkie._handlers import CANCELLED, HandlerCall, Runner, deliver_result
+from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
 from selkie._notifications import Incoming, Notification
 
 log = logging.getLogger("selkie")
@@ -84,6 +84,7 @@ class ThreadRunner(Runner):
         try:
             if call not in self._calls:
                 return
+            check_deadline(call.notification)
             result = call_in_thread(call.function, call.notification)
             if self._wants_outcome(call):
                 deliver_result(call.notification, result)

@@ -1,6 +1,7 @@
 """Requests, and the handlers that the decorators register."""
 
 import asyncio
+import time
 from unittest import mock
 
 import selkie
@@ -70,6 +71,28 @@ class Requests(Case):
         await until(lambda: running == {"cancelled"})
         task.cancel()
         await until(lambda: not running)
+
+    async def test_no_handler_starts_after_its_deadline(self):
+        cluster, begun = await self.start(), []
+
+        @cluster.on_request()
+        def block_the_loop(request):
+            begun.append(request.name)
+            time.sleep(0.1)
+
+        timeouts = {"first": SECONDS, "expires meanwhile": 0.05, "last": SECONDS}
+        requests = [cluster.request(address_of(cluster), name, timeout=timeout) for name, timeout in timeouts.items()]
+        _, expired, _ = await asyncio.gather(*requests, return_exceptions=True)
+        self.assertEqual(begun, ["first", "last"])
+        self.assertIs(expired.code, selkie.ErrorCode.DEADLINE)
+
+    async def test_a_listener_still_gets_an_expired_request(self):
+        cluster = await self.start()
+        with self.fails("DEADLINE"):
+            await cluster.request(address_of(cluster), "expired", timeout=0)
+        request = await asyncio.wait_for(next_of(cluster, selkie.Request), SECONDS)
+        request.respond()
+        self.assertEqual(request.name, "expired")
 
     async def test_a_request_can_be_answered_later_or_dropped(self):
         first, second = await self.start_two()
