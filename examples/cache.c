@@ -17,15 +17,18 @@
 
 #define CACHES "role=cache"
 #define EXPIRY_US SELKIE_S(3600)
+#define STOP_US SELKIE_S(5) /* to send the entries, and again to wait for the last responses */
 
 enum { PUT, MOVE, GET }; /* the numbers of requests. The name of a MOVE is the version of its entry */
-enum { SLOTS = 65536 };
+enum { SLOTS = 65536, RETRY_MS = 100 };
 
 static struct entry {
     char *key, *value;
     uint64_t version; /* the wall-clock time of the write, in microseconds: which of two copies is newer? */
     uint64_t tenure;  /* of the key when the entry arrived: may another owner have overwritten it since? */
 } entries[SLOTS];     /* a newer entry evicts the entry in its slot */
+
+static size_t next_to_move = SLOTS; /* the slot at which the handover goes on. SLOTS: it is complete */
 
 /* ---- Entries ---- */
 
@@ -76,23 +79,26 @@ static uint64_t next_version(const char *key) {
 
 /* ---- Requests ---- */
 
-static void ask_owner(selkie_thread *cluster, uint32_t number, const char *name, const char *key, const char *value) {
+static int ask_owner(selkie_thread *cluster, uint32_t number, const char *name, const char *key, const char *value) {
     struct selkie_node_message request = {
         .struct_size = sizeof request, .number = number, .name = name, .payload = value, .payload_size = strlen(value)};
-    int error = selkie_thread_request_owner(cluster, key, strlen(key), CACHES, &request, SELKIE_S(15), NULL);
-    if (error != 0)
-        warnx("%s: %s", key, selkie_node_strerror(error));
+    return selkie_thread_request_owner(cluster, key, strlen(key), CACHES, &request, SELKIE_S(15), NULL);
 }
 
 /* An outdated entry moves too, without its value, because its version still displaces older copies. */
 static void move_entries(selkie_thread *cluster) {
-    for (struct entry *entry = entries; entry < entries + SLOTS; entry++) {
+    for (; next_to_move < SLOTS; next_to_move++) {
+        struct entry *entry = &entries[next_to_move];
         if (entry->key == NULL || selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES))
             continue;
         char version[24];
         snprintf(version, sizeof version, "%" PRIu64, entry->version);
         const uint64_t tenure = selkie_thread_tenure(cluster, entry->key, strlen(entry->key));
-        ask_owner(cluster, MOVE, version, entry->key, look_up(entry->key, tenure));
+        const int error = ask_owner(cluster, MOVE, version, entry->key, look_up(entry->key, tenure));
+        if (error == SELKIE_NODE_E_BUSY)
+            return; /* until responses have made room */
+        if (error != 0)
+            warnx("%s: %s", entry->key, selkie_node_strerror(error));
         clear(entry);
     }
 }
@@ -115,7 +121,7 @@ static void on_response(const struct selkie_node_response *response) {
         puts(response->error == 0 ? (const char *)response->payload : "");
 }
 
-static void on_notification(selkie_thread *cluster, struct selkie_thread_notification *notification) {
+static void on_notification(struct selkie_thread_notification *notification) {
     const enum selkie_thread_notification_kind kind = notification->kind;
     if (kind == SELKIE_THREAD_NOTIFY_REQUEST && notification->message->key != NULL) {
         const char *value = serve(notification->message, notification->tenure);
@@ -125,10 +131,32 @@ static void on_notification(selkie_thread *cluster, struct selkie_thread_notific
     if (kind == SELKIE_THREAD_NOTIFY_RESPONSE)
         on_response(notification->response);
     else if (kind == SELKIE_THREAD_NOTIFY_OWNERS || kind == SELKIE_THREAD_NOTIFY_MISSED)
-        move_entries(cluster);
+        next_to_move = 0;
     else
         warnx("%s", notification->text);
     selkie_thread_notification_free(notification);
+}
+
+static void serve_and_move(selkie_thread *cluster) {
+    struct selkie_thread_notification *notification;
+    while ((notification = selkie_thread_next(cluster)) != NULL)
+        on_notification(notification);
+    move_entries(cluster);
+}
+
+/* Returns false if the entries could not all be sent in time. */
+static bool hand_over(selkie_thread *cluster) {
+    if (selkie_thread_set_available(cluster, false) != 0) /* gives up the keys, but can still send */
+        return false;
+    struct pollfd notifications = {selkie_thread_fd(cluster), POLLIN, 0};
+    for (const uint64_t end = selkie_clock_us() + STOP_US; selkie_clock_us() < end;) {
+        next_to_move = 0; /* a request that was still queued can fill any slot */
+        serve_and_move(cluster);
+        if (next_to_move == SLOTS)
+            return true;
+        poll(&notifications, 1, RETRY_MS);
+    }
+    return false;
 }
 
 /* ---- The terminal ---- */
@@ -140,12 +168,15 @@ static bool read_command(selkie_thread *cluster) {
         return false;
     line[strcspn(line, "\n")] = '\0';
     char *sign = strchr(line, '=');
+    int error;
     if (sign == NULL) {
-        ask_owner(cluster, GET, "", line, "");
+        error = ask_owner(cluster, GET, "", line, "");
     } else {
         *sign = '\0';
-        ask_owner(cluster, PUT, "", line, sign + 1);
+        error = ask_owner(cluster, PUT, "", line, sign + 1);
     }
+    if (error != 0)
+        warnx("%s: %s", line, selkie_node_strerror(error));
     return true;
 }
 
@@ -167,15 +198,13 @@ int main(int argc, char **argv) {
     setvbuf(stdin, NULL, _IONBF, 0); /* with buffering, poll would miss the second of two lines */
     setvbuf(stdout, NULL, _IOLBF, 0);
     struct pollfd files[] = {{STDIN_FILENO, POLLIN, 0}, {selkie_thread_fd(cluster), POLLIN, 0}};
-    while (poll(files, 2, -1) > 0) {
+    while (poll(files, 2, next_to_move < SLOTS ? RETRY_MS : -1) >= 0) {
         if (files[0].revents != 0 && !read_command(cluster))
             break;
-        struct selkie_thread_notification *notification;
-        while ((notification = selkie_thread_next(cluster)) != NULL)
-            on_notification(cluster, notification);
+        serve_and_move(cluster);
     }
 
-    if (selkie_thread_set_available(cluster, false) == 0) /* gives up the keys, but can still send */
-        move_entries(cluster);
-    return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
+    const bool has_sent_all = hand_over(cluster);
+    if (selkie_thread_stop(cluster, STOP_US) != 0 || !has_sent_all)
+        errx(1, "some entries were not handed over");
 }

@@ -1,11 +1,11 @@
 """A cache that is sharded across its members.
 Start several: `cache.py cluster.key 127.0.0.1:7000`, and `cache.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
-Then type `colour=blue` into one, and `colour` into another. A miss prints an empty line.
+Then type `colour=blue` into one, and `colour` into another. A miss prints an empty line, and Ctrl-D stops.
 
 Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a network
 partition can lose all. Reads can return overwritten values until the members agree again."""
+import asyncio
 import sys
-import threading
 import time
 from typing import NamedTuple
 
@@ -13,6 +13,7 @@ import selkie
 
 CACHES = "role=cache"
 EXPIRY_US = 3600 * 1_000_000
+MOVES_MAX = 200  # that are open at a time. Even the largest entries then fit into max_outgoing_bytes
 PUT, MOVE, GET = range(3)  # the numbers of requests. The name of a MOVE is the version of its entry
 
 
@@ -28,9 +29,9 @@ class Entry(NamedTuple):
 
 MISSING = Entry(b"", 0, 0)
 entries: dict[bytes, Entry] = {}
-lock = threading.Lock()  # handlers run in threads
-cluster = selkie.BlockingCluster(
-    sys.argv[3:], key_file=sys.argv[1], bind=sys.argv[2], tags={"role": "cache"}, owns_among=CACHES
+moves: set[asyncio.Task[bytes]] = set()
+cluster = selkie.Cluster(
+    sys.argv[3:], key_file=sys.argv[1], bind=sys.argv[2], tags={"role": "cache"}, owns_among=CACHES, leave_timeout=5
 )
 
 
@@ -38,49 +39,64 @@ def wall_clock_us() -> int:
     return time.time_ns() // 1000
 
 
-def ask_owner(number: int, key: bytes, value: bytes = b"", name: str = "") -> bytes:
+async def ask_owner(number: int, key: bytes, value: bytes = b"", name: str = "") -> bytes:
     try:
-        return cluster.request_owner(key, name, value, number, among=CACHES, timeout=15)
+        return await cluster.request_owner(key, name, value, number, among=CACHES, timeout=15)
     except selkie.Error as error:
         print(f"{key!r}: {error}", file=sys.stderr)
         return b""
 
 
-def move_unless_owned(key: bytes) -> None:
-    """An outdated entry moves too, without its value, because its version still displaces older copies."""
-    with lock:
-        if key not in entries or cluster.owns(key, among=CACHES):
-            return
-        entry = entries.pop(key)
-    ask_owner(MOVE, key, entry.value_in(cluster.tenure(key)), name=str(entry.version))
-
-
 @cluster.on_request()
 def serve(request: selkie.Request) -> bytes:
-    with lock:
-        entry = entries.get(request.key, MISSING)
-        if request.number == GET:
-            return entry.value_in(request.tenure)
-        if request.number == MOVE:
-            version = int(request.name)
-        else:  # a write wins, even over an entry from a clock that is ahead
-            version = max(wall_clock_us(), entry.version + 1)
-        if version > entry.version:
-            entries[request.key] = Entry(request.payload, version, request.tenure)
-    move_unless_owned(request.key)  # the key may have moved while this request waited for a thread
+    entry = entries.get(request.key, MISSING)
+    if request.number == GET:
+        return entry.value_in(request.tenure)
+    if request.number == MOVE:
+        version = int(request.name)
+    else:  # a write wins, even over an entry from a clock that is ahead
+        version = max(wall_clock_us(), entry.version + 1)
+    if version > entry.version:
+        entries[request.key] = Entry(request.payload, version, request.tenure)
     return b""
 
 
+def start_move(key: bytes) -> None:
+    """An outdated entry moves too, without its value, because its version still displaces older copies."""
+    entry = entries.pop(key)
+    move = asyncio.create_task(ask_owner(MOVE, key, entry.value_in(cluster.tenure(key)), name=str(entry.version)))
+    moves.add(move)
+    move.add_done_callback(moves.remove)
+
+
 @cluster.on(selkie.OwnersChange)
-def move_entries(_: selkie.OwnersChange) -> None:
+async def move_entries(_: selkie.OwnersChange) -> None:
+    """A member that stops waits for this handler, for half of leave_timeout."""
     for key in list(entries):
-        move_unless_owned(key)
+        while len(moves) >= MOVES_MAX:
+            await asyncio.wait(moves, return_when=asyncio.FIRST_COMPLETED)
+        if cluster.state in (selkie.State.LEAVING, selkie.State.LEFT):
+            return
+        if key in entries and not cluster.owns(key, among=CACHES):
+            start_move(key)
+    if moves:
+        await asyncio.wait(moves)
 
 
-with cluster:
-    for line in sys.stdin.buffer:
-        key, sign, value = line.strip().partition(b"=")
-        if sign:
-            ask_owner(PUT, key, value)
-        else:
-            print(ask_owner(GET, key).decode(), flush=True)
+@cluster.on(selkie.StateChange)
+def report_loss(change: selkie.StateChange) -> None:
+    if change.state == selkie.State.LEFT and entries:
+        print(f"{len(entries)} entries were not handed over", file=sys.stderr)
+
+
+async def main() -> None:
+    async with cluster:
+        while line := await asyncio.to_thread(sys.stdin.buffer.readline):
+            key, sign, value = line.strip().partition(b"=")
+            if sign:
+                await ask_owner(PUT, key, value)
+            else:
+                print((await ask_owner(GET, key)).decode(), flush=True)
+
+
+asyncio.run(main())

@@ -1,0 +1,110 @@
+"""The caches of examples/ hand over more than fits into their send buffers. The test's own member is the successor."""
+
+import asyncio
+import contextlib
+import os
+import pathlib
+import sys
+import tempfile
+
+import selkie
+from _cases import SECONDS, Case, address_of, main, until
+
+CACHE_PY = pathlib.Path(__file__).resolve().parents[3] / "examples" / "python" / "cache.py"
+CACHES = "role=cache"
+KEYS = [b"page%d" % number for number in range(330)]
+PAGE = b"x" * 60_000  # together 20 MB, and max_outgoing_bytes is 16 MiB
+MANY = 100  # open moves
+
+
+class Handovers:
+    async def start_full_cache(self, leave_timeout=SECONDS):
+        key_file = self.key_file = self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
+        print(selkie.keygen(), file=key_file, flush=True)
+        self.cluster = await self.start(key_file=key_file.name, leave_timeout=0.1)
+        self.moved, self.may_respond = {}, asyncio.Event()
+        self.cluster.on_request()(self.receive_move)
+
+        arguments = (key_file.name, "127.0.0.1:0", str(address_of(self.cluster)))
+        pipes = {"stdin": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
+        self.cache = await asyncio.create_subprocess_exec(*self.command(leave_timeout), *arguments, **pipes)
+        self.stack.push_async_callback(self.kill_cache)
+        await until(lambda: self.cluster.owners("", among=CACHES))
+        for key in KEYS:
+            await self.cluster.request_owner(key, "", PAGE, among=CACHES, timeout=SECONDS)
+
+    async def kill_cache(self):
+        with contextlib.suppress(ProcessLookupError):
+            self.cache.kill()
+        await self.stop_cache()
+
+    async def stop_cache(self):
+        """Returns its log."""
+        self.cache.stdin.close()
+        _, log = await asyncio.wait_for(self.cache.communicate(), SECONDS)
+        return log.decode()
+
+    async def receive_move(self, request):
+        self.moved[request.key] = request.payload == PAGE
+        await self.may_respond.wait()
+
+    async def become_owner(self, weight):
+        """Returns when the cache has many moves open, and has had the time to fill its buffer."""
+        self.cluster.set_tag("weight", str(weight))
+        self.cluster.set_tag("role", "cache")
+        await until(lambda: len(self.moved) >= MANY)
+        await asyncio.sleep(0.5)
+
+    async def test_a_new_member_gets_all_of_its_entries(self):
+        await self.start_full_cache()
+        await self.become_owner(weight=100)  # of nearly all keys
+        self.may_respond.set()
+        expected = {key: True for key in KEYS if self.cluster.owns(key, among=CACHES)}
+        await until(lambda: self.moved == expected)
+
+    async def test_a_stop_hands_all_entries_over_although_another_member_steps_back(self):
+        await self.start_full_cache()
+        (cache,) = self.cluster.owners("", among=CACHES)
+        other = await self.start(self.cluster, key_file=self.key_file.name)
+        other.on_request()(self.receive_move)
+        other.set_tag("role", "cache")
+        await self.become_owner(weight=1)
+
+        self.cache.stdin.close()
+        await until(lambda: all(self.cluster.owners(key, among=CACHES) != [cache] for key in KEYS))
+        other.set_tag("weight", "0")
+        await asyncio.sleep(0.5)  # the cache hears of that while its last entries still wait
+        self.may_respond.set()
+        self.assertNotIn("not handed over", await self.stop_cache())
+        self.assertEqual((self.cache.returncode, sum(self.moved.values())), (0, len(KEYS)))
+
+    async def test_a_stop_ends_and_reports_the_loss_if_the_successor_hangs(self):
+        await self.start_full_cache(leave_timeout=1)
+        await self.become_owner(weight=1)
+        self.assertIn("entries were not handed over", await self.stop_cache())
+        self.assertEqual(self.cache.returncode, self.STATUS_AFTER_LOSS)
+
+
+class InPython(Handovers, Case):
+    STATUS_AFTER_LOSS = 0
+
+    def command(self, leave_timeout):
+        program = CACHE_PY.read_text().replace("leave_timeout=5", f"leave_timeout={leave_timeout}")
+        return [sys.executable, "-c", program]
+
+    async def test_sigterm_reports_the_loss_too(self):
+        await self.start_full_cache(leave_timeout=1)
+        await self.become_owner(weight=1)
+        self.cache.terminate()
+        self.assertIn(b"entries were not handed over", await self.cache.stderr.read())
+
+
+class InC(Handovers, Case):
+    STATUS_AFTER_LOSS = 1
+
+    def command(self, _):
+        return [pathlib.Path(os.environ["SELKIE_BUILD_DIR"], "examples", "cache")]
+
+
+if __name__ == "__main__":
+    main()
