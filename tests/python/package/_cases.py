@@ -106,6 +106,18 @@ class Case(unittest.IsolatedAsyncioTestCase):
         await until(lambda: first.owners("key", among="role=b"))
         return first, second
 
+    async def assert_renderer_outlasts_a_burst(self, client):
+        """For the servers of "Overload" in docs/requests.md. Returns the outcomes of the burst."""
+
+        def render(timeout):
+            return client.request_owner("", "render", among="role=renderer", timeout=timeout)
+
+        burst = [render(timeout=3) for _ in range(500)]  # four threads would need half a minute for it
+        outcomes = await asyncio.gather(*burst, return_exceptions=True)
+        self.assertIn(b"done", outcomes)
+        self.assertEqual(await render(timeout=15), b"done")
+        return outcomes
+
     @contextlib.contextmanager
     def fails(self, code):
         with self.assertRaises(selkie.Error) as caught:

@@ -2,12 +2,14 @@
 
 import ast
 import asyncio
+import concurrent.futures
 import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
+import time
 from unittest import mock
 
 import selkie
@@ -18,7 +20,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
-RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup", "who")
+RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup", "who", "render")
 
 
 class Pages(Case):
@@ -91,6 +93,15 @@ class Pages(Case):
         await until(lambda: len(self.lines) == 2)
         self.assertEqual(self.lines, ["ban/10.0.0.5 b'ssh'", "ban/10.0.0.5 None"])
         await asyncio.gather(self.clusters[1].stop(), program)
+
+    async def test_an_overloaded_handler_rejects_what_it_cannot_finish(self):
+        def render(_):
+            time.sleep(0.25)
+            return "done"
+
+        cluster = await self.start_member(tags={"role": "renderer"})
+        self.run_block("render", cluster=cluster, render=render, concurrent=concurrent)
+        self.assertIn("overloaded", map(str, await self.assert_renderer_outlasts_a_burst(cluster)))
 
     def test_the_tests_with_one_and_with_three_members_pass(self):
         (text,) = [code for _, code in BLOCKS if '"who"' in code]
