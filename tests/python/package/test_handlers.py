@@ -133,6 +133,26 @@ class Requests(Case):
         await until(lambda: handled)
         self.assertEqual(handled, ["too late"])
 
+    async def test_with_weight_0_new_requests_do_not_wait_for_the_slow_handlers_of_a_stop(self):
+        first, second = await self.start_two(leave_timeout=4 * SECONDS)
+        key, begun, may_end = key_of(second, first), asyncio.Event(), asyncio.Event()
+        first.on_request()(lambda request: "first")
+
+        @second.on_request()
+        async def work(request):
+            begun.set()
+            await may_end.wait()
+            return "second"
+
+        slow = asyncio.create_task(first.request_owner(key, "", timeout=2 * SECONDS))
+        await begun.wait()
+        second.set_tag("weight", "0")
+        stopping = asyncio.create_task(second.stop())
+        await asyncio.sleep(0.01)
+        self.assertEqual(await first.request_owner(key, "", timeout=SECONDS), b"first")
+        may_end.set()
+        self.assertEqual((await slow, await stopping), (b"second", True))
+
     async def test_a_handler_can_send_while_its_member_stops(self):
         first, second = await self.start_two(leave_timeout=SECONDS)
         begun, may_go_on, audits = asyncio.Event(), asyncio.Event(), []
