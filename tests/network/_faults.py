@@ -65,6 +65,20 @@ def rolling_restart(site, *_):
         time.sleep(DOWNTIME)
 
 
+def scale_down(site, victim, other):
+    """The machines return later, because the checks and the next fault need all four."""
+    site.stop(victim, other)
+    time.sleep(LONG / 2)
+    site.start_together(victim, other)
+
+
+def rollout_in_batches(site, *_):
+    for batch in (site.machines[:2], site.machines[2:]):
+        site.stop(*batch)
+        site.start_together(*batch)
+        time.sleep(DOWNTIME)
+
+
 def crash(site, victim, _):
     site.crash(victim)
     time.sleep(LONG / 2)
@@ -109,6 +123,8 @@ FAULTS = [
     Fault(short_pause, replaced=0, is_orderly=True),
     Fault(restart, replaced=1, is_orderly=True),
     Fault(rolling_restart, replaced=4, is_orderly=True),
+    Fault(scale_down, replaced=2, is_orderly=True),
+    Fault(rollout_in_batches, replaced=4, is_orderly=True),
     Fault(crash, replaced=1, is_orderly=False),
     Fault(long_pause, replaced=1, is_orderly=False),
     Fault(partition, replaced=4, is_orderly=False),  # each side takes over from the other
@@ -227,8 +243,7 @@ class Site:
         self.applications = [create(self) for create in applications]
         self.clients = {pair: threading.Lock() for pair in itertools.product(self.applications, self.machines)}
         self.history = []  # of faults
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(self.start, self.machines))
+        self.start_together(*self.machines)
         time.sleep(RECOVERY)
 
     def describe(self):
@@ -242,19 +257,25 @@ class Site:
             until(lambda: application.is_ready(machine))
         machine.is_in_rotation = True
 
+    def start_together(self, *machines):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(self.start, machines))
+
     def wait_for_clients(self, machine):
         for application in self.applications:
             with self.clients[application, machine]:
                 pass
 
-    def stop(self, machine):
-        machine.is_in_rotation = False
-        self.wait_for_clients(machine)
-        for application in self.applications:
+    def stop(self, *machines):
+        for machine in machines:
+            machine.is_in_rotation = False
+            self.wait_for_clients(machine)
+        for application, machine in itertools.product(self.applications, machines):
             application.stop(machine)
-        for application in self.applications:
-            application.processes[machine].wait(DEADLINE)
-        machine.kill()
+        for machine in machines:
+            for application in self.applications:
+                application.processes[machine].wait(DEADLINE)
+            machine.kill()
 
     def crash(self, machine):
         machine.is_in_rotation = False

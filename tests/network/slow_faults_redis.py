@@ -54,6 +54,8 @@ class Faults(_redis.Case):
     def test_one_primary_has_the_writes_after_each_fault(self):
         site = Site(self)
         for fault in _faults.FAULTS:
+            if fault.inject in (_faults.scale_down, _faults.rollout_in_batches):
+                continue  # they need four machines: two of the recipe's three are its quorum
             primary = self.until_healthy()
             print(f"{fault} of {primary.name}", flush=True)
             fault.inject(site, primary, self.replicas_of(primary)[0])

@@ -93,6 +93,8 @@ class RateLimiter(WebApplication):
         _faults.short_pause: 1,
         _faults.restart: 3,
         _faults.rolling_restart: 8,
+        _faults.scale_down: 5,
+        _faults.rollout_in_batches: 8,
         _faults.crash: 3,
         _faults.long_pause: 2,
         _faults.partition: 3,
