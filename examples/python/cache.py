@@ -1,10 +1,11 @@
 """A cache that is sharded across its members.
 Start several: `cache.py cluster.key 127.0.0.1:7000`, and `cache.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
-Then type `colour=blue` into one, and `colour` into another. A miss prints an empty line, and Ctrl-D stops.
+Then type `colour=blue` into one, and `colour` into another. A miss prints an empty line.
 
 Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a network
 partition can lose all. Reads can return overwritten values until the members agree again."""
 import asyncio
+import signal
 import sys
 import time
 from typing import NamedTuple
@@ -90,6 +91,8 @@ def report_loss(change: selkie.StateChange) -> None:
 
 
 async def main() -> None:
+    # SIGTERM makes the member hand over and exit. After a KeyboardInterrupt, Python would wait for another line.
+    asyncio.get_running_loop().add_signal_handler(signal.SIGINT, signal.raise_signal, signal.SIGTERM)
     async with cluster:
         while line := await asyncio.to_thread(sys.stdin.buffer.readline):
             key, sign, value = line.strip().partition(b"=")

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import os
 import pathlib
+import signal
 import sys
 import tempfile
 
@@ -92,11 +93,11 @@ class InPython(Handovers, Case):
         program = CACHE_PY.read_text().replace("leave_timeout=5", f"leave_timeout={leave_timeout}")
         return [sys.executable, "-c", program]
 
-    async def test_sigterm_reports_the_loss_too(self):
+    async def test_a_signal_stops_it_and_reports_the_loss_too(self):
         await self.start_full_cache(leave_timeout=1)
         await self.become_owner(weight=1)
-        self.cache.terminate()
-        self.assertIn(b"entries were not handed over", await self.cache.stderr.read())
+        self.cache.send_signal(signal.SIGINT)
+        self.assertIn(b"entries were not handed over", await asyncio.wait_for(self.cache.stderr.read(), SECONDS))
 
 
 class InC(Handovers, Case):
