@@ -21,7 +21,7 @@ def complain(folder, compiler):
     environment = {**os.environ, "CC": compiler, "SELKIE_BUILD_DIR": folder}
     for command in (
         ["cmake", "-S", _tree.SOURCE, "-B", folder, *OPTIONS, *LTO],
-        ["cmake", "--build", folder, "-j2", "--target", *LIBRARIES, "poll40"],
+        ["cmake", "--build", folder, "-j2", "--target", *LIBRARIES, "udp_member"],
         [sys.executable, _tree.SOURCE / "tests/shape/long_symbols.py"],
     ):
         code, text = _tree.run(*command, env=environment)

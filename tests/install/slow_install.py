@@ -62,7 +62,7 @@ cmake_minimum_required(VERSION 3.20)
 project(consumer {languages})
 {brought}
 {programs}get_directory_property(options COMPILE_OPTIONS)
-if(options OR TARGET base_test_bytes OR TARGET poll40 OR TARGET selkie_program OR TARGET uninstall)
+if(options OR TARGET base_test_bytes OR TARGET udp_member OR TARGET selkie_program OR TARGET uninstall)
     message(FATAL_ERROR "selkie brought more than its libraries")
 endif()
 """

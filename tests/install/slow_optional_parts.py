@@ -46,6 +46,6 @@ with tempfile.TemporaryDirectory() as work:
         if (code != 0) != fails or any(f"(Debian: {package})" not in words for package in packages):
             complaints.append(f"{options}: expected {'an error' if fails else 'none'} that names {packages}:\n{text}")
     code, text = _tree.run("cmake", "--build", f"{work}/0", "--target", "help")
-    if " poll40" not in text or " selkie_program" in text or "selkie-node" in text:
+    if " udp_member" not in text or " selkie_program" in text or "selkie-node" in text:
         complaints.append(f"a bare machine builds the wrong parts:\n{text}")
 _tree.finish(complaints, len(CONFIGURATIONS), "configurations")

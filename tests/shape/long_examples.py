@@ -1,7 +1,7 @@
 """Every C block of the pages comes from an example that a test runs. A line before the block says where it comes from:
 
-    <!-- example: examples/poll40.c -->        the whole file
-    <!-- example: examples/poll40.c#join -->   what is between the lines `/* example: join */` and `/* end: join */`
+    <!-- example: examples/member.c -->        the whole file
+    <!-- example: examples/member.c#join -->   what is between the lines `/* example: join */` and `/* end: join */`
 
 Blocks of a file must be equal to it, so that what is read is what is compiled and run."""
 

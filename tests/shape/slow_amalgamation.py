@@ -84,9 +84,9 @@ def hosted(folder, compiler, c_compiler, language, options):
         folder / "program",
     )
     must(folder / "program")
-    must(c_compiler, *_tree.C11, "-c", folder / "poll40.c", "-o", folder / "poll40.o")
-    must(compiler, folder / "poll40.o", folder / "selkie.o", "-o", folder / "poll40")
-    must(folder / "poll40", code=2)  # it wants two addresses
+    must(c_compiler, *_tree.C11, "-c", folder / "udp_member.c", "-o", folder / "udp_member.o")
+    must(compiler, folder / "udp_member.o", folder / "selkie.o", "-o", folder / "udp_member")
+    must(folder / "udp_member", code=2)  # it wants two addresses
     if language == "c++":
         the_tests_of_parts(folder, compiler, c_compiler)
 
@@ -127,8 +127,8 @@ with tempfile.TemporaryDirectory() as name:
     if not re.match(r"/\* selkie \d+\.\d+\.\d+,", (folder / "selkie.h").read_text()):
         complaints.append("selkie.h does not begin with the version")
     (folder / "main.c").write_text(_consumer.AMALGAMATED + PANIC)
-    readme = (_tree.SOURCE / "examples/poll40.c").read_text()
-    (folder / "poll40.c").write_text(re.sub(r'"selkie/\w+\.h"', '"selkie.h"', readme))
+    readme = (_tree.SOURCE / "examples/udp_member.c").read_text()
+    (folder / "udp_member.c").write_text(re.sub(r'"selkie/\w+\.h"', '"selkie.h"', readme))
     for compiler, c_compiler, language, options in COMPILERS:
         if not shutil.which(compiler):
             print(f"skipped: {compiler}: it is not installed")

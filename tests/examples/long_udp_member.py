@@ -12,12 +12,12 @@ import _terminal
 from _loopback import free_address, udp_socket
 
 ROOT = os.environ["SELKIE_SOURCE_DIR"]
-SOURCE = os.path.join(ROOT, "examples", "poll40.c")
-PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "poll40")
+SOURCE = os.path.join(ROOT, "examples", "udp_member.c")
+PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "udp_member")
 SECONDS = 60  # far more than anything here takes
 
 
-class Poll40(unittest.TestCase):
+class UdpMember(unittest.TestCase):
     def start(self, *arguments):
         return _terminal.start(self, PROGRAM, *arguments)
 
@@ -105,7 +105,7 @@ class Poll40(unittest.TestCase):
                 with self.subTest(arguments=arguments):
                     done = subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=SECONDS)
                     self.assertIn(done.returncode, (1, 2))
-                    self.assertIn("poll40: " + complaint, done.stderr)
+                    self.assertIn("udp_member: " + complaint, done.stderr)
 
 
 if __name__ == "__main__":
