@@ -6,10 +6,16 @@
 #include <string.h>
 #else
 #include <stddef.h>
-void *memcpy(void *restrict to, const void *restrict from, size_t size);
+#ifdef __cplusplus
+extern "C" {
+#endif
+void *memcpy(void *to, const void *from, size_t size);
 void *memmove(void *to, const void *from, size_t size);
 void *memset(void *to, int byte, size_t size);
 int memcmp(const void *a, const void *b, size_t size);
+#ifdef __cplusplus
+}
+#endif
 #endif
 
 /* A freestanding compiler does not know these functions. As built-ins, those for a few bytes need no call. */

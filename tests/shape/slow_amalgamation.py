@@ -44,11 +44,9 @@ def names(option, path):
 
 
 def freestanding(folder, compiler, language, options):
-    """As firmware has it: by our macro, also as the plain build, or in C by the compiler's flag."""
+    """As firmware has it: by our macro, also as the plain build, or by the compiler's flag."""
     variants = [["-DSELKIE_FREESTANDING"], ["-DSELKIE_FREESTANDING", "-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"]]
-    if language == "c":
-        variants.append(["-ffreestanding"])
-    for flags in variants:
+    for flags in [*variants, ["-ffreestanding"]]:
         must(
             compiler,
             *options,
