@@ -49,4 +49,7 @@ flags = ("-std=c11", "-DSELKIE_NO_DEPRECATED", "-I", _tree.SOURCE / "include", "
 status, errors = _tree.run(compiler, *flags, input=source)
 complaints = [errors] if status != 0 else []
 complaints += [f"docs/from-foca.md lacks foca's {name}" for name in FOCA if f"`{name}`" not in page]
+for line in (_tree.SOURCE / "docs/interop.md").read_text().splitlines():
+    if "bincode" in line and "2.0" in line:
+        complaints.append(f"docs/interop.md: the released foca 2.0 has no codec for bincode: {line}")
 _tree.finish(complaints, len(names), "names")
