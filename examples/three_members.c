@@ -7,6 +7,7 @@
 #include "selkie.h" /* the amalgamation */
 #endif
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { MEMBERS = 3, PACKET_SIZE = 256, IN_FLIGHT_MAX = 32 };
@@ -33,6 +34,12 @@ static struct packet {
 
 static size_t sent, delivered;
 static uint64_t now_us;
+
+/* Only a bug in selkie calls this. On a POSIX system it is optional, because selkie has a default there. */
+void selkie_panic(const char *what) {
+    printf("bug in selkie: %s\n", what);
+    exit(1); /* firmware would reset the device */
+}
 
 /* ---- The three callbacks ---- */
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { SYSTEM_EXIT = 1, SYSTEM_WRITE = 4, STACK_WORDS = 8192, UNUSED_STACK = 0x5a5aa5a5 };
@@ -58,15 +59,16 @@ static int system_call(int number, int first, const void *second, size_t third) 
     return r0;
 }
 
-static _Noreturn void end(int code) {
+void exit(int status) {
     for (;;) {
-        system_call(SYSTEM_EXIT, code, NULL, 0);
+        system_call(SYSTEM_EXIT, status, NULL, 0);
     }
 }
 
-void selkie_panic(const char *what) {
+/* For the programs that do not define their own. */
+__attribute__((weak)) void selkie_panic(const char *what) {
     (void)what;
-    end(9);
+    exit(9);
 }
 
 static void print_number(unsigned number) {
@@ -106,5 +108,5 @@ void _start(void) {
         deepest++;
     }
     printf("stack %u\n", (unsigned)(top - deepest) * (unsigned)sizeof *top);
-    end(status);
+    exit(status);
 }
