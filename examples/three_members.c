@@ -110,9 +110,13 @@ static bool start(struct identity identity) {
     }
     const struct identity seed = {.address = 0}; /* the member through which the others join */
     uint32_t timers = selkie_timers_max(&options);
-    return selkie_schedule_new_in(&self->timers, self->timer_memory, sizeof self->timer_memory, timers) == 0 &&
-           selkie_new_in(&self->engine, self->engine_memory, sizeof self->engine_memory, &options) == 0 &&
-           selkie_join(self->engine, &seed, 1) == 0;
+    if (selkie_schedule_new_in(&self->timers, self->timer_memory, sizeof self->timer_memory, timers) != 0 ||
+        selkie_new_in(&self->engine, self->engine_memory, sizeof self->engine_memory, &options) != 0) {
+        printf("these options need engine_memory[%u] and timer_memory[%u]\n", (unsigned)selkie_memory_size(&options),
+               (unsigned)selkie_schedule_memory_size(timers));
+        return false;
+    }
+    return selkie_join(self->engine, &seed, 1) == 0;
 }
 
 /* The event loop: passes in the packets that have arrived, and the timers that are due. */
