@@ -26,11 +26,11 @@ import python_reference
 from markup import Reference, code, heading, inline, toctree
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-WITH_PAGES = ("agent", "bench", "contrib", "docs", "lab", "python", "src")
+WITH_PAGES = ("agent", "bench", "contrib", "docs", "examples", "lab", "python", "src")
 MARKDOWN = ["*.md", "tests/*.md", "tests/*/*.md", *(f"{top}/**/*.md" for top in WITH_PAGES)]
 LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".yaml": "yaml", ".yml": "yaml", ".cmake": "cmake"}
 SECTION = re.compile(r'<h(\d)[^>]*id="(.*?)">(.*?)</h\d>(.*?)(?=<h\d|\Z)', re.S)  # in the output of mandoc
-DIRECTORIES = {"include/selkie": "reference/c/index", "examples": "examples", "examples/python": "examples"}
+DIRECTORIES = {"include/selkie": "reference/c/index"}
 
 
 def link_to_page(match: re.Match[str]) -> str:
@@ -80,19 +80,6 @@ def add_source(reference: Reference, name: str) -> str:
     reference.pages[page] = head + code((ROOT / name).read_text(), language)
     reference.targets[name] = ("file", page, "")
     return page
-
-
-def add_examples(reference: Reference) -> None:
-    text = heading("Examples")
-    for title, pattern in (("C", "examples/*.[ch]"), ("Python", "examples/python/*.py")):
-        text += heading(title, "-") + ".. list-table::\n\n"
-        for path in sorted(ROOT.glob(pattern)):
-            page = add_source(reference, path.relative_to(ROOT).as_posix())
-            comment = re.sub(r'^#!.*|/\*|\*/|"""|^ \*', "", path.read_text(), flags=re.M)
-            summary = re.split(r"[.:]\s", comment)[0]
-            text += f"   * - :doc:`{path.name} </{page}>`\n     - {inline(summary)}\n"
-        text += "\n"
-    reference.pages["examples"] = text
 
 
 def staged_name(name: str) -> str:
@@ -156,7 +143,6 @@ def main(build: pathlib.Path, directory: pathlib.Path) -> int:
     c_reference.add_to(reference, ROOT)
     python_reference.add_to(reference, ROOT)
     add_commands(reference, build)
-    add_examples(reference)
 
     # An incremental build would not repeat the warnings of unchanged pages.
     source, output = directory / "source", directory / "html"

@@ -3,7 +3,8 @@
     <!-- example: examples/member.c -->        the whole file
     <!-- example: examples/member.c#join -->   what is between the lines `/* example: join */` and `/* end: join */`
 
-Blocks of a file must be equal to it, so that what is read is what is compiled and run."""
+Blocks of a file must be equal to it, so that what is read is what is compiled and run. examples/README.md lists each
+example."""
 
 import re
 import textwrap
@@ -56,5 +57,10 @@ for page in pages:
         if complaint:
             line = text.count("\n", 0, match.start("code"))
             complaints.append(f"{_tree.name_of(page)}:{line}: {complaint}")
+examples = _tree.SOURCE / "examples"
+index = (examples / "README.md").read_text()
+for example in sorted([*examples.rglob("*.[ch]"), *examples.rglob("*.py")]):
+    if f"]({example.relative_to(examples)})" not in index:
+        complaints.append(f"examples/README.md does not list {example.name}")
 print(f"{blocks} blocks")
 _tree.finish(complaints, len(pages), "pages")
