@@ -1,5 +1,5 @@
 /* A minimal member: it joins, broadcasts and leaves, with postcard and the preset `simple`. The figures of foca in
- * docs/engine.md are those of the same program in Rust, so keep what it does. bench/size compiles it with:
+ * docs/firmware.md are those of the same program in Rust, so keep what it does. bench/size compiles it with:
  *
  *   FIRMWARE   the name of its struct firmware
  *   NO_LIMITS  optional: sets no limits on members and broadcasts

@@ -1,20 +1,72 @@
-"""The shortest member with an engine alone: it is short, C and C++, joins a seed that starts late, and says what is
-wrong."""
+"""The first program of docs/engine.md does what that page and the README show. It is short, C and C++, joins a seed
+that starts late, and says what is wrong."""
 
 import os
+import pathlib
+import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
 import unittest
 
+import _manual
 import _terminal
+from _amalgamation import Amalgamation
 from _loopback import free_address, udp_socket
 
 ROOT = os.environ["SELKIE_SOURCE_DIR"]
 SOURCE = os.path.join(ROOT, "examples", "udp_member.c")
 PROGRAM = os.path.join(os.environ["SELKIE_BUILD_DIR"], "examples", "udp_member")
 SECONDS = 60  # far more than anything here takes
+
+
+class Manual(unittest.TestCase):
+    def setUp(self):
+        self.addresses = {"127.0.0.1:7000": free_address(), "127.0.0.1:7001": free_address()}
+        self.terminals = _manual.blocks("docs/engine.md", "$ ./udp_member")
+
+    def lines_of(self, block):
+        """With addresses that no other test uses."""
+        return re.sub(r"127\.0\.0\.1:\d+", lambda match: self.addresses[match[0]], block).splitlines()
+
+    def expect(self, process, lines):
+        self.assertEqual([process.stdout.readline().rstrip() for _ in lines], lines)
+
+    def start_both(self, program):
+        """The output goes to pipes, so it arrives only if the program flushes it."""
+        members = []
+        for terminal in self.terminals:
+            _prompt, _name, *arguments = self.lines_of(terminal)[0].split()
+            member = self.enterContext(subprocess.Popen([program, *arguments], stdout=subprocess.PIPE, text=True))
+            self.addCleanup(member.kill)
+            members.append(member)
+        for member, terminal in zip(members, self.terminals):
+            self.expect(member, self.lines_of(terminal)[1:])
+        return members
+
+    def test_the_readme_has_the_commands_of_the_page(self):
+        *build, run = _manual.block("README.md", "scripts/amalgamate").commands
+        self.assertEqual(build, _manual.block("docs/engine.md", "scripts/amalgamate").commands)
+        self.assertEqual(f"$ {run}", self.terminals[0].commands[0])
+
+    def test_two_members_print_what_the_page_shows(self):
+        tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("scripts", "examples"):
+            (tree / name).symlink_to(os.path.join(ROOT, name))
+        subprocess.run(["sh", "-ec", _manual.block("docs/engine.md", "scripts/amalgamate")], cwd=tree, check=True)
+        first, second = self.start_both(tree / "udp_member")
+        second.terminate()  # like Ctrl-C, whose signal a test in the background may have been told to ignore
+        self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-down")))
+
+    def test_the_inserted_lines_exchange_member_data(self):
+        publish, read = _manual.block("docs/engine.md", "char greeting"), _manual.block("docs/engine.md", "size_t size")
+        source = pathlib.Path(SOURCE).read_text()
+        source = re.sub(r" printf\(.*\n", lambda line: line[0] + read, source)
+        source = source.replace("    for (;;)", publish + "for (;;)")
+        first, _ = self.start_both(Amalgamation(self).build(source))
+        self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-data")))
 
 
 class UdpMember(unittest.TestCase):

@@ -1,5 +1,5 @@
-"""The amalgamation on bare metal: the program of docs/engine.md runs on a Cortex-M without a C library, and that page's
-table of fixed memory is true. scripts/cross runs this, and it prints the rows of that table."""
+"""The amalgamation on bare metal: the program of docs/firmware.md runs on a Cortex-M without a C library, and that
+page's table of fixed memory is true. scripts/cross runs this, and it prints the rows of that table."""
 
 import pathlib
 import re
@@ -46,13 +46,13 @@ def measure(compiler, folder):
         return output(*["qemu-arm"] * is_arm, program).partition("stack ")
 
     printed, _, stack = run(EXAMPLE)
-    if printed.strip() != _manual.block("docs/engine.md", "alice: member-up").strip():
-        sys.exit(f"docs/engine.md does not show what the example prints:\n{printed}")
+    if printed.strip() != _manual.block("docs/firmware.md", "alice: member-up").strip():
+        sys.exit(f"docs/firmware.md does not show what the example prints:\n{printed}")
     memory = run(HERE / "memory.c")[0].split()
     return [*map(int, memory), *map(int, stack.split())]
 
 
-page = (_tree.SOURCE / "docs/engine.md").read_text()
+page = (_tree.SOURCE / "docs/firmware.md").read_text()
 complaints = []
 with tempfile.TemporaryDirectory() as name:
     output(_tree.SOURCE / "scripts/amalgamate", name)
@@ -62,5 +62,5 @@ with tempfile.TemporaryDirectory() as name:
         row = page.partition(f"\n| {machine} |")[2].partition("\n")[0]
         stated = [float(size) for size in re.findall(r"([\d.]+) KB", row)]
         if len(stated) != len(measured) or any(abs(a - b) > TOLERANCE * b for a, b in zip(stated, measured)):
-            complaints.append(f"docs/engine.md has other figures for {machine}:{row}")
+            complaints.append(f"docs/firmware.md has other figures for {machine}:{row}")
 _tree.finish(complaints, len(MACHINES), "machines")

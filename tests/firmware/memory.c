@@ -1,4 +1,4 @@
-/* Prints the bytes of fixed memory that an engine and its schedule need, for each column of docs/engine.md. */
+/* Prints the bytes of fixed memory that an engine and its schedule need, for each column of docs/firmware.md. */
 #include "selkie.h"
 
 #include <stdio.h>

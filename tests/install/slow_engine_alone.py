@@ -20,7 +20,7 @@ add_executable(three_members {source}/examples/three_members.c)
 target_link_libraries(three_members PRIVATE selkie::${{LIBRARY}})
 """
 ENGINE = {"base", "engine", "codec", "parts"}
-PRINTED = _manual.block("docs/engine.md", "alice: member-up").strip()
+PRINTED = _manual.block("docs/firmware.md", "alice: member-up").strip()
 
 
 class EngineAlone(unittest.TestCase):
@@ -37,14 +37,14 @@ class EngineAlone(unittest.TestCase):
 
     def test_with_the_amalgamation(self):
         self.link_sources("Makefile", "scripts", "examples")
-        self.assertEqual(self.shell(_manual.block("docs/engine.md", "make amalgamation"), MAKEFLAGS="-s"), PRINTED)
+        self.assertEqual(self.shell(_manual.block("docs/firmware.md", "make amalgamation"), MAKEFLAGS="-s"), PRINTED)
 
     def test_with_the_installed_library(self):
         self.link_sources("examples")
         self.shell(f"cmake --install '{_selkie.BUILD}' --prefix prefix")
         libdir = next(self.work.rglob("libselkie.so")).parent
         self.shell(_manual.block("docs/engine.md", "cc examples/"), PKG_CONFIG_PATH=str(libdir / "pkgconfig"))
-        self.assertEqual(self.shell("./three_members", LD_LIBRARY_PATH=str(libdir)), PRINTED)
+        self.assertIn("expected the addresses", self.shell("! ./udp_member 2>&1", LD_LIBRARY_PATH=str(libdir)))
 
     def layers_built_for(self, library):
         self.shell(f"cmake -GNinja -B build -DLIBRARY={library}")

@@ -1,4 +1,4 @@
-"""The first program of docs/engine.md runs when it is built as firmware with CMake, with Meson, and with tcc. Package
+"""The program of docs/firmware.md runs when it is built as firmware with CMake, with Meson, and with tcc. Package
 managers get only static libraries if they ask for that."""
 
 import pathlib
@@ -12,7 +12,7 @@ import _manual
 import _selkie
 
 EXAMPLE = _selkie.SOURCE / "examples/three_members.c"
-PRINTED = _manual.block("docs/engine.md", "alice: member-up").strip()
+PRINTED = _manual.block("docs/firmware.md", "alice: member-up").strip()
 
 # The board is QEMU's user mode, and tests/firmware stands in for the C library and the startup code.
 TOOLCHAIN = """
@@ -29,7 +29,7 @@ add_executable(firmware {EXAMPLE} {_selkie.SOURCE}/tests/firmware/start.c)
 target_include_directories(firmware PRIVATE {_selkie.SOURCE}/tests/firmware/libc)
 target_compile_options(firmware PRIVATE -ffreestanding -Os)
 target_link_options(firmware PRIVATE -nostdlib -static LINKER:-e,_start,-Ttext=0x10000)
-{_manual.block("docs/engine.md", "FetchContent_Declare")}
+{_manual.block("docs/firmware.md", "FetchContent_Declare")}
 target_link_libraries(firmware PRIVATE gcc)
 """
 FLAGS_ON_TARGETS = """
@@ -56,6 +56,7 @@ int main(void) { selkie_panic("test"); return 1; }
 MESON = f"""
 project('consumer', 'c')
 {_manual.block("docs/engine.md", "selkie = dependency")}
+executable('three_members', 'three_members.c', dependencies: selkie)
 assert(selkie.version() == '{_consumer.VERSION}')
 """
 STATIC_CONSUMER = f"""
@@ -108,7 +109,7 @@ class OtherBuilds(unittest.TestCase):
         self.assertIn("target_compile_options(selkie PRIVATE", error)
 
     def test_options_of_the_library_reach_the_engine(self):
-        options = _manual.block("docs/engine.md", "target_compile_options(selkie")
+        options = _manual.block("docs/firmware.md", "target_compile_options(selkie")
         # The step that joins the layers fails unless it gets the byte order too.
         options += "\ntarget_compile_options(selkie PRIVATE -mbig-endian $<$<COMPILE_LANGUAGE:C>:-g0>)\n"
         self.configure_firmware("-DCMAKE_C_FLAGS=", project=FIRMWARE + options)
@@ -120,11 +121,13 @@ class OtherBuilds(unittest.TestCase):
         self.assertNotIn("Tag_ARM_ISA_use", attributes)
 
     def test_definitions_of_the_library_reach_the_engine(self):
-        definitions = _manual.block("docs/engine.md", "target_compile_definitions(selkie")
+        self.need("qemu-arm")
+        definitions = _manual.block("docs/firmware.md", "target_compile_definitions(selkie")
         self.configure_firmware("-DSELKIE_WERROR=ON -DCMAKE_BUILD_TYPE=MinSizeRel", project=FIRMWARE + definitions)
-        self.shell("cmake --build build --target selkie")
+        self.shell("cmake --build build")
+        self.assertIn("alice: member-up bob", self.shell("qemu-arm build/firmware"))
         flags = self.shell("ninja -C build -t commands selkie_engine").split()
-        self.assertLessEqual({"-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"}, set(flags))
+        self.assertLessEqual({"-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=12"}, set(flags))
 
     def test_firmware_for_the_default_processor_can_name_it(self):
         self.configure_firmware("-DCMAKE_C_FLAGS=-mcpu=arm7tdmi")
@@ -138,6 +141,7 @@ class OtherBuilds(unittest.TestCase):
         self.need("meson")
         (self.work / "meson.build").write_text(MESON)
         shutil.copy(EXAMPLE, self.work)
+        shutil.copy(_selkie.SOURCE / "examples/udp_member.c", self.work)
         copy = self.work / "subprojects/selkie"
         for directory in ("include", "scripts", "src"):
             shutil.copytree(_selkie.SOURCE / directory, copy / directory)
@@ -171,7 +175,7 @@ class OtherBuilds(unittest.TestCase):
         self.need("clang", "arm-none-eabi-nm")
         self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' .")
         self.shell("clang --target=arm-none-eabi -mcpu=cortex-m4 -ffreestanding -c selkie.c")
-        manual = (_selkie.SOURCE / "docs/engine.md").read_text()
+        manual = (_selkie.SOURCE / "docs/firmware.md").read_text()
         for name in self.shell("arm-none-eabi-nm -uj selkie.o").split():
             if "mem" in name:
                 self.assertTrue(f"`{name.rstrip('48')}" in manual, name)

@@ -1,4 +1,4 @@
-/* The first program of docs/engine.md in the plain build, as it is and with outages. */
+/* The program of docs/firmware.md in the plain build, as it is and with outages. */
 #include "common/test.h"
 
 #include "selkie/selkie.h"

@@ -11,10 +11,21 @@ FIGURES = [
     (r"up to (\d+) % of the requests", "docs/comparison.md", r"`agent-pauses` falls from (\d+) %"),
     (r"(\d+) of (\d+) faults", "docs/comparison.md", r"under (\d+) of the (\d+) faults"),
     (r"DNS in \(mean\) \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
+    (r"with 10 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack \| (\S+) / (\S+)"),
+    (r"with 1,000 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack (?:\|[^|]*){2}\| (\S+) / (\S+)"),
 ]
 
-# The words in the README, which gives flash in KB, and the row of docs/engine.md that gives it in bytes.
-FLASH = [(r"(\d+) KB of flash", "plain build")]
+# The words in the README, which gives a size in KB, and the row and column of docs/firmware.md that give it in bytes.
+FLASH, HEAP_WITHOUT_LIMITS, STACK = 0, 2, 3
+SIZES = [
+    (r"(\d+) KB of flash", "plain build", FLASH),
+    (r"\| flash [^|]*\| (\S+) KB", "plain build", FLASH),
+    (r"\| heap [^|]*\| (\S+) KB", "plain build", HEAP_WITHOUT_LIMITS),
+    (r"\| stack [^|]*\| (\S+) KB", "plain build", STACK),
+    (r"\| flash [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", FLASH),
+    (r"\| heap [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", HEAP_WITHOUT_LIMITS),
+    (r"\| stack [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", STACK),
+]
 
 
 def find(pattern, page):
@@ -26,10 +37,11 @@ for in_readme, page, in_page in FIGURES:
     repeated, measured = find(in_readme, "README.md"), find(in_page, page)
     if not measured or repeated != measured:
         complaints.append(f"{in_readme}: the README has {sorted(repeated)}, and {page} has {sorted(measured)}")
-for in_readme, row in FLASH:
-    (flash,) = find(rf"\| {row} \| ([\d,]+) \|", "docs/engine.md")
-    if find(in_readme, "README.md") != {str(round(int(flash.replace(",", "")) / 1000))}:
-        complaints.append(f"{in_readme}: the README does not have the {flash} bytes of docs/engine.md")
+for in_readme, row, column in SIZES:
+    (size,) = find(rf"\| {row} (?:\|[^|]*){{{column}}}\| ([\d,]+) \|", "docs/firmware.md")
+    size_kb = int(size.replace(",", "")) / 1000
+    if find(in_readme, "README.md") not in ({f"{size_kb:.0f}"}, {f"{size_kb:.1f}"}):
+        complaints.append(f"{in_readme}: the README does not have the {size} bytes of docs/firmware.md")
 
 WITHOUT_MEASUREMENTS = ("| question |", "| limit | parts |", "| operation | what it does |")
 paragraphs = (_tree.SOURCE / "docs/dev/performance.md").read_text().split("\n\n")
@@ -37,4 +49,4 @@ for table, caption in zip(paragraphs, paragraphs[1:]):
     is_measured = table.startswith("|") and not table.startswith(WITHOUT_MEASUREMENTS)
     if is_measured and not re.fullmatch(r"\*.* version \d.*\*", caption):
         complaints.append(f"docs/dev/performance.md: no version follows the table {table.splitlines()[0]}")
-_tree.finish(complaints, len(FIGURES) + len(FLASH), "figures")
+_tree.finish(complaints, len(FIGURES) + len(SIZES), "figures")

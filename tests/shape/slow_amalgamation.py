@@ -125,8 +125,7 @@ with tempfile.TemporaryDirectory() as name:
     if not re.match(r"/\* selkie \d+\.\d+\.\d+,", (folder / "selkie.h").read_text()):
         complaints.append("selkie.h does not begin with the version")
     (folder / "main.c").write_text(_consumer.AMALGAMATED + PANIC)
-    readme = (_tree.SOURCE / "examples/udp_member.c").read_text()
-    (folder / "udp_member.c").write_text(re.sub(r'"selkie/\w+\.h"', '"selkie.h"', readme))
+    shutil.copy(_tree.SOURCE / "examples/udp_member.c", folder)
     for compiler, c_compiler, language, options in COMPILERS:
         if not shutil.which(compiler):
             print(f"skipped: {compiler}: it is not installed")
