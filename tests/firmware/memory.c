@@ -2,8 +2,14 @@
 #include "selkie.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { IDENTITY_SIZE = 12, PACKET_SIZE = 512 };
+
+void selkie_panic(const char *what) {
+    printf("panic: %s\n", what);
+    exit(1);
+}
 
 static void send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     (void)ctx, (void)identity, (void)bytes, (void)size;

@@ -1,12 +1,12 @@
-/* All that a program needs on a Cortex-M without an operating system and a C library. It runs under QEMU's user mode,
- * and uses two system calls of Linux. After main, it prints how many bytes of the stack were used. */
+/* All that a program needs on a Cortex-M or on RISC-V without an operating system and a C library. It runs under QEMU's
+ * user mode, and uses two system calls of Linux. After main, it prints how many bytes of the stack were used. */
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SYSTEM_EXIT = 1, SYSTEM_WRITE = 4, STACK_WORDS = 8192, UNUSED_STACK = 0x5a5aa5a5 };
+enum { STACK_WORDS = 8192, UNUSED_STACK = 0x5a5aa5a5 };
 
 int main(void);
 void selkie_panic(const char *what);
@@ -50,6 +50,22 @@ int memcmp(const void *a, const void *b, size_t size) {
     return 0;
 }
 
+#ifdef __riscv
+enum { SYSTEM_EXIT = 93, SYSTEM_WRITE = 64 };
+#define READ_STACK_POINTER "mv %0, sp"
+
+static int system_call(int number, int first, const void *second, size_t third) {
+    register int a0 __asm__("a0") = first;
+    register const void *a1 __asm__("a1") = second;
+    register size_t a2 __asm__("a2") = third;
+    register int a7 __asm__("a7") = number;
+    __asm__ volatile("ecall" : "+r"(a0) : "r"(a1), "r"(a2), "r"(a7) : "memory");
+    return a0;
+}
+#else
+enum { SYSTEM_EXIT = 1, SYSTEM_WRITE = 4 };
+#define READ_STACK_POINTER "mov %0, sp"
+
 static int system_call(int number, int first, const void *second, size_t third) {
     register int r0 __asm__("r0") = first;
     register const void *r1 __asm__("r1") = second;
@@ -58,6 +74,7 @@ static int system_call(int number, int first, const void *second, size_t third) 
     __asm__ volatile("svc 0" : "+r"(r0) : "r"(r1), "r"(r2), "r"(r7) : "memory");
     return r0;
 }
+#endif
 
 void exit(int status) {
     for (;;) {
@@ -98,7 +115,7 @@ int printf(const char *format, ...) {
 
 void _start(void) {
     volatile uint32_t *top;
-    __asm__ volatile("mov %0, sp" : "=r"(top));
+    __asm__ volatile(READ_STACK_POINTER : "=r"(top));
     volatile uint32_t *deepest = top - STACK_WORDS;
     for (volatile uint32_t *word = deepest; word < top; word++) {
         *word = UNUSED_STACK;
