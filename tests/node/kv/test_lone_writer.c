@@ -85,6 +85,15 @@ STORES_TEST(a_second_writer_overlapping_waits_and_a_rest_each_bring_the_pauses_b
     write_until_quick();
 }
 
+/* The writer asks 32 members in one burst, so each wait ends before its round of requests does. */
+/* Rules: P39.25 */
+STORES_TEST(a_lone_writer_is_quick_if_the_other_members_fill_exactly_one_burst) {
+    form_with_lone_writer(33);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_in_range(time_write(WRITER), 0, QUICK_US);
+    }
+}
+
 /* Rules: P39.14 */
 STORES_TEST(writes_without_a_wait_are_still_batched) {
     form_with_lone_writer(2);
