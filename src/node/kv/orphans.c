@@ -2,6 +2,7 @@
 
 #include "base/versioned.h"
 #include "node/kv/kv.h"
+#include "node/kv/merge.h"
 #include "node/kv/signing.h"
 #include "node/kv/store.h"
 
@@ -200,9 +201,7 @@ int kv_endorse(selkie_node *node, const char *key) {
         return SELKIE_NODE_E_NO_MEMORY;
     }
     entry->provenance = provenance;
-    node->kv->own.count++;
-    kv_scope_add_write(&node->kv->own.keys, entry->bytes, entry->key_size, entry->time);
-    node->kv->own.revision = node->kv->revision;
+    kv_note_own_write(node, entry);
     return 0;
 }
 

@@ -66,6 +66,9 @@ struct kv_waits {
 /* See selkie_node_kv_wait_disks. */
 int kv_waits_add(selkie_node *node, uint32_t disks, uint64_t timeout_us, uint64_t *id);
 
+/* Starts a short wait if we have just written a shared entry. It needs no disks, and the host does not learn of it. */
+void kv_waits_add_for_leave(selkie_node *node);
+
 /* Timer. */
 void kv_waits_run(selkie_node *node);
 
