@@ -83,3 +83,40 @@ STORES_TEST(workers_that_leave_soon_after_their_start_lose_no_write) {
         expect_results(0, COUNT - PERMANENT);
     }
 }
+
+/* docs/kv.md, "Restarting and replacing machines". Each new machine has the address of a seed, and an empty disk. */
+STORES_TEST(seeds_that_are_replaced_one_at_a_time_never_serve_an_empty_store) {
+    enum { SEEDS = 3, ENTRIES = 200, VALUE_SIZE = 1000 };
+    form(SEEDS, SEEDS);
+    stores.seeds = "10.0.0.1,10.0.0.2,10.0.0.3";
+    stores_fill(0, 0, ENTRIES, VALUE_SIZE);
+    for (unsigned seed = 0; seed < SEEDS; seed++) {
+        leave(seed);
+        STORES_UNTIL(stores.network.members[seed].left, SELKIE_S(6));
+        stores_crash(seed);
+        stores_put_file(seed, NULL, 0);
+        stores.network.members[seed].snapshot_size = 0;
+        stores_start(seed, 0);
+        STORES_UNTIL(stores_status(seed).is_synced, SELKIE_S(20));
+        assert_int_equal(stores_status(seed).entries, ENTRIES);
+    }
+}
+
+STORES_TEST(all_old_members_can_leave_as_soon_as_the_new_ones_are_synced) {
+    enum { OLD = 3, COUNT = 6, ENTRIES = 200, VALUE_SIZE = 1000 };
+    form(COUNT, OLD);
+    stores_fill(0, 0, ENTRIES, VALUE_SIZE);
+    stores_until_equal(SELKIE_S(5));
+    for (unsigned member = OLD; member < COUNT; member++) {
+        stores_start(member, 0);
+    }
+    for (unsigned member = OLD; member < COUNT; member++) {
+        STORES_UNTIL(stores_status(member).is_synced, SELKIE_S(20));
+    }
+    for (unsigned member = 0; member < OLD; member++) {
+        leave(member);
+    }
+    for (unsigned member = OLD; member < COUNT; member++) {
+        expect_results(member, ENTRIES);
+    }
+}
