@@ -39,6 +39,7 @@ struct held_member {
 struct member_view {
     struct reported_member reported[ADDRESSES_MAX]; /* built from host.changed alone */
     struct held_member held[ADDRESSES_MAX];
+    uint64_t failures; /* of members, in the engine */
     bool is_self_impaired;
     uint64_t impairments; /* the node's counter at the latest sample */
 };

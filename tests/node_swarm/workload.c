@@ -217,6 +217,13 @@ static void change_tags(struct process *process, enum tag_change change, uint32_
     (void)apply_tag_change(process->node, change, value); /* the checks compare with the node's own view */
 }
 
+void workload_change_data(struct process *process) {
+    struct draw *draw = &process->world->workload_draw;
+    const enum tag_change change = DRAW_ONE_OF(draw, SET_VERSION, SET_OTHER_SERVICE);
+    change_tags(process, change, draw_below(draw, 100));
+    process_after_call(process);
+}
+
 /* ---- The mix ---- */
 
 /* Draws from weights in turn: returns true if *ticket falls into this one. */

@@ -12,6 +12,9 @@ void workload_call_everything(struct world *world);
 
 void workload_send_small_event(struct process *sender);
 
+/* Changes a tag or a service on which no owner and no election depends. */
+void workload_change_data(struct process *process);
+
 /* Every member sets a tag to the longest value that fits. */
 void workload_fill_data(struct world *world);
 

@@ -150,6 +150,15 @@ struct world *world_new(const struct plan *plan, const struct trace_filter *filt
     return world;
 }
 
+struct machine *world_add_machine(struct world *world, struct plan *plan, const struct machine_plan *like,
+                                  uint64_t start_us) {
+    plan->machines[plan->machine_count] = *like;
+    struct machine *machine = world_init_machine(world, plan->machine_count++);
+    operator_equip_newcomer(world, machine);
+    process_start_at(world, machine, start_us);
+    return machine;
+}
+
 struct machine *world_add_hostile_machine(struct world *world, char name) {
     static const struct machine_plan plan = {.role = ROLE_OBSERVER};
     struct machine *machine = &world->hostile_machines[world->hostile_machine_count++];

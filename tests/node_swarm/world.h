@@ -151,6 +151,10 @@ void world_free(struct world *world);
 /* Sets up a machine of the plan, with an address and an empty disk. */
 struct machine *world_init_machine(struct world *world, unsigned index);
 
+/* Adds a machine to `plan`, which is that of the world, and starts its first process at this time. */
+struct machine *world_add_machine(struct world *world, struct plan *plan, const struct machine_plan *like,
+                                  uint64_t start_us);
+
 /* Adds a machine with an address for an intruder or the outsider. It runs no process, and its links have no faults. */
 struct machine *world_add_hostile_machine(struct world *world, char name);
 

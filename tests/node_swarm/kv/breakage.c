@@ -232,15 +232,6 @@ static const struct breakage_kind *draw_kind(struct breakage *breakage, unsigned
     }
 }
 
-static struct machine *add_machine(struct world *world, const struct machine_plan *like, uint64_t start_us) {
-    struct plan *plan = &world->breakage.plan;
-    plan->machines[plan->machine_count] = *like;
-    struct machine *machine = world_init_machine(world, plan->machine_count++);
-    operator_equip_newcomer(world, machine);
-    process_start_at(world, machine, start_us);
-    return machine;
-}
-
 /* Many runs have too few stores for a tree. Returns the new number of stores. */
 static unsigned add_stores(struct world *world, const struct machine_plan *like) {
     unsigned count = 0, wanted = DRAW_ONE_OF(&world->breakage.draw, 2, 3, 3, STORES_WANTED_MAX);
@@ -248,7 +239,7 @@ static unsigned add_stores(struct world *world, const struct machine_plan *like)
         count += process->kv.keys != NULL;
     }
     for (; count < wanted && world->plan->machine_count < MACHINES_MAX; count++) {
-        (void)add_machine(world, like, world->now_us);
+        (void)world_add_machine(world, &world->breakage.plan, like, world->now_us);
     }
     return count;
 }
@@ -259,7 +250,7 @@ static uint64_t add_newcomers(struct world *world, const struct machine_plan *li
     unsigned count = DRAW_ONE_OF(draw, 0, 0, 0, 1, 1, NEWCOMERS_MAX);
     for (; count > 0 && world->plan->machine_count < MACHINES_MAX; count--) {
         from_us += draw_between(draw, 0, SELKIE_S(3));
-        struct machine *machine = add_machine(world, like, from_us);
+        struct machine *machine = world_add_machine(world, &world->breakage.plan, like, from_us);
         count_situation(world, BREAKAGE_WITH_NEWCOMER);
         if (draw_chance(draw, 20)) {
             trace(world, TOPIC_FAULTS, NULL, "the only seed of %s is %s", machine->name, world->breakage.victim->name);
