@@ -38,6 +38,11 @@ void start_named(unsigned member, const char *name) {
     network_start(&network, member, "10.0.0.2");
 }
 
+void start_numbered(unsigned member) {
+    const char name[] = {'m', (char)('0' + member), '\0'};
+    start_named(member, name);
+}
+
 void start_reader(const char *saved) {
     start_reader_keeping(saved, KEEP_S);
 }
@@ -52,9 +57,8 @@ void start_reader_keeping(const char *saved, unsigned keep_s) {
 }
 
 void start_others(void) {
-    static const char *const names[MEMBERS] = {NULL, "m1", "m2", "m3", "m4", "m5", "m6", "m7"};
     for (unsigned i = 1; i < MEMBERS; i++) {
-        start_named(i, names[i]);
+        start_numbered(i);
     }
 }
 

@@ -8,10 +8,9 @@ START_TEST(a_member_list_that_is_still_growing_is_not_served) {
     start_named(1, "m1");
     start_reader(NULL);
     for (unsigned i = 2; i < MEMBERS; i++) {
-        const char name[] = {'m', (char)('0' + i), '\0'};
         run_ms(100); /* a list is complete after 150 ms without a join */
         assert_int_not_equal(view->readiness, CATALOG_READY);
-        start_named(i, name);
+        start_numbered(i);
         assert_int_equal(selkie_node_join(node_of(i), "10.0.0.1"), 0);
     }
     RUN_UNTIL(view->readiness == CATALOG_READY, 1)

@@ -5,11 +5,6 @@ static bool is_kept(const char *name) {
     return service(name) != NULL && catalog_is_kept(catalog, service(name)->instances.items[0]);
 }
 
-static void start_numbered(unsigned member) {
-    const char name[] = {'m', (char)('0' + member), '\0'};
-    start_named(member, name);
-}
-
 /* Returns the catalog's file. */
 static char *kill_reader(void) {
     char *saved = catalog_save(catalog);
