@@ -41,7 +41,7 @@ static struct summary measure(struct rotation_case scenario, unsigned seeds) {
 }
 
 static void print_crashes(unsigned seeds) {
-    static const unsigned sizes[] = {3, 5, 10, 30, 100, LARGE_MEMBERS};
+    static const unsigned sizes[] = {2, 3, 5, 10, 30, 100, LARGE_MEMBERS};
     puts("| members | a crashed machine is gone after, s: mean | longest |");
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         const unsigned runs = sizes[i] == LARGE_MEMBERS && seeds > LARGE_SEEDS ? LARGE_SEEDS : seeds;
@@ -51,7 +51,8 @@ static void print_crashes(unsigned seeds) {
 }
 
 static void print_losses(unsigned seeds) {
-    static const struct rotation_case rows[] = {{3, ROTATION_LOSS, 10, 600000},   {3, ROTATION_LOSS, 20, 600000},
+    static const struct rotation_case rows[] = {{2, ROTATION_LOSS, 10, 600000},   {2, ROTATION_LOSS, 20, 600000},
+                                                {3, ROTATION_LOSS, 10, 600000},   {3, ROTATION_LOSS, 20, 600000},
                                                 {10, ROTATION_LOSS, 10, 600000},  {10, ROTATION_LOSS, 20, 600000},
                                                 {100, ROTATION_LOSS, 10, 120000}, {100, ROTATION_LOSS, 20, 120000}};
     puts("| members | loss, % | for, s | wake-ups: mean | most instances missing | longest, s |");

@@ -32,6 +32,16 @@ static void disregard_suspicions(struct catalog *catalog, uint64_t duration_ms) 
     catalog->probes.reliable_from_ms = max_u64(catalog->probes.reliable_from_ms, catalog->now_ms + duration_ms);
 }
 
+bool own_probes_has_failure_since_answer(const struct catalog *catalog) {
+    return catalog->readiness.latest_failure_ms > catalog->probes.answered_ms;
+}
+
+/* Returns true if only one member could have answered since the last answer, so that its crash explains all silence. An
+ * agent that is cut off from several members also has one live peer in the end, but the others have failed since. */
+static bool has_single_peer(const struct catalog *catalog) {
+    return catalog->counts.live == 1 && !own_probes_has_failure_since_answer(catalog);
+}
+
 /* Notes when a probe of this agent was last answered, directly or through another member. Returns true if no answer has
  * come for `failed-after`, so that members may be failing only because this agent is cut off. */
 bool own_probes_follow(struct catalog *catalog) {
@@ -62,15 +72,17 @@ bool own_probes_follow(struct catalog *catalog) {
          * periods if the first has raised our health score (P10.4). A cut soon makes a second member suspect. */
         return false;
     }
-    disregard_suspicions(catalog, RETURN_MS);
+    if (!has_single_peer(catalog)) {
+        disregard_suspicions(catalog, RETURN_MS);
+    }
     return may_explain_failures;
 }
 
 bool own_probes_confirm_suspicion(const struct catalog *catalog, uint64_t suspected_ms) {
     /* A suspicion counts only from the time at which this agent's own trouble is over. */
     const uint64_t since_ms = max_u64(suspected_ms, catalog->probes.reliable_from_ms);
-    if (catalog->probes.answered_ms <= since_ms) {
+    if (catalog->probes.answered_ms <= since_ms && !has_single_peer(catalog)) {
         return false; /* no probe was answered since then, so this agent may be the one that is cut off */
     }
-    return catalog->now_ms - since_ms >= failed_after_ms(catalog) / SUSPICION_DIVISOR;
+    return catalog->now_ms >= since_ms + failed_after_ms(catalog) / SUSPICION_DIVISOR;
 }

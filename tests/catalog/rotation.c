@@ -118,13 +118,20 @@ static void start_member(unsigned member) {
     }
 }
 
+static unsigned count_instances(unsigned members) {
+    if (members == 2) {
+        return 2; /* the only instance of a service is never left out */
+    }
+    return members > INSTANCES_MAX ? INSTANCES_MAX : members - 1;
+}
+
 /* The members start at random times, so that their probes are not aligned with each other or with the fault. */
 static void start_cluster(unsigned members, uint64_t seed) {
     network_init(&cluster.network, members, seed);
     cluster.network.wants_moves = true;
     cluster.network.on_host = on_host;
     cluster.network.on_datagram = on_datagram;
-    cluster.instances = members > INSTANCES_MAX ? INSTANCES_MAX : members - 1;
+    cluster.instances = count_instances(members);
     cluster.tick_at_us = 0;
     start_member(READER);
     cluster.catalog = catalog_new(&(struct catalog_options){

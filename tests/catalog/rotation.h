@@ -1,7 +1,7 @@
 /* What one reader has in rotation during a fault, in a simulated cluster. bench/rotation.c measures with it too.
  *
  * The first member is the reader, and the second the seed. The last six members have an instance of the service, or all
- * but the reader in a smaller cluster. */
+ * but the reader in a smaller cluster. In a cluster of two, both have an instance. */
 #ifndef ROTATION_H
 #define ROTATION_H
 

@@ -19,6 +19,17 @@ TEST(a_crashed_machine_leaves_the_answers_within_three_and_a_half_seconds_on_ave
     }
 }
 
+TEST(in_a_cluster_of_two_it_leaves_within_three_seconds_on_average) {
+    unsigned total_ms = 0;
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        const struct rotation_result result =
+            rotation_run((struct rotation_case){.members = 2, .fault = ROTATION_CRASH}, seed);
+        assert_int_equal(result.wakeups, 1);
+        total_ms += result.gone_after_ms;
+    }
+    assert_in_range(total_ms / SEEDS, 1000, 3000);
+}
+
 /* Among three members, two probes in a row often go to the dead member. If the reader took that for a cut, the machine
  * would stay in the answers until it fails, after 6 seconds or more. */
 TEST(two_probes_of_a_crashed_machine_in_a_row_do_not_keep_it_in_the_answers) {

@@ -147,13 +147,12 @@ static bool claim_failed_first(const struct process *reader, unsigned machine) {
 
 /* ---- The crashed are out ---- */
 
-/* Returns true if no machine or path has had another fault since that time, and at least two machines run. */
+/* Returns true if no machine or path has had another fault since that time. */
 static bool was_only_fault_since(const struct process *reader, const struct machine *crashed, uint64_t since_us) {
     struct world *world = reader->world;
     if (world->guest->sites[crashed->index].troubled_us > since_us) {
         return false;
     }
-    unsigned running = 0;
     for (const struct machine *other = world->machines; other < world->machines + world->plan->machine_count; other++) {
         if (other == crashed) {
             continue;
@@ -166,9 +165,8 @@ static bool was_only_fault_since(const struct process *reader, const struct mach
                 return false;
             }
         }
-        running++;
     }
-    return running >= 2;
+    return true;
 }
 
 static void note_answered_probes(struct process *reader) {
@@ -188,6 +186,10 @@ static void note_answered_probes(struct process *reader) {
     agent->counted_us = reader->world->now_us;
 }
 
+static bool is_pair(const struct world *world) {
+    return world->plan->machine_count == 2;
+}
+
 /* The engine probes in random order. So it can be late to probe the crashed member, or another that answers. */
 static bool is_probe_late(const struct process *reader, const struct selkie_inet *address) {
     struct selkie_node_member member;
@@ -196,7 +198,8 @@ static bool is_probe_late(const struct process *reader, const struct selkie_inet
     }
     const uint64_t suspect_for_us = selkie_node_now(reader->node) - member.since_us;
     const bool has_answer_since = reader->guest->answered_after_us + suspect_for_us > reader->world->now_us;
-    return suspect_for_us < failed_after_us(reader) / 5 + REVIEW_US || !has_answer_since;
+    const bool awaits_answer = !has_answer_since && !is_pair(reader->world);
+    return suspect_for_us < failed_after_us(reader) / 5 + REVIEW_US || awaits_answer;
 }
 
 /* A fault raises the local health score for up to a minute, and that agent may be the crashed member's neighbour. */
@@ -215,7 +218,7 @@ static bool does_probe_order_excuse(const struct process *reader, const struct s
     if (world->now_us >= crashed_us + FAILED_AT_LATEST_US + failed_after_us(reader)) {
         return false;
     }
-    if (reader->guest->unanswered_us + DOUBT_US > crashed_us) {
+    if (reader->guest->unanswered_us + DOUBT_US > crashed_us && !is_pair(world)) {
         return true; /* probes that are slow, or go to the crashed member, look like a cut */
     }
     const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;

@@ -1,9 +1,9 @@
 /* The invariants about members that an agent cannot hear. Unless they say otherwise, their preconditions use only what
  * the operator did, and they judge the answers of DNS and the Consul API. README.md lists their exceptions.
  *
- *   crashed-are-out          A single machine crashes in a cluster of three or more, which has had no other fault for
- *                            20 s. After 3.5 s, it is unresponsive or failed in each catalog. readers-agree
- *                            checks that its instances are then left out, unless they are needed.
+ *   crashed-are-out          A single machine crashes in a cluster that has had no other fault for 20 s. After 3.5 s,
+ *                            it is unresponsive or failed in each catalog. readers-agree checks that its instances
+ *                            are then left out, unless they are needed.
  *   strict-is-never-kept     No agent offers a strict instance of a member that its node has reported as failed. Nor
  *                            does it keep an instance in Consul's format that it has seen replaced (takeovers.h).
  *   dead-leave               A member that has been dead for 30 s is not offered, while the agent reaches a passing
