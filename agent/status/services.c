@@ -11,13 +11,18 @@
 struct instance_counts {
     size_t by_health[INSTANCE_DRAINING + 1];
     size_t lost;
-    bool has_strict, has_fallback; /* among those in DNS */
+    bool has_strict, has_fallback;  /* among those in DNS */
+    bool has_kept, has_kept_in_dns; /* in a gossip cut */
 };
 
-static struct instance_counts count_instances(struct catalog_instances instances) {
+static struct instance_counts count_instances(const struct catalog *catalog, struct catalog_instances instances) {
     struct instance_counts counts = {0};
     for (size_t i = 0; i < instances.count; i++) {
         const struct catalog_instance *instance = instances.items[i];
+        if (catalog_is_kept(catalog, instance)) {
+            counts.has_kept = true;
+            counts.has_kept_in_dns |= view_is_in_dns(&instance->record);
+        }
         if (instance->member->is_failed) {
             continue;
         }
@@ -62,7 +67,9 @@ static void add_down_service(struct service_tally *tally, const char *name, cons
         tally->first_down = states;
     }
     names_add_ranked(&tally->down, name, rank_of(tally, name, counts));
-    if (counts->has_fallback && !counts->has_strict) {
+    tally->keeps_down_service |= counts->has_kept;
+    const bool uses_fallback = counts->has_fallback && !counts->has_strict;
+    if (uses_fallback || counts->has_kept_in_dns) {
         names_add(&tally->down_but_in_dns, name);
     }
 }
@@ -103,7 +110,7 @@ static void add_affected(struct affected_services *affected, const struct catalo
 }
 
 static void add_service(struct service_tally *tally, const struct catalog_service *service) {
-    struct instance_counts counts = count_instances(service->instances);
+    struct instance_counts counts = count_instances(tally->catalog, service->instances);
     counts.lost = json_count_of(tally->lost.counts, service->name);
     (void)json_object_del(tally->lost.counts, service->name);
     if (counts.by_health[INSTANCE_PASSING] == 0) {
@@ -148,7 +155,8 @@ void service_tally_free(struct service_tally *tally) {
 
 static void report_down(const struct service_tally *tally, struct findings *findings) {
     const bool is_in_dns = tally->down_but_in_dns.count > 0;
-    const char *lack = is_in_dns ? "no passing instance" : "no instance in use";
+    const bool is_in_use = is_in_dns || tally->keeps_down_service;
+    const char *lack = is_in_use ? "no passing instance" : "no instance in use";
     if (tally->down.count == 1) {
         findings_add(findings, FINDING_SERVICE_DOWN, SEVERITY_CRITICAL, "%s has %s: %s.%s", tally->down.first[0], lack,
                      tally->first_down.text, is_in_dns ? " DNS still hands out its instances." : "");

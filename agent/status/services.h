@@ -23,6 +23,7 @@ struct service_tally {
     struct names down;
     struct phrase first_down; /* the instances of the first of them: "2 failing, 1 draining" */
     struct names down_but_in_dns;
+    bool keeps_down_service; /* targets and the Consul API also have the kept instances that have no DNS name */
     struct names with_losses;
     size_t lost_count; /* of the services that have others in use */
     struct affected_services failing, draining;

@@ -1,0 +1,38 @@
+/* What `selkie status` says about a service whose members have failed together. */
+#include "agent/status/services.h"
+#include "reader.h"
+
+/* The service's only instance is lost in a gossip cut. */
+static void expect_finding_in_cut(const char *name, const char *expected) {
+    crash(2);
+    crash(3);
+    struct service_tally tally = {.catalog = catalog, .lost.counts = json_pack("{s:i}", name, 1)};
+    struct findings findings = {0};
+    while (service_tally_continue(&tally)) {
+    }
+    service_tally_report(&tally, &findings);
+    assert_string_equal(findings.items[FINDING_SERVICE_DOWN].text, expected);
+    findings_free(&findings);
+    service_tally_free(&tally);
+}
+
+CLUSTER_TEST(dns_still_hands_out_a_kept_instance) {
+    OFFER(2, "web");
+    expect_finding_in_cut("web", "web has no passing instance: 1 lost. DNS still hands out its instances.");
+}
+
+CLUSTER_TEST(a_kept_instance_without_a_dns_name_is_not_called_unused) {
+    PUBLISH(2, "web.v2", .id = "a");
+    expect_finding_in_cut("web.v2", "web.v2 has no passing instance: 1 lost.");
+}
+
+CLUSTER_TEST(a_strict_instance_is_not_in_use) {
+    OFFER(2, "db", .is_strict = true);
+    expect_finding_in_cut("db", "db has no instance in use: 1 lost.");
+}
+
+CLUSTER_TEST(no_instance_is_in_use_if_the_agent_keeps_none) {
+    OFFER(2, "web");
+    catalog_set_keep_failed(catalog, 0);
+    expect_finding_in_cut("web", "web has no instance in use: 1 lost.");
+}
