@@ -44,7 +44,7 @@ bool consul_source_is_starting(const struct consul *consul, enum consul_source s
     if (!consul->context->has_joined || view->readiness == CATALOG_JOINING || view->readiness == CATALOG_ARRIVING) {
         return true;
     }
-    /* After an ordinary restart, the agent counts as cut off until it has met most members again. */
+    /* An agent that restarts after many failures counts as cut off until it has met most members again. */
     return view->readiness == CATALOG_CUT_OFF && !view->has_all_remembered;
 }
 
