@@ -11,6 +11,8 @@
  *                       This also holds 30 s after instances have ended in a transition. A revoked agent then refuses
  *                       reads, and no other agent lists it as live. Without a store, the tag of a twin passes
  *                       exactly if that twin does.
+ *                       It also holds within a minute if all machines shut down gracefully, and only some return,
+ *                       beside new ones. At least two machines must run then.
  *   twins-have-records  If two instances of a healthy member share an endpoint, it has published a record for each.
  *                       If their entry passes, it lacks the tag of a twin that does not.
  *   instance-rights     An agent lists no instance that its member's credential does not allow, once the agent has
@@ -32,6 +34,9 @@ void truth_check_process(struct process *process);
 void truth_check_rotation(struct process *reader);
 
 void truth_check_settled(struct world *world);
+
+/* Runs until catalog-converges holds. Unlike run_recovery, it does not expect all machines to run with all rights. */
+void truth_await_catalogs(struct world *world, uint64_t within_us);
 
 /* Returns true if no deadline is open. */
 bool truth_check_breakage(struct world *world);

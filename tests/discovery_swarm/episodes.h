@@ -3,6 +3,8 @@
  *   a cut       Two or more members are cut off, or lose power, at once. Agents restart meanwhile.
  *   an absence  Machines are off for up to two days. Others withdraw instances, leave and fail meanwhile.
  *
+ * Some of these runs end with a failover behind a cut, or with a shutdown of all machines, of which only some return.
+ *
  * The operator writes down what happens, and check_absence.h states what has to hold. */
 #ifndef DISCOVERY_SWARM_EPISODES_H
 #define DISCOVERY_SWARM_EPISODES_H

@@ -7,7 +7,6 @@
 #include "check_truth.h"
 #include "operator.h"
 
-#define STEP_US SELKIE_MS(500)
 #define DEADLINE_US SELKIE_S(30)
 #define WRITTEN_US SELKIE_S(1) /* until the file of registrations has a change */
 #define RIGHTS_WITHOUT_STORE "service:*,tag:*,tag:owner-id=*,operate,owner"
@@ -25,16 +24,6 @@ static void hesitate(struct world *world) {
     run_for(world, SELKIE_MS(DRAW_ONE_OF(&world->guest->draw, 0, 20, 1000, 5000)));
 }
 
-/* The node swarm's liveness invariants expect each member to have all rights, so this asks only for the catalogs. */
-static void await_catalogs(struct world *world) {
-    world->settle_by_us = world->now_us + DEADLINE_US;
-    do {
-        run_for(world, STEP_US);
-        world->is_settled = true;
-        truth_check_settled(world);
-    } while (!world->is_settled && !world->is_stuck && world->now_us < world->settle_by_us);
-}
-
 /* Some losses last longer than the store keeps the ephemeral entries of a member without a link. */
 static void end_instances_meanwhile(struct world *world) {
     struct draw *draw = &world->guest->draw;
@@ -46,7 +35,7 @@ static void end_instances_meanwhile(struct world *world) {
         }
     }
     if (draw_chance(draw, 75)) {
-        await_catalogs(world);
+        truth_await_catalogs(world, DEADLINE_US);
         run_for(world, SELKIE_S(DRAW_ONE_OF(draw, 0, 0, 10, 40, 130)));
     }
     hesitate(world);
