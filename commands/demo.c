@@ -3,6 +3,7 @@
 #include "agent/settings/key_file.h"
 #include "cli/human.h"
 #include "cli/platform/processes.h"
+#include "cli/text_file.h"
 #include "commands/client.h"
 #include "commands/commands.h"
 #include "commands/member_list.h"
@@ -64,8 +65,10 @@ static void path_of(const struct demo_agents *demo, char *path, size_t size, con
     snprintf(path, size, "%s/%s%s", demo->directory, name, suffix);
 }
 
-/* Settings of the user's own agent do not concern the demo. */
+/* The settings and the directories of the user's own agent do not concern the demo. */
 static void clear_environment(void) {
+    (void)unsetenv("STATE_DIRECTORY");
+    (void)unsetenv("RUNTIME_DIRECTORY");
     for (char **variable = environ; *variable != NULL;) {
         char name[80];
         if (strncmp(*variable, "SELKIE_", strlen("SELKIE_")) == 0) {
@@ -92,6 +95,7 @@ static _Noreturn void execute(const struct demo_agents *demo, const struct demo_
     execl(demo->program, "selkie", "agent", "--name", agent->name, "--key", key, "--profile", "local", "--service",
           SERVICE ":8080", "--dns", "127.0.0.1:0", "--never-impaired", "--socket", agent->client.socket, "--bind",
           agent->address, *join != '\0' ? "--join" : (char *)NULL, join, (char *)NULL);
+    perror(demo->program);
     _exit(1);
 }
 
@@ -106,8 +110,33 @@ static void format_seeds(const struct demo_agents *demo, char *seeds, size_t siz
     }
 }
 
+/* Cuts the final newline off the text. */
+static const char *last_line(char *text) {
+    char *newline = strrchr(text, '\n');
+    if (newline != NULL && newline[1] == '\0') {
+        *newline = '\0';
+        newline = strrchr(text, '\n');
+    }
+    return newline != NULL ? newline + 1 : text;
+}
+
+/* The agent's error is the last line of its log, which the demo is about to delete. */
+static void explain_failed_start(const struct demo_agents *demo, const struct demo_agent *agent, int status,
+                                 struct error *error) {
+    char path[128];
+    path_of(demo, path, sizeof path, agent->name, ".log");
+    char *log = text_file_read(path, error);
+    if (WIFSIGNALED(status)) {
+        error_set(error, "%s", strsignal(WTERMSIG(status)));
+    } else if (log != NULL) {
+        error_set(error, "%s", log[0] != '\0' ? last_line(log) : "its log is empty");
+    }
+    error_prefix(error, "%s failed to start: ", agent->name);
+    free(log);
+}
+
 /* Ask the agent for its addresses until it answers. */
-static bool wait_for_address(struct demo_agent *agent, struct error *error) {
+static bool wait_for_address(const struct demo_agents *demo, struct demo_agent *agent, struct error *error) {
     for (unsigned i = 0; i < START_SECONDS * 1000 / START_POLL_MS; i++) {
         int code;
         json_t *answer = client_request(&agent->client, "GET", "/v1/agent", NULL, &code, error);
@@ -121,9 +150,11 @@ static bool wait_for_address(struct demo_agent *agent, struct error *error) {
             }
             return true;
         }
-        if (waitpid(agent->process, NULL, WNOHANG) != 0) {
+        int status = 0;
+        if (waitpid(agent->process, &status, WNOHANG) != 0) {
             agent->process = 0;
-            return error_set(error, "%s failed to start", agent->name);
+            explain_failed_start(demo, agent, status, error);
+            return false;
         }
         uv_sleep(START_POLL_MS);
     }
@@ -145,7 +176,7 @@ static bool demo_agents_start(struct demo_agents *demo, size_t which, struct err
         agent->process = 0;
         return error_set(error, "cannot start an agent: %s", strerror(errno));
     }
-    return wait_for_address(agent, error);
+    return wait_for_address(demo, agent, error);
 }
 
 /* Sends a signal. For SIGKILL and SIGTERM, it waits until the process has exited. */

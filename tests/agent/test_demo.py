@@ -40,12 +40,14 @@ def agents_of(folder):
 class Demo(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        # The demo must ignore the user's own agent. Files in its directories would be left over in the folder.
+        own_agent = {"SELKIE_LOG_LEVEL": "nonsense", "STATE_DIRECTORY": self.folder, "RUNTIME_DIRECTORY": self.folder}
         self.demo = subprocess.Popen(
             [_selkie.SELKIE, "demo"],
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
-            env={**os.environ, "TMPDIR": self.folder, "SELKIE_LOG_LEVEL": "nonsense"},  # the user's settings do no harm
+            env={**os.environ, "TMPDIR": self.folder, **own_agent},
         )
         self.addCleanup(self.demo.stdout.close)
         self.addCleanup(self.demo.stderr.close)
@@ -94,6 +96,12 @@ class DemoInATerminal(unittest.TestCase):
 
 
 class FailedDemo(unittest.TestCase):
+    def test_it_prints_the_error_of_an_agent_that_fails_to_start(self):
+        """The demo itself needs fewer descriptors than an agent."""
+        code, _, err = _selkie.run("-c", 'ulimit -n 8 && exec "$0" demo', _selkie.SELKIE, program="sh")
+        self.assertEqual(code, 1)
+        self.assertRegex(err, r"\Aselkie demo: ann failed to start: selkie agent: .*open files.*\n\Z")
+
     def test_without_its_directory_it_deletes_nothing(self):
         """In a root directory of its own, since containers have their key at /cluster.key."""
         if not shutil.which("ldd") or subprocess.run(["unshare", "--root=/", "true"], capture_output=True).returncode:
