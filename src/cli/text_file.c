@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -192,6 +193,23 @@ static char *read_and_close(FILE *in, const char *path, size_t max_mib, struct e
     return text;
 }
 
+/* In a container or a unit, it is not obvious as which user a program runs. The IDs are numbers, because a container
+ * has other names for them than its host. */
+static void explain_failed_open(const char *path, int number, struct error *error) {
+    const unsigned user = (unsigned)geteuid();
+    struct stat about;
+    if (number != EACCES) {
+        error_set(error, "%s: %s", path, strerror(number));
+    } else if (stat(path, &about) != 0) {
+        error_set(error, "%s: %s: selkie runs as user %u, and cannot reach the file: check its directories", path,
+                  strerror(number), user);
+    } else {
+        error_set(error, "%s: %s: selkie runs as user %u, and the file has owner %u, group %u and mode %03o", path,
+                  strerror(number), user, (unsigned)about.st_uid, (unsigned)about.st_gid,
+                  (unsigned)about.st_mode & 0777U);
+    }
+}
+
 char *text_file_read_from(FILE *in, const char *path, struct error *error) {
     return read_text(in, path, USUAL_MAX_MIB, error);
 }
@@ -202,7 +220,7 @@ char *text_file_read_large(const char *path, size_t max_mib, struct error *error
     }
     FILE *in = fopen(path, "r");
     if (in == NULL) {
-        error_set(error, "%s: %s", path, strerror(errno));
+        explain_failed_open(path, errno, error);
         return NULL;
     }
     return read_and_close(in, path, max_mib, error);
@@ -215,7 +233,7 @@ char *text_file_read(const char *path, struct error *error) {
 char *text_file_read_with_timeout(const char *path, struct error *error) {
     const int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (file < 0) {
-        error_set(error, "%s: %s", path, strerror(errno));
+        explain_failed_open(path, errno, error);
         return NULL;
     }
     FILE *in = fdopen(file, "r");

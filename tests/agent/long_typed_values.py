@@ -138,6 +138,23 @@ class Mistakes(unittest.TestCase):
             complaint = f"selkie agent: snapshot {snapshot}: permission denied\n"
             self.assertEqual((code, err), (1, complaint))
 
+    def test_the_error_for_an_unreadable_file_names_the_user_and_the_owner(self):
+        folder = self.enterContext(_agents.Agents()).folder
+        secret, closed, program = folder / "secret", folder / "closed", _selkie.copy_for_others(folder)
+        secret.touch(0o200)
+        closed.mkdir(0o600)
+        folder.chmod(0o755)
+        nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
+        user = nobody.get("user", os.geteuid())
+        ownership = f"the file has owner {os.geteuid()}, group {secret.stat().st_gid} and mode 200"
+        cases = [(flag, secret, ownership) for flag in ("--key", "--credential", "--http-token", "--config")]
+        for flag, path, reason in [*cases, ("--key", closed / "cluster.key", "cannot reach the file")]:
+            with self.subTest(flag=flag, path=path):
+                flags = ("--socket", "/nonexistent/a", "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0", flag, path)
+                code, _, err = _selkie.run("agent", *flags, program=program, cwd="/", **nobody)
+                self.assertNotEqual(code, 0)
+                self.assertIn(f"{path}: Permission denied: selkie runs as user {user}, and {reason}", err)
+
 
 if __name__ == "__main__":
     unittest.main()
