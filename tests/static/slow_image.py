@@ -141,6 +141,13 @@ class Image(unittest.TestCase):
         container = Container(self.folder / "arm64", "arm64")
         self.assertTrue((container.root / "usr/bin/selkie").read_bytes() == ARM64.read_bytes())
 
+    def test_docker_finds_a_tag_for_each_processor(self):
+        """Like `docker load`, skopeo's transport docker-archive reads only manifest.json."""
+        tag = "localhost/selkie:" + re.search(r"selkie-(.*)-image", IMAGE.name)[1]
+        for name, architecture in (tag, "amd64"), (f"{tag}-arm64", "arm64"):
+            config = json.loads(call("skopeo", "inspect", "--config", f"docker-archive:{IMAGE}:{name}"))
+            self.assertEqual(config["architecture"], architecture)
+
 
 if __name__ == "__main__":
     _static.main()
