@@ -19,7 +19,8 @@ from _command import call
 
 ROOT = _selkie.SOURCE / "build/debian"
 PACKAGES = (
-    "systemd-sysv,dbus,polkitd,iproute2,iputils-ping,procps,nodejs,python3-minimal,rpm,podman,crun,cron,redis-server,"
+    "systemd-sysv,dbus,polkitd,iproute2,iputils-ping,procps,nodejs,python3-minimal,rpm,podman,crun,catatonit,"
+    "busybox-static,cron,redis-server,"
     "bind9-dnsutils,curl,dns-root-data,dnsmasq,haproxy,libnginx-mod-http-echo,nginx,systemd-resolved,unbound"
 )
 # A test starts those that it needs.
@@ -54,22 +55,25 @@ def codename():
     return re.search(r"^VERSION_CODENAME=(\w+)", release, re.M).group(1)
 
 
-def make():
-    new = ROOT.with_suffix(".new")
+def make_tree(root, release, packages, configure=None):
+    """Install a minimal Debian into a directory, unless an earlier run has done so with the same packages."""
+    record = root / "packages"
+    if record.exists() and record.read_text() == packages:
+        return
+    new = root.with_suffix(".new")
     shutil.rmtree(new, ignore_errors=True)
-    call("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io", f"--include={PACKAGES}", codename(), new)
-    call("systemctl", f"--root={new}", "disable", *SERVICES)
-    (new / "etc/systemd/system/systemd-sysctl.service").symlink_to("/dev/null")  # those of the machine are not ours
-    (new / "etc/resolv.conf").unlink(missing_ok=True)
-    (new / "packages").write_text(PACKAGES)
-    shutil.rmtree(ROOT, ignore_errors=True)
-    new.rename(ROOT)
+    call("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io", f"--include={packages}", release, new)
+    if configure:
+        configure(new)
+    (new / record.name).write_text(packages)
+    shutil.rmtree(root, ignore_errors=True)
+    new.rename(root)
 
 
-def is_current():
-    """Is there a Debian, and with all packages?"""
-    packages = ROOT / "packages"
-    return packages.exists() and packages.read_text() == PACKAGES
+def configure_container(root):
+    call("systemctl", f"--root={root}", "disable", *SERVICES)
+    (root / "etc/systemd/system/systemd-sysctl.service").symlink_to("/dev/null")  # those of the machine are not ours
+    (root / "etc/resolv.conf").unlink(missing_ok=True)
 
 
 def install():
@@ -96,8 +100,7 @@ def prepare():
         raise unittest.SkipTest(f"there is no {missing[0]}" if missing else "only root can boot a Debian")
     with open(LOCK, "a") as lock:  # no container may run while its files change
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not is_current():
-            make()
+        make_tree(ROOT, codename(), PACKAGES, configure_container)
         install()
     with Debian("") as debian:
         if not debian.is_up():
@@ -126,7 +129,35 @@ def remove_control_group(group):
         time.sleep(0.02)
 
 
-class Debian:
+class Machine:
+    """What tests do on any machine with systemd. A subclass has `name`, `run` and `write`."""
+
+    deadline_s = DEADLINE
+    poll_s = 0.1
+
+    def succeed(self, script):
+        code, output = self.run(script)
+        if code != 0:
+            raise AssertionError(f"{self.name}: {script}: {output}{self.run('journalctl -n 40')[1]}")
+        return output
+
+    def install(self, *blocks):
+        """Save files of the manual where it says."""
+        for block in blocks:
+            self.write(block.path, block, 0o755 if block.startswith("#!") else 0o644)
+        self.succeed("systemctl daemon-reload")
+
+    def until(self, script, wanted):
+        """Wait until the output of commands has this text."""
+        deadline = time.monotonic() + self.deadline_s
+        while wanted not in (output := self.run(script)[1]):
+            if time.monotonic() > deadline:
+                raise AssertionError(f"{script}: no {wanted!r} in {output}\n{self.run('journalctl -u selkie')[1]}")
+            time.sleep(self.poll_s)
+        return output
+
+
+class Debian(Machine):
     """It runs until the end of its `with` block. A folder from here can be its /mnt."""
 
     def __init__(self, settings, mounted=None, name="selkie-test", network=None):
@@ -235,12 +266,6 @@ class Debian:
         )
         return done.returncode, done.stdout
 
-    def succeed(self, script):
-        code, output = self.run(script)
-        if code != 0:
-            raise AssertionError(f"{self.name}: {script}: {output}{self.run('journalctl -n 40')[1]}")
-        return output
-
     def write(self, path, text, mode=0o644):
         file = self.path(path)
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -248,21 +273,6 @@ class Debian:
             file.unlink()
         file.write_text(text)
         file.chmod(mode)
-
-    def install(self, *blocks):
-        """Save files of the manual where it says."""
-        for block in blocks:
-            self.write(block.path, block, 0o755 if block.startswith("#!") else 0o644)
-        self.succeed("systemctl daemon-reload")
-
-    def until(self, script, wanted):
-        """Wait until the output of commands has this text."""
-        deadline = time.monotonic() + DEADLINE
-        while wanted not in (output := self.run(script)[1]):
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{script}: no {wanted!r} in {output}\n{self.run('journalctl -u selkie')[1]}")
-            time.sleep(0.1)
-        return output
 
 
 class Network(contextlib.ExitStack):

@@ -44,14 +44,8 @@ def check_machine():
         raise unittest.SkipTest(f"the user {OWNER} of the nodes cannot read {PROGRAMS}")
 
 
-def make_root():
-    if not ROOT.exists():
-        new = ROOT.with_suffix(".new")
-        shutil.rmtree(new, ignore_errors=True)
-        options = ("--variant=minbase", "--dpkgopt=force-unsafe-io", f"--include={PACKAGES}")
-        call("mmdebstrap", *options, _debian.codename(), new)
-        call("chown", "-hR", f"{OWNER}:{OWNER}", new)
-        new.rename(ROOT)
+def give_to_owner(root):
+    call("chown", "-hR", f"{OWNER}:{OWNER}", root)
 
 
 def make_images():
@@ -102,7 +96,7 @@ STORAGE_CLASS = {
 class Cluster:
     def __enter__(self):
         check_machine()
-        make_root()
+        _debian.make_tree(ROOT, _debian.codename(), PACKAGES, give_to_owner)
         make_images()
         command = [pathlib.Path(__file__).with_name("cluster"), ROOT, PROGRAMS]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
