@@ -19,7 +19,7 @@ from typing import Protocol
 
 from _balance_site import HOST_IP, HOST_NAME, NAME, TRAEFIK_RECIPE, Site, start, together, write
 from _fault_site import DNS
-from _fixtures import CONDA, ROOT, agents, manual, namespaces, network, nginx, recipes, unbound
+from _fixtures import CONDA, ROOT, agents, manual, namespaces, network, nginx, recipes, resolved, unbound
 
 TOOLS = ROOT / "build/tools"
 PROGRAMS = {
@@ -75,8 +75,8 @@ def start_unbound() -> None:
     start("unbound", "unbound", "-d", "-c", config)
 
 
-def start_resolved() -> list[str]:
-    """Runs the commands of the manual's unit, with a bus in the site's /run. Returns where the agent has to listen."""
+def start_resolved() -> None:
+    """Runs the commands of the manual's unit, with a bus in the site's /run."""
     users = pathlib.Path("/etc/passwd").read_text()
     cover("/etc/passwd", "passwd", f"systemd-resolve:x:0:0::/:/bin/false\n{users}")
     for directory in "/run/dbus", "/run/systemd":
@@ -85,10 +85,8 @@ def start_resolved() -> list[str]:
     agents.until(lambda: os.listdir("/run/dbus"))
     start("resolved", PROGRAMS["resolved"])
     agents.until(lambda: subprocess.run(["resolvectl", "dns"], capture_output=True).returncode == 0)
-    unit = manual.file("docs/dns.md", "/etc/systemd/system/selkie-resolved.service")
-    for command in re.findall(r"^ExecStart=(.*)", unit, re.M):
+    for command in re.findall(r"^ExecStart=(.*)", resolved.unit(), re.M):
         network.run(*command.split())
-    return re.findall(r"dns (.*):", manual.file("docs/dns.md", "/etc/selkie/conf.d/resolved.conf"))
 
 
 def start_name_servers(site: Site, consumers: list[str]) -> None:
@@ -98,7 +96,9 @@ def start_name_servers(site: Site, consumers: list[str]) -> None:
         write(os.path.realpath("/etc/resolv.conf"), "")  # the site's /run is empty
     cover("/etc/resolv.conf", "resolv.conf", "")
     cover("/etc/nsswitch.conf", "nsswitch.conf", "hosts: dns\npasswd: files\ngroup: files\n")
-    site.start_reader(start_resolved() if "resolved" in words else [])
+    site.start_reader()
+    if "resolved" in words:
+        start_resolved()
     if "dnsmasq" in words:
         start_dnsmasq()
     if "unbound" in words:

@@ -163,10 +163,10 @@ class Site:
         for setting in "ipv4/ip_forward", "ipv6/conf/all/forwarding":  # of this namespace
             write(f"/proc/sys/net/{setting}", "1")
 
-    def start_reader(self, more_dns_ips: list[str]) -> None:
+    def start_reader(self) -> None:
         """It also answers at port 53 of its IPv4 address: resolv.conf cannot name a port, and Consul has only one."""
         loopback, port = DNS.split(":")
-        ips = loopback, self.reader.ipv4, *more_dns_ips
+        ips = loopback, self.reader.ipv4
         if self.system == "consul":
             self.reader.flags += ["-client", " ".join(ips)]
         else:

@@ -25,6 +25,7 @@ namespaces: Any = importlib.import_module("_namespaces")
 network: Any = importlib.import_module("_network")
 nginx: Any = importlib.import_module("_nginx")
 recipes: Any = importlib.import_module("_recipes")
+resolved: Any = importlib.import_module("_resolved")
 slow_network: Any = importlib.import_module("_slow_network")
 unbound: Any = importlib.import_module("_unbound")
 BUILD: pathlib.Path = importlib.import_module("_selkie").BUILD

@@ -7,6 +7,7 @@ import unittest
 import _debian
 import _machine
 import _manual
+import _resolved
 
 FIRST, DYING, LAST = 2, 3, 4  # members: their addresses end so
 MANY = 60
@@ -75,10 +76,9 @@ class Clients(unittest.TestCase):
         self.check_names()
 
     def test_systemd_resolved(self):
-        self.machine.install(_manual.file("docs/dns.md", "/etc/systemd/system/selkie-resolved.service"))
+        self.machine.install(_resolved.unit())
         self.machine.succeed("systemctl start selkie-resolved")
         self.addCleanup(self.machine.succeed, "systemctl stop systemd-resolved")
-        self.machine.use(_manual.file("docs/dns.md", "/etc/selkie/conf.d/resolved.conf"), "selkie")
         self.resolve_with("127.0.0.53")
         self.check_names()
 

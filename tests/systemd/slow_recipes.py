@@ -6,6 +6,8 @@ import unittest
 import _debian
 import _leaders
 import _manual
+import _resolved
+import _selkie
 
 WEB_SERVER = "server { listen 8080; return 200 $hostname; }\n"
 API_SERVER = """#!/bin/sh
@@ -61,10 +63,7 @@ class Recipes(unittest.TestCase):
         second.write("/etc/dnsmasq.d/own.conf", "port=5300\nno-resolv\naddress=/example.com/10.9.9.9\naddress=/#/\n")
         second.succeed("systemctl enable --now dnsmasq")
         for machine in self.machines:
-            machine.install(
-                _manual.file("docs/dns.md", "/etc/selkie/conf.d/resolved.conf"),
-                _manual.file("docs/dns.md", "/etc/systemd/system/selkie-resolved.service"),
-            )
+            machine.install(_resolved.unit())
             machine.write("/etc/resolv.conf", "nameserver 127.0.0.53\n")
         first.write("/etc/network-delay", "3\n")  # the agent must not advertise the address of selkie0 meanwhile
         self.exercise("selkie-resolved", self.resolve)
@@ -72,6 +71,15 @@ class Recipes(unittest.TestCase):
         first.succeed("systemctl restart systemd-resolved")
         self.resolve(first)
         first.until("getent hosts example.com", "10.9.9.9")
+
+    def test_a_cluster_starts_after_an_installation_from_source(self):
+        """The fixture has installed the program, as the first two commands do. tests/bare runs those."""
+        _, _, *install = _manual.block("docs/getting-started.md", "scripts/setup build").commands
+        keygen, _, *start = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
+        (machine,) = self.enterContext(_debian.Network()).boot(1, _selkie.SOURCE)
+        machine.succeed("systemctl disable --now selkie && rm -r /etc/selkie /var/lib/selkie && userdel selkie")
+        machine.succeed(" && ".join(['sudo() { "$@"; }', "cd /mnt", *install, keygen, *start]))
+        machine.until("selkie members", "web:80")
 
     def serve_web(self):
         for machine in self.boot():
