@@ -44,9 +44,9 @@ class Containers(unittest.TestCase):
     def start_cluster(self, machine_count, container_count):
         self.balancer = Machine(self.network, 100, "172.17.0", 2)
         self.machines = [Machine(self.network, n, f"10.1.{n}", container_count) for n in range(1, machine_count + 1)]
-        line = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/web.conf").splitlines(keepends=True)[0]
+        line = _manual.file("docs/docker.md", "/etc/selkie/conf.d/web.conf").splitlines(keepends=True)[0]
         self.assertIn(f"10.1.1.2:{PORT}", line)
-        self.balancer.settings = _manual.file("docs/discovery.md", "/etc/selkie/conf.d/dns.conf")
+        self.balancer.settings = _manual.file("docs/docker.md", "/etc/selkie/conf.d/dns.conf")
         for machine in self.machines:
             machine.settings = "".join(line.replace("10.1.1.2", host) for host in machine.containers)
             for host, namespace in machine.containers.items():
@@ -192,7 +192,7 @@ class Containers(unittest.TestCase):
         (docker := self.folder / "docker").write_text("#!/bin/sh\nexec cat\n")  # runs until its input ends
         docker.chmod(0o755)
         self.servers.start(machine.namespace, machine.address, 8081)
-        (command,) = _manual.block("docs/discovery.md", "selkie register web:8081 -- docker").commands
+        (command,) = _manual.block("docs/docker.md", "selkie register web:8081").commands
         with subprocess.Popen(command, shell=True, env=self.environment(machine), stdin=subprocess.PIPE):
             self.until_haproxy_uses(instances_of(machine) | {f"{machine.address}:8081"})
         self.until_haproxy_uses(instances_of(machine))

@@ -8,11 +8,10 @@ import _tree
 
 # The page, the beginning of the blocks, and why no test runs them as they are written.
 NOT_RUN = [
-    ("docs/getting-started.md", "scripts/setup build", "installs on the machine; see tests/install and tests/systemd"),
     ("docs/getting-started.md", "   member web-1", "a diagram"),
     ("docs/platforms.md", "scripts/setup static", "installs on the machine; tests/static runs scripts/static"),
     ("docs/platforms.md", "tar -C /", "unpacks into the machine's root directory"),
-    ("docs/platforms.md", "skopeo copy", "needs a registry; tests/static/slow_podman.py runs the second line"),
+    ("docs/docker.md", "skopeo copy", "needs a registry; tests/static/slow_image.py copies the image to a directory"),
     ("docs/from-serf.md", "serf agent", "Serf's command, with a placeholder for its key"),
     ("docs/interop.md", "udp_agent", "needs foca's agent, a Rust program"),
     ("lab/docs/sim.md", "selkie sim: 10,000", "an error that depends on the free memory; see test_memory.c"),

@@ -1,0 +1,45 @@
+# A cluster of three agents on one Docker host. docs/docker.md says how to get the image, and how to create the files
+# cluster.key and view.token beside this file.
+name: selkie
+
+services:
+  # The agent that serves the web UI, at http://127.0.0.1:9746/.
+  ui:
+    image: selkie
+    pull_policy: never
+    restart: unless-stopped
+    command:
+      - agent
+      - --name=ui
+      - --key=/run/secrets/key
+      - --cluster=demo
+      - --join=ui,agent
+      # A published port does not arrive on the container's loopback address, so the UI needs a token.
+      - --http=0.0.0.0:9746
+      - --http-view-token=/run/secrets/view-token
+    ports: ["127.0.0.1:9746:9746"]
+    secrets: [key, view-token]
+    volumes: ["state:/var/lib/selkie"] # a named volume keeps the store through `docker compose down`
+
+  # Any number of further agents. They must not share a volume, so each gets the anonymous volume of the image.
+  agent:
+    image: selkie
+    pull_policy: never
+    restart: unless-stopped
+    command:
+      - agent
+      - --key=/run/secrets/key
+      - --cluster=demo
+      - --join=ui,agent
+    secrets: [key]
+    deploy:
+      replicas: 2
+
+secrets:
+  key:
+    file: cluster.key
+  view-token:
+    file: view.token
+
+volumes:
+  state:
