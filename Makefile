@@ -10,7 +10,8 @@
 #   make slow         the tests slow_*, other builds, mutants and more (PHASES="cross fuzz": only these phases;
 #                     RESUME=1: only the tests that failed, are new or did not finish)
 #   make nightly      the same with all mutants, the static analyser and the fuzzers' coverage
-#   make deployment   the manifests on Kubernetes, the range of libuv, the first commands on a bare Debian (also PHASES, RESUME)
+#   make deployment   the manifests on Kubernetes, the recipes in a virtual machine with Docker, the range of libuv,
+#                     the first commands on a bare Debian (also PHASES, RESUME)
 #   make mutants      plant each bug of tests/mutants in a copy; a test must fail (generated bugs: scripts/mutants --help)
 #   make soak         run the swarms and the simulated tests with new seeds, for SOAK_SECONDS
 #   make fuzz         run each fuzzer for FUZZ_SECONDS
