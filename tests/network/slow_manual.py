@@ -261,7 +261,7 @@ class Manual(unittest.TestCase):
         host.until("selkie services --state failing", "8081")
 
         host.settings.write_text("key cluster.key\ndns 127.0.0.1:8600\ncheck db=false\ncheck-every 1s\n")
-        host.configure(block("docs/dns.md", "service db:5432 strict") + block("docs/discovery.md", "service web:8081"))
+        host.configure(block("docs/dns.md", "service db:5432 strict") + block("docs/docker.md", "service web:8081"))
         host.until("selkie services --name web", "passing .*:8081.*passing .*:8082")
         host.until("dig @127.0.0.1 -p 8600 db.service.selkie", "NXDOMAIN")
 
