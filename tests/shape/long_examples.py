@@ -28,7 +28,8 @@ def is_run(path):
     users = [other for other in source.parent.glob("*.c") if f'"{source.name}"' in other.read_text()]
     names = "|".join(program.stem for program in users or [source])
     call = re.compile(rf'(?:"examples"(?:,| /) |example\(|program = )"(?:{names})"')
-    tests = [*_tree.SOURCE.glob("tests/examples/*.py"), *_tree.SOURCE.glob("tests/agent/*.py")]
+    directories = ("examples", "agent", "python/package")
+    tests = [test for name in directories for test in _tree.SOURCE.glob(f"tests/{name}/*.py")]
     return any(call.search(test.read_text()) for test in tests)
 
 
@@ -39,7 +40,7 @@ def complain(mark, code):
     if not (_tree.SOURCE / path).is_file():
         return f"{path} does not exist"
     if not is_run(path):
-        return f"no test of tests/examples or tests/agent runs {path}"
+        return f"no test of tests/examples, tests/agent or tests/python/package runs {path}"
     wanted = region(path, name)
     if wanted is None:
         return f"{path} has no part {name}"
