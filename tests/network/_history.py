@@ -29,7 +29,7 @@ class History(_address_case.Case):
     def setUp(self):
         super().setUp()
         self.excused.add("store-link")  # the status rightly remembers the outages of these tests
-        self.accepts_notice = False  # instead of the right address, for the cases that docs/address-rules.md lists
+        self.accepts_notice = False  # instead of the right address, for the limits in docs/protocol/addresses.md
 
     # ---- What happens to the site ----
 
