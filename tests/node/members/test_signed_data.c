@@ -231,14 +231,29 @@ NETWORK_TEST(a_member_without_valid_data_is_not_reported_and_rarely_asked) {
     }
 }
 
-/* Rules: P41.5 */
-NETWORK_TEST(a_member_that_restarts_with_invalid_data_is_withdrawn) {
+static void restart_with_invalid_data(void) {
     signers_form(3, "none", 0);
     network_crash(&network, HOSTILE);
     network_start(&network, HOSTILE, "");
     signer_turn_checks_off(HOSTILE);
     assert_int_equal(set_service(HOSTILE, "db"), 0);
     assert_int_equal(selkie_node_join(node_of(HOSTILE), "10.0.0.1"), 0);
+}
+
+/* Rules: P31.46, P41.5 */
+NETWORK_TEST(a_suspicion_does_not_end_the_wait_for_signed_data) {
+    restart_with_invalid_data();
+    network_run(&network, SELKIE_S(2));
+    const struct selkie_member suspect = {
+        .struct_size = sizeof suspect, .identity = &network.members[HOSTILE].address, .state = SELKIE_SUSPECT};
+    assert_int_equal(selkie_apply_many(node_of(0)->engine, &suspect, 1, false), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 0);
+}
+
+/* Rules: P41.5 */
+NETWORK_TEST(a_member_that_restarts_with_invalid_data_is_withdrawn) {
+    restart_with_invalid_data();
     network_run(&network, SELKIE_S(15));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_RESTARTED], 0);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FAILED], 1);
