@@ -30,6 +30,8 @@ static struct link {
     uint64_t bytes; /* in both directions */
 } wire;
 
+static unsigned tag_changes_per_s, tag_changes; /* in the whole cluster */
+
 /* ---- The link ---- */
 
 static bool is_remote(const struct selkie_inet *address) {
@@ -97,6 +99,7 @@ static void form_sites(unsigned members, unsigned remote, const struct selkie_co
     network_free(&network);
     network_init(&network, members, 1);
     wire = (struct link){.first_remote = members - remote, .delay_us = SELKIE_MS(10)};
+    tag_changes_per_s = tag_changes = 0;
     network.on_datagram = carry_datagram;
     network.options.keys = key;
     network.options.key_count = 1;
@@ -118,9 +121,28 @@ static unsigned count_suspicions(void) {
     return count;
 }
 
+static void change_a_tag(void) {
+    enum { STRIDE = 7 }; /* so that both sites have changes in each second */
+    char load[20];
+    tag_changes++;
+    snprintf(load, sizeof load, "%u", tag_changes);
+    assert_int_equal(selkie_node_set_tag(node_of(tag_changes * STRIDE % network.count), "load", load), 0);
+}
+
+static void run_seconds(unsigned seconds) {
+    if (tag_changes_per_s == 0) {
+        network_run(&network, SELKIE_S(seconds));
+        return;
+    }
+    for (unsigned i = 0; i < seconds * tag_changes_per_s; i++) {
+        change_a_tag();
+        network_run(&network, SELKIE_S(1) / tag_changes_per_s);
+    }
+}
+
 static void cut_link(unsigned seconds) {
     network.partition = wire.first_remote;
-    network_run(&network, SELKIE_S(seconds));
+    run_seconds(seconds);
     network.partition = 0;
 }
 
@@ -129,7 +151,7 @@ static unsigned run_until_recovered(unsigned limit_s) {
     unsigned troubled_s = 0;
     for (unsigned second = 1; troubled_s <= limit_s && second <= troubled_s + CALM_S; second++) {
         const unsigned suspicions = count_suspicions();
-        network_run(&network, SELKIE_S(1));
+        run_seconds(1);
         if (count_suspicions() != suspicions || network_until_agreed(&network, 0) != 0) {
             troubled_s = second;
         }
@@ -163,6 +185,31 @@ NETWORK_TEST(sites_recover_from_an_outage_with_40_kbit_per_member) {
 /* With half as much, 100 members can keep the link full for minutes after the longest outage. */
 NETWORK_TEST(with_a_short_queue_20_kbit_per_member_suffice) {
     assert_sites_recover(20, QUEUE_OF_100_MS);
+}
+
+/* Digests that did not wait for queued updates would keep the link full (P17.4). */
+NETWORK_TEST(sites_recover_while_tags_keep_changing) {
+    enum { MEMBERS = 40, KBIT_PER_MEMBER = 40 };
+    form_sites(MEMBERS, MEMBERS / 2, NULL);
+    wire.kbit = (uint64_t)KBIT_PER_MEMBER * MEMBERS;
+    tag_changes_per_s = 5;
+    for (unsigned i = 0; i < 3; i++) {
+        cut_link(120);
+        const unsigned took_s = run_until_recovered(RECOVERY_S);
+        printf("recovered in %u s\n", took_s);
+        assert_in_range(took_s, 0, RECOVERY_S);
+    }
+}
+
+NETWORK_TEST(five_changes_per_second_take_about_20_kbit_per_member) {
+    enum { MEMBERS = 40, SECONDS = 30, DIRECTIONS = 2 };
+    form_sites(MEMBERS, MEMBERS / 2, NULL);
+    tag_changes_per_s = 5;
+    wire.bytes = 0;
+    run_seconds(SECONDS);
+    const uint64_t bits_per_s = 8 * wire.bytes / SECONDS / DIRECTIONS / MEMBERS;
+    printf("%u bit/s per member\n", (unsigned)bits_per_s);
+    assert_in_range(bits_per_s, 16000, 22000);
 }
 
 NETWORK_TEST(a_thin_link_with_a_long_queue_recovers_only_once_the_queue_is_shortened) {
