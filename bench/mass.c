@@ -1,5 +1,6 @@
-/* What an event costs when it hits many members at once. The nodes are simulated, and set up like agents: each has a
- * name, two tags, two instances and a store. Datagrams take 1 to 3 ms, and bytes include IP and UDP headers. */
+/* What an event costs when it hits many members at once, and how long the last member waits for a single change. The
+ * nodes are simulated, and set up like agents: each has a name, two tags, two instances and a store. Datagrams take 1
+ * to 3 ms, and bytes include IP and UDP headers. */
 #include "bench/common.h"
 #include "common/authority.h"
 #include "selkie/sim_node.h"
@@ -9,14 +10,16 @@
 #include <string.h>
 #include <unistd.h>
 
-static const char usage[] = "usage: bench_mass [-c] [-p BYTES] [-l PERCENT] [-s SEED] MEMBERS [EVENT]...\n"
+static const char usage[] = "usage: bench_mass [-c] [-p BYTES] [-l PERCENT] [-s SEED] [-t MS] MEMBERS [EVENT]...\n"
                             "  -c: credentials instead of a key; -p: a further tag of this size; -l: packet loss\n"
+                            "  -t: instead of events, time 2,000 single changes that are about this far apart\n"
                             "  events, after all have joined: rest, change, rolling, crash, restart, split, heal";
 
 enum { IP_AND_UDP_HEADERS = 28, MEMBERS_MAX = 10000, PADDING_MAX = 900, SETTLE_S = 10 };
 
 static struct {
     uint32_t size, padding, loss_percent, seed;
+    uint32_t change_interval_ms; /* 0: single changes are not measured */
     bool has_credentials, is_split;
     selkie_sim *sim;
     selkie_node *nodes[MEMBERS_MAX]; /* NULL: the member does not run */
@@ -176,6 +179,93 @@ static void measure(const char *name) {
            (cpu_ns() - began_ns) / cluster.size / 1e6);
 }
 
+/* ---- Single changes ---- */
+
+enum { CHANGES = 2000, POLL_MS = 10 };
+
+/* The members take turns. A change sets the weight of an instance, which rises with each turn. */
+static struct change {
+    uint32_t owner;
+    uint16_t weight;
+    uint64_t began_us;
+    uint32_t next_reader; /* all members before this one have the change */
+} changes[CHANGES];
+
+static double latencies_s[CHANGES];
+static uint32_t begun_count, finished_count;
+
+/* The changes go on after the last measured one, because the cluster would otherwise become quiet. */
+static void begin_change(uint32_t serial) {
+    const struct change change = {.owner = serial % cluster.size,
+                                  .weight = (uint16_t)(2 + serial / cluster.size), /* the default is 1 */
+                                  .began_us = selkie_sim_now(cluster.sim)};
+    struct selkie_node_instance instance = {
+        .struct_size = sizeof instance, .service = "api", .health = SELKIE_HEALTH_PASSING, .weight = change.weight};
+    selkie_inet_set_port(&instance.address, 8080);
+    require(selkie_node_set_instance(cluster.nodes[change.owner], &instance) == 0, "cannot set an instance");
+    if (begun_count < CHANGES) {
+        changes[begun_count++] = change;
+    }
+}
+
+static bool has_change(const selkie_node *reader, const struct change *change) {
+    struct selkie_node_member owner;
+    struct selkie_node_instance instance;
+    if (!selkie_node_find(reader, selkie_sim_identity(cluster.sim, change->owner), &owner)) {
+        return false;
+    }
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&owner, &cursor, &instance);) {
+        if (instance.weight >= change->weight) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Records the latency of the change if its last reader has just got it. */
+static void poll_change(struct change *change) {
+    const double age_s = (double)(selkie_sim_now(cluster.sim) - change->began_us) / 1e6;
+    require(age_s < 600, "a change has not reached all members after 10 minutes");
+    for (; change->next_reader < cluster.size; change->next_reader++) {
+        if (!has_change(cluster.nodes[change->next_reader], change)) {
+            return;
+        }
+    }
+    latencies_s[finished_count++] = age_s;
+}
+
+static void run_and_poll(uint32_t duration_ms) {
+    for (uint32_t ms = POLL_MS; ms <= duration_ms; ms += POLL_MS) {
+        selkie_sim_run(cluster.sim, SELKIE_MS(POLL_MS));
+        for (uint32_t i = 0; i < begun_count && finished_count < begun_count; i++) {
+            if (changes[i].next_reader < cluster.size) {
+                poll_change(&changes[i]);
+            }
+        }
+    }
+    selkie_sim_run(cluster.sim, SELKIE_MS(duration_ms % POLL_MS));
+}
+
+/* The intervals vary by half, so that the changes are not in step with the gossip timers. */
+static void measure_single_changes(void) {
+    rest(); /* new members send extra digests */
+    const uint64_t began_us = selkie_sim_now(cluster.sim);
+    cluster.bytes_sent = 0;
+    srand48(cluster.seed);
+    for (uint32_t serial = 0; finished_count < CHANGES; serial++) {
+        begin_change(serial);
+        run_and_poll((uint32_t)((0.5 + drand48()) * cluster.change_interval_ms));
+    }
+    const double took_s = (double)(selkie_sim_now(cluster.sim) - began_us) / 1e6;
+    printf("\n| until all have a change: median | p99 | maximum | sent per member |\n");
+    printf("| ---: | ---: | ---: | ---: |\n");
+    printf("| %.2f s | %.2f s | %.2f s | %.1f KB/s |\n", quantile(latencies_s, CHANGES, 0.5),
+           quantile(latencies_s, CHANGES, 0.99), quantile(latencies_s, CHANGES, 1),
+           (double)cluster.bytes_sent / cluster.size / took_s / 1e3);
+}
+
+/* ---- The command line ---- */
+
 static uint32_t number(const char *text, uint32_t least, uint32_t most) {
     char *end;
     const unsigned long value = strtoul(text, &end, 10);
@@ -184,7 +274,7 @@ static uint32_t number(const char *text, uint32_t least, uint32_t most) {
 }
 
 static void read_options(int argc, char **argv) {
-    for (int option; (option = getopt(argc, argv, "cp:l:s:")) != -1;) {
+    for (int option; (option = getopt(argc, argv, "cp:l:s:t:")) != -1;) {
         require(option != '?', usage);
         if (option == 'c') {
             cluster.has_credentials = true;
@@ -192,12 +282,15 @@ static void read_options(int argc, char **argv) {
             cluster.padding = number(optarg, 0, PADDING_MAX);
         } else if (option == 'l') {
             cluster.loss_percent = number(optarg, 0, 100);
+        } else if (option == 't') {
+            cluster.change_interval_ms = number(optarg, 2 * POLL_MS, 60000);
         } else {
             cluster.seed = number(optarg, 0, UINT32_MAX);
         }
     }
     require(optind < argc, usage);
     cluster.size = number(argv[optind++], 10, MEMBERS_MAX);
+    require(cluster.change_interval_ms == 0 || optind == argc, usage);
 }
 
 int main(int argc, char **argv) {
@@ -213,6 +306,9 @@ int main(int argc, char **argv) {
     measure("join");
     for (int i = optind; i < argc; i++) {
         measure(argv[i]);
+    }
+    if (cluster.change_interval_ms != 0) {
+        measure_single_changes();
     }
     size_t data_size;
     (void)selkie_member_data(selkie_node_engine(cluster.nodes[0]), selkie_sim_identity(cluster.sim, 1), &data_size);
