@@ -29,6 +29,7 @@ struct check {
     uv_timer_t timer;
     struct attempt *attempt; /* the current run; NULL: there is none */
     uint64_t began_ms;       /* when the last run, or the TTL, started */
+    uint64_t extension_ms;   /* of the last run's timeout */
     uint64_t first_run_ms;   /* when the run that ended CHECK_NEW started */
     uint64_t starting_ms;    /* when the grace period started */
     uint64_t failing_ms;     /* when remove_after_ms starts: in the future until a first report is due */

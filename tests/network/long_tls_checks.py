@@ -346,6 +346,28 @@ class RedirectsToHttps(CaseWithAgent):
         writer.start()
         self.expect_behind(PASSES, self.serve(respond).port, timeout_s=6)
 
+    def test_a_hang_after_a_slow_redirect_is_not_taken_for_a_pause_of_the_agent(self):
+        def redirect(stream):
+            time.sleep(0.7)
+            stream.sendall(b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % hung.port)
+
+        def first_run_fails():
+            name = self.register(self.serve_plain(redirect).port, "http://127.0.0.1", timeout_s=2, **AS_IN_CONSUL)
+            time.sleep(4)
+            return self.instance(name)["checks"][0]["status"] == "critical"
+
+        hung = self.serve(b"")
+        until(first_run_fails, self.agent)  # on a busy machine, the agent can really pause
+
+    def test_slow_redirects_extend_the_timeout_only_once(self):
+        def redirect(stream):
+            time.sleep(1)
+            stream.sendall(head(302, location="/a"))
+
+        server = self.serve_http2(redirect)
+        self.expect_behind(PASSES, server.port, timeout_s=4)
+        self.assertLessEqual(len(server.requests), 9)  # two timeouts, instead of all ten redirects
+
     def test_nothing_else_does(self):
         for response in head(401), head(404), head(429), head(302, location="/a"), head(302, location="//other.test"):
             self.expect_behind(PASSES, self.serve_http2(response).port)
