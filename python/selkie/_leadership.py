@@ -98,6 +98,8 @@ class Leadership:
         """A late renewal has cancelled the task in this term. If this machine is the cause, that can repeat for ever
         without ending the lease. Returns False if no other candidate is alive."""
         failed: int = self._handle.call(lib.selkie_thread_transfer_leader, self._name, ffi.NULL)
+        if failed == 0:
+            log.warning("election %s: handing over, because a late renewal has cancelled the task", self._job.election)
         return failed == 0
 
     async def _lead(self, term: int) -> None:

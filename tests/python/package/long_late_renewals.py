@@ -36,7 +36,9 @@ class LateRenewals(Case):
 
         second.set_candidate("jobs", True)
         await until(lambda: first.election("jobs").candidates == 2)
-        self.assertEqual(await self.cancel_task(), ["stop first", "start second"])
+        with self.assertLogs("selkie", "WARNING") as logs:
+            self.assertEqual(await self.cancel_task(), ["stop first", "start second"])
+        self.assertIn("election jobs: handing over, because", "".join(logs.output))
         self.assertIs(first.election("jobs").candidacy, selkie.Candidacy.CANDIDATE)
 
 
