@@ -154,6 +154,9 @@ class Mistakes(unittest.TestCase):
                 code, _, err = _selkie.run("agent", *flags, program=program, cwd="/", **nobody)
                 self.assertNotEqual(code, 0)
                 self.assertIn(f"{path}: Permission denied: selkie runs as user {user}, and {reason}", err)
+        _, _, err = _selkie.run("agent", *flags[:4], "--key", "closed/k", program=program, cwd=folder, **nobody)
+        self.assertIn(f"--key: selkie runs as user {user}, and cannot reach the file", err)
+        self.assertNotIn("closed/k", err)  # a key can look like that
 
 
 if __name__ == "__main__":
