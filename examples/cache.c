@@ -17,10 +17,11 @@
 
 #define CACHES "role=cache"
 #define EXPIRY_US SELKIE_S(3600)
-#define STOP_US SELKIE_S(5) /* to send the entries, and again to wait for the last responses */
+#define STOP_US SELKIE_S(5) /* to hand the entries over, and again to leave */
 
 enum { PUT, MOVE, GET }; /* the numbers of requests. The name of a MOVE is the version of its entry */
 enum { SLOTS = 65536, RETRY_MS = 100 };
+enum { MOVES_MAX = 200 }; /* that are open at a time, so that other requests still fit into max_outgoing_bytes */
 
 static struct entry {
     char *key, *value;
@@ -28,7 +29,8 @@ static struct entry {
     uint64_t tenure;  /* of the key when the entry arrived: may another owner have overwritten it since? */
 } entries[SLOTS];     /* a newer entry evicts the entry in its slot */
 
-static size_t next_to_move = SLOTS; /* the slot at which the handover goes on. SLOTS: it is complete */
+static size_t next_to_move = SLOTS; /* the slot at which the handover goes on. SLOTS: all moves are sent */
+static size_t open_moves, failed_moves;
 
 /* ---- Entries ---- */
 
@@ -77,6 +79,14 @@ static uint64_t next_version(const char *key) {
     return now > previous ? now : previous + 1;
 }
 
+static size_t count_entries(void) {
+    size_t count = 0;
+    for (size_t slot = 0; slot < SLOTS; slot++)
+        if (entries[slot].key != NULL)
+            count++;
+    return count;
+}
+
 /* ---- Requests ---- */
 
 static int ask_owner(selkie_thread *cluster, uint32_t number, const char *name, const char *key, const char *value) {
@@ -87,7 +97,7 @@ static int ask_owner(selkie_thread *cluster, uint32_t number, const char *name, 
 
 /* An outdated entry moves too, without its value, because its version still displaces older copies. */
 static void move_entries(selkie_thread *cluster) {
-    for (; next_to_move < SLOTS; next_to_move++) {
+    for (; next_to_move < SLOTS && open_moves < MOVES_MAX; next_to_move++) {
         struct entry *entry = &entries[next_to_move];
         if (entry->key == NULL || selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES))
             continue;
@@ -97,8 +107,12 @@ static void move_entries(selkie_thread *cluster) {
         const int error = ask_owner(cluster, MOVE, version, entry->key, look_up(entry->key, tenure));
         if (error == SELKIE_NODE_E_BUSY)
             return; /* until responses have made room */
-        if (error != 0)
+        if (error == 0) {
+            open_moves++;
+        } else {
+            failed_moves++;
             warnx("%s: %s", entry->key, selkie_node_strerror(error));
+        }
         clear(entry);
     }
 }
@@ -119,6 +133,11 @@ static void on_response(const struct selkie_node_response *response) {
         warnx("%s", selkie_node_strerror(response->error));
     if (response->number == GET)
         puts(response->error == 0 ? (const char *)response->payload : "");
+    if (response->number == MOVE) {
+        open_moves--;
+        if (response->error != 0)
+            failed_moves++;
+    }
 }
 
 static void on_notification(struct selkie_thread_notification *notification) {
@@ -144,7 +163,7 @@ static void serve_and_move(selkie_thread *cluster) {
     move_entries(cluster);
 }
 
-/* Returns false if the entries could not all be sent in time. */
+/* Returns false if a move has failed, or the time ran out. The last member still owns its keys, and moves nothing. */
 static bool hand_over(selkie_thread *cluster) {
     if (selkie_thread_set_available(cluster, false) != 0) /* gives up the keys, but can still send */
         return false;
@@ -152,8 +171,8 @@ static bool hand_over(selkie_thread *cluster) {
     for (const uint64_t end = selkie_clock_us() + STOP_US; selkie_clock_us() < end;) {
         next_to_move = 0; /* a request that was still queued can fill any slot */
         serve_and_move(cluster);
-        if (next_to_move == SLOTS)
-            return true;
+        if (next_to_move == SLOTS && open_moves == 0)
+            return failed_moves == 0;
         poll(&notifications, 1, RETRY_MS);
     }
     return false;
@@ -204,7 +223,11 @@ int main(int argc, char **argv) {
         serve_and_move(cluster);
     }
 
-    const bool has_sent_all = hand_over(cluster);
-    if (selkie_thread_stop(cluster, STOP_US) != 0 || !has_sent_all)
-        errx(1, "some entries were not handed over");
+    const bool is_complete = hand_over(cluster);
+    const size_t lost = count_entries() + open_moves + failed_moves;
+    if (lost > 0)
+        warnx("%zu entries were not handed over", lost);
+    if (selkie_thread_stop(cluster, STOP_US) != 0)
+        errx(1, "some requests were not completed");
+    return is_complete ? 0 : 1;
 }

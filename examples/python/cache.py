@@ -8,7 +8,7 @@ import asyncio
 import signal
 import sys
 import time
-from typing import NamedTuple
+from typing import NamedTuple, Optional
 
 import selkie
 
@@ -30,7 +30,8 @@ class Entry(NamedTuple):
 
 MISSING = Entry(b"", 0, 0)
 entries: dict[bytes, Entry] = {}
-moves: set[asyncio.Task[bytes]] = set()
+moves: set[asyncio.Task[None]] = set()
+unconfirmed = 0  # moves that are open or have failed
 cluster = selkie.Cluster(
     sys.argv[3:], key_file=sys.argv[1], bind=sys.argv[2], tags={"role": "cache"}, owns_among=CACHES, leave_timeout=5
 )
@@ -40,12 +41,12 @@ def wall_clock_us() -> int:
     return time.time_ns() // 1000
 
 
-async def ask_owner(number: int, key: bytes, value: bytes = b"", name: str = "") -> bytes:
+async def ask_owner(number: int, key: bytes, value: bytes = b"", name: str = "") -> Optional[bytes]:
     try:
         return await cluster.request_owner(key, name, value, number, among=CACHES, timeout=15)
     except selkie.Error as error:
         print(f"{key!r}: {error}", file=sys.stderr)
-        return b""
+        return None
 
 
 @cluster.on_request()
@@ -62,10 +63,18 @@ def serve(request: selkie.Request) -> bytes:
     return b""
 
 
+async def send_move(key: bytes, value: bytes, version: int) -> None:
+    global unconfirmed
+    if await ask_owner(MOVE, key, value, name=str(version)) is not None:
+        unconfirmed -= 1
+
+
 def start_move(key: bytes) -> None:
     """An outdated entry moves too, without its value, because its version still displaces older copies."""
+    global unconfirmed
+    unconfirmed += 1
     entry = entries.pop(key)
-    move = asyncio.create_task(ask_owner(MOVE, key, entry.value_in(cluster.tenure(key)), name=str(entry.version)))
+    move = asyncio.create_task(send_move(key, entry.value_in(cluster.tenure(key)), entry.version))
     moves.add(move)
     move.add_done_callback(moves.remove)
 
@@ -73,7 +82,9 @@ def start_move(key: bytes) -> None:
 @cluster.on(selkie.OwnersChange)
 async def move_entries(_: selkie.OwnersChange) -> None:
     """A member that stops waits for this handler, for half of leave_timeout."""
-    for key in list(entries):
+    for index, key in enumerate(list(entries), 1):
+        if index % 100 == 0:
+            await asyncio.sleep(0)  # a scan can take seconds, and requests must not wait for its end
         while len(moves) >= MOVES_MAX:
             await asyncio.wait(moves, return_when=asyncio.FIRST_COMPLETED)
         if cluster.state in (selkie.State.LEAVING, selkie.State.LEFT):
@@ -86,8 +97,9 @@ async def move_entries(_: selkie.OwnersChange) -> None:
 
 @cluster.on(selkie.StateChange)
 def report_loss(change: selkie.StateChange) -> None:
-    if change.state == selkie.State.LEFT and entries:
-        print(f"{len(entries)} entries were not handed over", file=sys.stderr)
+    lost = len(entries) + unconfirmed
+    if change.state == selkie.State.LEFT and lost > 0:
+        print(f"{lost} entries were not handed over", file=sys.stderr)
 
 
 async def main() -> None:
@@ -99,7 +111,7 @@ async def main() -> None:
             if sign:
                 await ask_owner(PUT, key, value)
             else:
-                print((await ask_owner(GET, key)).decode(), flush=True)
+                print((await ask_owner(GET, key) or b"").decode(), flush=True)
 
 
 asyncio.run(main())

@@ -16,22 +16,39 @@ CACHES = "role=cache"
 KEYS = [b"page%d" % number for number in range(330)]
 PAGE = b"x" * 60_000  # together 20 MB, and max_outgoing_bytes is 16 MiB
 MANY = 100  # open moves
+GET = 2
+
+# A scan of these entries takes minutes, but little CPU time, and moves nothing.
+SLOW_SCAN = """
+def owns_slowly(self, key, among):
+    if key == b"0":
+        print("scanning", file=sys.stderr)
+    time.sleep(0.001)
+    return True
+
+selkie.Cluster.owns = owns_slowly
+entries.update((b"%d" % number, MISSING) for number in range(100_000))
+"""
 
 
 class Handovers:
-    async def start_full_cache(self, leave_timeout=SECONDS):
+    async def start_cache(self, command):
         key_file = self.key_file = self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
         print(selkie.keygen(), file=key_file, flush=True)
         self.cluster = await self.start(key_file=key_file.name, leave_timeout=0.1)
         self.moved, self.may_respond = {}, asyncio.Event()
+        self.rejected = []
         self.cluster.on_request()(self.receive_move)
 
         arguments = (key_file.name, "127.0.0.1:0", str(address_of(self.cluster)))
         pipes = {"stdin": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
-        self.cache = await asyncio.create_subprocess_exec(*self.command(leave_timeout), *arguments, **pipes)
+        self.cache = await asyncio.create_subprocess_exec(*command, *arguments, **pipes)
         self.stack.push_async_callback(self.kill_cache)
         await until(lambda: self.cluster.owners("", among=CACHES))
-        for key in KEYS:
+
+    async def start_full_cache(self, leave_timeout=SECONDS, keys=KEYS):
+        await self.start_cache(self.command(leave_timeout))
+        for key in keys:
             await self.cluster.request_owner(key, "", PAGE, among=CACHES, timeout=SECONDS)
 
     async def kill_cache(self):
@@ -48,6 +65,12 @@ class Handovers:
     async def receive_move(self, request):
         self.moved[request.key] = request.payload == PAGE
         await self.may_respond.wait()
+        if request.key in self.rejected:
+            raise selkie.Rejected("overloaded")
+
+    async def assert_stop_reports(self, lost, status):
+        self.assertRegex(await self.stop_cache(), rf"\b{lost} entries were not handed over")
+        self.assertEqual(self.cache.returncode, status)
 
     async def become_owner(self, weight):
         """Returns when the cache has many moves open, and has had the time to fill its buffer."""
@@ -82,8 +105,35 @@ class Handovers:
     async def test_a_stop_ends_and_reports_the_loss_if_the_successor_hangs(self):
         await self.start_full_cache(leave_timeout=1)
         await self.become_owner(weight=1)
-        self.assertIn("entries were not handed over", await self.stop_cache())
-        self.assertEqual(self.cache.returncode, self.STATUS_AFTER_LOSS)
+        await self.assert_stop_reports(len(KEYS), self.STATUS_AFTER_LOSS)
+
+    async def test_a_stop_reports_moves_that_were_all_sent_but_not_answered(self):
+        await self.start_full_cache(leave_timeout=1, keys=KEYS[:30])
+        self.cluster.set_tag("role", "cache")
+        await until(lambda: self.moved)
+        await self.assert_stop_reports(30, self.STATUS_AFTER_LOSS)
+
+    async def test_a_stop_reports_rejected_moves(self):
+        await self.start_full_cache(keys=KEYS[:30])
+        self.rejected = KEYS[:20]
+        self.may_respond.set()
+        self.cluster.set_tag("role", "cache")
+        await until(lambda: self.moved)
+        await self.assert_stop_reports(20, self.STATUS_AFTER_LOSS)
+
+    async def test_the_last_cache_reports_its_entries_and_stops_normally(self):
+        await self.start_full_cache(keys=KEYS[:30])
+        await self.assert_stop_reports(30, status=0)
+
+    async def test_moves_leave_capacity_for_the_writes_of_the_user(self):
+        await self.start_full_cache()
+        await self.become_owner(weight=100)
+        keys = [b"typed%d" % number for number in range(100)]
+        self.cache.stdin.writelines(b"%s=%s\n" % (key, b"y" * 900) for key in keys)  # together more than a page
+        await asyncio.sleep(1)  # the cache reads them while its moves are open
+        self.may_respond.set()
+        log = await self.stop_cache()
+        self.assertEqual([key for key in keys if key not in self.moved], [], log)
 
 
 class InPython(Handovers, Case):
@@ -92,6 +142,14 @@ class InPython(Handovers, Case):
     def command(self, leave_timeout):
         program = CACHE_PY.read_text().replace("leave_timeout=5", f"leave_timeout={leave_timeout}")
         return [sys.executable, "-c", program]
+
+    async def test_it_responds_during_a_scan_that_moves_nothing(self):
+        program = CACHE_PY.read_text().replace("asyncio.run(", f"{SLOW_SCAN}\nasyncio.run(")
+        await self.start_cache([sys.executable, "-c", program])
+        self.cluster.set_tag("role", "cache")
+        await asyncio.wait_for(self.cache.stderr.readuntil(b"scanning"), SECONDS)
+        key = next(key for key in KEYS if not self.cluster.owns(key, among=CACHES))
+        self.assertEqual(await self.cluster.request_owner(key, "", b"", GET, among=CACHES, timeout=SECONDS / 2), b"")
 
     async def test_a_signal_stops_it_and_reports_the_loss_too(self):
         await self.start_full_cache(leave_timeout=1)
