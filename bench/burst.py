@@ -1,9 +1,9 @@
 """One end of an overload, for `bench/requests --overload`. The server can answer 4 requests per second. The client
 sends 2 per second, then 16 for 8 seconds, and then 2 again. It prints the seconds from the end of that burst until it
-sent the last request that failed.
+sent the last request that failed. It goes on for at most SECONDS after the burst.
 
     burst.py selkie-asyncio|grpcio-asyncio|grpcio-thread KEY_FILE ADDRESS
-    burst.py selkie-client|grpcio-client KEY_FILE ADDRESS RETRIES"""
+    burst.py selkie-client|grpcio-client KEY_FILE ADDRESS RETRIES SECONDS"""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ WORK = 0.25  # as in examples/overload_thread.c
 TIMEOUT = 2
 BURST_BEGINS, BURST_ENDS = 4, 12
 CALM = 14  # without a failure, after which the server has recovered. A request with two retries fails after 6 s
-LIMIT = 80
+START_TIMEOUT = 80
 
 
 def render(*_: Any) -> bytes:
@@ -68,6 +68,7 @@ async def measure_recovery(request: Callable[[float], Awaitable[bytes]], failure
     """`request` takes the timeout."""
     last_failure: float = BURST_ENDS
     retries = int(sys.argv[4])
+    end = BURST_ENDS + int(sys.argv[5])
 
     async def request_with_retries(sent_at: float) -> None:
         nonlocal last_failure
@@ -77,9 +78,9 @@ async def measure_recovery(request: Callable[[float], Awaitable[bytes]], failure
                 return
         last_failure = max(last_failure, sent_at)
 
-    await request(LIMIT)  # until the server has started
+    await request(START_TIMEOUT)  # until the server has started
     start, due, users = time.monotonic(), 0.0, []
-    while due < min(last_failure + CALM, LIMIT):
+    while due < min(last_failure + CALM, end):
         due += 1 / (BURST_RATE if BURST_BEGINS <= due < BURST_ENDS else USUAL_RATE)
         await asyncio.sleep(start + due - time.monotonic())
         users.append(asyncio.create_task(request_with_retries(due)))
@@ -91,7 +92,7 @@ async def selkie_client() -> None:
     def request(timeout: float) -> Any:
         return cluster.request_owner("page", "render", among="role=renderer", timeout=timeout)
 
-    async with library.Cluster(SERVER, key_file=KEY_FILE, bind="127.0.0.1:0", join_timeout=LIMIT) as cluster:
+    async with library.Cluster(SERVER, key_file=KEY_FILE, bind="127.0.0.1:0", join_timeout=START_TIMEOUT) as cluster:
         await measure_recovery(request, library.Error)
 
 
