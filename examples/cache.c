@@ -1,6 +1,6 @@
 /* A cache that is sharded across its members. Start two: `cache cluster.key 127.0.0.1:7000` and
  * `cache cluster.key 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into the other.
- * A miss prints an empty line.
+ * A miss prints an empty line. The end of the input, SIGTERM and SIGINT stop a member.
  *
  * Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a
  * network partition can lose all. Reads can return overwritten values until the members agree again. */
@@ -9,6 +9,7 @@
 #include <err.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -180,6 +181,13 @@ static bool hand_over(selkie_thread *cluster) {
 
 /* ---- The terminal ---- */
 
+static volatile sig_atomic_t is_stopping;
+
+static void on_signal(int number) {
+    (void)number;
+    is_stopping = 1;
+}
+
 /* Returns false at the end of the input. */
 static bool read_command(selkie_thread *cluster) {
     char line[1000];
@@ -214,10 +222,13 @@ int main(int argc, char **argv) {
     if (selkie_thread_new(&cluster, &options, error) != 0)
         errx(1, "%s", error);
 
+    const struct sigaction stop = {.sa_handler = on_signal};
+    sigaction(SIGTERM, &stop, NULL);
+    sigaction(SIGINT, &stop, NULL);
     setvbuf(stdin, NULL, _IONBF, 0); /* with buffering, poll would miss the second of two lines */
     setvbuf(stdout, NULL, _IOLBF, 0);
     struct pollfd files[] = {{STDIN_FILENO, POLLIN, 0}, {selkie_thread_fd(cluster), POLLIN, 0}};
-    while (poll(files, 2, next_to_move < SLOTS ? RETRY_MS : -1) >= 0) {
+    while (!is_stopping && poll(files, 2, RETRY_MS) >= 0) { /* a signal can arrive just before poll */
         if (files[0].revents != 0 && !read_command(cluster))
             break;
         serve_and_move(cluster);

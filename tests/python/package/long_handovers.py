@@ -121,6 +121,21 @@ class Handovers:
         await until(lambda: self.moved)
         await self.assert_stop_reports(20, self.STATUS_AFTER_LOSS)
 
+    async def assert_signal_hands_over(self, number):
+        await self.start_full_cache(keys=KEYS[:30])
+        self.may_respond.set()
+        self.cluster.set_tag("role", "cache")
+        await until(lambda: self.moved)
+        self.cache.send_signal(number)
+        await asyncio.wait_for(self.cache.wait(), SECONDS)
+        self.assertEqual(sum(self.moved.values()), 30)
+
+    async def test_sigterm_hands_all_entries_over(self):
+        await self.assert_signal_hands_over(signal.SIGTERM)
+
+    async def test_sigint_hands_all_entries_over(self):
+        await self.assert_signal_hands_over(signal.SIGINT)
+
     async def test_the_last_cache_reports_its_entries_and_stops_normally(self):
         await self.start_full_cache(keys=KEYS[:30])
         await self.assert_stop_reports(30, status=0)
