@@ -37,8 +37,8 @@ TABLE = {
         "it starts anew. A TTL check with its own ID keeps its status if its service only gets a new ID",
     ),
     "maintenance of a new ID": (
-        "ends with the former ID",
-        "[passes to the instance](health-checks.md#drains) that replaces it in the files",
+        "if a reload changes the ID of a service in maintenance, the maintenance ends",
+        "the instance with the new ID [stays in maintenance](health-checks.md#drains)",
     ),
     "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
     "instances of files": ("the API can change them until the next reload", "only their files can"),

@@ -35,7 +35,10 @@ TOLERATED = {
     ),
     "own leave": ("an agent that leaves can run its own `member-leave` handlers", "only the other agents run theirs"),
     "lost leave": ("an agent that misses the gossip of a leave reports a failure first", "reports only the leave"),
-    "members that are gone at a start": ("no events", "those of the snapshot can get their failure and their leave"),
+    "members that are gone at a start": (
+        "no events",
+        "`member-failed` and `member-leave` handlers can run for members in the agent's snapshot",
+    ),
     "events before a start": (
         "an agent can get them even without `-replay`, mainly if it rejoins only through its snapshot",
         "an agent gets them with `replay`. After a crash, those of its last 10 seconds can then come again",
