@@ -11,7 +11,10 @@ TABLE = {
         "immediately, with [early retries](#registration)",
     ),
     "interval": ("begins when a run ends", "begins when a run starts"),
-    "initial status": ("the first failure ends it", "it takes `FailuresBeforeCritical` failures"),
+    "initial status": (
+        "a check that is registered as passing becomes critical if its first run fails",
+        "it becomes critical after `FailuresBeforeCritical` failures",
+    ),
     "registering again": (
         "resets the counts of successes and failures, and extends a TTL. So does a reload",
         "keeps the counts, and only [renews a passing TTL](#registration). If an instance has just one TTL check with"

@@ -31,7 +31,8 @@ TOLERATED = {
     ),
     "time of failures": (
         "after several seconds, and much later on an agent that is cut off",
-        "[sooner](failure-detection.md), so a short outage can be a failure and a join in only one of the two",
+        "[sooner](failure-detection.md), so Serf and selkie can disagree about a short outage: one runs the"
+        " `member-failed` and `member-join` handlers, and the other runs none",
     ),
     "own leave": ("an agent that leaves can run its own `member-leave` handlers", "only the other agents run theirs"),
     "lost leave": ("an agent that misses the gossip of a leave reports a failure first", "reports only the leave"),
