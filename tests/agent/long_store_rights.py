@@ -146,7 +146,10 @@ class Writers(Case):
         self.assert_late_result_yields(["--profile", "local"], lambda web: "ops" not in live_names(web))
 
     def test_a_late_result_waits_while_a_live_member_is_silent(self):
-        self.assert_late_result_yields(_jobs.PATIENT, lambda web: "ops" in live_names(web))
+        def has_no_failed_member(web):  # ops refuses its probes, and so can be suspect already
+            return all(member["status"] != "failed" for member in web.json("members")["members"])
+
+        self.assert_late_result_yields(_jobs.PATIENT, has_no_failed_member)
 
     def test_a_revoked_agent_starts_and_publishes_its_records_with_the_next_credential(self):
         flags = "--service", "shop:none id=one", "--snapshot", self.folder / "snapshot"

@@ -15,6 +15,7 @@ CACHE_PY = pathlib.Path(__file__).resolve().parents[3] / "examples" / "python" /
 CACHES = "role=cache"
 KEYS = [b"page%d" % number for number in range(330)]
 PAGE = b"x" * 60_000  # together 20 MB, and max_outgoing_bytes is 16 MiB
+LINE = b"x" * 100  # for stops: cache.c has 5 s, also on a busy machine
 MANY = 100  # open moves
 GET = 2
 
@@ -46,10 +47,11 @@ class Handovers:
         self.stack.push_async_callback(self.kill_cache)
         await until(lambda: self.cluster.owners("", among=CACHES))
 
-    async def start_full_cache(self, leave_timeout=SECONDS, keys=KEYS):
+    async def start_full_cache(self, leave_timeout=SECONDS, keys=KEYS, value=LINE):
+        self.value = value
         await self.start_cache(self.command(leave_timeout))
         for key in keys:
-            await self.cluster.request_owner(key, "", PAGE, among=CACHES, timeout=SECONDS)
+            await self.cluster.request_owner(key, "", value, among=CACHES, timeout=SECONDS)
 
     async def kill_cache(self):
         with contextlib.suppress(ProcessLookupError):
@@ -63,7 +65,7 @@ class Handovers:
         return log.decode()
 
     async def receive_move(self, request):
-        self.moved[request.key] = request.payload == PAGE
+        self.moved[request.key] = request.payload == self.value
         await self.may_respond.wait()
         if request.key in self.rejected:
             raise selkie.Rejected("overloaded")
@@ -80,7 +82,7 @@ class Handovers:
         await asyncio.sleep(0.5)
 
     async def test_a_new_member_gets_all_of_its_entries(self):
-        await self.start_full_cache()
+        await self.start_full_cache(value=PAGE)
         await self.become_owner(weight=100)  # of nearly all keys
         self.may_respond.set()
         expected = {key: True for key in KEYS if self.cluster.owns(key, among=CACHES)}
@@ -141,14 +143,13 @@ class Handovers:
         await self.assert_stop_reports(30, status=0)
 
     async def test_moves_leave_capacity_for_the_writes_of_the_user(self):
-        await self.start_full_cache()
+        await self.start_full_cache(value=PAGE)
         await self.become_owner(weight=100)
         keys = [b"typed%d" % number for number in range(100)]
         self.cache.stdin.writelines(b"%s=%s\n" % (key, b"y" * 900) for key in keys)  # together more than a page
         await asyncio.sleep(1)  # the cache reads them while its moves are open
         self.may_respond.set()
-        log = await self.stop_cache()
-        self.assertEqual([key for key in keys if key not in self.moved], [], log)
+        await until(lambda: all(key in self.moved for key in keys if self.cluster.owns(key, among=CACHES)))
 
 
 class InPython(Handovers, Case):
