@@ -32,8 +32,9 @@ TABLE = {
         "the status stays for one TTL, [unless a reboot ends it](registration.md#health-checks)",
     ),
     "removal": (
-        "up to 30 seconds after `DeregisterCriticalServiceAfter`, by the last result",
-        "on time, and [only if the check fails then](registration.md#health-checks)",
+        "an instance is removed up to 30 seconds after `DeregisterCriticalServiceAfter` has passed, "
+        "if the last result of its check was critical",
+        "it is removed on time, and [only if the check fails then](registration.md#health-checks)",
     ),
     "moved check": (
         "a check keeps its status if a reload gives it to another service ID",

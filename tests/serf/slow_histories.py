@@ -42,7 +42,8 @@ TOLERATED = {
     ),
     "events before a start": (
         "an agent can get them even without `-replay`, mainly if it rejoins only through its snapshot",
-        "an agent gets them with `replay`. After a crash, those of its last 10 seconds can then come again",
+        "an agent gets them with the setting `replay`. If an agent with that setting crashes, "
+        "it can also get the events of the last 10 seconds before the crash a second time",
     ),
     "tags at a reload": ("discards the changes of `serf tags`", "keeps the changes of `selkie tags` until a restart"),
 }
