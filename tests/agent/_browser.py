@@ -92,7 +92,8 @@ class Browser:
         message = {"id": self.number, "method": method, "params": parameters, **self.session}
         os.write(self.commands, json.dumps(message).encode() + b"\0")
         while (answer := self.read()).get("id") != self.number:
-            if answer.get("method") in ERROR_EVENTS:
+            # The kernel removes the interfaces of an earlier test in the background, and Chromium then aborts requests.
+            if answer.get("method") in ERROR_EVENTS and "net::ERR_NETWORK_CHANGED" not in str(answer):
                 self.errors.append(answer["params"])
         if "error" in answer:
             raise AssertionError(f"{method}: {answer['error']}")
