@@ -22,8 +22,8 @@ class Dockerfile(unittest.TestCase):
             self.assertEqual(built[name], released[name], name)
 
     def test_builds_and_keys_stay_out_of_the_build_context(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        context, copied = folder / "context", folder / "copied"
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        context, copied = directory / "context", directory / "copied"
         for name in "src/a.c", "src/a.key", "cluster.key", "credential", "packaging/view.token", "build/a.o", ".git/a":
             (context / name).parent.mkdir(parents=True, exist_ok=True)
             (context / name).touch()

@@ -67,7 +67,7 @@ def on_host1(*arguments):
 
 
 def fingerprints():
-    return {key["fingerprint"] for key in json.loads(on_host1("keys", "--json", "--timeout", "1m"))["keys"]}
+    return {key for member in json.loads(on_host1("keys", "--json")) for key in member["keys"]}
 
 
 def start_agent_outside(number):
@@ -144,23 +144,23 @@ class Recipes(unittest.TestCase):
 
     def test_05_compose_starts_a_cluster_with_a_web_ui_and_scales_it(self):
         follow(*_manual.section("docs/docker.md", "A cluster with Compose"))
-        follow(f"{COMPOSE} exec ui selkie wait --members 5")
+        follow("docker exec selkie-ui-1 selkie wait --members 5")
         page = "curl -sS -o /dev/null -w %{http_code} http://127.0.0.1:9746/"
         self.assertEqual(follow(page), "401")
         self.assertEqual(follow(f"{page} -u anybody:$(sudo cat selkie-cluster/view.token)"), "200")
-        self.assertEqual(follow(f"{COMPOSE} port ui 9746"), "127.0.0.1:9746\n")
+        self.assertEqual(follow("docker port selkie-ui-1 9746"), "127.0.0.1:9746\n")
 
     def assert_compose_has_its_store(self):
-        follow(f"{COMPOSE} exec agent selkie wait --members 3 --synced --timeout 5m")
-        self.assertEqual(follow(f"{COMPOSE} exec agent selkie kv get greeting").strip(), "hello")
+        script = "selkie wait --members 3 --synced --timeout 5m && selkie kv get greeting"
+        self.assertIn("hello", follow(f"docker exec selkie-agent-1 sh -c '{script}'"))
 
     def test_06_compose_keeps_its_state_when_a_flag_or_the_key_changes(self):
         self.addCleanup(follow, f"{COMPOSE} down --volumes")
-        follow(f"{COMPOSE} up -d", "docker compose exec agent selkie register kept:80")
+        follow(f"{COMPOSE} up -d", "docker exec selkie-agent-1 selkie register kept:80")
         follow(r"sed -i 's/^\( *- \)--cluster.*/&\n\1--tag=zone=a/' selkie-cluster/compose.yaml", f"{COMPOSE} up -d")
         self.assert_compose_has_its_store()
-        follow(f"{COMPOSE} exec ui selkie wait --tag zone=a --service kept")
-        machine.until(f"{COMPOSE} exec ui selkie status", "Healthy")
+        follow("docker exec selkie-ui-1 selkie wait --tag zone=a --service kept")
+        machine.until("docker exec selkie-ui-1 selkie status", "Healthy")
         old, new = follow("cat selkie-cluster/cluster.key", "selkie keygen").split()
         for keys in f"{old} {new}", f"{new} {old}", new:
             follow(f"printf '%s\\n' {keys} >selkie-cluster/cluster.key", f"{COMPOSE} restart")
@@ -223,10 +223,10 @@ class Recipes(unittest.TestCase):
         follow(*prepare, start, wait, "docker exec selkie selkie kv set --wait --timeout 1m before rotation")
         on_host1("wait", "--members", "3")
         (old,) = fingerprints()
-        on_host1("keys", "install", network.key, "--timeout", "1m")  # a key that nobody has used yet
+        on_host1("keys", "install", network.key)  # a key that nobody has used yet
         (new,) = fingerprints() - {old}
-        on_host1("keys", "use", new, "--timeout", "1m")
-        on_host1("keys", "remove", old, "--timeout", "1m")
+        on_host1("keys", "use", new)
+        on_host1("keys", "remove", old)
         self.assertEqual(follow("cat /etc/selkie-keys/cluster.key"), network.key.read_text())
         self.assertNotIn("in place", follow("docker logs selkie"))
         network.filter("drop")

@@ -72,6 +72,7 @@ class Podman(unittest.TestCase):
         machine.install(election)
         machine.write("/scheduler/Dockerfile", with_version(dockerfile))
         machine.succeed(" && ".join(["systemctl reload selkie", "cd scheduler", *start.commands]))
+        self.addCleanup(machine.run, "docker stop --time 0 scheduler")  # it would delay the shutdown
 
     def test_a_leader_that_ignores_sigterm_never_runs_beside_its_successor(self):
         machines = {machine.name: machine for machine in self.boot(3)}
