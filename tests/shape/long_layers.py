@@ -66,7 +66,7 @@ MAY = {
     "tests/cluster/test_foca_identity.c": ({"common", "examples"} | PUBLIC, None),
     "tests/codec/test_foca_example.c": ({"codec", "common", "examples"} | PUBLIC, None),
     "tests/plain/test_first_program.c": ({"common", "examples"} | PUBLIC, None),
-    "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "string.h"}),  # see its libc/
+    "tests/firmware": (PUBLIC, FREESTANDING | {"stdarg.h", "stdio.h", "stdlib.h", "string.h"}),  # see its libc/
     "tests/common": (PUBLIC, None),
 }
 
