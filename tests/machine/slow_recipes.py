@@ -209,7 +209,7 @@ class Recipes(unittest.TestCase):
         self.addCleanup(network.filter)
         machine.power_on()
         follow("systemctl start selkie")  # waits for the start that the boot has queued
-        self.assertEqual(follow("selkie kv get --stale before").strip(), "cut")
+        self.assertEqual(follow("selkie kv get --stale before 2>/dev/null").strip(), "cut")
         self.assertEqual(follow("systemctl show -P NRestarts selkie"), "0\n")  # Docker's bridge was there in time
         network.filter()
         follow("selkie wait --members 3 --service web --timeout 5m")
