@@ -26,6 +26,25 @@ ENGINE_TEST(without_periodic_gossip_probe_cycles_send_changes_and_requests) {
 }
 
 /* Rules: P18.30 */
+ENGINE_TEST(without_periodic_gossip_at_most_ten_cycles_pass_between_requests) {
+    struct fixture *f = *state;
+    f->config.repair = true;
+    restart(f);
+    know(f, "B1@0 alive");
+    struct fields digest = {.size = 0};
+    put(&digest, DATA_DIGEST, 1);
+    put(&digest, 1, 8);
+    hear_fields(f, "B1", &digest);
+    unsigned requests = 0;
+    for (int cycle = 1; cycle <= 60; cycle++) {
+        forget(f);
+        fire(f, TIMER_PROBE_RANDOM_MEMBER);
+        requests += (unsigned)count_lines(f, "> member-data");
+    }
+    assert_int_equal(requests, 8); /* in the cycles 2, 4, 8 and 16, and then in every eleventh */
+}
+
+/* Rules: P18.30 */
 ENGINE_TEST(with_periodic_gossip_probe_cycles_send_no_data) {
     struct fixture *f = *state;
     with_data(f);
