@@ -51,12 +51,14 @@ struct demo_agents {
     struct demo_agent agents[DEMO_AGENT_COUNT];
 };
 
-#define START_SECONDS 20
+#define START_TIMEOUT SELKIE_S(20)
 #define START_POLL_MS 10
 
 static const char *const names[DEMO_AGENT_COUNT] = {"ann", "bob", "cat", "dan", "eve"};
 
 extern char **environ;
+
+static volatile sig_atomic_t interrupted;
 
 /* ---- The agents: processes ---- */
 
@@ -137,9 +139,16 @@ static void explain_failed_start(const struct demo_agents *demo, const struct de
 
 /* Ask the agent for its addresses until it answers. */
 static bool wait_for_address(const struct demo_agents *demo, struct demo_agent *agent, struct error *error) {
-    for (unsigned i = 0; i < START_SECONDS * 1000 / START_POLL_MS; i++) {
+    struct client_options client = agent->client;
+    client.wait_s = 2; /* a signal does not end a request */
+    const uint64_t deadline = selkie_clock_us() + START_TIMEOUT;
+    int status = 0;
+    while (selkie_clock_us() < deadline) {
+        if (interrupted) {
+            return error_set(error, "interrupted");
+        }
         int code;
-        json_t *answer = client_request(&agent->client, "GET", "/v1/agent", NULL, &code, error);
+        json_t *answer = client_request(&client, "GET", "/v1/agent", NULL, &code, error);
         if (answer != NULL) {
             snprintf(agent->address, sizeof agent->address, "%s", json_text_of(answer, "address"));
             const char *dns = json_string_value(json_array_get(json_object_get(answer, "dns"), 0));
@@ -150,15 +159,14 @@ static bool wait_for_address(const struct demo_agents *demo, struct demo_agent *
             }
             return true;
         }
-        int status = 0;
         if (waitpid(agent->process, &status, WNOHANG) != 0) {
             agent->process = 0;
-            explain_failed_start(demo, agent, status, error);
-            return false;
+            break;
         }
         uv_sleep(START_POLL_MS);
     }
-    return error_set(error, "%s does not answer", agent->name);
+    explain_failed_start(demo, agent, status, error);
+    return false;
 }
 
 /* Starts an agent that joins the others, and waits until it responds. */
@@ -448,8 +456,6 @@ struct demo {
     uint64_t step_begin;
     uint64_t pause_us; /* after each step, for those who watch */
 };
-
-static volatile sig_atomic_t interrupted;
 
 static void on_interrupt(int number) {
     interrupted = number;
