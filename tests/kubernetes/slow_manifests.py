@@ -52,6 +52,19 @@ class Manifests(unittest.TestCase):
         find = f"for id in $(pgrep -x selkie); do ! grep -qzx HOSTNAME={pod} /proc/$id/environ || kill -STOP $id; done"
         CLUSTER.succeed(f"{find}; kubectl delete pod {pod} --grace-period=1")
 
+    def pass_an_address(self, giver, taker):
+        """A node hands out its few addresses in a cycle. If the applications took turns, each could keep every second
+        address for ever, so only the taker's pods are replaced while an address of the giver is free."""
+        former = set()
+        for turn in range(24):
+            former |= self.addresses(giver)
+            application = taker if former - self.addresses(giver) else giver
+            self.kill(f"{application}-{turn % 3}")
+            self.wait_for(application)
+            if former & self.addresses(taker):
+                return
+        self.fail("no address was reused")
+
     def test_two_applications_in_a_restricted_namespace_never_merge(self):
         self.use_namespace("two")
         for application in ("web", "api"):
@@ -59,16 +72,7 @@ class Manifests(unittest.TestCase):
         for application in ("web", "api"):
             self.wait_for(application)
             self.selkie(f"{application}-0", f"kv set --wait value {application}")
-        abandoned = set()
-        for turn in range(12):
-            abandoned.add(self.pods("web")[turn % 3]["status"]["podIP"])
-            for application in ("web", "api"):
-                self.kill(f"{application}-{turn % 3}")
-            for application in ("web", "api"):
-                self.wait_for(application)
-            if abandoned & self.addresses("api"):
-                break
-        self.assertTrue(abandoned & self.addresses("api"), "no address was reused")
+        self.pass_an_address("web", "api")
         time.sleep(40)  # members try a failed one again within that time
         for application in ("web", "api"):
             for pod in (f"{application}-{number}" for number in range(3)):
