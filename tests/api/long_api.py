@@ -37,9 +37,10 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10".split(), "0.2")  # by release, oldest first
+SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10 0.11".split(), "0.2")  # by release, oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
-ONLY_BUILT = {"simulated_cache"}  # takes 10 s, and headers/ covers its calls
+# The first takes 10 s, and the others need a client. headers/ covers their calls.
+ONLY_BUILT = {"simulated_cache", "overload_thread", "overload_uv"}
 FORMER_NAMES = """
 struct selkie_news;
 struct selkie_node_question;
@@ -208,6 +209,8 @@ class Examples(Api):
         self.until_printed(second, f"^member-up {a}")
         second.kill()
         self.until_printed(first, f"^member-down {b}")
+
+    drive_udp_member = drive_poll40
 
     def drive_authenticated(self, program):
         key = self.file_of(program, "key")

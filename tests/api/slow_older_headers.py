@@ -18,6 +18,7 @@ COMMITS = {
     "0.7": "2e01496e",
     "0.8": "90c16d56",
     "0.9": "29461fec",
+    "0.10": "90771027",
 }
 setUpModule = long_api.setUpModule
 

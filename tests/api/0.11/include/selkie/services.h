@@ -83,10 +83,10 @@ SELKIE_API size_t selkie_node_services_size(const struct selkie_node_member *mem
 
 /* ---- Of this node ------------------------------------------------------------------------------------------------ */
 
-/* Adds an instance to this node, or updates the one with the same service, address and port. The change reaches all
- * members within a second. Port 0 refers to the service that this node's tags define. An instance with an IPv4 address
- * takes 8 bytes of the member's 1,000, plus its tags, and the service's name once. INVALID, TOO_LARGE, LEAVING,
- * NO_MEMORY. */
+/* Adds an instance to this node, or updates the one with the same service, address and port. On a LAN, 99 % of the
+ * changes reach all members within a second, and the rest can take a few seconds. Port 0 refers to the service that
+ * this node's tags define. An instance with an IPv4 address takes 8 bytes of the member's 1,000, plus its tags, and the
+ * service's name once. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_instance(selkie_node *node, const struct selkie_node_instance *instance) SELKIE_CHECK;
 
 /* Removes an instance, and forgets that it was draining. `address` is as it was set; NULL means all instances of the

@@ -60,7 +60,7 @@ struct selkie_uv_options {
     /* The address at which other members reach the node. The default port is the bound port. NULL: the bind address. If
      * that is a wildcard, the node chooses: the address in its snapshot, or else the address from which it reaches its
      * seeds, or else the first member that contacts it. It logs its choice, and moves if the machine's networks change.
-     * "interface:wg0", or a range such as "10.0.0.0/8", restricts that choice. docs/address-rules.md has the rules. */
+     * "interface:wg0", or a range such as "10.0.0.0/8", restricts that choice. See docs/protocol/addresses.md. */
     const char *advertise;
 
     /* The snapshot file, which speeds up restarts (see struct selkie_node_options). selkie_uv_start reads it if it

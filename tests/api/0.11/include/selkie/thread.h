@@ -152,7 +152,8 @@ struct selkie_thread_notification {
     uint64_t tenure; /* of a REQUEST's key when the node admitted the request (selkie/owners.h). 0: it has no key */
 };
 
-/* Returns the next notification, which you free with selkie_thread_notification_free, or NULL if the queue is empty. */
+/* Returns the next notification, which you free with selkie_thread_notification_free, or NULL if the queue is empty.
+ * The timeout_us of a request is the time that remains now, or 1 if the request has expired in the queue. */
 SELKIE_API struct selkie_thread_notification *selkie_thread_next(selkie_thread *thread) SELKIE_CHECK;
 
 /* Like selkie_thread_next, but waits up to timeout_us (UINT64_MAX: no limit). Also returns NULL when a signal handler

@@ -92,8 +92,8 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
 
 /* Membership changes.
  *
- *   JOINED      it is a new member. Its name and tags are known, unless they take over a second to arrive; over ten
- *               seconds while many members join
+ *   JOINED      it is a new member. Its name and tags are known, unless they take over ten seconds to arrive, or it
+ *               fails or leaves before that
  *   RESTARTED   it restarted before any member noticed that it was gone
  *   UPDATED     its name or tags changed, and perhaps its services
  *   SERVICES    only its service instances or its maintenance changed
@@ -535,9 +535,9 @@ SELKIE_API int selkie_node_move(selkie_node *node, const struct selkie_inet *add
  * snapshot, or it lists no other member. Valid as long as the node. */
 SELKIE_API const struct selkie_inet *selkie_node_former_address(const selkie_node *node);
 
-/* Sets a tag of this node; value NULL removes the tag. The change reaches all members within a second. Tags that are
- * set before joining arrive together with the node. Key and value are UTF-8 without control characters, and the key
- * contains no `=`. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
+/* Sets a tag of this node; value NULL removes the tag. On a LAN, 99 % of the changes reach all members within a
+ * second, and the rest can take a few seconds. Tags that are set before joining arrive together with the node. Key and
+ * value are UTF-8 without control characters, and the key contains no `=`. INVALID, TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_set_tag(selkie_node *node, const char *key, const char *value) SELKIE_CHECK;
 
 /* Starts a graceful leave of the cluster. Keep the loop running until host.left is called: when others know, or

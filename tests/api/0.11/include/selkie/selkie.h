@@ -495,7 +495,7 @@ SELKIE_API int selkie_send_broadcasts(selkie *engine);
 SELKIE_API int selkie_withdraw_broadcast(selkie *engine, const void *key);
 
 /* Replaces the data of this member, such as a name and tags. A size of 0 removes the data. All members can then read it
- * with selkie_member_data: within about a second with the preset `lan`, but only after many probe periods without
+ * with selkie_member_data: usually within a second with the preset `lan`, but only after many probe periods without
  * periodic_gossip. A member whose max_data_size is too small for it keeps the previous value. Errors:
  * - UNSUPPORTED: member data needs selkie_config.repair, a codec with SELKIE_CAN_SYNC, large enough packets, and
  *   max_data_size in an engine from selkie_new_in

@@ -57,7 +57,7 @@ struct selkie_config {
      *                            suspicion_confirmations + 2 other active members, every suspicion lasts for
      *                            suspect_to_down_after_us
      *   suspects_hear_first      a Ping to a suspect carries the suspicion, so that the suspect can refute it
-     * Confirmations need packets that are large enough for an accuser: see "Small links" in docs/engine.md. */
+     * Confirmations need packets that are large enough for an accuser: see "Small links" in docs/firmware.md. */
     uint8_t awareness_max;
     uint8_t suspicion_max_factor;
     uint8_t suspicion_confirmations;
