@@ -29,6 +29,11 @@ struct tenure {
     uint32_t former_count, former_capacity;
     uint64_t base; /* the tenure of the keys for which no former candidate outranks us */
 
+    /* The members that have changed their rank or stopped being candidates while we could own no key, since the last
+     * break. They may still be handing over, but the list of candidates need not show their crash. */
+    struct selkie_inet *retiring;
+    uint32_t retiring_count, retiring_capacity;
+
     /* This node's highest rank since the last break, to compare with former candidates. Weight 0: it has none. */
     struct candidate own;
     uint64_t own_words[SCORE_WORDS_MAX];
@@ -112,6 +117,45 @@ static bool add_former(selkie_node *node, struct tenure *tenure, const struct ca
     return true;
 }
 
+/* ---- Members that hand over at the same time as we do ---- */
+
+/* Returns false if out of memory. */
+static bool add_retiring(selkie_node *node, struct tenure *tenure, const struct selkie_inet *identity) {
+    for (uint32_t i = 0; i < tenure->retiring_count; i++) {
+        if (node_same_identity(&tenure->retiring[i], identity)) {
+            return true;
+        }
+    }
+    struct selkie_inet *retiring = node_grow_array(node, tenure->retiring, &tenure->retiring_capacity, sizeof *retiring,
+                                                   tenure->retiring_count, FORMERS_INITIAL);
+    if (retiring == NULL) {
+        return false;
+    }
+    tenure->retiring = retiring;
+    retiring[tenure->retiring_count++] = *identity;
+    return true;
+}
+
+/* Forgets the members that have left. Returns false if a member may have crashed: it has not handed over its state,
+ * which may be newer than ours. */
+static bool follow_retiring(const selkie_node *node, struct tenure *tenure) {
+    for (uint32_t i = tenure->retiring_count; i > 0; i--) {
+        struct selkie_inet *identity = &tenure->retiring[i - 1];
+        struct selkie_node_member member;
+        if (!selkie_node_find(node, identity, &member)) {
+            return false;
+        }
+        const bool has_restarted = !node_same_identity(&member.address, identity);
+        if (has_restarted || member.status == SELKIE_MEMBER_FAILED) {
+            return false;
+        }
+        if (member.status == SELKIE_MEMBER_LEFT) {
+            *identity = tenure->retiring[--tenure->retiring_count];
+        }
+    }
+    return true;
+}
+
 /* ---- Breaks ---- */
 
 /* Requests that have waited in the socket may have been answered by the next owner, and overtaken by later ones. So all
@@ -122,6 +166,7 @@ void tenure_break(selkie_node *node) {
         return;
     }
     remove_all_formers(node, tenure);
+    tenure->retiring_count = 0;
     tenure->base = new_tenure(node);
     tenure->admits_from = node->now + REFUSE_AFTER_BREAK_US;
     owner_changes_force(node);
@@ -188,16 +233,6 @@ static bool can_own_keys(const struct candidate *own, const struct candidate_lis
     return true;
 }
 
-/* Such a candidate has not handed over its state, which may be newer than ours. */
-static bool may_have_crashed(const selkie_node *node, const struct candidate *former) {
-    struct selkie_node_member member;
-    if (!selkie_node_find(node, &former->address, &member)) {
-        return true;
-    }
-    const bool has_restarted = !node_same_identity(&member.address, &former->address);
-    return has_restarted || member.status == SELKIE_MEMBER_FAILED;
-}
-
 /* Remembers the candidates that have gone or changed. Returns false if only a break can account for them. */
 static bool add_formers(selkie_node *node, struct tenure *tenure, const struct candidate_list *current) {
     const struct candidate *own = find_own_candidate(node, current);
@@ -210,7 +245,10 @@ static bool add_formers(selkie_node *node, struct tenure *tenure, const struct c
         }
         /* P38.15: we may both be handing over, and need our tenures for that. No key returns to us now, and the change
          * that lets us own keys again starts a new tenure of all keys. */
-        if (owns_nothing && !may_have_crashed(node, former)) {
+        if (owns_nothing) {
+            if (!add_retiring(node, tenure, &former->address)) {
+                return false;
+            }
             continue;
         }
         if (is_lowered) { /* it may have outranked us for more keys than a comparison with tenure->own shows */
@@ -220,7 +258,7 @@ static bool add_formers(selkie_node *node, struct tenure *tenure, const struct c
             return false;
         }
     }
-    return true;
+    return follow_retiring(node, tenure);
 }
 
 static void set_own_rank(struct tenure *tenure, const struct candidate *own) {
@@ -382,6 +420,7 @@ void tenure_free(selkie_node *node) {
     }
     remove_all_formers(node, tenure);
     node_release(node, tenure->formers, tenure->former_capacity * sizeof *tenure->formers);
+    node_release(node, tenure->retiring, tenure->retiring_capacity * sizeof *tenure->retiring);
     candidate_list_free(node, &tenure->candidates);
     node_release(node, tenure, sizeof *tenure + strlen(tenure->among) + 1);
 }

@@ -278,6 +278,43 @@ LEDGER_TEST(a_member_without_keys_has_a_break_when_a_successor_restarts_with_ano
     expect_break();
 }
 
+/* Members 0 and 1 are no candidates afterwards, and member 1 has served some keys of member 0. */
+static void step_back_in_turn(void) {
+    keeper_form(4);
+    keeper_set_tag(3, "weight", "0"); /* a client */
+    keeper_set_tag(0, "weight", "0");
+    look();
+    keeper_set_tag(1, "weight", "0");
+    expect_no_change();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_has_a_break_when_a_successor_fails_during_its_own_handover) {
+    step_back_in_turn();
+    crash(1);
+    expect_break();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_has_a_break_when_a_successor_restarts_during_its_own_handover) {
+    step_back_in_turn();
+    exchange_restart(1);
+    ledger_run(SELKIE_S(5));
+    expect_break();
+}
+
+/* Rules: P38.15 */
+LEDGER_TEST(a_member_without_keys_keeps_its_tenures_when_a_client_fails_or_a_successor_leaves_and_returns) {
+    step_back_in_turn();
+    crash(3);
+    expect_no_change();
+    assert_int_equal(selkie_node_leave(ledger_node(1), SELKIE_S(1)), 0);
+    ledger_run(SELKIE_S(2));
+    exchange_restart(1);
+    ledger_run(SELKIE_S(5));
+    expect_no_change();
+}
+
 /* Rules: P38.15 */
 LEDGER_TEST(keys_that_return_to_an_unavailable_member_have_new_tenures) {
     keeper_form(3);
