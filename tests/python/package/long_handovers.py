@@ -180,6 +180,17 @@ class InC(Handovers, Case):
     def command(self, _):
         return [pathlib.Path(os.environ["SELKIE_BUILD_DIR"], "examples", "cache")]
 
+    async def test_a_successor_that_hangs_does_not_hold_up_the_entries_of_another_at_a_stop(self):
+        keys = [b"page%d" % number for number in range(800)]  # the share of one successor is more than MOVES_MAX
+        await self.start_full_cache(keys=keys)
+        healthy, received = await self.start(self.cluster, key_file=self.key_file.name), set()
+        healthy.on_request()(lambda request: received.add(request.key))
+        healthy.set_tag("role", "cache")
+        await until(lambda: received)
+        await self.become_owner(weight=2)
+        await self.stop_cache()
+        await until(lambda: received >= {key for key in keys if healthy.owns(key, among=CACHES)})
+
 
 if __name__ == "__main__":
     main()

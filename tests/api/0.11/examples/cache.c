@@ -97,8 +97,8 @@ static int ask_owner(selkie_thread *cluster, uint32_t number, const char *name, 
 }
 
 /* An outdated entry moves too, without its value, because its version still displaces older copies. */
-static void move_entries(selkie_thread *cluster) {
-    for (; next_to_move < SLOTS && open_moves < MOVES_MAX; next_to_move++) {
+static void move_entries(selkie_thread *cluster, size_t open_max) {
+    for (; next_to_move < SLOTS && open_moves < open_max; next_to_move++) {
         struct entry *entry = &entries[next_to_move];
         if (entry->key == NULL || selkie_thread_owns(cluster, entry->key, strlen(entry->key), CACHES))
             continue;
@@ -157,11 +157,11 @@ static void on_notification(struct selkie_thread_notification *notification) {
     selkie_thread_notification_free(notification);
 }
 
-static void serve_and_move(selkie_thread *cluster) {
+static void serve_and_move(selkie_thread *cluster, size_t open_max) {
     struct selkie_thread_notification *notification;
     while ((notification = selkie_thread_next(cluster)) != NULL)
         on_notification(notification);
-    move_entries(cluster);
+    move_entries(cluster, open_max);
 }
 
 /* Returns false if a move has failed, or the time ran out. The last member still owns its keys, and moves nothing. */
@@ -171,7 +171,8 @@ static bool hand_over(selkie_thread *cluster) {
     struct pollfd notifications = {selkie_thread_fd(cluster), POLLIN, 0};
     for (const uint64_t end = selkie_clock_us() + STOP_US; selkie_clock_us() < end;) {
         next_to_move = 0; /* a request that was still queued can fill any slot */
-        serve_and_move(cluster);
+        /* No other requests need room now, and moves to a member that hangs must not hold up the rest. */
+        serve_and_move(cluster, SIZE_MAX);
         if (next_to_move == SLOTS && open_moves == 0)
             return failed_moves == 0;
         poll(&notifications, 1, RETRY_MS);
@@ -231,7 +232,7 @@ int main(int argc, char **argv) {
     while (!is_stopping && poll(files, 2, RETRY_MS) >= 0) { /* a signal can arrive just before poll */
         if (files[0].revents != 0 && !read_command(cluster))
             break;
-        serve_and_move(cluster);
+        serve_and_move(cluster, MOVES_MAX);
     }
 
     const bool is_complete = hand_over(cluster);
