@@ -99,6 +99,7 @@ class Refusals(unittest.TestCase):
             ("services web", "did you mean --name web?"),
             ("members h2", "did you mean --name h2?"),
             ("info web", 'unexpected "web": see `selkie help info`'),  # it has no such flag
+            ("wait web", 'unexpected "web": see `selkie help wait`'),  # --name would wait for a member
             ("--socket a.sock drain web", "flags follow the command"),
         ):
             code, out, err = _selkie.run(*words.split())
