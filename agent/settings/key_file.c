@@ -4,6 +4,7 @@
 #include "cli/memory.h"
 #include "selkie/key_file.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -56,7 +57,7 @@ bool key_file_may_be_key(const char *path) {
 
 static char *read_text(const char *path, struct error *error) {
     if (key_file_may_be_key(path)) {
-        error_set(error, "there is no such file. A file with the key is expected, not the key itself");
+        error_set(error, "%s. A file with the key is expected, not the key itself", strerror(errno));
         return NULL;
     }
     return reloadable_file_read(path, error);

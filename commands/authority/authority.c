@@ -43,8 +43,10 @@ static const char *skip_existing_directory(const char *path) {
 }
 
 bool secret_file_check_path(const char *path, struct error *error) {
-    return !contains_key(skip_existing_directory(path)) || access(path, F_OK) == 0 ||
-           error_set(error, "there is no such file. The path of a file is expected, not its contents");
+    if (contains_key(skip_existing_directory(path)) && access(path, F_OK) != 0) {
+        return error_set(error, "%s. The path of a file is expected, not its contents", strerror(errno));
+    }
+    return true;
 }
 
 char *secret_file_read(const char *path, struct error *error) {

@@ -155,8 +155,10 @@ class Mistakes(unittest.TestCase):
                 self.assertNotEqual(code, 0)
                 self.assertIn(f"{path}: Permission denied: selkie runs as user {user}, and {reason}", err)
         _, _, err = _selkie.run("agent", *flags[:4], "--key", "closed/k", program=program, cwd=folder, **nobody)
-        self.assertIn(f"--key: selkie runs as user {user}, and cannot reach the file", err)
+        self.assertIn(f"not the key itself. selkie runs as user {user}, and cannot reach the file", err)
         self.assertNotIn("closed/k", err)  # a key can look like that
+        _, _, err = _selkie.run("keys", *flags[:2], "install", "closed/k", program=program, cwd=folder, **nobody)
+        self.assertIn("Permission denied", err)
 
 
 if __name__ == "__main__":
