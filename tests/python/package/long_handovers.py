@@ -88,22 +88,6 @@ class Handovers:
         expected = {key: True for key in KEYS if self.cluster.owns(key, among=CACHES)}
         await until(lambda: self.moved == expected)
 
-    async def test_a_stop_hands_all_entries_over_although_another_member_steps_back(self):
-        await self.start_full_cache()
-        (cache,) = self.cluster.owners("", among=CACHES)
-        other = await self.start(self.cluster, key_file=self.key_file.name)
-        other.on_request()(self.receive_move)
-        other.set_tag("role", "cache")
-        await self.become_owner(weight=1)
-
-        self.cache.stdin.close()
-        await until(lambda: all(self.cluster.owners(key, among=CACHES) != [cache] for key in KEYS))
-        other.set_tag("weight", "0")
-        await asyncio.sleep(0.5)  # the cache hears of that while its last entries still wait
-        self.may_respond.set()
-        self.assertNotIn("not handed over", await self.stop_cache())
-        self.assertEqual((self.cache.returncode, sum(self.moved.values())), (0, len(KEYS)))
-
     async def test_a_stop_ends_and_reports_the_loss_if_the_successor_hangs(self):
         await self.start_full_cache(leave_timeout=1)
         await self.become_owner(weight=1)
@@ -158,6 +142,22 @@ class InPython(Handovers, Case):
     def command(self, leave_timeout):
         program = CACHE_PY.read_text().replace("leave_timeout=5", f"leave_timeout={leave_timeout}")
         return [sys.executable, "-c", program]
+
+    async def test_a_stop_hands_all_entries_over_although_another_member_steps_back(self):
+        await self.start_full_cache()
+        (cache,) = self.cluster.owners("", among=CACHES)
+        other = await self.start(self.cluster, key_file=self.key_file.name)
+        other.on_request()(self.receive_move)
+        other.set_tag("role", "cache")
+        await self.become_owner(weight=1)
+
+        self.cache.stdin.close()
+        await until(lambda: all(self.cluster.owners(key, among=CACHES) != [cache] for key in KEYS))
+        other.set_tag("weight", "0")
+        await asyncio.sleep(0.5)  # the cache hears of that while its last entries still wait
+        self.may_respond.set()
+        self.assertNotIn("not handed over", await self.stop_cache())
+        self.assertEqual((self.cache.returncode, sum(self.moved.values())), (0, len(KEYS)))
 
     async def test_it_responds_during_a_scan_that_moves_nothing(self):
         program = CACHE_PY.read_text().replace("asyncio.run(", f"{SLOW_SCAN}\nasyncio.run(")
