@@ -369,6 +369,7 @@ class FirstKey(unittest.TestCase):
             for agent in all_agents:
                 change(agent, f"key {key}\n{mode}\n")
                 time.sleep(1)  # four probes
+        change(all_agents[0], "log-level info\n", "a reload cannot remove the key")
         time.sleep(2)
         for agent in all_agents:
             self.assertTrue(agent.json("info")["encrypted"])
