@@ -16,6 +16,7 @@ import unittest
 
 import _layout
 import _skips
+from _command import call
 from _loopback import free_address
 
 FOLDER = pathlib.Path(__file__).resolve().parent
@@ -78,7 +79,8 @@ def setUpModule():
     Api.work = pathlib.Path(tempfile.mkdtemp())
     unittest.addModuleCleanup(shutil.rmtree, Api.work)
     Api.prefix = Api.work / "prefix"
-    must("cmake", "--install", os.environ["SELKIE_BUILD_DIR"], "--prefix", Api.prefix)
+    # Without a timeout: this needs seconds of CPU time, while the other tests of its phase compile.
+    call("cmake", "--install", os.environ["SELKIE_BUILD_DIR"], "--prefix", Api.prefix)
     Api.libdir = next(Api.prefix.rglob("libselkie.so")).parent
 
 
