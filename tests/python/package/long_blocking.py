@@ -277,12 +277,19 @@ class Requests(Case):
         self.may_end.set()
         self.assertEqual((response.result(), stopping.result(SECONDS / 2)), (b"from the client", True))
 
+    def hang_beyond_a_deadline(self, cluster):
+        """On a busy machine, a request can expire before its handler starts, and then gets no handler."""
+
+        def has_begun():
+            self.assertRaises(TimeoutError, cluster.request_owner, "key", "", timeout=0.5)
+            return self.begun
+
+        cluster.on_request()(self.hang)
+        wait_until(has_begun)
+
     def test_stopping_waits_for_a_handler_whose_request_has_expired(self):
         cluster = self.start(leave_timeout=2 * SECONDS)
-        cluster.on_request()(self.hang)
-        with self.assertRaises(TimeoutError):
-            cluster.request_owner("key", "", timeout=0.5)
-        wait_until(lambda: self.begun)
+        self.hang_beyond_a_deadline(cluster)
         cluster.query("after the cancellation", timeout=SECONDS)  # the notifications are read in order
         stopping = self.pool.submit(cluster.stop)
         with self.assertRaises(concurrent.futures.TimeoutError):
@@ -292,10 +299,7 @@ class Requests(Case):
 
     def test_stopping_reports_that_such_a_handler_has_not_finished(self):
         cluster = self.start(leave_timeout=0.5)
-        cluster.on_request()(self.hang)
-        with self.assertRaises(TimeoutError):
-            cluster.request_owner("key", "", timeout=0.5)
-        wait_until(lambda: self.begun)
+        self.hang_beyond_a_deadline(cluster)
         cluster.query("after the cancellation", timeout=SECONDS)
         self.assertFalse(cluster.stop())
 
