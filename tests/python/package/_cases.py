@@ -115,7 +115,7 @@ class Case(unittest.IsolatedAsyncioTestCase):
         for timeout in (3, 10):  # on a busy machine, sending the burst can take all of the shorter time
             burst = [render(timeout) for _ in range(500)]  # four threads would need half a minute for it
             outcomes = await asyncio.gather(*burst, return_exceptions=True)
-            if b"done" in outcomes:
+            if b"done" in outcomes and "overloaded" in map(str, outcomes):
                 break
         self.assertIn(b"done", outcomes)
         self.assertEqual(await render(timeout=15), b"done")
