@@ -19,6 +19,7 @@ COMMITS = {
     "0.8": "90c16d56",
     "0.9": "29461fec",
     "0.10": "90771027",
+    "0.11": "a3f12b3a",
 }
 setUpModule = long_api.setUpModule
 

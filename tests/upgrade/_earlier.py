@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-PREVIOUS = "90771027"  # the last release, version 0.10
+PREVIOUS = "a3f12b3a"  # the last release, version 0.11
 VERSION_0_7 = "2e01496e"
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77

@@ -7,9 +7,6 @@ enum { MEMBERS = 5, IP_AND_UDP_HEADERS = 28, SECONDS = 3600 };
 
 #define NOISE 1.005 /* the versions draw other random numbers for their timers */
 
-/* Up to version 0.10, a leader renewed its lease less often. Remove this once the previous release is a later one. */
-#define RENEWALS_BYTES_PER_S 115
-
 static uint64_t bytes_sent(void) {
     uint64_t bytes = 0;
     for (unsigned i = 0; i < MEMBERS; i++) {
@@ -44,7 +41,7 @@ static bool has_not_grown(unsigned candidates, uint32_t quorum) {
     double previous = measure(PREVIOUS, candidates, quorum), current = measure(CURRENT, candidates, quorum);
     printf("%d members, %u candidates, quorum %u: %.1f bytes/s per member, previously %.1f\n", MEMBERS, candidates,
            (unsigned)quorum, current, previous);
-    return current <= previous * NOISE + (quorum != 0 ? RENEWALS_BYTES_PER_S : 0);
+    return current <= previous * NOISE;
 }
 
 int main(int argc, char **argv) {
