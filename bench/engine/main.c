@@ -71,11 +71,10 @@ static void measure(const struct bench_operation *operation, const struct selkie
 
 /* ---- Memory ---- */
 
-static double bytes_with(const struct selkie_codec *codec, uint32_t members, bool disseminate) {
+static double bytes_with(const struct selkie_codec *codec, uint32_t members) {
     struct bench_world world;
     bench_init(&world, codec, NULL);
-    bench_populate(&world, members, disseminate);
-    require(selkie_updates_backlog(world.engine) == (disseminate ? members : 0), "updates are not queued");
+    bench_populate(&world, members, true /* disseminate */);
     double bytes = (double)world.allocated;
     bench_free(&world);
     return bytes;
@@ -105,10 +104,7 @@ static void measure_all(const char *codec_name, uint32_t n) {
         }
     }
     if (begin_row("bytes_per_member", codec_name, n)) {
-        printf("%12.1f bytes\n", (bytes_with(&codec, 2 * n, false) - bytes_with(&codec, n, false)) / n);
-    }
-    if (begin_row("bytes_per_update", codec_name, n)) {
-        printf("%12.1f bytes\n", (bytes_with(&codec, n, true) - bytes_with(&codec, n, false)) / n);
+        printf("%12.1f bytes\n", (bytes_with(&codec, 2 * n) - bytes_with(&codec, n)) / n);
     }
     if (begin_row("worst_call", codec_name, n)) {
         printf("%12.1f ns\n", bench_worst_call_ns(&codec, n));

@@ -26,11 +26,10 @@ void adapt_init(struct adapt *adapt, struct selkie_config *config) {
     }
 }
 
-/* P22.8: the cluster has grown, so the queued updates and broadcasts get `by` more transmissions. If there is no memory
- * for that, they keep their counts. */
+/* P22.8: the cluster has grown, so the queued updates and broadcasts get `by` more transmissions. */
 static void add_transmissions_to_queues(selkie *engine, unsigned by) {
-    (void)backlog_add_transmissions(&engine->update_queue.backlog, by, 1 /* priority */);
-    (void)backlog_add_transmissions(&engine->broadcasts.backlog, by, BACKLOG_PRIORITIES);
+    backlog_add_transmissions(&engine->update_queue.backlog, by);
+    backlog_add_transmissions(&engine->broadcasts.backlog, by);
 }
 
 /* Computes both settings for a cluster with this many active members. They stay in force until that number has doubled

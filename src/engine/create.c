@@ -34,11 +34,6 @@ static uint32_t accusers_per_suspicion(const struct settings *settings) {
     return max_accusers_for(settings->config.suspicion_confirmations);
 }
 
-/* Returns the number of different sizes that an encoded member can have. */
-static uint32_t member_sizes(const struct settings *settings) {
-    return (uint32_t)settings->codec.member_max - settings->codec.member_min + 1;
-}
-
 /* The packet buffer is also used to measure encoded members, so it must hold the largest member. */
 static size_t packet_capacity(const struct settings *settings) {
     size_t packet = settings->config.max_packet_size;
@@ -60,8 +55,7 @@ static void init_parts(selkie *engine, const struct settings *settings) {
     random_init(&engine->random, &random_key);
     members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &address_key,
                  member_limit(settings));
-    update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, member_limit(settings),
-                      member_sizes(settings));
+    update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, member_limit(settings));
     broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &broadcast_key,
                     or_unbounded(settings->max_broadcasts), or_unbounded(settings->max_broadcast_bytes));
     suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspect_key,
@@ -176,7 +170,7 @@ static uint64_t memory_needed(const struct settings *settings) {
     bytes += arena_bytes(probe_bytes(settings->config.num_indirect_probes));
     bytes += arena_bytes(join_bytes(&settings->type));
     bytes += members_bytes(&settings->type, settings->max_members);
-    bytes += update_queue_bytes(&settings->type, settings->max_members, member_sizes(settings));
+    bytes += update_queue_bytes(&settings->type, settings->max_members);
     bytes += broadcasts_bytes(broadcast_handler(settings), settings->max_broadcasts, settings->max_broadcast_bytes);
     bytes += suspicion_table_bytes(&settings->type, suspicions_limit(settings), accusers_per_suspicion(settings));
     if (relays_are_tracked(&settings->codec)) {

@@ -7,20 +7,16 @@
 
 /* Handles the program's report that this member's machine refused a packet. We accuse an active member as if our probe
  * had failed (P6.18). With early expiry, its suspicion also records the refusal, which may declare it Down. */
-int refusal_received(selkie *engine, const void *identity) {
+void refusal_received(selkie *engine, const void *identity) {
     struct identity refused; /* an aligned copy */
     identity_copy(&engine->type, &refused, identity);
     uint32_t slot = members_find_identity(&engine->members, refused.as.bytes);
     if (slot == SELKIE_NO_SLOT || !members_is_active(&engine->members, slot)) {
-        return SELKIE_OK;
-    }
-    if (!reserve_updates_and_members(engine, 1, 0)) {
-        return SELKIE_E_NO_MEMORY;
+        return;
     }
     accuse_member(engine, refused.as.bytes, members_incarnation(&engine->members, slot));
     if (state_has_early_expiry(engine) && members_state(&engine->members, slot) == SELKIE_SUSPECT) {
         handle_refusal(engine, slot);
     }
     connection_adjust(engine);
-    return SELKIE_OK;
 }

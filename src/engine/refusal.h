@@ -4,8 +4,7 @@
 
 #include "engine/identity.h"
 
-/* Implements selkie_unreachable. The refusal counts as a failed probe of this member (P6.18). Returns
- * SELKIE_E_NO_MEMORY, without any effect, if there is no memory. */
-int refusal_received(selkie *engine, const void *identity);
+/* Implements selkie_unreachable. The refusal counts as a failed probe of this member (P6.18). */
+void refusal_received(selkie *engine, const void *identity);
 
 #endif

@@ -15,7 +15,7 @@ enum { UPDATE_QUEUE_LEAVE_UPDATES = 4 };
 struct update_queue {
     const struct selkie_identity_type *type;
     struct backlog backlog;
-    struct pages entry_links;      /* for each slot, its backlog entry plus 1; 0 if no update is queued */
+    struct pages entries;          /* struct backlog_entry, one for each slot */
     struct pages leave_updates;    /* struct leave_update, each followed by an identity */
     uint32_t leave_updates_used;   /* the number of elements that were ever used */
     uint32_t leave_updates_queued; /* the number of queued leave updates */
@@ -23,20 +23,15 @@ struct update_queue {
 };
 
 void update_queue_init(struct update_queue *queue, const struct selkie_identity_type *type,
-                       const struct selkie_allocator *allocator, uint32_t max_members, uint32_t sizes);
+                       const struct selkie_allocator *allocator, uint32_t max_members);
 void update_queue_free(struct update_queue *queue);
-uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t max_members, uint32_t sizes);
+uint64_t update_queue_bytes(const struct selkie_identity_type *type, uint32_t max_members);
 
-/* update_queue_reserve reserves memory for `more` updates, one of which may be a leave update, for a member table of
- * `slots` slots. It returns false if there is no memory. update_queue_grow is its slow path. */
-bool update_queue_grow(struct update_queue *queue, uint32_t more, uint32_t slots, unsigned transmissions);
-static inline bool update_queue_reserve(struct update_queue *queue, uint32_t more, uint32_t slots,
-                                        unsigned transmissions) {
-    bool has_capacity = backlog_has_capacity(&queue->backlog, more, transmissions) &&
-                        slots <= queue->entry_links.capacity &&
-                        queue->leave_updates_queued < queue->leave_updates.capacity;
-    return has_capacity || update_queue_grow(queue, more, slots, transmissions);
-}
+/* Reserves memory for one more leave update. Returns false if there is no memory. */
+bool update_queue_reserve_leave_update(struct update_queue *queue);
+
+/* The same, and also for the updates of a table with `slots` members. */
+bool update_queue_reserve(struct update_queue *queue, uint32_t slots);
 
 /* Reserves memory for as many updates as the limits allow. */
 bool update_queue_reserve_all(struct update_queue *queue, uint32_t max_members);

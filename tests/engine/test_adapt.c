@@ -191,8 +191,8 @@ ENGINE_TEST(transmissions_rise_by_the_same_for_all_and_never_exceed_255) {
     assert_int_equal(selkie_set_config(f->engine, &f->config), SELKIE_OK);
     learn_and_tell(f, "Y1@0 down");
     assert_int_equal(broadcast(f, "x"), 1);
-    assert_true(backlog_add_transmissions(&f->engine->update_queue.backlog, 7, 1)); /* one is possible */
-    assert_true(backlog_add_transmissions(&f->engine->broadcasts.backlog, 7, BACKLOG_PRIORITIES));
+    backlog_add_transmissions(&f->engine->update_queue.backlog, 7); /* one is possible */
+    backlog_add_transmissions(&f->engine->broadcasts.backlog, 7);
     forget(f);
     for (int i = 0; i < 270; i++) {
         hear(f, "ping 1 from B1@0");
@@ -200,13 +200,6 @@ ENGINE_TEST(transmissions_rise_by_the_same_for_all_and_never_exceed_255) {
     assert_int_equal(count_lines_with(f, "X1@0 down"), 255);
     assert_int_equal(count_lines_with(f, "Y1@0 down"), 6);
     assert_int_equal(count_lines_with(f, "\"x\""), 12); /* each queue for itself */
-}
-
-/* Rules: P23.5 */
-ENGINE_TEST(the_queue_is_prepared_for_the_transmissions_of_any_cluster) {
-    struct fixture *f = *state;
-    follow_the_size(f, 4);
-    assert_true(f->engine->update_queue.backlog.reserved_levels >= config_transmissions_for(UINT32_MAX));
 }
 
 /* ---- other configurations ---- */

@@ -209,7 +209,7 @@ ENGINE_TEST(calls_without_memory_have_no_effect) {
 }
 
 /* Rules: P23.5 */
-ENGINE_TEST(a_timer_without_memory_does_all_but_queue_the_update_and_counts_it) {
+ENGINE_TEST(a_timer_needs_no_memory_to_queue_an_update) {
     struct fixture *f = *state;
     know(f, "B1@0 alive, C1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
@@ -222,14 +222,12 @@ ENGINE_TEST(a_timer_without_memory_does_all_but_queue_the_update_and_counts_it) 
         assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
     }
     forget(f);
-    f->engine->update_queue.backlog.entries.capacity = 0; /* as if there were no room left, and no memory for more */
     f->fail_allocation = f->allocations + 1;
     assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-    f->engine->update_queue.backlog.entries.capacity = PAGE_ITEMS;
     assert_int_equal(count_lines(f, "timer suspect in 3000 ms"), 1);
     assert_int_equal(count_lines(f, "> ping 3"), 1);
-    assert_int_equal(selkie_updates_backlog(f->engine), 0);
-    assert_int_equal(stats_of(f).updates_untold, 1);
+    assert_int_equal(selkie_updates_backlog(f->engine), 1);
+    assert_int_equal(stats_of(f).updates_untold, 0);
 }
 
 /* ---- suspicion, refutation and removal, if the program observes them ---- */

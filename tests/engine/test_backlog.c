@@ -1,60 +1,43 @@
-/* Tests of the backlog against a plain sorted list: which entry comes next, how often, and what is passed over. */
-#include <stdlib.h>
+/* Compares the backlog with a sorted array: which item comes next, how often it is sent, and what is passed over. */
 #include <string.h>
 
 #include "common/test.h"
 
-#include "base/arena.h"
-#include "common/memory.h"
 #include "engine/backlog.h"
 #include "seed.h"
 
-static struct memory memory;
 static struct seed seed;
 
-enum { ITEMS = 300, LARGEST = 40 };
+/* Each of the backlog's two arrays is one page. */
+enum { ITEMS_PER_ARRAY = 60, ITEMS = 2 * ITEMS_PER_ARRAY, TRANSMISSIONS_MAX = 255 };
 
-/* What a list would know of each item. */
-struct model {
-    bool in;
-    bool taken; /* by the fill that is running */
+struct row {
+    uint32_t item;
     unsigned priority, transmissions;
     size_t size;
-    uint32_t entry;
 };
 
-struct world {
-    struct selkie_allocator allocator;
-    struct backlog backlog;
-    struct model items[ITEMS];
+struct rows {
+    struct row at[ITEMS];
     uint32_t count;
 };
 
-static void begin(struct world *world, uint32_t limit) {
-    memset(world, 0, sizeof *world);
-    memset(&world->backlog, 0xa5, sizeof world->backlog);
-    world->allocator = memory_allocator(&memory);
-    backlog_init(&world->backlog, &world->allocator, limit, LARGEST + 1);
-}
+struct array {
+    struct backlog_entry entries[ITEMS_PER_ARRAY];
+    unsigned char *page;
+    struct pages pages;
+};
 
-static void push(struct world *world, uint32_t item, unsigned priority, unsigned transmissions, size_t size) {
-    struct model *model = &world->items[item];
-    *model = (struct model){true, false, priority, transmissions, size, 0};
-    assert_true(backlog_reserve(&world->backlog, 1, 255 * 4));
-    model->entry = backlog_push(&world->backlog, item, priority, transmissions, size);
-    world->count++;
-    assert_int_equal(world->backlog.count, world->count);
-}
+struct world {
+    struct backlog backlog;
+    struct array items, extra_items;
+    struct rows sorted;
+    struct rows taken; /* by the fill that is running */
+};
 
-static void take_out(struct world *world, uint32_t item) {
-    backlog_remove(&world->backlog, world->items[item].entry);
-    world->items[item].in = false;
-    world->count--;
-    assert_int_equal(world->backlog.count, world->count);
-}
+/* ---- the sorted array ---- */
 
-/* Does `a` go before `b`? Equals do not. */
-static bool before(const struct model *a, const struct model *b) {
+static bool is_sent_before(const struct row *a, const struct row *b) {
     if (a->priority != b->priority) {
         return a->priority > b->priority;
     }
@@ -64,188 +47,212 @@ static bool before(const struct model *a, const struct model *b) {
     return a->size > b->size;
 }
 
-/* Of those that fit and were not looked at yet, is none before this one? */
-static void expect_first(const struct world *world, const bool seen[ITEMS], uint32_t item, size_t left) {
-    const struct model *next = &world->items[item];
-    assert_true(next->in && !seen[item] && next->size <= left);
-    for (uint32_t i = 0; i < ITEMS; i++) {
-        const struct model *other = &world->items[i];
-        assert_false(other->in && !seen[i] && other->size <= left && before(other, next));
+/* A row goes after its equals, so that they take turns. */
+static void insert_row(struct rows *rows, struct row row) {
+    uint32_t index = rows->count++;
+    for (; index > 0 && is_sent_before(&row, &rows->at[index - 1]); index--) {
+        rows->at[index] = rows->at[index - 1];
     }
+    rows->at[index] = row;
 }
 
-static void expect_none(const struct world *world, const bool seen[ITEMS], size_t left) {
-    for (uint32_t i = 0; i < ITEMS; i++) {
-        assert_false(world->items[i].in && !seen[i] && world->items[i].size <= left);
-    }
+static void delete_row(struct rows *rows, uint32_t index) {
+    rows->count--;
+    memmove(&rows->at[index], &rows->at[index + 1], (rows->count - index) * sizeof *rows->at);
 }
 
-/* Settle, and count what the list would count. */
-static void settle(struct world *world, struct backlog_fill *fill) {
-    uint32_t item, gone = 0, expected = 0;
-    while ((item = backlog_fill_commit(fill)) != BACKLOG_NONE) {
-        assert_true(world->items[item].taken && world->items[item].transmissions == 1);
-        gone++;
-    }
-    for (uint32_t i = 0; i < ITEMS; i++) {
-        struct model *model = &world->items[i];
-        if (model->taken) {
-            model->taken = false;
-            model->transmissions--;
-            model->in = model->transmissions > 0;
-            expected += !model->in;
+/* ---- operations on both ---- */
+
+static void array_init(struct array *array) {
+    array->page = (unsigned char *)array->entries;
+    array->pages.directory = &array->page;
+    array->pages.item_size = sizeof *array->entries;
+    array->pages.page_bits = PAGE_BITS;
+}
+
+static void begin(struct world *world) {
+    memset(world, 0, sizeof *world);
+    memset(&world->backlog, 0xa5, sizeof world->backlog);
+    array_init(&world->items);
+    array_init(&world->extra_items);
+    backlog_init(&world->backlog, &world->items.pages, &world->extra_items.pages);
+}
+
+static bool is_queued(const struct world *world, uint32_t item) {
+    const struct array *array = item < BACKLOG_EXTRA ? &world->items : &world->extra_items;
+    return backlog_is_queued(&array->entries[item & ~BACKLOG_EXTRA]);
+}
+
+static void push(struct world *world, struct row row) {
+    assert_false(is_queued(world, row.item));
+    backlog_push(&world->backlog, row.item, row.priority, row.transmissions, row.size);
+    insert_row(&world->sorted, row);
+}
+
+static void remove_if_queued(struct world *world, uint32_t item) {
+    for (uint32_t i = 0; i < world->sorted.count; i++) {
+        if (world->sorted.at[i].item == item) {
+            assert_true(is_queued(world, item));
+            backlog_remove(&world->backlog, item);
+            delete_row(&world->sorted, i);
+            return;
         }
     }
-    assert_int_equal(gone, expected);
-    world->count -= gone;
-    assert_int_equal(world->backlog.count, world->count);
 }
 
-/* Takes entries of up to `left` bytes in all; now and then a candidate that fits is left lying. */
-static void take_entries(struct world *world, struct backlog_fill *fill, size_t left, bool refuse_some) {
-    bool seen[ITEMS];
-    for (uint32_t i = 0; i < ITEMS; i++) {
-        seen[i] = world->items[i].taken;
+static void add_transmissions(struct world *world, unsigned by) {
+    struct rows *rows = &world->sorted;
+    backlog_add_transmissions(&world->backlog, by);
+    for (uint32_t i = 0; i < rows->count; i++) {
+        if (rows->at[i].transmissions + by > TRANSMISSIONS_MAX) {
+            by = TRANSMISSIONS_MAX - rows->at[i].transmissions;
+        }
     }
-    uint32_t item;
-    while ((item = backlog_fill_next(fill, left)) != BACKLOG_NONE) {
-        expect_first(world, seen, item, left);
-        seen[item] = true;
-        if (refuse_some && seed_below(&seed, 4) == 0) {
+    for (uint32_t i = 0; i < rows->count; i++) {
+        rows->at[i].transmissions += by;
+    }
+}
+
+/* One pass of a fill over the backlog. */
+struct pass {
+    size_t space;
+    unsigned skip_percent; /* of the candidates */
+    unsigned stop_percent; /* the chance to end the pass before a candidate */
+};
+
+static void take_items(struct world *world, struct backlog_fill *fill, struct pass pass) {
+    uint32_t index = 0;
+    while (seed_below(&seed, 100) >= pass.stop_percent) {
+        while (index < world->sorted.count && world->sorted.at[index].size > pass.space) {
+            index++;
+        }
+        if (index == world->sorted.count) {
+            assert_int_equal(backlog_fill_next(fill, pass.space), BACKLOG_NONE);
+            return;
+        }
+        struct row row = world->sorted.at[index];
+        assert_int_equal(backlog_fill_next(fill, pass.space), row.item);
+        if (seed_below(&seed, 100) < pass.skip_percent) {
             backlog_fill_skip(fill);
+            index++;
         } else {
             backlog_fill_take(fill);
-            world->items[item].taken = true;
-            left -= world->items[item].size;
+            delete_row(&world->sorted, index);
+            world->taken.at[world->taken.count++] = row;
+            pass.space -= row.size;
         }
     }
-    expect_none(world, seen, left);
 }
 
-static void fill_packet(struct world *world, size_t left, bool refuse_some) {
-    struct backlog_fill fill = backlog_fill_begin(&world->backlog);
-    take_entries(world, &fill, left, refuse_some);
-    settle(world, &fill);
+static void commit(struct world *world, struct backlog_fill *fill) {
+    for (uint32_t i = 0; i < world->taken.count; i++) {
+        struct row row = world->taken.at[i];
+        row.transmissions--;
+        if (row.transmissions == 0) {
+            assert_int_equal(backlog_fill_commit(fill), row.item);
+        } else {
+            insert_row(&world->sorted, row);
+        }
+    }
+    assert_int_equal(backlog_fill_commit(fill), BACKLOG_NONE);
+    world->taken.count = 0;
 }
 
-/* Rules: P13.4, P13.5, P13.6, P14.9 */
-TEST(the_backlog_has_the_order_of_a_sorted_list) {
-    for (int round = 0; round < 30; round++) {
+static void fill_packet(struct world *world, struct pass pass) {
+    struct backlog_fill fill;
+    backlog_fill_begin(&fill, &world->backlog);
+    take_items(world, &fill, pass);
+    commit(world, &fill);
+}
+
+static void fill_packet_in_two_passes(struct world *world, struct pass first, struct pass second) {
+    struct backlog_fill fill;
+    backlog_fill_begin(&fill, &world->backlog);
+    take_items(world, &fill, first);
+    backlog_fill_rewind(&fill);
+    take_items(world, &fill, second);
+    commit(world, &fill);
+}
+
+static void expect_same_contents(struct world *world) {
+    const struct rows *rows = &world->sorted;
+    assert_int_equal(world->backlog.count, rows->count);
+    assert_int_equal(backlog_first_size(&world->backlog), rows->count == 0 ? 0 : rows->at[0].size);
+    fill_packet(world, (struct pass){.space = SIZE_MAX, .skip_percent = 100});
+}
+
+/* ---- random operations ---- */
+
+/* How many different values each field has. Few values give long groups, and many give groups of one. */
+struct variety {
+    uint32_t items, priorities, transmissions, sizes;
+};
+
+static uint32_t mostly_small(uint32_t maximum) {
+    return 1 + seed_below(&seed, 1 + seed_below(&seed, 1 + seed_below(&seed, maximum)));
+}
+
+static struct pass random_pass(const struct variety *variety) {
+    struct pass pass;
+    pass.space = seed_below(&seed, 12 * variety->sizes);
+    pass.skip_percent = 30 * seed_below(&seed, 3);
+    pass.stop_percent = 10 * seed_below(&seed, 2);
+    return pass;
+}
+
+static void random_operation(struct world *world, const struct variety *variety) {
+    struct row row;
+    row.item = seed_below(&seed, variety->items);
+    row.item += seed_below(&seed, 2) * BACKLOG_EXTRA;
+    row.priority = seed_below(&seed, variety->priorities);
+    row.transmissions = 1 + seed_below(&seed, variety->transmissions);
+    row.size = 1 + seed_below(&seed, variety->sizes);
+    struct pass pass = random_pass(variety);
+    uint32_t percent = seed_below(&seed, 100);
+    if (percent < 70) {
+        remove_if_queued(world, row.item);
+        push(world, row);
+    } else if (percent < 80) {
+        remove_if_queued(world, row.item);
+    } else if (percent < 90) {
+        fill_packet(world, pass);
+    } else if (percent < 99) {
+        fill_packet_in_two_passes(world, pass, random_pass(variety));
+    } else {
+        add_transmissions(world, mostly_small(2 * TRANSMISSIONS_MAX));
+    }
+}
+
+/* Rules: P13.4, P13.5, P13.6, P14.9, P14.13 */
+TEST(the_backlog_agrees_with_a_sorted_array_under_random_operations) {
+    for (int round = 0; round < 150; round++) {
         struct world world;
-        unsigned transmissions = 1 + seed_below(&seed, 12);
-        begin(&world, UINT32_MAX);
-        for (int step = 0; step < 400; step++) {
-            uint32_t item = seed_below(&seed, ITEMS);
-            if (world.items[item].in) {
-                take_out(&world, item);
-            }
-            if (seed_below(&seed, 10) != 0) {
-                push(&world, item, seed_below(&seed, 4), transmissions, 1 + seed_below(&seed, LARGEST));
-            }
-            if (seed_below(&seed, 5) == 0) {
-                fill_packet(&world, seed_below(&seed, 20 * LARGEST), false);
-            }
+        struct variety variety;
+        variety.items = 1 + seed_below(&seed, ITEMS_PER_ARRAY);
+        variety.priorities = mostly_small(4);
+        variety.transmissions = mostly_small(12);
+        variety.sizes = mostly_small(40);
+        begin(&world);
+        for (int step = 0; step < 300; step++) {
+            random_operation(&world, &variety);
+            expect_same_contents(&world);
         }
-        backlog_free(&world.backlog);
     }
 }
 
-/* Rules: P13.5 */
-TEST(a_candidate_that_is_left_lying_is_neither_dropped_nor_counted) {
-    struct world world;
-    begin(&world, UINT32_MAX);
-    for (int step = 0; step < 2000; step++) {
-        uint32_t item = seed_below(&seed, ITEMS);
-        if (!world.items[item].in) {
-            push(&world, item, 0, 3, 1 + seed_below(&seed, 6));
-        }
-        if (step % 7 == 0) {
-            fill_packet(&world, seed_below(&seed, 200), true);
-        }
-    }
-    backlog_free(&world.backlog);
-}
-
-/* With few sizes, the second pass takes more entries from the buckets of the first. */
-/* Rules: P14.13 */
-TEST(a_rewound_fill_offers_the_rest_and_counts_each_entry_once) {
-    struct world world;
-    begin(&world, UINT32_MAX);
-    for (int step = 0; step < 2000; step++) {
-        uint32_t item = seed_below(&seed, ITEMS);
-        if (world.items[item].in) {
-            take_out(&world, item);
-        }
-        push(&world, item, seed_below(&seed, 2), 3, 1 + seed_below(&seed, 4));
-        if (step % 10 == 0) {
-            struct backlog_fill fill = backlog_fill_begin(&world.backlog);
-            take_entries(&world, &fill, seed_below(&seed, 60), true);
-            backlog_fill_rewind(&fill);
-            take_entries(&world, &fill, seed_below(&seed, 60), true);
-            settle(&world, &fill);
-        }
-    }
-    backlog_free(&world.backlog);
-}
-
+/* These two items have the lowest and the highest rank. */
 /* Rules: P13.3, P14.8 */
-TEST(each_entry_is_sent_as_often_as_it_may_and_then_dropped) {
+TEST(each_item_is_sent_as_often_as_it_may_and_then_dropped) {
     struct world world;
-    begin(&world, UINT32_MAX);
-    push(&world, 0, 0, 255, 5);
-    push(&world, 1, 3, 1, 5);
-    for (int i = 0; i < 255; i++) {
+    begin(&world);
+    push(&world, (struct row){.item = 0, .priority = 3, .transmissions = TRANSMISSIONS_MAX, .size = UINT16_MAX});
+    push(&world, (struct row){.item = 1, .priority = 0, .transmissions = 1, .size = 0});
+    for (int i = 0; i < TRANSMISSIONS_MAX; i++) {
+        assert_true(is_queued(&world, 0));
         assert_int_equal(world.backlog.count, i == 0 ? 2 : 1);
-        fill_packet(&world, 100, false);
+        fill_packet(&world, (struct pass){.space = UINT16_MAX});
     }
     assert_int_equal(world.backlog.count, 0);
-    backlog_free(&world.backlog);
-}
-
-TEST(entries_of_no_bytes_fit_into_nothing) {
-    struct world world;
-    begin(&world, UINT32_MAX);
-    push(&world, 0, 0, 1, 1);
-    fill_packet(&world, 0, false);
-    assert_int_equal(world.backlog.count, 1);
-    push(&world, 1, 0, 1, 0);
-    fill_packet(&world, 0, false);
-    assert_int_equal(world.backlog.count, 1);
-    backlog_free(&world.backlog);
-}
-
-TEST(a_fill_returns_no_entry_if_none_fits) {
-    struct world world;
-    begin(&world, UINT32_MAX);
-    for (uint32_t i = 0; i < ITEMS; i++) {
-        push(&world, i, 0, 1 + i % 7, 10 + i % 30);
-    }
-    struct backlog_fill fill = backlog_fill_begin(&world.backlog);
-    assert_int_equal(backlog_fill_next(&fill, 9), BACKLOG_NONE);
-    assert_int_equal(backlog_fill_commit(&fill), BACKLOG_NONE);
-    assert_int_equal(world.backlog.count, ITEMS);
-    backlog_free(&world.backlog);
-}
-
-TEST(the_limit_holds_and_an_arena_of_the_stated_size_is_enough) {
-    static _Alignas(SELKIE_MEMORY_ALIGN) unsigned char room[1 << 16];
-    enum { LIMIT = 290 };
-    struct world world;
-    begin(&world, LIMIT);
-    struct arena arena = {room, backlog_bytes(LIMIT, LARGEST + 1)};
-    assert_true(arena.left <= sizeof room);
-    world.allocator = arena_allocator(&arena);
-    assert_false(backlog_reserve(&world.backlog, LIMIT + 1, 1));
-    assert_true(backlog_reserve_all(&world.backlog));
-    for (uint32_t i = 0; i < LIMIT; i++) {
-        push(&world, i, i % 4, 1 + i % 255, 1 + i % LARGEST);
-    }
-    assert_false(backlog_reserve(&world.backlog, 1, 1));
-    for (int i = 0; i < 300; i++) {
-        fill_packet(&world, 2000, false);
-    }
-    assert_true(world.backlog.count < LIMIT);
-    assert_true(backlog_reserve(&world.backlog, 1, 1));
 }
 
 int main(int argc, char **argv) {

@@ -253,14 +253,13 @@ static void probe_without_answer(struct fixture *f) {
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
 }
 
+/* A packet reserves memory for one leave update, and this one makes us rejoin twice. */
 static void lack_memory_for_updates(struct fixture *f) {
     know(f, "B1@0 alive");
-    fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    fire(f, TIMER_SEND_INDIRECT_PROBE);
-    f->engine->update_queue.backlog.entries.capacity = 0; /* as if there were no room left, and no memory for more */
+    f->engine->update_queue.leave_updates.capacity = 1; /* as if there were no more room, and no memory for more */
     f->fail_allocation = f->allocations + 1;
-    assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK);
-    f->engine->update_queue.backlog.entries.capacity = PAGE_ITEMS;
+    hear(f, "gossip from B1@0 (A1@0 down, A2@0 down)");
+    f->engine->update_queue.leave_updates.capacity = PAGE_ITEMS;
 }
 
 static void broadcast_everything(struct fixture *f) {

@@ -33,7 +33,7 @@ static void begin(struct world *world, uint32_t max_members) {
     world->type = (struct selkie_identity_type){.struct_size = sizeof world->type, .size = 2, .addr_size = 1};
     random_init(&world->random, &key);
     members_init(&world->members, &world->type, &world->allocator, &world->random, &key, max_members);
-    update_queue_init(&world->queue, &world->type, &world->allocator, max_members, 3);
+    update_queue_init(&world->queue, &world->type, &world->allocator, max_members);
 }
 
 static void end(struct world *world) {
@@ -64,7 +64,7 @@ static uint32_t know(struct world *world, uint32_t address) {
 static void tell(struct world *world, uint32_t address, unsigned transmissions) {
     unsigned char identity[2] = {(unsigned char)address, '1'};
     uint32_t slot = know(world, address);
-    assert_true(update_queue_reserve(&world->queue, 1, world->members.records.capacity, 255));
+    assert_true(update_queue_reserve(&world->queue, world->members.records.capacity));
     update_queue_put(&world->queue, slot, identity, transmissions, SIZE);
     world->left[address] = transmissions;
     world->leave_update[address] = false;
@@ -75,7 +75,7 @@ static void queue_leave_update(struct world *world, uint32_t address, unsigned t
     struct selkie_member leave_update;
     member_init(&leave_update, identity, 7, SELKIE_DOWN);
     leave_update.flags = SELKIE_LEFT;
-    assert_true(update_queue_reserve(&world->queue, 1, world->members.records.capacity, 255));
+    assert_true(update_queue_reserve(&world->queue, world->members.records.capacity));
     update_queue_put_leave_update(&world->queue, &leave_update, slot_of(world, address), transmissions, SIZE);
     world->left[address] = transmissions;
     world->leave_update[address] = true;
@@ -109,7 +109,8 @@ static void expect_described(const struct world *world, uint32_t item) {
 
 /* One packet with room for `count` of them. */
 static void send(struct world *world, uint32_t count) {
-    struct backlog_fill fill = backlog_fill_begin(&world->queue.backlog);
+    struct backlog_fill fill;
+    backlog_fill_begin(&fill, &world->queue.backlog);
     bool sent[ADDRESSES] = {false};
     uint32_t item;
     while (count-- > 0 && (item = backlog_fill_next(&fill, SIZE)) != BACKLOG_NONE) {
