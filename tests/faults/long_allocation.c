@@ -215,8 +215,7 @@ static void hear_of_some(struct world *world, uint32_t first, uint32_t end) {
     assert_int_equal(hear_of(world, first, end), 0);
 }
 
-/* The same by a call of the program's, which needs memory for exactly these, and none to tell of them if nobody is to
- * be told. */
+/* The same by a call of the program's, which needs memory for exactly these. */
 static void learn_of_some(struct world *world, uint32_t first, uint32_t end, bool disseminate) {
     static struct identity_bytes identities[256];
     static struct selkie_member members[256];
@@ -266,6 +265,7 @@ TEST(known_updates_are_accepted_without_memory) {
         world.memory.fail_at = world.memory.asked + 1;
         world.memory.from_there = true;
         hear_of_some(&world, 0, TOLD);
+        learn_of_some(&world, 0, TOLD, true /* disseminate */);
         denied += world.memory.denied > 0;
         int result = hear_of(&world, 1000, 1000 + TOLD);
         assert_true(result == (selkie_member_count(world.engine) < members + TOLD ? SELKIE_E_NO_MEMORY : 0));
@@ -273,8 +273,78 @@ TEST(known_updates_are_accepted_without_memory) {
         refused += result != 0;
         world_end(&world);
     }
+#ifdef SMALL_PAGES
+    assert_int_equal(denied, 0); /* firmware does not even ask */
+#else
     assert_in_range(denied, 1, 49); /* it was asked for, where there was too little for as many unknown ones */
+#endif
     assert_in_range(refused, 1, 49);
+}
+
+/* Rules: P25.6 */
+TEST(failures_of_known_members_are_accepted_and_queued_without_memory) {
+    enum { MEMBERS = 1000, PER_PACKET = 20 };
+    struct world world;
+    world_init(&world, true);
+    start(&world);
+    for (uint32_t first = 0; first < MEMBERS; first += PER_PACKET) {
+        learn_of_some(&world, first, first + PER_PACKET, false /* disseminate */);
+    }
+    hear_of_some(&world, 0, 0); /* of the source alone */
+    world.memory.chance = 100;
+    for (uint32_t first = 0; first < MEMBERS; first += PER_PACKET) {
+        struct built_packet packet = packet_begin(selkie_identity(world.engine), 1, SELKIE_GOSSIP, 0, NULL);
+        for (uint32_t i = first; i < first + PER_PACKET; i++) {
+            packet_add_member(&packet, identity_of(1000 + i, 0).bytes, UINT16_MAX /* final */, SELKIE_DOWN);
+        }
+        assert_int_equal(world_deliver(&world, &packet), SELKIE_OK);
+    }
+    assert_int_equal(selkie_active_count(world.engine), 1);
+    assert_in_range(selkie_updates_backlog(world.engine), MEMBERS, MEMBERS + 1); /* with the source's own update */
+    world_end(&world);
+}
+
+/* Delivers a packet from a new member, while the allocations fail from this one on. The packet makes us rejoin, so its
+ * next update adds our former identity to the table. Returns false if the engine refused the packet. */
+static bool accepts_packet(uint32_t known, uint32_t unknown, uint32_t first_failure) {
+    struct world world;
+    world_init(&world, true);
+    start(&world);
+    learn_of_some(&world, 0, known, false /* disseminate */);
+    const void *us = selkie_identity(world.engine);
+    struct built_packet packet = packet_begin(us, 1, SELKIE_GOSSIP, 0, NULL);
+    packet_add_member(&packet, us, UINT16_MAX /* final */, SELKIE_DOWN);
+    packet_add_member(&packet, us, 0, SELKIE_ALIVE);
+    for (uint32_t i = 0; i < known + unknown; i++) {
+        packet_add_member(&packet, identity_of(1000 + i, 0).bytes, 1, SELKIE_ALIVE);
+    }
+    struct snapshot before = snapshot_take(world.engine);
+    uint32_t outputs = world.outputs;
+    world.memory.fail_at = world.memory.asked + first_failure;
+    world.memory.from_there = true;
+    int result = world_deliver(&world, &packet);
+    if (result == SELKIE_E_NO_MEMORY) {
+        check_untouched(&world, &before, outputs);
+    } else {
+        assert_int_equal(result, SELKIE_OK);
+        assert_int_equal(selkie_member_count(world.engine), known + unknown + 2); /* the sender, our former identity */
+        assert_int_equal(updates_untold(&world), 0);
+    }
+    world_end(&world);
+    return result == SELKIE_OK;
+}
+
+/* In firmware, these tables end at every position of a page. */
+/* Rules: P23.5 */
+TEST(a_packet_is_applied_whole_or_not_at_all) {
+    for (uint32_t known = 1; known <= 18; known++) {
+        for (uint32_t unknown = 0; unknown <= 10; unknown++) {
+            uint32_t first_failure = 1;
+            while (!accepts_packet(known, unknown, first_failure)) {
+                first_failure++;
+            }
+        }
+    }
 }
 
 /* The same peers, the same subjects, over and over: pings, suspicions and refutations, renewals, broadcasts, Down and
