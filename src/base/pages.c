@@ -34,6 +34,14 @@ OUTLINE void pages_init_raw(struct pages *pages, const struct selkie_allocator *
     pages->zeroed = false;
 }
 
+OUTLINE void pages_init_few(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
+                            uint32_t limit) {
+    pages_init_raw(pages, allocator, item_size, limit);
+    if (pages_bits(pages) == SMALL_PAGE_BITS) {
+        pages->page_bits = FEW_PAGE_BITS;
+    }
+}
+
 static bool directory_grow(struct pages *pages, uint32_t needed) {
     uint32_t room = pages->directory_room * 2 > needed ? pages->directory_room * 2 : needed;
     unsigned char **directory = (unsigned char **)memory_allocate(pages->allocator, room * sizeof *directory);

@@ -8,7 +8,7 @@
 
 /* With pages of 256 items, an engine without limits takes 65 KB for its first members. So firmware has small pages,
  * except in an arena: all is allocated at once there, and small pages would only need a larger directory. */
-enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS, SMALL_PAGE_BITS = 3 };
+enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS, SMALL_PAGE_BITS = 3, FEW_PAGE_BITS = 1 };
 
 struct pages {
     const struct selkie_allocator *allocator;
@@ -36,6 +36,9 @@ void pages_init(struct pages *pages, const struct selkie_allocator *allocator, s
 
 /* The same, but new items have any content. This saves a twelfth of the time of the first 100 members. */
 void pages_init_raw(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit);
+
+/* Like pages_init_raw, for an array that rarely has more than a few items. Firmware grows it two items at a time. */
+void pages_init_few(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit);
 
 /* Makes room for `capacity` items. Returns false if there is no memory, or if that is over the limit; the items are
  * then unchanged. */
