@@ -11,8 +11,8 @@
 #include "engine/packet.h"
 #include "engine/suspicion.h"
 
-/* Each use of the seed gets its own derived key. */
-enum { PURPOSE_ADDRESSES = 1, PURPOSE_IDENTITIES, PURPOSE_CHOICES, PURPOSE_BROADCAST_KEYS, PURPOSE_SUSPECTS };
+/* Others can observe our random choices, so those must reveal nothing about the hashes, which stay secret. */
+enum { PURPOSE_HASHES = 2, PURPOSE_CHOICES = 3 };
 
 static uint32_t or_unbounded(uint32_t bound) {
     return bound == 0 ? UINT32_MAX : bound;
@@ -44,22 +44,19 @@ static const struct selkie_broadcasts *broadcast_handler(const struct settings *
     return settings->has_broadcasts ? &settings->broadcasts : NULL;
 }
 
-/* Initialises the engine's tables and queues without allocating. Each use of randomness gets its own key, derived from
- * the seed, so that observing one reveals nothing about the others. */
+/* Initialises the engine's tables and queues without allocating. */
 static void init_parts(selkie *engine, const struct settings *settings) {
-    struct hash_key address_key = hash_key_derive(settings->seed, PURPOSE_ADDRESSES);
+    const struct hash_key *index_key = &engine->hash_key;
     struct hash_key random_key = hash_key_derive(settings->seed, PURPOSE_CHOICES);
-    struct hash_key broadcast_key = hash_key_derive(settings->seed, PURPOSE_BROADCAST_KEYS);
-    struct hash_key suspect_key = hash_key_derive(settings->seed, PURPOSE_SUSPECTS);
-    engine->identity_hash_seed = hash_key_derive(settings->seed, PURPOSE_IDENTITIES);
+    engine->hash_key = hash_key_derive(settings->seed, PURPOSE_HASHES);
     random_init(&engine->random, &random_key);
-    members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, &address_key,
+    members_init(&engine->members, &engine->type, &engine->allocator, &engine->random, index_key,
                  member_limit(settings));
     update_queue_init(&engine->update_queue, &engine->type, &engine->allocator, member_limit(settings));
-    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, &broadcast_key,
+    broadcasts_init(&engine->broadcasts, broadcast_handler(settings), &engine->allocator, index_key,
                     or_unbounded(settings->max_broadcasts), or_unbounded(settings->max_broadcast_bytes));
-    suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, &suspect_key,
-                         suspicions_limit(settings), accusers_per_suspicion(settings));
+    suspicion_table_init(&engine->suspicions, &engine->type, &engine->allocator, index_key, suspicions_limit(settings),
+                         accusers_per_suspicion(settings));
     adapt_init(&engine->adapt, &engine->config);
     neighbour_reset(engine);
     engine->members.refutable_down = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;

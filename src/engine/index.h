@@ -22,7 +22,7 @@ static inline bool index_should_prefetch(uint32_t items) {
 
 struct index {
     const struct pages *items;
-    struct hash_key hash_key;
+    const struct hash_key *hash_key;
     uint32_t key_size;
     uint32_t link_offset; /* a link is the number plus 1 of the next item in the bucket, or 0 at the end */
     struct pages buckets; /* the number plus 1 of each bucket's first item; 0 if the bucket is empty */
@@ -31,7 +31,7 @@ struct index {
     uint32_t count;
 };
 
-/* Initialises an empty index over `items`, which must outlive it. Allocates nothing. */
+/* Initialises an empty index over `items`. They and `hash_key` must outlive it. Allocates nothing. */
 void index_init(struct index *index, const struct pages *items, size_t key_size, size_t link_offset,
                 const struct hash_key *hash_key);
 

@@ -24,6 +24,7 @@ enum { ITEMS = 1500, SHAPES = sizeof shapes / sizeof *shapes };
 struct world {
     struct selkie_allocator allocator;
     struct pages items;
+    struct hash_key key;
     struct index index;
     bool in[ITEMS];
 };
@@ -34,7 +35,6 @@ static struct hash_key any_key(void) {
 }
 
 static void begin(struct world *world, const struct shape *shape, uint32_t capacity) {
-    struct hash_key key = any_key();
     uint32_t size = shape->key + shape->others;
     memset(world, 0, sizeof *world);
     memset(&world->items, 0xa5, sizeof world->items);
@@ -42,7 +42,8 @@ static void begin(struct world *world, const struct shape *shape, uint32_t capac
     world->allocator = memory_allocator(&memory);
     pages_init(&world->items, &world->allocator, size + INDEX_LINK_BYTES, UINT32_MAX);
     assert_true(pages_reserve(&world->items, ITEMS));
-    index_init(&world->index, &world->items, shape->key, size, &key);
+    world->key = any_key();
+    index_init(&world->index, &world->items, shape->key, size, &world->key);
     if (capacity > 0) {
         assert_true(index_reserve(&world->index, capacity));
     }

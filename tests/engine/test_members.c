@@ -25,7 +25,8 @@ struct world {
 };
 
 static void begin(struct world *world, uint32_t limit) {
-    struct hash_key key = {{seed_next(&seed), seed_next(&seed)}};
+    static struct hash_key key;
+    key = (struct hash_key){{seed_next(&seed), seed_next(&seed)}};
     memset(world, 0, sizeof *world);
     memset(&world->members, 0xa5, sizeof world->members);
     world->allocator = memory_allocator(&memory);
