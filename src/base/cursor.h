@@ -49,8 +49,8 @@ static INLINE bool writer_put_number(struct selkie_writer *writer, uint64_t valu
     if (!writer_pass(writer, size)) {
         return false;
     }
-    for (size_t i = 0; i < size; i++) {
-        place[i] = (unsigned char)(value >> (8 * i) & 0xff);
+    for (size_t i = 0; i < size; i++, value >>= 8) {
+        place[i] = (unsigned char)(value & 0xff);
     }
     return true;
 }

@@ -4,25 +4,33 @@
 
 #include "base/firmware.h"
 
-/* INLINE: for short functions in long loops, and
- * - for the codecs of foca. Their functions get the number format as an argument. Inlined, they are compiled for each
- *   format without a test at every number, which saves a sixth of the time of a probe cycle.
- * - for the steps that insert an unknown member. This saves a sixth of the time of a new member.
+/* INLINE: for short functions in long loops, and for the steps that insert an unknown member. This saves a sixth of the
+ * time of a new member.
  *
- * INLINE_ACROSS: the same for functions that other files call. It works if each layer is compiled as one
+ * SPECIALISE: for functions that get a number format of foca's codecs. They are compiled for each format without a test
+ * at every number, which saves a sixth of the time of a probe cycle. Firmware then links only the format that it uses.
+ *
+ * INLINE_ACROSS: like INLINE, for functions that other files call. It works if each layer is compiled as one
  * (SELKIE_UNITY), and only with gcc, because clang warns of it.
  *
  * OUTLINE: for code that a loop rarely calls, and for initialisers that gcc would copy into each caller.
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *
- * Without optimisation, and in firmware, forced inlining would only make the objects large. */
+ * Without optimisation, forced inlining would only make the objects large. So it would in firmware, except for
+ * SPECIALISE. */
 #if defined(__GNUC__) && defined(__OPTIMIZE__) && !SELKIE_FOR_SIZE
 #define INLINE inline __attribute__((always_inline))
 #define FLATTEN __attribute__((flatten))
 #else
 #define INLINE inline
 #define FLATTEN
+#endif
+
+#if defined(__GNUC__) && defined(__OPTIMIZE__)
+#define SPECIALISE inline __attribute__((always_inline))
+#else
+#define SPECIALISE inline
 #endif
 
 #ifdef __GNUC__

@@ -38,8 +38,8 @@ static inline uint64_t small_number(const void *bytes, size_t size) {
         return small_half_word(at) | small_half_word(at + size - 4) << (8 * (size - 4));
     }
     uint64_t number = 0;
-    for (size_t i = 0; i < size; i++) {
-        number |= (uint64_t)at[i] << (8 * i);
+    while (size > 0) {
+        number = number << 8 | at[--size];
     }
     return number;
 }

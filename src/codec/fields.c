@@ -78,8 +78,8 @@ size_t selkie_fields_size(const struct selkie_field *fields) {
 
 /* ---- Integers, which are big-endian in a record ---- */
 
-static INLINE bool number_put(enum number_format format, struct selkie_writer *writer, const unsigned char *at,
-                              size_t width) {
+static SPECIALISE bool number_put(enum number_format format, struct selkie_writer *writer, const unsigned char *at,
+                                  size_t width) {
     uint64_t value = 0;
     for (size_t i = 0; i < width; i++) {
         value = value << 8 | at[i];
@@ -88,8 +88,8 @@ static INLINE bool number_put(enum number_format format, struct selkie_writer *w
 }
 
 /* Decodes an integer, and stores it big-endian in the `width` bytes at `at`. */
-static INLINE bool number_get(enum number_format format, struct selkie_reader *reader, unsigned char *at,
-                              size_t width) {
+static SPECIALISE bool number_get(enum number_format format, struct selkie_reader *reader, unsigned char *at,
+                                  size_t width) {
     uint64_t value = 0;
     if (!format_get(format, reader, &value, (unsigned)width)) {
         return false;
@@ -108,7 +108,7 @@ static INLINE bool is_ipv4_mapped(const unsigned char *ip) {
     return memcmp(ip, mapped_prefix, MAPPED_PREFIX_BYTES) == 0;
 }
 
-static INLINE bool ip_put(enum number_format format, struct selkie_writer *writer, const unsigned char *ip) {
+static SPECIALISE bool ip_put(enum number_format format, struct selkie_writer *writer, const unsigned char *ip) {
     if (is_ipv4_mapped(ip)) {
         return format_put(format, writer, TAG_V4, TAG_WIDTH) &&
                writer_put_bytes(writer, ip + MAPPED_PREFIX_BYTES, IPV4_BYTES);
@@ -119,7 +119,7 @@ static INLINE bool ip_put(enum number_format format, struct selkie_writer *write
 /* Decodes an IP address, which is a tag for the family and then 4 or 16 bytes, into the 16 bytes at `ip`. IPv4 is
  * stored as an IPv4-mapped IPv6 address. Such an address with the IPv6 tag is therefore rejected (P29.5): Rust
  * distinguishes it from the IPv4 address, but both would have the same bytes in a record. */
-static INLINE bool ip_get(enum number_format format, struct selkie_reader *reader, unsigned char *ip) {
+static SPECIALISE bool ip_get(enum number_format format, struct selkie_reader *reader, unsigned char *ip) {
     uint64_t tag = 0;
     if (!format_get(format, reader, &tag, TAG_WIDTH) || tag > TAG_V6) {
         return false;
@@ -148,8 +148,8 @@ static bool is_valid_text(const unsigned char *text, size_t remaining) {
     return true;
 }
 
-static INLINE bool text_put(enum number_format format, struct selkie_writer *writer, const unsigned char *text,
-                            size_t size) {
+static SPECIALISE bool text_put(enum number_format format, struct selkie_writer *writer, const unsigned char *text,
+                                size_t size) {
     while (size > 0 && text[size - 1] == 0) {
         size--;
     }
@@ -158,8 +158,8 @@ static INLINE bool text_put(enum number_format format, struct selkie_writer *wri
 }
 
 /* Decodes a length and a string into a field of `field_bytes` bytes, and pads it with zeros. */
-static INLINE bool text_get(enum number_format format, struct selkie_reader *reader, unsigned char *text,
-                            size_t field_bytes) {
+static SPECIALISE bool text_get(enum number_format format, struct selkie_reader *reader, unsigned char *text,
+                                size_t field_bytes) {
     uint64_t length = 0;
     if (!format_get(format, reader, &length, LENGTH_WIDTH)) {
         return false;
@@ -174,90 +174,96 @@ static INLINE bool text_get(enum number_format format, struct selkie_reader *rea
     return is_valid_text(text, (size_t)length);
 }
 
-/* ---- Fields ----
- *
- * field_put and field_get spell out the sizes as constants, because looking them up in field_layouts costs 13 % more
- * instructions for a full packet. */
+/* ---- Fields ---- */
 
-/* Encodes the field of this kind that is stored at `at`. Returns its size in memory, by which the caller advances to
- * the next field, or 0 on failure. `size` is used only for the kinds without a fixed size: bytes and strings. */
-static INLINE size_t field_put(enum number_format format, struct selkie_writer *writer, unsigned kind, size_t size,
-                               const unsigned char *at) {
-    switch (kind) {
-    case SELKIE_FIELD_U8:
-        return writer_put_bytes(writer, at, 1) ? 1 : 0;
-    case SELKIE_FIELD_U16:
-        return number_put(format, writer, at, 2) ? 2 : 0;
-    case SELKIE_FIELD_U32:
-        return number_put(format, writer, at, 4) ? 4 : 0;
-    case SELKIE_FIELD_U64:
-        return number_put(format, writer, at, 8) ? 8 : 0;
-    case SELKIE_FIELD_BYTES:
-        return writer_put_bytes(writer, at, size) ? size : 0;
-    case SELKIE_FIELD_STRING:
-        return text_put(format, writer, at, size) ? size : 0;
-    case SELKIE_FIELD_IPV4:
-        return writer_put_bytes(writer, at, IPV4_BYTES) ? IPV4_BYTES : 0;
-    case SELKIE_FIELD_IPV6:
-        return writer_put_bytes(writer, at, IPV6_BYTES) ? IPV6_BYTES : 0;
-    case SELKIE_FIELD_IP:
-        return ip_put(format, writer, at) ? IPV6_BYTES : 0;
-    case SELKIE_FIELD_SOCKADDR_V4:
-        if (!writer_put_bytes(writer, at, IPV4_BYTES)) {
-            return 0;
-        }
-        return number_put(format, writer, at + IPV4_BYTES, PORT_BYTES) ? IPV4_BYTES + PORT_BYTES : 0;
-    case SELKIE_FIELD_SOCKADDR_V6:
-        if (!writer_put_bytes(writer, at, IPV6_BYTES)) {
-            return 0;
-        }
-        return number_put(format, writer, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
-    default: /* SOCKADDR */
-        if (!ip_put(format, writer, at)) {
-            return 0;
-        }
-        return number_put(format, writer, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
+/* Encodes a value that takes `size` bytes in memory. */
+static SPECIALISE bool value_put(enum number_format format, struct selkie_writer *writer, unsigned type,
+                                 const unsigned char *at, size_t size) {
+    switch (type) {
+    case VALUE_NUMBER:
+        return number_put(format, writer, at, size);
+    case VALUE_TEXT:
+        return text_put(format, writer, at, size);
+    case VALUE_IP:
+        return ip_put(format, writer, at);
+    default: /* VALUE_RAW */
+        return writer_put_bytes(writer, at, size);
     }
 }
 
-/* Decodes a field of this kind, and stores it at `at`. Returns its size in memory, by which the caller advances to the
- * next field, or 0 on failure. `size` is used only for the kinds without a fixed size: bytes and strings. */
-static INLINE size_t field_get(enum number_format format, struct selkie_reader *reader, unsigned kind, size_t size,
-                               unsigned char *at) {
+static SPECIALISE bool value_get(enum number_format format, struct selkie_reader *reader, unsigned type,
+                                 unsigned char *at, size_t size) {
+    switch (type) {
+    case VALUE_NUMBER:
+        return number_get(format, reader, at, size);
+    case VALUE_TEXT:
+        return text_get(format, reader, at, size);
+    case VALUE_IP:
+        return ip_get(format, reader, at);
+    default: /* VALUE_RAW */
+        return reader_get_bytes(reader, at, size);
+    }
+}
+
+/* Encodes the field of this kind that is stored at `at`. Returns its size in memory, by which the caller advances to
+ * the next field, or 0 on failure. `size` is used only for the kinds without a fixed size: bytes and strings. */
+static SPECIALISE size_t kind_put(enum number_format format, struct selkie_writer *writer, unsigned kind, size_t size,
+                                  const unsigned char *at) {
+    const struct field_layout *layout = &field_layouts[kind];
+    size_t value_size = layout->size ? layout->size : size;
+    if (!value_put(format, writer, layout->type, at, value_size)) {
+        return 0;
+    }
+    if (layout->port && !number_put(format, writer, at + value_size, PORT_BYTES)) {
+        return 0;
+    }
+    return value_size + layout->port;
+}
+
+/* Decodes a field, and stores it at `at`. The result and `size` are those of kind_put. */
+static SPECIALISE size_t kind_get(enum number_format format, struct selkie_reader *reader, unsigned kind, size_t size,
+                                  unsigned char *at) {
+    const struct field_layout *layout = &field_layouts[kind];
+    size_t value_size = layout->size ? layout->size : size;
+    if (!value_get(format, reader, layout->type, at, value_size)) {
+        return 0;
+    }
+    if (layout->port && !number_get(format, reader, at + value_size, PORT_BYTES)) {
+        return 0;
+    }
+    return value_size + layout->port;
+}
+
+/* field_put and field_get do the same as those two functions. Except in firmware, they pass the kind as a constant, so
+ * that the compiler looks up its layout. That saves 13 % of the instructions for a full packet. The last kind,
+ * SOCKADDR, is the default of their switches. */
+/* clang-format off */
+#define FIELD_KINDS(X) X(U8) X(U16) X(U32) X(U64) X(BYTES) X(STRING) X(IPV4) X(IPV6) X(IP) X(SOCKADDR_V4) X(SOCKADDR_V6)
+#define CASE_PUT(name) case SELKIE_FIELD_##name: return kind_put(format, writer, SELKIE_FIELD_##name, size, at);
+#define CASE_GET(name) case SELKIE_FIELD_##name: return kind_get(format, reader, SELKIE_FIELD_##name, size, at);
+/* clang-format on */
+
+static SPECIALISE size_t field_put(enum number_format format, struct selkie_writer *writer, unsigned kind, size_t size,
+                                   const unsigned char *at) {
+    if (SELKIE_FOR_SIZE) {
+        return kind_put(format, writer, kind, size, at);
+    }
     switch (kind) {
-    case SELKIE_FIELD_U8:
-        return reader_get_bytes(reader, at, 1) ? 1 : 0;
-    case SELKIE_FIELD_U16:
-        return number_get(format, reader, at, 2) ? 2 : 0;
-    case SELKIE_FIELD_U32:
-        return number_get(format, reader, at, 4) ? 4 : 0;
-    case SELKIE_FIELD_U64:
-        return number_get(format, reader, at, 8) ? 8 : 0;
-    case SELKIE_FIELD_BYTES:
-        return reader_get_bytes(reader, at, size) ? size : 0;
-    case SELKIE_FIELD_STRING:
-        return text_get(format, reader, at, size) ? size : 0;
-    case SELKIE_FIELD_IPV4:
-        return reader_get_bytes(reader, at, IPV4_BYTES) ? IPV4_BYTES : 0;
-    case SELKIE_FIELD_IPV6:
-        return reader_get_bytes(reader, at, IPV6_BYTES) ? IPV6_BYTES : 0;
-    case SELKIE_FIELD_IP:
-        return ip_get(format, reader, at) ? IPV6_BYTES : 0;
-    case SELKIE_FIELD_SOCKADDR_V4:
-        if (!reader_get_bytes(reader, at, IPV4_BYTES)) {
-            return 0;
-        }
-        return number_get(format, reader, at + IPV4_BYTES, PORT_BYTES) ? IPV4_BYTES + PORT_BYTES : 0;
-    case SELKIE_FIELD_SOCKADDR_V6:
-        if (!reader_get_bytes(reader, at, IPV6_BYTES)) {
-            return 0;
-        }
-        return number_get(format, reader, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
-    default: /* SOCKADDR */
-        if (!ip_get(format, reader, at)) {
-            return 0;
-        }
-        return number_get(format, reader, at + IPV6_BYTES, PORT_BYTES) ? IPV6_BYTES + PORT_BYTES : 0;
+        FIELD_KINDS(CASE_PUT)
+    default:
+        return kind_put(format, writer, SELKIE_FIELD_SOCKADDR, size, at);
+    }
+}
+
+static SPECIALISE size_t field_get(enum number_format format, struct selkie_reader *reader, unsigned kind, size_t size,
+                                   unsigned char *at) {
+    if (SELKIE_FOR_SIZE) {
+        return kind_get(format, reader, kind, size, at);
+    }
+    switch (kind) {
+        FIELD_KINDS(CASE_GET)
+    default:
+        return kind_get(format, reader, SELKIE_FIELD_SOCKADDR, size, at);
     }
 }
 
@@ -266,8 +272,8 @@ static INLINE size_t field_get(enum number_format format, struct selkie_reader *
  * Both functions work on a local copy of the writer or reader, which the compiler can keep in registers. After an
  * error, the position is unchanged. */
 
-static INLINE bool record_put(enum number_format format, struct selkie_writer *writer,
-                              const struct selkie_field *fields, const unsigned char *at) {
+static SPECIALISE bool record_put(enum number_format format, struct selkie_writer *writer,
+                                  const struct selkie_field *fields, const unsigned char *at) {
     struct selkie_writer local = {writer->next, writer->left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes = field_put(format, &local, fields->kind, fields->size, at);
@@ -281,8 +287,8 @@ static INLINE bool record_put(enum number_format format, struct selkie_writer *w
     return true;
 }
 
-static INLINE bool record_get(enum number_format format, struct selkie_reader *reader,
-                              const struct selkie_field *fields, unsigned char *at) {
+static SPECIALISE bool record_get(enum number_format format, struct selkie_reader *reader,
+                                  const struct selkie_field *fields, unsigned char *at) {
     struct selkie_reader local = {reader->next, reader->left, false};
     for (; fields->kind != SELKIE_FIELD_END; fields++) {
         size_t field_bytes = field_get(format, &local, fields->kind, fields->size, at);

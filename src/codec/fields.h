@@ -17,8 +17,8 @@ bool fields_put_postcard(struct selkie_writer *writer, const struct selkie_field
 bool fields_get_postcard(struct selkie_reader *reader, const struct selkie_field *fields, void *record);
 
 /* Encodes a record with the function for this format. Each format has its own, so that it is chosen only once. */
-static INLINE bool fields_put(enum number_format format, struct selkie_writer *writer,
-                              const struct selkie_field *fields, const void *record) {
+static SPECIALISE bool fields_put(enum number_format format, struct selkie_writer *writer,
+                                  const struct selkie_field *fields, const void *record) {
     switch (format) {
     case NUMBERS_BINCODE1_FIXED:
         return fields_put_bincode1_fixed(writer, fields, record);
@@ -32,8 +32,8 @@ static INLINE bool fields_put(enum number_format format, struct selkie_writer *w
 }
 
 /* Decodes a record with the function for this format. Each format has its own, so that it is chosen only once. */
-static INLINE bool fields_get(enum number_format format, struct selkie_reader *reader,
-                              const struct selkie_field *fields, void *record) {
+static SPECIALISE bool fields_get(enum number_format format, struct selkie_reader *reader,
+                                  const struct selkie_field *fields, void *record) {
     switch (format) {
     case NUMBERS_BINCODE1_FIXED:
         return fields_get_bincode1_fixed(reader, fields, record);

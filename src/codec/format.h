@@ -20,12 +20,11 @@ enum number_format {
     NUMBERS_POSTCARD        /* LEB128 */
 };
 
+/* The functions of fields.h for one format. */
 struct selkie_format {
-    enum number_format numbers;
+    bool (*put)(struct selkie_writer *writer, const struct selkie_field *fields, const void *record);
+    bool (*get)(struct selkie_reader *reader, const struct selkie_field *fields, void *record);
 };
-
-/* Returns the static object that selkie_codec.format points to. */
-const struct selkie_format *format_of(enum number_format numbers);
 
 /* Returns the encoded size of an integer in bytes. */
 size_t format_size(enum number_format format, uint64_t value, unsigned width);
@@ -131,7 +130,8 @@ static INLINE bool leb128_get(struct selkie_reader *reader, uint64_t *value, uns
 
 /* Writes an integer in this format. Returns false if it does not fit. Only the format with fixed sizes needs
  * `width`. */
-static INLINE bool format_put(enum number_format format, struct selkie_writer *writer, uint64_t value, unsigned width) {
+static SPECIALISE bool format_put(enum number_format format, struct selkie_writer *writer, uint64_t value,
+                                  unsigned width) {
     switch (format) {
     case NUMBERS_BINCODE1_FIXED:
         return writer_put_number(writer, value, width);
@@ -143,8 +143,8 @@ static INLINE bool format_put(enum number_format format, struct selkie_writer *w
 }
 
 /* Reads an integer. Returns false if it is truncated or too large for its type. */
-static INLINE bool format_get(enum number_format format, struct selkie_reader *reader, uint64_t *value,
-                              unsigned width) {
+static SPECIALISE bool format_get(enum number_format format, struct selkie_reader *reader, uint64_t *value,
+                                  unsigned width) {
     switch (format) {
     case NUMBERS_BINCODE1_FIXED:
         return reader_get_number(reader, value, width);

@@ -25,18 +25,18 @@ enum {
 
 /* ---- Encoding and decoding, inlined once for each format ---- */
 
-static INLINE bool identity_put(enum number_format format, const struct selkie_codec *codec,
-                                struct selkie_writer *writer, const void *identity) {
+static SPECIALISE bool identity_put(enum number_format format, const struct selkie_codec *codec,
+                                    struct selkie_writer *writer, const void *identity) {
     return fields_put(format, writer, (const struct selkie_field *)codec->ctx, identity);
 }
 
-static INLINE bool identity_get(enum number_format format, const struct selkie_codec *codec,
-                                struct selkie_reader *reader, void *identity) {
+static SPECIALISE bool identity_get(enum number_format format, const struct selkie_codec *codec,
+                                    struct selkie_reader *reader, void *identity) {
     return fields_get(format, reader, (const struct selkie_field *)codec->ctx, identity);
 }
 
 /* Reads the tag of an enum. P29.4: fails if the tag is above `last`. */
-static INLINE bool tag_get(enum number_format format, struct selkie_reader *reader, uint8_t *tag, unsigned last) {
+static SPECIALISE bool tag_get(enum number_format format, struct selkie_reader *reader, uint8_t *tag, unsigned last) {
     uint64_t value = 0;
     if (!format_get(format, reader, &value, SERDE_TAG_WIDTH) || value > last) {
         return false;
@@ -45,7 +45,7 @@ static INLINE bool tag_get(enum number_format format, struct selkie_reader *read
     return true;
 }
 
-static INLINE bool incarnation_get(enum number_format format, struct selkie_reader *reader, uint16_t *incarnation) {
+static SPECIALISE bool incarnation_get(enum number_format format, struct selkie_reader *reader, uint16_t *incarnation) {
     uint64_t value = 0;
     if (!format_get(format, reader, &value, INCARNATION_WIDTH)) {
         return false;
@@ -55,8 +55,8 @@ static INLINE bool incarnation_get(enum number_format format, struct selkie_read
 }
 
 /* Encodes a header. Returns false if it does not fit, or if foca could not decode it. */
-static INLINE bool header_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
-                              const struct selkie_header *header) {
+static SPECIALISE bool header_put(enum number_format format, const struct selkie_codec *codec,
+                                  struct selkie_writer *writer, const struct selkie_header *header) {
     /* P29.4, P29.9: foca knows neither the messages that selkie added nor the request for a nack. */
     if (header->message > LAST_MESSAGE || header->flags != 0) {
         return false;
@@ -78,8 +78,9 @@ static INLINE bool header_put(enum number_format format, const struct selkie_cod
 
 /* Decodes a header into *header, and its identities into the buffers `source`, `destination` and `peer`. Returns false
  * if it is truncated or invalid. */
-static INLINE bool header_get(enum number_format format, const struct selkie_codec *codec, struct selkie_reader *reader,
-                              struct selkie_header *header, void *source, void *destination, void *peer) {
+static SPECIALISE bool header_get(enum number_format format, const struct selkie_codec *codec,
+                                  struct selkie_reader *reader, struct selkie_header *header, void *source,
+                                  void *destination, void *peer) {
     if (!identity_get(format, codec, reader, source) || !incarnation_get(format, reader, &header->source_incarnation) ||
         !identity_get(format, codec, reader, destination) || !tag_get(format, reader, &header->message, LAST_MESSAGE)) {
         return false;
@@ -94,15 +95,16 @@ static INLINE bool header_get(enum number_format format, const struct selkie_cod
 }
 
 /* P29.9: foca's members have neither the flag SELKIE_LEFT nor an accuser, so these are not encoded. */
-static INLINE bool member_put(enum number_format format, const struct selkie_codec *codec, struct selkie_writer *writer,
-                              const void *identity, uint16_t incarnation, uint8_t state) {
+static SPECIALISE bool member_put(enum number_format format, const struct selkie_codec *codec,
+                                  struct selkie_writer *writer, const void *identity, uint16_t incarnation,
+                                  uint8_t state) {
     return state <= LAST_STATE && identity_put(format, codec, writer, identity) &&
            format_put(format, writer, incarnation, INCARNATION_WIDTH) &&
            format_put(format, writer, state, SERDE_TAG_WIDTH);
 }
 
-static INLINE bool member_get(enum number_format format, const struct selkie_codec *codec, struct selkie_reader *reader,
-                              void *identity, uint16_t *incarnation, uint8_t *state) {
+static SPECIALISE bool member_get(enum number_format format, const struct selkie_codec *codec,
+                                  struct selkie_reader *reader, void *identity, uint16_t *incarnation, uint8_t *state) {
     return identity_get(format, codec, reader, identity) && incarnation_get(format, reader, incarnation) &&
            tag_get(format, reader, state, LAST_STATE);
 }
@@ -131,7 +133,6 @@ static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, cons
         return SELKIE_E_INVALID_CONFIG;
     }
     serde->ctx = (void *)fields; /* the codec only reads it */
-    serde->format = format_of(format);
     serde->identity_size = (uint16_t)identity_size;
     serde_set_sizes(serde, format, fields);
     versioned_give(codec, struct_size, serde, sizeof *serde);
@@ -142,33 +143,35 @@ static int serde_codec_init(struct selkie_codec *codec, size_t struct_size, cons
  *
  * The macro defines the four functions of a codec, and its public constructor. */
 
-#define DEFINE_SERDE_CODEC(name, format)                                                                               \
+#define DEFINE_SERDE_CODEC(name, numbers)                                                                              \
     static bool name##_encode_header(const struct selkie_codec *codec, struct selkie_writer *writer,                   \
                                      const struct selkie_header *header) {                                             \
-        return header_put(format, codec, writer, header);                                                              \
+        return header_put(numbers, codec, writer, header);                                                             \
     }                                                                                                                  \
     static int name##_decode_header(const struct selkie_codec *codec, struct selkie_reader *reader,                    \
                                     struct selkie_header *header, void *source, void *destination, void *peer) {       \
-        return header_get(format, codec, reader, header, source, destination, peer) ? SELKIE_OK : SELKIE_E_DECODE;     \
+        return header_get(numbers, codec, reader, header, source, destination, peer) ? SELKIE_OK : SELKIE_E_DECODE;    \
     }                                                                                                                  \
     static bool name##_encode_member(const struct selkie_codec *codec, struct selkie_writer *writer,                   \
                                      const struct selkie_member *member) {                                             \
-        return member_put(format, codec, writer, member->identity, member->incarnation, member->state);                \
+        return member_put(numbers, codec, writer, member->identity, member->incarnation, member->state);               \
     }                                                                                                                  \
     static int name##_decode_member(const struct selkie_codec *codec, struct selkie_reader *reader,                    \
                                     struct selkie_member *member, void *identity, void *accuser) {                     \
         (void)accuser;                                                                                                 \
-        return member_get(format, codec, reader, identity, &member->incarnation, &member->state) ? SELKIE_OK           \
-                                                                                                 : SELKIE_E_DECODE;    \
+        return member_get(numbers, codec, reader, identity, &member->incarnation, &member->state) ? SELKIE_OK          \
+                                                                                                  : SELKIE_E_DECODE;   \
     }                                                                                                                  \
     int selkie_codec_##name##_(struct selkie_codec *codec, size_t struct_size, const struct selkie_field *fields) {    \
+        static const struct selkie_format records = {fields_put_##name, fields_get_##name};                            \
         struct selkie_codec serde;                                                                                     \
         memset(&serde, 0, sizeof serde);                                                                               \
+        serde.format = &records;                                                                                       \
         serde.encode_header = name##_encode_header;                                                                    \
         serde.encode_member = name##_encode_member;                                                                    \
         serde.decode_header = name##_decode_header;                                                                    \
         serde.decode_member = name##_decode_member;                                                                    \
-        return serde_codec_init(codec, struct_size, fields, format, &serde);                                           \
+        return serde_codec_init(codec, struct_size, fields, numbers, &serde);                                          \
     }
 
 DEFINE_SERDE_CODEC(bincode1, NUMBERS_BINCODE1)
@@ -187,7 +190,7 @@ bool selkie_put_fields(const struct selkie_codec *codec, struct selkie_writer *w
         return false;
     }
     if (codec->format) {
-        return fields_put(codec->format->numbers, writer, fields, record);
+        return codec->format->put(writer, fields, record);
     }
     return selkie_put(writer, record, size);
 }
@@ -202,7 +205,7 @@ int selkie_get_fields(const struct selkie_codec *codec, struct selkie_reader *re
     }
     bool succeeded;
     if (codec->format) {
-        succeeded = fields_get(codec->format->numbers, reader, fields, record);
+        succeeded = codec->format->get(reader, fields, record);
     } else {
         succeeded = selkie_get(reader, record, size);
     }
