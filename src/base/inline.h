@@ -13,7 +13,8 @@
  * INLINE_ACROSS: like INLINE, for functions that other files call. It works if each layer is compiled as one
  * (SELKIE_UNITY), and only with gcc, because clang warns of it.
  *
- * OUTLINE: for code that a loop rarely calls, and for initialisers that gcc would copy into each caller.
+ * OUTLINE: for code that a loop rarely calls, for initialisers that gcc would copy into each caller, and for functions
+ * whose large buffers would otherwise stay on the stack during the other calls of their caller.
  *
  * FLATTEN: the function contains all that it calls, as far as the compiler sees it.
  *

@@ -75,14 +75,12 @@ static void find_missing_items(const selkie *engine, const struct filter *filter
 /* Parses the request in `fields`, which is a header followed by the filter, and sends the response. Sets *we_miss_data
  * if the request shows that the requester has data that we lack. */
 int data_respond(selkie *engine, const void *requester, struct selkie_reader fields, bool *we_miss_data) {
-    unsigned char filter_bytes[REPAIR_FILTER_MAX];
     struct data_response response;
-    if (!data_get_request_header(&fields, &response.request) || fields.left == 0 || fields.left > sizeof filter_bytes) {
+    if (!data_get_request_header(&fields, &response.request) || fields.left == 0 || fields.left > REPAIR_FILTER_MAX) {
         return SELKIE_E_MALFORMED_PACKET;
     }
-    /* A struct filter needs writable bytes, and the packet is read-only. */
-    memcpy(filter_bytes, fields.next, fields.left);
-    struct filter filter = {filter_bytes, (uint32_t)fields.left, response.request.salt};
+    /* The cast only removes the const: filter_has does not write. */
+    struct filter filter = {(unsigned char *)(uintptr_t)fields.next, (uint32_t)fields.left, response.request.salt};
     response.missing.count = 0;
     response.more = false;
     response.has_too_large = false;

@@ -1,6 +1,7 @@
 /* Compares, validates and renews identities with the callbacks of the application's identity type. */
 #include "engine/identity.h"
 
+#include "base/inline.h"
 #include "base/memory.h"
 
 /* Returns true if `a` replaces `b`, which is another identity with the same address. The application's callback
@@ -25,7 +26,7 @@ bool identity_is_accepted(const struct selkie_identity_type *type, const void *i
 /* Replaces *identity with its successor, which the callback `renew` makes, so that we can rejoin (P8.6). Returns false,
  * and changes nothing, if there is none, or if it does not win against the original: the other members would ignore
  * it. */
-bool identity_renew(const struct selkie_identity_type *type, struct identity *identity) {
+OUTLINE bool identity_renew(const struct selkie_identity_type *type, struct identity *identity) {
     struct identity renewed = *identity;
     /* The library's own callback needs the sizes in the type, so it gets the type as its context. The cast through
      * uintptr_t only removes the const. */

@@ -2,16 +2,15 @@
  * may pass identities that point into the tables. */
 #include "engine/notify.h"
 
+#include "base/inline.h"
 #include "base/memory.h"
 
-static struct selkie_notification notification_of(enum selkie_notification_kind kind) {
-    struct selkie_notification notification;
-    memset(&notification, 0, sizeof notification);
-    notification.struct_size = sizeof notification;
-    notification.kind = kind;
-    notification.member.struct_size = sizeof notification.member;
-    notification.member.slot = SELKIE_NO_SLOT;
-    return notification;
+static OUTLINE void notification_init(struct selkie_notification *notification, enum selkie_notification_kind kind) {
+    memset(notification, 0, sizeof *notification);
+    notification->struct_size = sizeof *notification;
+    notification->kind = kind;
+    notification->member.struct_size = sizeof notification->member;
+    notification->member.slot = SELKIE_NO_SLOT;
 }
 
 static void deliver(selkie *engine, const struct selkie_notification *notification) {
@@ -27,7 +26,8 @@ void notify_member(selkie *engine, enum selkie_notification_kind kind, const str
     if (!engine->runtime.notify) {
         return;
     }
-    struct selkie_notification notification = notification_of(kind);
+    struct selkie_notification notification;
+    notification_init(&notification, kind);
     struct identity identity, accuser, old;
     identity_copy(&engine->type, &identity, member->identity);
     notification.member = *member;
@@ -46,17 +46,14 @@ void notify_member(selkie *engine, enum selkie_notification_kind kind, const str
 /* Notifies the application about us. We have no record in the table, so the member is built from the engine's state. */
 void notify_ourselves(selkie *engine, enum selkie_notification_kind kind, const void *old_identity) {
     struct selkie_member member;
-    memset(&member, 0, sizeof member);
-    member.struct_size = sizeof member;
-    member.identity = engine->identity.as.bytes;
-    member.incarnation = engine->incarnation;
-    member.state = engine->connection == SELKIE_UNDEAD ? SELKIE_DOWN : SELKIE_ALIVE;
-    member.slot = SELKIE_NO_SLOT;
+    member_init(&member, engine->identity.as.bytes, engine->incarnation,
+                engine->connection == SELKIE_UNDEAD ? SELKIE_DOWN : SELKIE_ALIVE);
     notify_member(engine, kind, &member, old_identity);
 }
 
 void notify_header(selkie *engine, enum selkie_notification_kind kind, const struct selkie_header *header) {
-    struct selkie_notification notification = notification_of(kind);
+    struct selkie_notification notification;
+    notification_init(&notification, kind);
     notification.header = header;
     deliver(engine, &notification);
 }
@@ -67,7 +64,8 @@ void notify_probe_failed(selkie *engine) {
     if (!(engine->config.observe & SELKIE_OBSERVE_PROBE_FAILED)) {
         return;
     }
-    struct selkie_notification notification = notification_of(SELKIE_NOTIFY_PROBE_FAILED);
+    struct selkie_notification notification;
+    notification_init(&notification, SELKIE_NOTIFY_PROBE_FAILED);
     const void *target = engine->probe.target.as.bytes;
     uint32_t slot = members_find(&engine->members, target);
     if (slot != SELKIE_NO_SLOT) {

@@ -8,6 +8,7 @@
 #include "engine/received_updates.h"
 
 #include "base/cursor.h"
+#include "base/inline.h"
 #include "engine/update.h"
 
 struct group {
@@ -103,7 +104,8 @@ static uint32_t skip_unchanged(const selkie *engine, struct selkie_reader *reade
 
 /* Validates `count` updates by decoding them, without applying them. Sets *all_redundant if all are redundant, so that
  * the caller need not decode them again. */
-int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count, bool *all_redundant) {
+OUTLINE int check_received_updates(const selkie *engine, struct selkie_reader *reader, uint32_t count,
+                                   bool *all_redundant) {
     struct group group;
     uint32_t remaining = state_copies_records(engine) ? count - skip_unchanged(engine, reader, count) : count;
     /* With the packed codec, the updates are redundant only if all were skipped as equal to our records. With other
