@@ -49,7 +49,7 @@ uint32_t index_find(const struct index *index, const void *key);
 /* index_locate is like index_find, but also returns the key's hash, which index_insert_hashed can reuse. */
 struct index_location {
     uint32_t item;
-    uint64_t hash;
+    uint32_t hash;
 };
 struct index_location index_locate(const struct index *index, const void *key);
 
@@ -58,7 +58,7 @@ void index_prefetch(const struct index *index, const void *const *keys, uint32_t
 
 /* Add an item whose key is already stored in it. Memory must have been reserved. `hash` comes from index_locate. */
 void index_insert(struct index *index, uint32_t item);
-void index_insert_hashed(struct index *index, uint32_t item, uint64_t hash);
+void index_insert_hashed(struct index *index, uint32_t item, uint32_t hash);
 
 /* Removes an item. Its key must still be stored in it. */
 void index_remove(struct index *index, uint32_t item);

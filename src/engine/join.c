@@ -91,8 +91,8 @@ static void schedule_join_attempt(selkie *engine) {
     }
     struct timer timer = {TIMER_JOIN, 0, 0, 0, {0}};
     timer.serial = ++join->latest_serial; /* supersedes the pending timers */
-    uint64_t jitter_us = random_below(&engine->random, (uint32_t)(join->backoff_us / 4));
-    uint64_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
+    uint32_t jitter_us = random_below(&engine->random, join->backoff_us / 4);
+    uint32_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
     join->latest_timer_pending = timer_submit(engine, timer, join->backoff_us + jitter_us);
     if (join->latest_timer_pending) {
         join->pending_timers++;

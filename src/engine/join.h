@@ -11,8 +11,8 @@ struct join {
     unsigned char *seeds;  /* an array of `seed_count` identities */
     size_t capacity_bytes; /* the allocated size of `seeds`, in bytes */
     uint32_t seed_count;
-    uint64_t backoff_us;       /* the backoff delay for the next timer */
-    uint64_t latest_delay_us;  /* the delay of the latest timer */
+    uint32_t backoff_us;       /* the backoff delay for the next timer */
+    uint32_t latest_delay_us;  /* the delay of the latest timer */
     bool latest_timer_pending; /* the timer with `latest_serial` is pending; all others are outdated */
     uint32_t latest_serial;
     uint32_t pending_timers; /* the number of pending timers, including outdated ones */

@@ -109,7 +109,7 @@ uint32_t members_find(const struct members *members, const void *address);
 /* members_locate is like members_find, but also returns the hash of the address, which members_insert needs. */
 struct members_location {
     uint32_t slot;
-    uint64_t hash;
+    uint32_t hash;
 };
 struct members_location members_locate(const struct members *members, const void *address);
 
@@ -157,7 +157,7 @@ enum members_precedence members_compare(const struct members *members, uint32_t 
 
 /* Inserts a member whose address is unknown. `hash` comes from members_locate, and memory must have been reserved.
  * Returns the new slot, or SELKIE_NO_SLOT if the limit does not allow the member. */
-uint32_t members_insert(struct members *members, const struct selkie_member *member, uint64_t hash);
+uint32_t members_insert(struct members *members, const struct selkie_member *member, uint32_t hash);
 
 /* Applies an update to the record in this slot, if the update takes precedence. `precedence` comes from
  * members_compare. If the update replaces another identity, that identity is copied to *replaced. */

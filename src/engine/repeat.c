@@ -5,6 +5,7 @@
  * scheduled when one of the stale timers fires. */
 #include "engine/repeat.h"
 
+#include "base/inline.h"
 #include "engine/health.h"
 
 /* The timers are scheduled in this order (P5.5). */
@@ -14,6 +15,14 @@ static const enum timer_kind repeat_kinds[REPEAT_KINDS] = {
     TIMER_PERIODIC_ANNOUNCE_DOWN,
     TIMER_PERIODIC_GOSSIP,
 };
+
+static OUTLINE struct repeat *repeat_of(selkie *engine, enum timer_kind kind) {
+    int i = 0;
+    while (i < REPEAT_KINDS - 1 && repeat_kinds[i] != kind) {
+        i++;
+    }
+    return &engine->repeats.kinds[i];
+}
 
 /* Returns the period of a timer, or 0 if its task is turned off. The probe period grows with the health score
  * (P10.4). */
@@ -37,14 +46,15 @@ bool repeat_after_period(selkie *engine, enum timer_kind kind) {
     if (period == 0) {
         return false;
     }
-    if (engine->has_max_members && engine->repeats.pending_timers[kind] >= REPEATS_MAX) {
-        engine->repeats.deferred[kind] = true;
-        engine->repeats.deferred_epoch[kind] = engine->timer_epoch;
+    struct repeat *repeat = repeat_of(engine, kind);
+    if (engine->has_max_members && repeat->pending_timers >= REPEATS_MAX) {
+        repeat->deferred = true;
+        repeat->deferred_epoch = engine->timer_epoch;
         return true;
     }
     struct timer timer = {kind, 0, 0, 0, {0}};
     if (timer_submit(engine, timer, period)) {
-        engine->repeats.pending_timers[kind]++;
+        repeat->pending_timers++;
     }
     return true;
 }
@@ -71,19 +81,20 @@ bool start_announcing_while_disconnected(selkie *engine) {
 /* Records that a repeating timer has fired. A stale timer makes way for the deferred timer of its kind, which is
  * scheduled now unless a new epoch has cancelled it too. */
 void repeat_timer_fired(selkie *engine, enum timer_kind kind, bool stale) {
-    if (engine->repeats.pending_timers[kind] > 0) {
-        engine->repeats.pending_timers[kind]--;
+    struct repeat *repeat = repeat_of(engine, kind);
+    if (repeat->pending_timers > 0) {
+        repeat->pending_timers--;
     }
     if (!stale && kind == TIMER_PERIODIC_ANNOUNCE_DOWN) {
         /* The flag is set while a PeriodicAnnounceDown that we scheduled while Disconnected is pending. It keeps us
          * from scheduling a second one when we connect (P5.12). That timer has now fired. */
         engine->repeats.announcing_while_disconnected = false;
     }
-    if (!stale || !engine->repeats.deferred[kind]) {
+    if (!stale || !repeat->deferred) {
         return;
     }
-    engine->repeats.deferred[kind] = false;
-    if (engine->repeats.deferred_epoch[kind] == engine->timer_epoch) {
+    repeat->deferred = false;
+    if (repeat->deferred_epoch == engine->timer_epoch) {
         repeat_after_period(engine, kind);
     }
 }

@@ -8,13 +8,17 @@
  * because the runtime keeps stale timers until they fire. */
 enum { REPEATS_MAX = 8, REPEAT_KINDS = 4 };
 
-struct repeats {
-    uint32_t pending_timers[TIMER_KINDS];
+struct repeat {
+    uint32_t pending_timers;
 
     /* A timer of this kind was deferred, because REPEATS_MAX stale timers are pending. It is scheduled when one of them
      * fires, provided that the timer epoch has not changed again. */
-    bool deferred[TIMER_KINDS];
-    uint32_t deferred_epoch[TIMER_KINDS];
+    bool deferred;
+    uint32_t deferred_epoch;
+};
+
+struct repeats {
+    struct repeat kinds[REPEAT_KINDS];
 
     /* PeriodicAnnounceDown was scheduled while we were Disconnected (P5.11). That timer is valid only while the timer
      * epoch is unchanged. */
