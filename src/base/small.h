@@ -44,9 +44,16 @@ static inline uint64_t small_number(const void *bytes, size_t size) {
     return number;
 }
 
-/* Two words, which may overlap, cover any size from one word to two. */
+static inline uint64_t small_difference16(const unsigned char *a, const unsigned char *b) {
+    return (small_load8(a) ^ small_load8(b)) | (small_load8(a + 8) ^ small_load8(b + 8));
+}
+
+/* Two pieces, which may overlap, cover any size from one piece to two. struct selkie_inet needs the largest. */
 static inline bool small_equal(const void *a, const void *b, size_t size) {
     const unsigned char *left = (const unsigned char *)a, *right = (const unsigned char *)b;
+    if (!SELKIE_FOR_SIZE && size > 16 && size <= 32) {
+        return small_difference16(left + size - 16, right + size - 16) == 0 && small_difference16(left, right) == 0;
+    }
     if (!SELKIE_FOR_SIZE && size >= 8 && size <= 16) {
         return ((small_load8(left) ^ small_load8(right)) |
                 (small_load8(left + size - 8) ^ small_load8(right + size - 8))) == 0;
@@ -61,7 +68,10 @@ static inline bool small_equal(const void *a, const void *b, size_t size) {
 static inline void small_copy(void *to, const void *from, size_t size) {
     unsigned char *target = (unsigned char *)to;
     const unsigned char *source = (const unsigned char *)from;
-    if (!SELKIE_FOR_SIZE && size >= 8 && size <= 16) {
+    if (!SELKIE_FOR_SIZE && size > 16 && size <= 32) {
+        memcpy(target, source, 16);
+        memcpy(target + size - 16, source + size - 16, 16);
+    } else if (!SELKIE_FOR_SIZE && size >= 8 && size <= 16) {
         uint64_t first = small_load8(source), last = small_load8(source + size - 8);
         memcpy(target, &first, sizeof first);
         memcpy(target + size - 8, &last, sizeof last);
