@@ -93,7 +93,7 @@ static void schedule_join_attempt(selkie *engine) {
     timer.serial = ++join->latest_serial; /* supersedes the pending timers */
     uint32_t jitter_us = random_below(&engine->random, join->backoff_us / 4);
     uint32_t max_us = engine->connection == SELKIE_CONNECTED ? JOIN_DELAY_MAX : JOIN_DELAY_MAX_DISCONNECTED;
-    join->latest_timer_pending = timer_submit(engine, timer, join->backoff_us + jitter_us);
+    join->latest_timer_pending = timer_submit(engine, &timer, join->backoff_us + jitter_us);
     if (join->latest_timer_pending) {
         join->pending_timers++;
     }

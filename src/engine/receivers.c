@@ -33,14 +33,11 @@ uint32_t receivers_next(const selkie *engine, struct receivers *receivers) {
 }
 
 /* Sends a message to up to `count` members of the sample. Only Gossip avoids suspects. */
-static void send_to_sample(selkie *engine, struct members_sample sample, enum selkie_message message, uint32_t count) {
-    struct receivers receivers;
-    receivers.sample = sample;
-    receivers.deferred_count = 0;
-    members_sample_prefetch(sample, count);
+static void send_to_sample(selkie *engine, struct receivers *receivers, enum selkie_message message, uint32_t count) {
+    members_sample_prefetch(receivers->sample, count);
     for (; count > 0; count--) {
         uint32_t slot =
-            message == SELKIE_GOSSIP ? receivers_next(engine, &receivers) : members_sample_next(&receivers.sample);
+            message == SELKIE_GOSSIP ? receivers_next(engine, receivers) : members_sample_next(&receivers->sample);
         if (slot == SELKIE_NO_SLOT) {
             return;
         }
@@ -49,15 +46,18 @@ static void send_to_sample(selkie *engine, struct members_sample sample, enum se
 }
 
 void send_to_random_active(selkie *engine, enum selkie_message message, uint32_t count) {
-    send_to_sample(engine, members_sample_active(&engine->members), message, count);
+    struct receivers receivers = receivers_begin(engine);
+    send_to_sample(engine, &receivers, message, count);
 }
 
 void send_to_random_down(selkie *engine, enum selkie_message message, uint32_t count) {
     struct members *members = &engine->members;
     /* P15.3: with refutable_down, final members are left out, because they never return under the same identity. */
     bool includes_final = !state_refutable_down(engine);
-    send_to_sample(engine, includes_final ? members_sample_down(members) : members_sample_failed(members), message,
-                   count);
+    struct receivers receivers;
+    receivers.sample = includes_final ? members_sample_down(members) : members_sample_failed(members);
+    receivers.deferred_count = 0;
+    send_to_sample(engine, &receivers, message, count);
 }
 
 /* Sends a Broadcast message to random active members, and skips those for which the program wants no broadcasts. Stops

@@ -74,7 +74,7 @@ void relay_begin(selkie *engine, const void *origin, const void *target, uint8_t
     relay->forget_at_cycle = 0; /* forgets the unanswered probe that the entry may have recorded */
     memcpy(origin_of(engine, position), origin, engine->type.size);
     memcpy(target_of(engine, position), target, engine->type.size);
-    relay->timer_pending = timer_submit(engine, timer, relay_nack_after_us(engine->config.probe_rtt_us));
+    relay->timer_pending = timer_submit(engine, &timer, relay_nack_after_us(engine->config.probe_rtt_us));
 }
 
 void relay_answered(selkie *engine, const void *origin, const void *target, uint8_t probe_number) {

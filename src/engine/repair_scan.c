@@ -39,6 +39,6 @@ bool repair_part_end(selkie *engine, struct repair_scan *scan, enum repair_scan_
     struct timer timer = {TIMER_REPAIR_PART, 0, 0, 0, {0}};
     timer.number = (uint32_t)kind; /* tells the handler which of the two scans to continue */
     timer.serial = ++scan->serial;
-    scan->is_running = timer_submit(engine, timer, SELKIE_MS(1));
+    scan->is_running = timer_submit(engine, &timer, SELKIE_MS(1));
     return false;
 }

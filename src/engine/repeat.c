@@ -53,7 +53,7 @@ bool repeat_after_period(selkie *engine, enum timer_kind kind) {
         return true;
     }
     struct timer timer = {kind, 0, 0, 0, {0}};
-    if (timer_submit(engine, timer, period)) {
+    if (timer_submit(engine, &timer, period)) {
         repeat->pending_timers++;
     }
     return true;

@@ -6,10 +6,10 @@
 
 #include "engine/state.h"
 
-static struct selkie_timer pack(const struct timer *timer) {
+static struct selkie_timer pack(const struct timer *timer, uint32_t epoch) {
     struct selkie_timer packed;
     packed.opaque[0] = timer->identity_hash;
-    packed.opaque[1] = (uint64_t)timer->epoch << 32 | timer->number;
+    packed.opaque[1] = (uint64_t)epoch << 32 | timer->number;
     packed.opaque[2] = (uint64_t)timer->kind << 32 | timer->serial;
     return packed;
 }
@@ -43,9 +43,8 @@ int selkie_timer_compare(const struct selkie_timer *a, const struct selkie_timer
 /* P19.8: the runtime adds the delay to its clock, so delays are limited to half of the range to avoid an overflow. */
 #define DELAY_MAX (UINT64_MAX / 2)
 
-bool timer_submit(selkie *engine, struct timer timer, uint64_t delay_us) {
-    timer.epoch = engine->timer_epoch;
-    struct selkie_timer packed = pack(&timer);
+bool timer_submit(selkie *engine, const struct timer *timer, uint64_t delay_us) {
+    struct selkie_timer packed = pack(timer, engine->timer_epoch);
     if (engine->runtime.submit_after(engine->runtime.ctx, &packed, delay_us < DELAY_MAX ? delay_us : DELAY_MAX)) {
         return true;
     }

@@ -59,7 +59,7 @@ ENGINE_TEST(a_timer_is_read_as_it_was_submitted) {
     struct fixture *f = *state;
     struct timer timer = {TIMER_REMOVE_DOWN, 0, UINT32_MAX - 1, UINT32_MAX - 2, {UINT64_MAX - 3}}, read;
     f->engine->timer_epoch = UINT32_MAX - 4;
-    assert_true(timer_submit(f->engine, timer, SELKIE_MS(5)));
+    assert_true(timer_submit(f->engine, &timer, SELKIE_MS(5)));
     expect(f, "timer remove in 5 ms");
     struct selkie_timer packed = take_timer(f, TIMER_REMOVE_DOWN);
     assert_true(timer_read(&packed, &read));
@@ -96,6 +96,6 @@ ENGINE_TEST(a_refused_timer_is_noted_for_the_result) {
     struct timer timer = {TIMER_REMOVE_DOWN, 0, 0, 0, {0}};
     f->refuse_timers = true;
     assert_false(f->engine->timer_lost);
-    assert_false(timer_submit(f->engine, timer, SELKIE_MS(1)));
+    assert_false(timer_submit(f->engine, &timer, SELKIE_MS(1)));
     assert_true(f->engine->timer_lost);
 }
