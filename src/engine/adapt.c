@@ -21,7 +21,7 @@ static uint64_t longer_of(uint64_t a_us, uint64_t b_us) {
 void adapt_init(struct adapt *adapt, struct selkie_config *config) {
     adapt->computed_for_members = 1;
     store_configured(adapt, config);
-    if (config->adapt_multiplier != 0) {
+    if (EXTENDED(config->adapt_multiplier != 0)) {
         config->suspect_to_down_after_us = longer_of(config->suspect_to_down_after_us, config->confirmed_down_after_us);
     }
 }

@@ -27,7 +27,7 @@ static uint32_t suspicions_limit(const struct settings *settings) {
 }
 
 uint32_t max_accusers_for(uint8_t required_confirmations) {
-    return required_confirmations == 0 ? 0 : required_confirmations + 1u;
+    return EXTENDED(required_confirmations > 0) ? required_confirmations + 1u : 0;
 }
 
 static uint32_t accusers_per_suspicion(const struct settings *settings) {
@@ -59,7 +59,8 @@ static void init_parts(selkie *engine, const struct settings *settings) {
                          accusers_per_suspicion(settings));
     adapt_init(&engine->adapt, &engine->config);
     neighbour_reset(engine);
-    engine->members.refutable_down = engine->config.refutable_down && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
+    engine->members.refutable_down =
+        EXTENDED(engine->config.refutable_down) && (engine->codec.can & SELKIE_CAN_SYNC) != 0;
     repair_init(&engine->repair);
 }
 

@@ -30,7 +30,9 @@ bool relays_reserve(selkie *engine) {
 }
 
 void relays_free(selkie *engine) {
-    memory_free(&engine->allocator, engine->relays.identities, relays_bytes(&engine->type));
+    if (relays_are_tracked(&engine->codec)) {
+        memory_free(&engine->allocator, engine->relays.identities, relays_bytes(&engine->type));
+    }
 }
 
 void relays_clear(selkie *engine) {
