@@ -1,4 +1,4 @@
-/* Runs a cluster of 33 members in one program, on a virtual clock and a network without loss. They join, one of them
+/* Runs a cluster of members in one program, on a virtual clock and a network without loss. They join, one of them
  * broadcasts, one crashes and one leaves. It fails unless all others then have the broadcast and the right view. It
  * prints a hash of all packets, and the peak heap of any member. */
 #include <stdio.h>
@@ -6,7 +6,11 @@
 
 #include "member.h"
 
-enum { MEMBERS = 33, SEED = 0, BROADCASTER = 3, CRASHER = 5, LEAVER = 6, SURVIVORS = MEMBERS - 2 };
+#ifndef OTHER_MEMBERS
+#define OTHER_MEMBERS 32 /* also the limit in member.c, so more need NO_LIMITS there */
+#endif
+
+enum { MEMBERS = OTHER_MEMBERS + 1, SEED = 0, BROADCASTER = 3, CRASHER = 5, LEAVER = 6, SURVIVORS = MEMBERS - 2 };
 enum { TIMERS_MAX = 128, PACKETS_MAX = 1024, POOL_WORDS = 1 << 20 };
 enum { STEP_US = 50000, STEPS_BETWEEN_JOINS = 3, STEPS_TO_CONVERGE = 1200 };
 
