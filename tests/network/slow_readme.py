@@ -7,10 +7,7 @@ SELKIE_UNPLUGGED_S sets the length of the outage. SELKIE_HEALTHY_WITHIN_S limits
 is healthy, which needs an idle machine."""
 
 import os
-import pty
 import re
-import select
-import signal
 import time
 import unittest.mock
 
@@ -40,8 +37,11 @@ class Readme(unittest.TestCase):
         first, second, third = self.hosts("host1", "host2", "host3")
         for host in second, third:
             host.start(block("README.md", "python3 -m http.server"))
-        keygen, on_first, on_others = block("README.md", "selkie keygen").commands
+        keygen, on_first, on_others = block("README.md", "test -s cluster.key").commands
         first.run(keygen)
+        key = (first.home / "cluster.key").read_text()
+        first.run(keygen)
+        self.assertEqual((first.home / "cluster.key").read_text(), key, "a second paste has replaced the key")
         first.start(on_first)
         for host in second, third:
             host.start(on_others)
@@ -65,17 +65,19 @@ class Readme(unittest.TestCase):
         first.transcript(block("README.md", "$ selkie status"))
         first.transcript(plugged)
 
-    def test_the_program_joins(self):
+    def test_the_program_lists_the_agents_and_leaves(self):
         self.install()
         first, second, _ = self.start_cluster()
         first.until("selkie status", r"\AHealthy: all 3 members are alive")
-        program = self.start_program(second)
-        first.until("selkie status", r"\AHealthy: all 4 members are alive")
-
-        program.send_signal(signal.SIGINT)
-        second.until("selkie members", r"10\.0\.0\.6:7000 +failed")
-        second.run(slow_manual.inline_command("README.md", "selkie force-leave"))
-        first.until("selkie status", r"\AHealthy: all 3 members are alive")
+        source = re.search(r"(?s)```c\n(.*?)```", (_selkie.SOURCE / "README.md").read_text())[1]
+        (second.home / "list_members.c").write_text(source)
+        build, start, *shown = block("README.md", "$ cc list_members.c").splitlines()
+        second.run(build.removeprefix("$ "), r"\A\Z")
+        for _ in range(2):
+            second.run(start.removeprefix("$ "))
+            self.assertEqual(second.output.splitlines(), shown)
+            first.until("selkie members", r"10\.0\.0\.6:7000 +left")
+            first.until("selkie status", r"\AHealthy: all 3 members are alive")
 
     def check_recovery(self, host):
         def is_healthy():
@@ -91,24 +93,6 @@ class Readme(unittest.TestCase):
         for _ in range(WATCHED_S):
             time.sleep(1)
             host.run("selkie status")  # any warning makes it fail
-
-    def start_program(self, host):
-        source = re.search(r"(?s)```c\n(.*?)```", (_selkie.SOURCE / "README.md").read_text())[1]
-        (host.home / "member.c").write_text(source)
-        build, start, *shown = block("README.md", "$ cc member.c").splitlines()
-        host.run(build.removeprefix("$ "), r"\A\Z")
-        terminal, output = pty.openpty()
-        self.addCleanup(os.close, terminal)
-        self.addCleanup(os.close, output)
-        # Tests that run in the background ignore SIGINT, and the program would inherit that.
-        program = host.shell("exec env --default-signal=INT " + start.removeprefix("$ "), stdout=output, stderr=output)
-        self.addCleanup(program.wait)
-        self.addCleanup(program.kill)
-        printed = ""
-        while not set(shown) <= set(printed.splitlines()):
-            self.assertTrue(select.select([terminal], [], [], _agents.DEADLINE)[0], printed)
-            printed += os.read(terminal, 4096).decode()
-        return program
 
 
 if __name__ == "__main__":
