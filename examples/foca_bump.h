@@ -5,7 +5,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* example: identity */
 struct id {                 /* struct ID { addr: SocketAddr, bump: u16 } */
     unsigned char addr[18]; /* IPv6 or IPv4-mapped address, and port */
     unsigned char bump[2];  /* big-endian */
@@ -35,6 +34,5 @@ static inline bool wins(void *ctx, const void *a, const void *b) {
     }
     return (ahead % 2 == 1) == (x > y);
 }
-/* end: identity */
 
 #endif

@@ -43,6 +43,7 @@ void selkie_panic(const char *what) {
 
 /* ---- The three callbacks ---- */
 
+/* example: callbacks */
 static void send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     (void)ctx;
     if (sent - delivered == IN_FLIGHT_MAX)
@@ -63,6 +64,7 @@ static void notify(void *ctx, const struct selkie_notification *notification) {
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN)
         printf("%s: %s %s\n", self->identity.name, selkie_notification_name(notification->kind), other->name);
 }
+/* end: callbacks */
 
 /* ---- A member ---- */
 

@@ -68,6 +68,12 @@ class Manual(unittest.TestCase):
         first, _ = self.start_both(Amalgamation(self).build(source))
         self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-data")))
 
+    def test_the_page_has_the_limit_of_broadcasts(self):
+        report = 'printf("%zu", selkie_broadcast_limit(engine));\nreturn 0;\n'
+        program = Amalgamation(self).build(pathlib.Path(SOURCE).read_text().replace("for (;;)", report + "for (;;)"))
+        limit = int(subprocess.check_output([program, *self.addresses.values()], timeout=SECONDS))
+        self.assertIn(f"{limit:,} bytes in the first program", pathlib.Path(ROOT, "docs/engine.md").read_text())
+
 
 class UdpMember(unittest.TestCase):
     def start(self, *arguments):

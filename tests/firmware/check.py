@@ -16,7 +16,7 @@ import _tree
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLE = _tree.SOURCE / "examples/three_members.c"
 PAGE = (_tree.SOURCE / "docs/firmware.md").read_text()
-PRINTED = _manual.block("docs/firmware.md", "alice: member-up")
+PRINTED = (_tree.SOURCE / "tests/examples/three_members.txt").read_text()
 AMALGAMATION = "build/amalgamation"  # in the temporary working directory
 TOLERANCE = 0.05  # for other versions of the compilers
 
@@ -93,7 +93,7 @@ def check_machines():
         machine.compile("-c", f"{AMALGAMATION}/selkie.c")
         printed, stack = machine.run(EXAMPLE)
         if printed != PRINTED:
-            yield f"docs/firmware.md does not show what the example prints on {machine.name}:\n{printed}"
+            yield f"three_members.txt is not what the example prints on {machine.name}:\n{printed}"
         memory, _ = machine.run(HERE / "memory.c")
         yield from check_row(machine, [*map(int, memory.split()), stack])
 

@@ -20,7 +20,7 @@ add_executable(three_members {source}/examples/three_members.c)
 target_link_libraries(three_members PRIVATE selkie::${{LIBRARY}})
 """
 ENGINE = {"base", "engine", "codec", "parts"}
-PRINTED = _manual.block("docs/firmware.md", "alice: member-up").strip()
+PRINTED = (_selkie.SOURCE / "tests/examples/three_members.txt").read_text().strip()
 
 
 class EngineAlone(unittest.TestCase):

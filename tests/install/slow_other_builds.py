@@ -12,7 +12,7 @@ import _manual
 import _selkie
 
 EXAMPLE = _selkie.SOURCE / "examples/three_members.c"
-PRINTED = _manual.block("docs/firmware.md", "alice: member-up").strip()
+PRINTED = (_selkie.SOURCE / "tests/examples/three_members.txt").read_text().strip()
 
 # The board is QEMU's user mode, and tests/firmware stands in for the C library and the startup code.
 TOOLCHAIN = """
@@ -24,12 +24,11 @@ set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 FIRMWARE = f"""
 cmake_minimum_required(VERSION 3.20)
 project(firmware C)
-include(FetchContent)
 add_executable(firmware {EXAMPLE} {_selkie.SOURCE}/tests/firmware/start.c)
 target_include_directories(firmware PRIVATE {_selkie.SOURCE}/tests/firmware/libc)
 target_compile_options(firmware PRIVATE -ffreestanding -Os)
 target_link_options(firmware PRIVATE -nostdlib -static LINKER:-e,_start,-Ttext=0x10000)
-{_manual.block("docs/firmware.md", "FetchContent_Declare")}
+{_manual.block("docs/firmware.md", "include(FetchContent)")}
 target_link_libraries(firmware PRIVATE gcc)
 """
 FLAGS_ON_TARGETS = """
