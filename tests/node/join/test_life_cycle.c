@@ -57,6 +57,15 @@ static void leave(void) {
 
 /* ---- States ---- */
 
+/* The first request goes out after 20 ms, and the second after 60 ms. With one other member, no view can differ. */
+/* Rules: P17.10 */
+LEDGER_TEST(a_node_has_joined_after_its_first_repair_request) {
+    form_others(2);
+    start("10.0.0.2");
+    ledger_run(SELKIE_MS(40));
+    assert_string_equal(states, "joining joined");
+}
+
 /* Rules: P37.1, P37.2, P37.3 */
 LEDGER_TEST(a_node_reports_each_state) {
     form_others(2);
