@@ -20,7 +20,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from _fixtures import BUILD, CONDA, namespaces, network
+from _fixtures import BUILD, CONDA, namespaces, network, replace_arp
 
 CONSUL = shutil.which("consul", path=f"{CONDA}:{os.environ['PATH']}")
 SELKIE = BUILD.resolve() / "selkie"
@@ -106,18 +106,11 @@ class Machine:
         self.agent: subprocess.Popen[bytes] | None = None
         self.web: subprocess.Popen[bytes] | None = None
         self.host: str = switch.add_host(f"{self.ip}/24")
-        self.replace_arp()
+        replace_arp(self.host, NUMBERS[self.name], NUMBERS.values())
         os.mkdir(name)
         pipe, self.log = os.pipe()
         with open(f"{name}.log", "wb") as file:
             self.log_reader = subprocess.Popen("cat", stdin=pipe, stdout=file)
-
-    def replace_arp(self) -> None:
-        """All namespaces share one limit of 1,024 learned neighbours, which a dozen sites would exceed."""
-        mac = "02:00:00:00:00:{:02}".format
-        lines = [f"link set eth0 address {mac(NUMBERS[self.name])}\n"]
-        lines += [f"neighbour add 10.0.0.{n} lladdr {mac(n)} dev eth0 nud permanent\n" for n in NUMBERS.values()]
-        network.run("ip", "-n", self.host, "-batch", "-", text="".join(lines))
 
     def start(self, *command: object, **streams: int) -> subprocess.Popen[bytes]:
         return namespaces.call(self.host, functools.partial(subprocess.Popen, list(map(str, command)), **streams))

@@ -6,6 +6,7 @@ import os
 import pathlib
 import sys
 import time
+from collections.abc import Iterable
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
@@ -39,6 +40,27 @@ def isolate() -> None:
         os.environ["PATH"] += ":/usr/sbin:/sbin"
         os.execvp("unshare", [*network.OWN, sys.executable, *sys.argv])
     network.run("mount", "-t", "tmpfs", "none", "/run")  # for the names of `ip netns`
+
+
+def replace_arp(host: str, number: int, neighbours: Iterable[int]) -> None:
+    """Gives the host at 10.0.0.NUMBER a static neighbour table.
+
+    All namespaces share one limit of 1,024 learned neighbours, which a dozen sites would exceed."""
+    mac = "02:00:00:00:00:{:02x}".format
+    lines = [f"link set eth0 address {mac(number)}\n"]
+    lines += [f"neighbour add 10.0.0.{n} lladdr {mac(n)} dev eth0 nud permanent\n" for n in neighbours]
+    network.run("ip", "-n", host, "-batch", "-", text="".join(lines))
+
+
+def read_ip_counter(pid: int, file: str, name: str) -> int:
+    rows = pathlib.Path(f"/proc/{pid}/net/{file}").read_text().splitlines()
+    names, values = [row.split() for row in rows if row.startswith("Ip")]
+    return int(values[names.index(name)])
+
+
+def sent_traffic(pid: int) -> tuple[int, int]:
+    """The packets and bytes that the host of a process has sent, with IP headers."""
+    return read_ip_counter(pid, "snmp", "OutRequests"), read_ip_counter(pid, "netstat", "OutOctets")
 
 
 def cpu_seconds(pid: int) -> float:
