@@ -78,6 +78,24 @@ class Tables(unittest.TestCase):
         self.assertTrue(3 < figures["safe pause, s"] <= figures["machine, s"])
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_the_library_is_measured_and_every_row_is_documented(self):
+        flags = "--systems selkie --members 4 --seconds 15".split()
+        _, _, *rows = self.rows(SOURCE / "bench/libraries", *flags, separator=" | ")
+        figures = {row[0]: float(row[1].replace(",", "")) for row in rows if len(row) == 2}
+        section = (SOURCE / "docs/comparison.md").read_text().partition("\n## memberlist")[2]
+        self.assertEqual(list(figures), re.findall(r"^\| (\w.*?) \|", section, re.M))
+        for name, figure in figures.items():
+            self.assertLess(figure, float("inf"), name)
+        # A leave is announced, a killed process causes ICMP errors, and a crashed machine is silent.
+        self.assertLess(figures["all know of a leave, ms"] / 1000, figures["all know of a killed process, s"])
+        self.assertLess(figures["all know of a killed process, s"], figures["all know of a crashed machine, s"])
+        self.assertGreater(figures["all know of a crashed machine, s"], 5)
+        self.assertEqual(figures["false failures of a member whose UDP is blocked"], 3)
+        self.assertTrue(1 < figures["at rest, packets/s"] < 4, figures)  # about one Ping and one Ack
+        # Each member changes 100 bytes per second, which three others must receive.
+        self.assertGreater(figures["with four changes a second, bytes/s"], figures["at rest, bytes/s"] + 300)
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_failed_requests_are_counted(self):
         with tempfile.NamedTemporaryFile("r") as file:
             done = run(SOURCE / "bench/faults", "--systems", "selkie", "--seconds", 5, "--json", file.name, "crash")
