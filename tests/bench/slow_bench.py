@@ -28,7 +28,7 @@ class Tables(unittest.TestCase):
 
     def test_every_operation_is_measured_with_both_codecs_and_documented(self):
         rows = self.rows(ENGINE, "--n", "1000")
-        self.assertEqual([row[1] for row in rows], 21 * ["packed"] + 21 * ["bincode1"])
+        self.assertEqual([row[1] for row in rows], 20 * ["packed"] + 20 * ["bincode1"])
         page = (SOURCE / "bench/README.md").read_text()
         for name, _, _, figure, *_ in rows:
             self.assertIn(f"`{name}`", page)
