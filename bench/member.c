@@ -9,7 +9,7 @@
  *     TIME NAME up OTHER VERSION
  *     TIME NAME down OTHER */
 
-#include "common.h"
+#include "bench/common.h"
 #include "selkie/uv.h"
 
 #include <stdio.h>
