@@ -26,4 +26,15 @@ struct consul_read {
  * parameters. A route without a handler of its own names its read in the table. */
 void consul_read(const struct consul_call *call, const struct consul_read *read);
 
+/* ---- For held_reads.c ---- */
+
+/* Makes all earlier writes visible. Returns why the read gets 503, or NULL. */
+const char *consul_prepare_source(const struct consul_call *call, const struct consul_read *read);
+
+/* Responds to a request without an index, whose source is available. */
+void consul_answer_read(const struct consul_call *call, const struct consul_read *read, struct http_request *request);
+
+/* Responds with status 503, and counts that for the metrics. */
+void consul_fail_as_unavailable(struct consul *consul, struct http_request *request, const char *reason);
+
 #endif
