@@ -18,14 +18,14 @@ SERVES = "--dns", "127.0.0.1:0", "--consul-api", "127.0.0.1:0"
 FAST = "--profile", "local"
 
 
-def read_table():
-    text = (_manual.SOURCE / "docs/catalog.md").read_text().split("## What each reader shows")[1].split("\n#")[0]
+def read_table(page):
+    text = (_manual.SOURCE / page).read_text().split("## What each reader shows")[1].split("\n#")[0]
     lines = re.findall(r"^\| (.*) \|$", re.sub(r"\[(.*?)\]\(.*?\)", r"\1", text), re.M)
     (_, *readers), _, *rows = (line.split(" | ") for line in lines)
     return {state: dict(zip(readers, cells, strict=True)) for state, *cells in rows}
 
 
-TABLE = read_table()
+TABLE = read_table("docs/protocol/catalog.md")
 
 
 def register(agent, service, status=None, **fields):
@@ -339,6 +339,12 @@ class Members(unittest.TestCase):
         self.assertEqual(len(listed), 60)
         self.assertEqual([member["services"] for member in members[:8]], 8 * [[]])
         self.assertEqual([member["services"] for member in members[-3:]], 3 * [listed])
+
+
+class Excerpt(unittest.TestCase):
+    def test_the_short_table_agrees_with_the_full_table(self):
+        for state, row in read_table("docs/catalog.md").items():
+            self.assertEqual(row, {reader: TABLE[state][reader] for reader in row}, state)
 
 
 if __name__ == "__main__":
