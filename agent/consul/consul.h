@@ -35,6 +35,7 @@ struct consul {
     uint64_t short_confirmations_end_ms;
     struct list queries;
     struct list held_reads; /* pending requests that wait for their data while the agent starts */
+    json_t *unread_keys;    /* an object with the keys whose reads have failed, oldest first */
     struct catalog_observer observer;
     uv_timer_t store_check;           /* runs while the store has readers */
     struct list due;                  /* the queries that are being evaluated, in turns */

@@ -3,9 +3,12 @@
 #include "agent/http/pending.h"
 #include "base/minmax.h"
 
+#include <string.h>
+
 enum {
     START_MS = 25000, /* see hold_read. The catalog waits over 20 s for a member that has crashed meanwhile */
     HELD_REVIEW_MS = 50,
+    UNREAD_KEYS_MAX = 256,
     WAITERS_PER_HELD_READ = 4 /* the ratio of their limits */
 };
 
@@ -15,6 +18,33 @@ struct held_read {
     const struct consul_read *read;
     uint64_t deadline_ms;
 };
+
+/* ---- Keys that could not be read ---- */
+
+static void note_failed_read(const struct consul_call *call, const struct consul_read *read) {
+    json_t *keys = call->consul->unread_keys;
+    if (read->source != CONSUL_FROM_STORE) {
+        return;
+    }
+    (void)json_object_del(keys, call->name); /* a key that fails again becomes the latest */
+    (void)json_object_set_new_nocheck(keys, call->name, json_null());
+    if (json_object_size(keys) > UNREAD_KEYS_MAX) {
+        (void)json_object_del(keys, json_object_iter_key(json_object_iter(keys)));
+    }
+}
+
+bool consul_has_failed_kv_read(const struct consul *consul, const char *key) {
+    /* A client that has timed out looks like one that has only half-closed its connection, so its read is still held. */
+    LIST_EACH (held, &consul->held_reads, const struct held_read, pending.link) {
+        const bool is_for_key = held->read->source == CONSUL_FROM_STORE && strcmp(held->call.name, key) == 0;
+        if (is_for_key && http_client_may_be_gone(held->pending.request)) {
+            return true;
+        }
+    }
+    return json_object_get(consul->unread_keys, key) != NULL;
+}
+
+/* ---- Holding ---- */
 
 static bool may_hold(const struct consul *consul, const struct consul_read *read, uint64_t deadline_ms) {
     const uint64_t next_review_ms = uv_now(consul->context->loop) + HELD_REVIEW_MS;
@@ -28,8 +58,14 @@ static void review_held_read(struct pending_request *pending, bool is_overdue) {
     if (unavailable == NULL) {
         consul_answer_read(&held->call, held->read, pending_remove(pending));
     } else if (!may_hold(held->call.consul, held->read, held->deadline_ms)) {
+        note_failed_read(&held->call, held->read);
         consul_fail_as_unavailable(held->call.consul, pending_remove(pending), unavailable);
     }
+}
+
+static void on_held_read_dropped(struct pending_request *pending) {
+    const struct held_read *held = (struct held_read *)pending;
+    note_failed_read(&held->call, held->read);
 }
 
 static void release_held_read(struct pending_request *pending) {
@@ -42,7 +78,8 @@ static void hold_read(const struct consul_call *call, const struct consul_read *
     static const struct pending_kind kind = {.size = sizeof(struct held_read),
                                              .review_ms = HELD_REVIEW_MS,
                                              .review = review_held_read,
-                                             .release = release_held_read};
+                                             .release = release_held_read,
+                                             .dropped = on_held_read_dropped};
     struct consul *consul = call->consul;
     const size_t capacity = consul->waiting_max / WAITERS_PER_HELD_READ;
     if (list_length(&consul->held_reads) >= capacity) {
@@ -54,6 +91,8 @@ static void hold_read(const struct consul_call *call, const struct consul_read *
         consul_call_init(&held->call, consul, call->route, call->name, call->request->query);
         held->read = read;
         held->deadline_ms = deadline_ms;
+    } else {
+        note_failed_read(call, read);
     }
 }
 
@@ -64,6 +103,7 @@ void consul_hold_or_fail_read(const struct consul_call *call, const struct consu
     if (may_hold(consul, read, deadline_ms)) {
         hold_read(call, read, deadline_ms);
     } else {
+        note_failed_read(call, read);
         consul_fail_as_unavailable(consul, call->request, unavailable);
     }
 }

@@ -3,6 +3,7 @@
 #include "agent/base/base64.h"
 #include "agent/base/rights.h"
 #include "agent/consul/confirmations.h"
+#include "agent/consul/held_reads.h"
 #include "agent/consul/reads.h"
 #include "agent/http/respond.h"
 #include "agent/http/slices.h"
@@ -159,11 +160,18 @@ static bool require_writable_key(const struct consul_call *call) {
     if (!require_name(call, kv_key_check_writable)) {
         return false;
     }
-    const bool is_allowed = own_rights_require(call->consul->context->member->node, "store:", call->name, &error);
-    if (!is_allowed) {
+    if (!own_rights_require(call->consul->context->member->node, "store:", call->name, &error)) {
         consul_fail(call->request, 403, error.text);
+        return false;
     }
-    return is_allowed;
+    /* Scripts take a failed read for a missing key, and write a default, which would replace the cluster's value. */
+    if (consul_has_failed_kv_read(call->consul, call->name) && consul_store_awaits_cluster(call->consul)) {
+        consul_fail(call->request, 503,
+                    "a read of this key has failed, and this agent does not have its cluster's store yet: read the key "
+                    "again later, or use `selkie kv` to change it anyway");
+        return false;
+    }
+    return true;
 }
 
 void consul_put_kv(const struct consul_call *call) {

@@ -15,6 +15,16 @@ static bool is_store_alone(const struct consul *consul, const struct selkie_kv_s
     return !has_waited_enough && catalog_expects_members(consul->catalog);
 }
 
+bool consul_store_awaits_cluster(const struct consul *consul) {
+    const struct selkie_kv_status status = kv_status_of(consul->store);
+    if (status.is_synced) {
+        return is_store_alone(consul, &status);
+    }
+    /* An agent without a seed expects nobody once it has joined, but its store still has to catch up. */
+    const bool has_members = selkie_active_count(selkie_node_engine(consul->context->member->node)) > 0;
+    return has_members || catalog_expects_members(consul->catalog);
+}
+
 const char *consul_store_unavailable(struct consul *consul) {
     const struct selkie_kv_status status = kv_status_of(consul->store);
     if (own_is_revoked(consul->context->member->node)) {

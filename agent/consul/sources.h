@@ -13,6 +13,9 @@ enum consul_source {
 /* Returns why the store may lack entries, or NULL. */
 const char *consul_store_unavailable(struct consul *consul);
 
+/* Returns true if the agent has or expects other members, and has not received their entries yet. */
+bool consul_store_awaits_cluster(const struct consul *consul);
+
 /* For a source that is unavailable. Returns false for a fault, which clients should learn of immediately. */
 bool consul_source_is_starting(const struct consul *consul, enum consul_source source);
 

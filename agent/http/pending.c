@@ -36,11 +36,18 @@ static bool is_useless(const struct pending_request *pending) {
     return !pending->kind->outlives_client && http_request_is_abandoned(pending->request);
 }
 
+static void drop_request(struct pending_request *pending, const char *reason) {
+    http_refuse(pending_remove(pending), 503, reason);
+    if (pending->kind->dropped != NULL) {
+        pending->kind->dropped(pending);
+    }
+}
+
 /* The response only releases the request. */
 static void on_client_gone(void *context) {
     struct pending_request *pending = context;
     if (is_useless(pending)) {
-        http_refuse(pending_remove(pending), 503, "the client has gone");
+        drop_request(pending, "the client has gone");
     }
 }
 
@@ -52,7 +59,7 @@ bool pending_require_slot(struct list *list, size_t capacity, struct http_reques
     }
     LIST_EACH (pending, list, struct pending_request, link) {
         if (!pending->kind->outlives_client && http_client_may_be_gone(pending->request)) {
-            http_refuse(pending_remove(pending), 503, refusal);
+            drop_request(pending, refusal);
             return true;
         }
     }

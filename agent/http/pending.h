@@ -17,6 +17,7 @@ struct pending_kind {
     unsigned timeout_ms, review_ms;
     void (*review)(struct pending_request *pending, bool is_overdue); /* called every review_ms; or NULL */
     void (*release)(struct pending_request *pending);                 /* frees what the owner has added; or NULL */
+    void (*dropped)(struct pending_request *pending); /* it has left the list because of its client; or NULL */
 };
 
 struct pending_request {

@@ -38,6 +38,10 @@ class Machine(_lab.Machine):
 
     def boot(self, api):
         """Returns when the agent names a leader, which is what start scripts wait for."""
+        self.launch(api)
+        self.test.expect(True, lambda: bool(self.get("status/leader", api)))
+
+    def launch(self, api):
         files = self.files(api)
         files.mkdir(exist_ok=True)
         if api == SELKIE:
@@ -49,7 +53,6 @@ class Machine(_lab.Machine):
             flags += "-hcl=disable_update_check=true -hcl=performance{raft_multiplier=1} "
             flags += "-server -bootstrap -rejoin" if self.number == 1 else "-retry-join=10.0.0.1 -retry-interval=1s"
             self.processes[api] = self.start("consul", "agent", "-data-dir", files, *flags.split())
-        self.test.expect(True, lambda: bool(self.get("status/leader", api)))
 
     def halt(self, api, signal_number):
         self.processes[api].send_signal(signal_number)
