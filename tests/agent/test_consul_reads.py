@@ -353,6 +353,7 @@ class Unavailable(_consul_api.Case):
         until(lambda: "revoked" in ask(revoked, "catalog/nodes").text, revoked)
         waiter.sock.settimeout(20)  # in a cut, it would wait for 30 s
         self.assertEqual([receive(waiter).status, ask(revoked, path).status], [503, 503])
+        self.assertEqual(ask(revoked, "catalog/services").status, 503)
 
     def test_losing_all_other_members_makes_waits_end_with_an_error(self):
         agent, *others = self.cluster([], [], [])
@@ -361,6 +362,7 @@ class Unavailable(_consul_api.Case):
             other.signal(signal.SIGSTOP)
         until(lambda: ask(agent, f"health/service/web?index={index}&wait=100ms").status == 503, agent)
         self.assertEqual([ask(agent, path).status for path in ("catalog/nodes", "kv/a")], [503, 404])
+        self.assertEqual([ask(agent, path).status for path in ("catalog/services", "health/state/any")], [200, 503])
         for other in others:
             other.signal(signal.SIGCONT)
         until(lambda: ask(agent, "catalog/nodes").status == 200, agent)

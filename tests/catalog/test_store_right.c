@@ -31,6 +31,7 @@ TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL
 
     /* An answer from the outdated store would deny the service. */
     reload_reader("all", 3);
+    assert_false(catalog_has_service_names(catalog));
     RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 20)
     assert_non_null(service("pay"));
 }

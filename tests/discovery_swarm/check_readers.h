@@ -1,7 +1,8 @@
 /* readers-agree  DNS, the sum of the events, `selkie services`, the metrics, the targets and the Consul API show each
- *                instance of an agent's catalog as the table in docs/catalog.md says, and show no other instance.
+ *                instance of an agent's catalog as docs/protocol/catalog.md says, and show no other instance.
  *                What they leave out of impaired and unresponsive members is computed here, from all instances.
- *                While the catalog is not ready, none of them claims that a service does not exist. */
+ *                While the catalog is not ready, none of them claims that a service does not exist. Only
+ *                catalog/services goes on answering in a cut, and only if the catalog was ready before. */
 #ifndef DISCOVERY_SWARM_CHECK_READERS_H
 #define DISCOVERY_SWARM_CHECK_READERS_H
 
