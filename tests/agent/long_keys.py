@@ -78,6 +78,41 @@ class Keys(unittest.TestCase):
         until(lambda: "reloaded the settings" in self.all[1].text(), self.all[1])
         until(self.agree, *self.all)
 
+    def reload_with(self, agent, keys):
+        """Returns the warnings."""
+        agent.file.write_text(keys)
+        code, _, warnings = agent.run("reload")
+        self.assertEqual(code, 0, warnings)
+        return warnings
+
+    def test_a_reload_warns_if_its_keys_cut_the_agent_off(self):
+        old, new = self.old.read_text(), self.new_key("new.key").read_text()
+        skipped_passes = (old, new), (old, new + old), (old + new, new)
+        for agent, (before, after) in zip(self.all, skipped_passes):
+            self.reload_with(agent, before)
+            self.assertIn("cut off", self.reload_with(agent, after))
+            until(lambda: "cut off from members" in agent.text(), agent)
+            self.reload_with(agent, old)
+            until(self.agree, *self.all)
+
+    def test_three_passes_and_the_repair_of_a_locked_out_member_cause_no_warning(self):
+        old, new = self.old.read_text(), self.new_key("new.key").read_text()
+        for keys in (old + new, new + old, new):
+            for agent in self.all:
+                self.assertEqual(self.reload_with(agent, keys), "")
+        locked_out = self.start("d")
+        self.assertEqual(self.reload_with(locked_out, new), "")
+        until(self.agree, *self.all)
+
+    def test_sighup_replaces_a_leaked_key_in_one_pass(self):
+        new = self.new_key("d.key").read_text()
+        for agent in self.all:
+            agent.file.write_text(new)
+            agent.signal(signal.SIGHUP)
+        self.start("d")
+        until(self.agree, *self.all)
+        self.assertIn("cut off from members", self.all[0].text())
+
     def test_a_member_that_is_away_is_not_locked_out(self):
         away = self.all.pop()
         address = away.address
