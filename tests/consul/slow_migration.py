@@ -38,6 +38,8 @@ GOSSIP_KEY = "bWFkZSB1cCBmb3IgdGVzdA=="
 UNPRIVILEGED = "setpriv --bounding-set=-dac_override,-dac_read_search"  # the modes of files apply, as to a user
 SELKIE = f"exec {UNPRIVILEGED} selkie agent {CONFIG} --snapshot $PWD/snapshot --kv-file $PWD/kv"
 RELOAD, COMPARE = _manual.block("docs/from-consul.md", "consul reload").split("\n", 1)
+COPY, COPY_WITHOUT_FLAGS = _manual.section("docs/from-consul.md", "Move the store")
+(COPY_BACK,) = _manual.section("docs/from-consul.md", "Go back")
 
 
 def write(block):
@@ -117,13 +119,12 @@ class FromConsul(unittest.TestCase):
         host.until(_manual.block("docs/from-consul.md", "dig "), lambda output: sorted(output.split()) == addresses)
 
     def move_store(self, first, second):
-        copy = _manual.block("docs/from-consul.md", "(umask 077; consul kv export >")
         first.run(r"consul kv put app/color blue; consul kv put app/; printf '\0\377' | consul kv put app/bytes -")
-        first.run(copy, "imported 3 entries")
+        first.run(COPY, "imported 3 entries")
         first.run("consul kv put -flags 16210313421097356768 semaphore/.lock x")
-        self.assertFalse(first.attempt(copy))
+        self.assertFalse(first.attempt(COPY))
         self.assertIn("key semaphore/.lock: selkie does not store Consul's flags", first.output)
-        first.run(_manual.block("docs/from-consul.md", "jq -r"), "^semaphore/.lock\nimported 3 entries")
+        first.run(COPY_WITHOUT_FLAGS, "^semaphore/.lock\nimported 3 entries")
         second.run(_manual.block("docs/from-consul.md", "export CONSUL_HTTP_ADDR"), "^blue$")
         second.run("diff <(consul kv export app/) <(consul kv export -http-addr 127.0.0.1:8510 app/)")
 
@@ -156,9 +157,11 @@ class FromConsul(unittest.TestCase):
         first.until("consul kv get app/color", "^green$")
 
         self.restart_selkie(hosts, "")
+        for recipe in (COPY, COPY_WITHOUT_FLAGS, COPY_BACK):
+            self.assertFalse(first.attempt(recipe), "it reports success without Consul")
         self.start_consul(first, second)
         first.run("consul kv get app/color", "^blue$")
-        first.run(_manual.block("docs/from-consul.md", "(umask 077; consul kv export -http-addr"))
+        first.run(COPY_BACK)
         second.run("consul kv get app/color", "^green$")
 
     @_lab.needs("consul")
