@@ -10,7 +10,8 @@ import _site
 class PlannedWork(_site.Case):
     def deploy(self):
         for web in self.webs:
-            web.run(*_manual.block("docs/health-checks.md", "selkie drain web ").commands)
+            commands = _manual.block("docs/health-checks.md", "selkie drain web ").commands
+            web.run(*(command.removesuffix(" &&") for command in commands))
 
     def reboot(self):
         """All machines but those of haproxy and the application, which the site has only once."""
