@@ -34,7 +34,7 @@ static void note_failed_read(const struct consul_call *call, const struct consul
 }
 
 bool consul_has_failed_kv_read(const struct consul *consul, const char *key) {
-    /* A client that has timed out looks like one that has only half-closed its connection, so its read is still held. */
+    /* The read of a client that has timed out is still held, because its close looks like a half-close. */
     LIST_EACH (held, &consul->held_reads, const struct held_read, pending.link) {
         const bool is_for_key = held->read->source == CONSUL_FROM_STORE && strcmp(held->call.name, key) == 0;
         if (is_for_key && http_client_may_be_gone(held->pending.request)) {
