@@ -223,7 +223,9 @@ static void apply_settings(selkie_node *node, struct election *election) {
     if (settings->is_voter && !election->is_voter) { /* P36.4 */
         vote_quarantine(node, election);
         turn_begin_seed_wait(node, election);
+        vote_begin_abstention(node, election);
     }
+    vote_extend_abstention(election);
     if (settings->is_voter && election->is_voter && settings->quorum != election->quorum) {
         voters_quorum_changed(node, election);
     }
@@ -374,8 +376,9 @@ static void run_leader(selkie_node *node, struct election *election) {
         return;
     }
     SELKIE_ASSERT(node->now < campaign->lease_ends);
-    if (!round->is_open && node->now >= round->started_at + RENEW_AFTER_US) {
-        if (!vote_renew(node, election, campaign->number, campaign->term)) {
+    /* P36.39: no round outlasts a quarantine, so a voter that has moved is not counted at both addresses. */
+    if (node->now >= round->started_at + (round->is_open ? LEASE_US : RENEW_AFTER_US)) {
+        if (!vote_renew(node, election, campaign->number, campaign->term, election->settings.extension_us)) {
             election_step_down(node, election);
             return;
         }
@@ -383,7 +386,7 @@ static void run_leader(selkie_node *node, struct election *election) {
         (void)round_send(node, election); /* also with a quorum of 1, so that the other voters know the leader */
     }
     if (round->is_open && is_quorum_with_own_vote(election, round->granted)) {
-        campaign->lease_ends = round->started_at + LEASE_US;
+        campaign->lease_ends = max_u64(campaign->lease_ends, round->started_at + LEASE_US + round->extension_us);
         round_close(round);
     }
     wake_at(node, election, round->is_open ? round_send(node, election) : round->started_at + RENEW_AFTER_US);

@@ -15,7 +15,7 @@ static bool knows_leader(const selkie_node *node, const struct election *electio
 /* Grants or refuses a request, and adds our highest term and our floor. The floor normally includes the *clock floor*:
  * the wall-clock time of our start, which keeps terms rising even if our snapshot was lost. */
 static void send_reply(selkie_node *node, const struct election *election, const struct selkie_inet *to, uint64_t token,
-                       bool is_granted) {
+                       bool is_granted, uint64_t extension_us) {
     const struct terms *terms = &election->terms;
     /* P36.12: for VOTE_US after it becomes a voter, a node leaves out its clock floor. So a term that derives from our
      * clock floor is already VOTE_US old when it is first used. A voter that later restarts without its snapshot then
@@ -26,7 +26,8 @@ static void send_reply(selkie_node *node, const struct election *election, const
                                        .knows_leader = knows_leader(node, election),
                                        .highest_term = terms->highest,
                                        .term_floor = includes_clock_floor ? terms_floor(node, election) : terms->floor,
-                                       .voter = *node_self(node)};
+                                       .voter = *node_self(node),
+                                       .extension_us = extension_us};
     leader_wire_send_reply(node, to, election->name, &reply);
 }
 
@@ -43,7 +44,7 @@ static void send_deferred_reply(selkie_node *node, struct election *election) {
         deferred->campaign = 0;
     } else if (stored_terms_has(node, election, vote->term)) {
         deferred->campaign = 0;
-        send_reply(node, election, &deferred->to, deferred->token, true);
+        send_reply(node, election, &deferred->to, deferred->token, true, 0);
     }
 }
 
@@ -65,6 +66,18 @@ static void receive_release(selkie_node *node, struct election *election, const 
     }
 }
 
+/* P36.38: we grant no longer a lease than our own setting, because that is how long we would abstain after a restart.
+ * P36.41: a Renew that has our generation was sent after our start, however long it was delayed. */
+static void answer_renew(selkie_node *node, struct election *election, const struct selkie_inet *from,
+                         const struct leader_request *renew) {
+    const uint64_t extension_us = min_u64(renew->extension_us, election->settings.extension_us);
+    if (renew->generation != 0 && renew->generation == selkie_inet_generation(node_self(node))) {
+        election->vote.recent_leader = renew->campaign;
+    }
+    const bool is_granted = vote_renew(node, election, renew->campaign, renew->term, extension_us);
+    send_reply(node, election, from, renew->token, is_granted, extension_us);
+}
+
 /* Applies a request of another member, and replies if its type has a reply. Only a member with a quorum sends Votes and
  * Renews, so we warn if we have none. */
 static void answer_request(selkie_node *node, struct election *election, const struct selkie_inet *from,
@@ -74,17 +87,17 @@ static void answer_request(selkie_node *node, struct election *election, const s
     }
     switch (request->type) {
     case REQUEST_PRE_VOTE:
-        send_reply(node, election, from, request->token, would_vote(node, election));
+        send_reply(node, election, from, request->token, would_vote(node, election), 0);
         break;
     case REQUEST_VOTE:
         if (vote_cast(node, election, request->campaign, request->term)) {
             election->deferred = (struct deferred_reply){request->campaign, request->token, *from};
         } else {
-            send_reply(node, election, from, request->token, false);
+            send_reply(node, election, from, request->token, false, 0);
         }
         break;
     case REQUEST_RENEW:
-        send_reply(node, election, from, request->token, vote_renew(node, election, request->campaign, request->term));
+        answer_renew(node, election, from, request);
         break;
     case REQUEST_RELEASE:
         receive_release(node, election, request);

@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
@@ -85,8 +86,10 @@ static uint64_t token_for(const struct round *round, const struct selkie_inet *v
 void round_start(selkie_node *node, struct election *election, enum request_type type, uint64_t campaign,
                  uint64_t term) {
     struct round *round = &election->round;
+    const uint64_t extension_us = type == REQUEST_RENEW ? election->settings.extension_us : 0;
     *round = (struct round){.is_open = true,
-                            .request = {.type = type, .campaign = campaign, .term = term},
+                            .request = {.type = type, .campaign = campaign, .term = term, .extension_us = extension_us},
+                            .extension_us = extension_us,
                             .started_at = node->now,
                             .verdicts = round->verdicts,
                             .capacity = round->capacity,
@@ -157,6 +160,9 @@ bool round_count_reply(selkie_node *node, struct round *round, const struct lead
     }
     if (verdict_of(round, member.slot) != VERDICT_GRANTED) {
         set_verdict(round, member.slot, reply->is_granted ? VERDICT_GRANTED : VERDICT_REFUSED);
+    }
+    if (reply->is_granted) {
+        round->extension_us = min_u64(round->extension_us, reply->extension_us);
     }
     return true;
 }

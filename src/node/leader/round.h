@@ -19,7 +19,8 @@ struct round {
     unsigned char secret[16]; /* of the tokens; drawn for each round */
     uint32_t voters;          /* other voters, when the round started */
     uint32_t granted, refused;
-    uint8_t *verdicts; /* by slot: enum verdict of round.c */
+    uint64_t extension_us; /* the shortest that was granted, also by this node */
+    uint8_t *verdicts;     /* by slot: enum verdict of round.c */
     uint32_t capacity;
     struct selkie_cursor next; /* whom to ask next */
     uint64_t next_send_at;

@@ -165,12 +165,19 @@ static uint32_t count_joined_elections(selkie_node *node) {
 static bool read_election_options(const struct selkie_node_election_options *given, char name[ELECTION_NAME_SIZE],
                                   struct election_settings *settings) {
     struct selkie_node_election_options options;
-    if (given == NULL || !versioned_take(&options, sizeof options, given, sizeof options) ||
+    const size_t oldest_size = offsetof(struct selkie_node_election_options, lease_us);
+    if (given == NULL || !versioned_take(&options, sizeof options, given, oldest_size) ||
         !table_copy_name(name, options.name) || options.priority > SELKIE_NODE_PRIORITY_MAX) {
         return false;
     }
-    *settings = (struct election_settings){
-        .priority = (uint8_t)options.priority, .quorum = options.quorum, .stop_timeout_us = options.stop_timeout_us};
+    const uint64_t lease_us = options.lease_us != 0 ? options.lease_us : LEASE_US;
+    if (lease_us < LEASE_US || lease_us > SELKIE_NODE_LEASE_MAX) {
+        return false;
+    }
+    *settings = (struct election_settings){.priority = (uint8_t)options.priority,
+                                           .quorum = options.quorum,
+                                           .stop_timeout_us = options.stop_timeout_us,
+                                           .extension_us = lease_us - LEASE_US};
     if (options.service == NULL || options.service[0] == '\0') {
         return true;
     }

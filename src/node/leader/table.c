@@ -108,7 +108,7 @@ static struct election *find_longest_unused(const selkie_node *node, const uint6
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     FOR_EACH_ELECTION(node, election) {
-        election->unused_us = is_needed_by_self(election) ? 0 : NEVER;
+        election->unused_us = is_needed_by_self(election) || node->now < election->vote.expires_at ? 0 : NEVER;
     }
     while (selkie_next(node->engine, &cursor, &member)) {
         note_use_by(node, &member);

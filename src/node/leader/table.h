@@ -51,6 +51,7 @@ struct election_settings {
     uint8_t priority;
     uint32_t quorum;
     uint64_t stop_timeout_us;
+    uint64_t extension_us; /* by which the lease is to exceed LEASE_US */
     char service[ELECTION_NAME_SIZE];
 };
 

@@ -7,8 +7,25 @@
 
 _Static_assert(VOTE_US * 97 >= LEASE_US * 103, "a vote outlasts the lease if both clocks are off by 3 %");
 
+static uint64_t vote_length(uint64_t extension_us) {
+    return (LEASE_US + extension_us) * VOTE_US / LEASE_US;
+}
+
 void vote_quarantine(selkie_node *node, struct election *election) {
     election->vote.quarantine_until = node->now + VOTE_US;
+}
+
+void vote_begin_abstention(selkie_node *node, struct election *election) {
+    election->vote.abstains_since = node->now;
+    election->vote.recent_leader = 0;
+}
+
+void vote_extend_abstention(struct election *election) {
+    struct vote *vote = &election->vote;
+    if (vote->abstains_since != NEVER) {
+        const uint64_t length_us = vote_length(election->settings.extension_us);
+        vote->abstains_until = max_u64(vote->abstains_until, vote->abstains_since + length_us);
+    }
 }
 
 bool vote_is_quarantined(const selkie_node *node, const struct election *election) {
@@ -16,7 +33,8 @@ bool vote_is_quarantined(const selkie_node *node, const struct election *electio
 }
 
 uint64_t vote_free_at(const struct election *election) {
-    return max_u64(election->vote.expires_at, election->vote.quarantine_until);
+    const struct vote *vote = &election->vote;
+    return max_u64(vote->expires_at, max_u64(vote->quarantine_until, vote->abstains_until));
 }
 
 /* Returns true if we may bind our vote to this campaign now. */
@@ -37,12 +55,14 @@ static bool may_support(const selkie_node *node, const struct election *election
     return true;
 }
 
-static void bind_vote(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
+/* A late or shorter request does not shorten the vote, because a longer lease may rest on it. */
+static void bind_vote(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term,
+                      uint64_t length_us) {
     struct vote *vote = &election->vote;
     SELKIE_ASSERT(campaign != 0 && term != 0);
     vote->campaign = campaign;
     vote->term = term;
-    vote->expires_at = node->now + VOTE_US;
+    vote->expires_at = max_u64(vote->expires_at, node->now + length_us);
     vote->is_released = false;
 }
 
@@ -55,10 +75,13 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
     if (!may_support(node, election, campaign)) {
         return false;
     }
+    if (node->now < vote->abstains_until) {
+        return false; /* P36.40: an extended lease may rest on a vote that we have forgotten */
+    }
     if (!is_repeated && term <= terms_floor(node, election)) {
         return false; /* P36.6: another campaign may have won this term, or a higher one */
     }
-    bind_vote(node, election, campaign, term);
+    bind_vote(node, election, campaign, term, VOTE_US);
     terms_raise_floor(node, election, term);
     stored_terms_request(node, election, term);
     return true;
@@ -66,7 +89,7 @@ bool vote_cast(selkie_node *node, struct election *election, uint64_t campaign, 
 
 /* A Renew proves that the campaign leads, so we record its term even if we refuse. Unlike a Vote, a Renew needs no term
  * above our floor. A lease is renewed only while it runs, so nobody else has led since this campaign won. */
-bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term) {
+bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign, uint64_t term, uint64_t extension_us) {
     terms_note_leader(node, election, term);
     if (!may_support(node, election, campaign)) {
         return false;
@@ -74,7 +97,7 @@ bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign,
     if (term < election->terms.highest) {
         return false; /* P36.8: the leader is stale */
     }
-    bind_vote(node, election, campaign, term);
+    bind_vote(node, election, campaign, term, vote_length(extension_us));
     return true;
 }
 
@@ -82,6 +105,10 @@ bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign,
  * The Release may have overtaken a request of that campaign, which must not bind us when it arrives. */
 void vote_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct vote *vote = &election->vote;
+    if (campaign == vote->recent_leader) { /* P36.41 */
+        vote->abstains_since = NEVER;
+        vote->abstains_until = 0;
+    }
     if (campaign == vote->campaign || node->now >= vote->expires_at) {
         vote->campaign = campaign;
         vote->expires_at = 0;

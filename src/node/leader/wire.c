@@ -94,17 +94,22 @@ enum {
     REPLY_KNOWS_LEADER = 4,
     REQUEST_SIZE = 2 + 1 + 3 * 8, /* this and the next two without the name */
     REPLY_SIZE_V4 = 2 + 1 + 3 * 8 + 12,
-    REPLY_SIZE_V6 = 2 + 1 + 3 * 8 + 24
+    REPLY_SIZE_V6 = 2 + 1 + 3 * 8 + 24,
+    EXTENSION_SIZE = 4 /* at the end of a reply, unless the extension is 0 */
 };
+
+_Static_assert(SELKIE_NODE_LEASE_MAX <= UINT32_MAX, "an extension fits into its field");
 
 static bool has_reply(enum request_type type) {
     return type != REQUEST_RELEASE && type != REQUEST_TRANSFER;
 }
 
 /* P36.3: a request is padded to the size of its reply, so that a forged source address cannot amplify traffic. */
-static size_t request_size(enum request_type type, const char *election, const struct selkie_inet *voter) {
+static size_t request_size(const struct leader_request *request, const char *election,
+                           const struct selkie_inet *voter) {
     size_t reply_size = selkie_inet_is_v4(voter) ? REPLY_SIZE_V4 : REPLY_SIZE_V6;
-    return strlen(election) + (has_reply(type) ? reply_size : REQUEST_SIZE);
+    reply_size += request->extension_us != 0 ? EXTENSION_SIZE : 0;
+    return strlen(election) + (has_reply(request->type) ? reply_size : REQUEST_SIZE);
 }
 
 static uint8_t reply_flags(const struct leader_reply *reply) {
@@ -143,10 +148,15 @@ static bool read_term(struct selkie_reader *reader, uint64_t *term) {
     return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
 }
 
+static uint64_t read_extension(struct selkie_reader *reader) {
+    uint32_t extension_us;
+    return selkie_get_u32(reader, &extension_us) ? extension_us : 0;
+}
+
 /* The buffer is zeroed, because a request that has a reply is padded to the size of that reply. */
 void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const char *election,
                               const struct leader_request *request) {
-    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX] = {0};
+    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX + EXTENSION_SIZE] = {0};
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     selkie_put_u8(&writer, PAYLOAD_VOTE_REQUEST);
     selkie_put_u8(&writer, (uint8_t)request->type);
@@ -154,7 +164,11 @@ void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, c
     selkie_put_u64(&writer, has_reply(request->type) ? request->token : request->successor);
     selkie_put_u64(&writer, request->campaign);
     selkie_put_u64(&writer, request->term);
-    envelope_send(node, to, bytes, request_size(request->type, election, to));
+    if (request->extension_us != 0) {
+        selkie_put_u32(&writer, (uint32_t)request->extension_us);
+        selkie_put_u64(&writer, selkie_inet_generation(to));
+    }
+    envelope_send(node, to, bytes, request_size(request, election, to));
 }
 
 /* A request that has a reply must be padded to the size of that reply, so that a forged source address cannot amplify
@@ -175,12 +189,17 @@ bool leader_wire_read_request(const selkie_node *node, char election[ELECTION_NA
     if (binds_voter && (request->campaign == 0 || request->term == 0)) {
         return false;
     }
-    return size >= request_size(request->type, election, node_self(node));
+    request->extension_us = request->generation = 0;
+    if (type == REQUEST_RENEW) {
+        request->extension_us = read_extension(&reader);
+        (void)selkie_get_u64(&reader, &request->generation);
+    }
+    return size >= request_size(request, election, node_self(node));
 }
 
 void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, const char *election,
                             const struct leader_reply *reply) {
-    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX];
+    unsigned char bytes[REPLY_SIZE_V6 + SELKIE_NODE_ELECTION_NAME_MAX + EXTENSION_SIZE];
     struct selkie_writer writer = {bytes, sizeof bytes, false};
     selkie_put_u8(&writer, PAYLOAD_VOTE_REPLY);
     selkie_put_u8(&writer, reply_flags(reply));
@@ -189,6 +208,9 @@ void leader_wire_send_reply(selkie_node *node, const struct selkie_inet *to, con
     selkie_put_u64(&writer, reply->highest_term);
     selkie_put_u64(&writer, reply->term_floor);
     codec_put_identity(&writer, &reply->voter);
+    if (reply->extension_us != 0) {
+        selkie_put_u32(&writer, (uint32_t)reply->extension_us);
+    }
     envelope_send(node, to, bytes, sizeof bytes - writer.left);
 }
 
@@ -202,5 +224,7 @@ bool leader_wire_read_reply(char election[ELECTION_NAME_SIZE], struct leader_rep
     }
     reply->is_granted = (flags & REPLY_IS_GRANTED) != 0;
     reply->knows_leader = (flags & REPLY_KNOWS_LEADER) != 0;
-    return codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
+    const bool is_valid = codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
+    reply->extension_us = read_extension(&reader);
+    return is_valid;
 }

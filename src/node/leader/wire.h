@@ -55,6 +55,8 @@ struct leader_request {
     uint64_t successor; /* of the others: its score, see turn.h; 0: none */
     uint64_t campaign;
     uint64_t term;
+    uint64_t extension_us; /* of a Renew: by how much the leader wants its lease to exceed LEASE_US */
+    uint64_t generation;   /* of a received Renew: ours, as its sender knew it. 0 without an extension */
 };
 
 struct leader_reply {
@@ -64,6 +66,7 @@ struct leader_reply {
     uint64_t highest_term; /* see terms.h */
     uint64_t term_floor;
     struct selkie_inet voter;
+    uint64_t extension_us; /* how much of a Renew's extension is granted */
 };
 
 void leader_wire_send_request(selkie_node *node, const struct selkie_inet *to, const char *election,
