@@ -68,9 +68,16 @@ struct selkie_node_election_options {
      * member leads before you have confirmed that, or the `lease_us` that you read last has passed. */
     uint64_t stop_timeout_us;
 
-    /* The length of the lease. 0: 3 s. Pass the same on all voters. A leader outlasts outages that are about 3 s
-     * shorter. But it takes that long to replace a leader that has crashed, and to elect one after the voters have
-     * joined. A restart with a lower value can cause two leaders: see "A longer lease" in docs/leader.md. */
+    /* The length of the lease, from 3 s (SELKIE_NODE_LEASE_MIN) to 60 s (SELKIE_NODE_LEASE_MAX). 0: 3 s. Pass the same
+     * value on all voters, or else the shortest may apply. A leader outlasts outages that are about 3 s shorter than
+     * its lease. In return, nobody leads for a little longer than the lease after the leader has crashed, and after
+     * all voters have joined together. It has no effect without a quorum.
+     *
+     * No voter may begin with a shorter lease while a longer one may still run. If the leader is cut off, such a voter
+     * can cause two leaders: after a restart with a lower value, after a crash soon after the value was lowered, or as
+     * a new voter that passes 0. Version 0.11 counts as 3 s. So to shorten the lease, call selkie_node_join_election
+     * again on all running voters, and wait for the length of the old lease before you restart or add a voter. Or stop
+     * all voters and their work first. Raising the value is always safe. */
     uint64_t lease_us;
 };
 
@@ -115,10 +122,10 @@ struct selkie_node_election {
     uint64_t reserved_numbers[4];
 };
 
-/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s. A
- * leader keeps its term, unless it stops being a candidate or its quorum changes from or to 0. INVALID: the name,
- * service, priority or lease. NOT_ALLOWED, TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and
- * the service. LEAVING, NO_MEMORY. */
+/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s, but
+ * may wait for 16/15 of `lease_us` before it elects a new leader. A leader keeps its term, unless it stops being a
+ * candidate or its quorum changes from or to 0. INVALID: the name, service, priority or lease. NOT_ALLOWED, TOO_MANY.
+ * TOO_LARGE: the member data has no room for 16 bytes, the name and the service. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_join_election(selkie_node *node,
                                          const struct selkie_node_election_options *options) SELKIE_CHECK;
 

@@ -225,7 +225,11 @@ static void apply_settings(selkie_node *node, struct election *election) {
         turn_begin_seed_wait(node, election);
         vote_begin_abstention(node, election);
     }
-    vote_extend_abstention(election);
+    if (settings->is_voter) {
+        vote_extend_abstention(election);
+    } else if (election->is_voter) {
+        election->vote.was_voter_before = true; /* P36.41 */
+    }
     if (settings->is_voter && election->is_voter && settings->quorum != election->quorum) {
         voters_quorum_changed(node, election);
     }
@@ -377,7 +381,8 @@ static void run_leader(selkie_node *node, struct election *election) {
     }
     SELKIE_ASSERT(node->now < campaign->lease_ends);
     /* P36.39: no round outlasts a quarantine, so a voter that has moved is not counted at both addresses. */
-    if (node->now >= round->started_at + (round->is_open ? LEASE_US : RENEW_AFTER_US)) {
+    const uint64_t next_round_at = round->started_at + (round->is_open ? LEASE_US : RENEW_AFTER_US);
+    if (node->now >= next_round_at) {
         if (!vote_renew(node, election, campaign->number, campaign->term, election->settings.extension_us)) {
             election_step_down(node, election);
             return;
@@ -386,6 +391,7 @@ static void run_leader(selkie_node *node, struct election *election) {
         (void)round_send(node, election); /* also with a quorum of 1, so that the other voters know the leader */
     }
     if (round->is_open && is_quorum_with_own_vote(election, round->granted)) {
+        /* P36.39: the host may rely on the lease that it has read, so a shorter grant takes nothing back. */
         campaign->lease_ends = max_u64(campaign->lease_ends, round->started_at + LEASE_US + round->extension_us);
         round_close(round);
     }

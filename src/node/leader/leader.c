@@ -66,14 +66,11 @@ static void receive_release(selkie_node *node, struct election *election, const 
     }
 }
 
-/* P36.38: we grant no longer a lease than our own setting, because that is how long we would abstain after a restart.
- * P36.41: a Renew that has our generation was sent after our start, however long it was delayed. */
+/* P36.38: we grant at most the lease of our own setting, because that is how long we would abstain after a restart. */
 static void answer_renew(selkie_node *node, struct election *election, const struct selkie_inet *from,
                          const struct leader_request *renew) {
     const uint64_t extension_us = min_u64(renew->extension_us, election->settings.extension_us);
-    if (renew->generation != 0 && renew->generation == selkie_inet_generation(node_self(node))) {
-        election->vote.recent_leader = renew->campaign;
-    }
+    vote_note_leader(node, election, renew->campaign, renew->generation);
     const bool is_granted = vote_renew(node, election, renew->campaign, renew->term, extension_us);
     send_reply(node, election, from, renew->token, is_granted, extension_us);
 }

@@ -171,7 +171,7 @@ static bool read_election_options(const struct selkie_node_election_options *giv
         return false;
     }
     const uint64_t lease_us = options.lease_us != 0 ? options.lease_us : LEASE_US;
-    if (lease_us < LEASE_US || lease_us > SELKIE_NODE_LEASE_MAX) {
+    if (lease_us < SELKIE_NODE_LEASE_MIN || lease_us > SELKIE_NODE_LEASE_MAX) {
         return false;
     }
     *settings = (struct election_settings){.priority = (uint8_t)options.priority,

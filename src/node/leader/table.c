@@ -108,7 +108,8 @@ static struct election *find_longest_unused(const selkie_node *node, const uint6
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     FOR_EACH_ELECTION(node, election) {
-        election->unused_us = is_needed_by_self(election) || node->now < election->vote.expires_at ? 0 : NEVER;
+        const bool is_bound = node->now < election->vote.expires_at; /* P36.38: we may become a voter again */
+        election->unused_us = is_needed_by_self(election) || is_bound ? 0 : NEVER;
     }
     while (selkie_next(node->engine, &cursor, &member)) {
         note_use_by(node, &member);
@@ -125,6 +126,9 @@ static struct election *find_longest_unused(const selkie_node *node, const uint6
 
 static void forget_election(selkie_node *node, struct election *election) {
     terms_forget(node, election->terms.floor);
+    if (election->vote.was_voter_before) {
+        node->leader.has_forgotten_own = true;
+    }
     remove_election(node, election);
 }
 
@@ -174,6 +178,7 @@ struct election *table_add_election(selkie_node *node, const char *name) {
     }
     init_election(election, name);
     election->terms.floor = node->leader.forgotten_floor;
+    election->vote.was_voter_before = node->leader.has_forgotten_own;
     struct list_link *previous = NULL;
     FOR_EACH_ELECTION(node, other) {
         if (strcmp(other->name, name) < 0) {

@@ -87,6 +87,7 @@ struct leader {
     uint64_t joined_at;       /* when this node first met another member; NEVER: it has not */
     uint64_t clock_floor;     /* the wall-clock time of the start in microseconds: replaces a floor that was lost */
     uint64_t forgotten_floor; /* the highest floor of the elections that were dropped from the list */
+    bool has_forgotten_own;   /* this node had been a voter in one of those */
     uint64_t rescan_at;       /* after an election could not be added: when to try again; NEVER: none is missing */
     bool lacks_capacity;      /* until then: the list is full, or there is no memory */
     bool has_warned_of_limit; /* since no election was last missing */

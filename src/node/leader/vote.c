@@ -7,6 +7,7 @@
 
 _Static_assert(VOTE_US * 97 >= LEASE_US * 103, "a vote outlasts the lease if both clocks are off by 3 %");
 
+/* The margin for clocks that drift grows with the lease. */
 static uint64_t vote_length(uint64_t extension_us) {
     return (LEASE_US + extension_us) * VOTE_US / LEASE_US;
 }
@@ -25,6 +26,16 @@ void vote_extend_abstention(struct election *election) {
     if (vote->abstains_since != NEVER) {
         const uint64_t length_us = vote_length(election->settings.extension_us);
         vote->abstains_until = max_u64(vote->abstains_until, vote->abstains_since + length_us);
+    }
+}
+
+/* P36.41: if a campaign has led since we became a voter, all leases before its own are over. A leader sends Renews only
+ * to voters, so our generation in a Renew proves that, however long the Renew was delayed. It proves nothing if we were
+ * a voter before, perhaps with the same generation. */
+void vote_note_leader(const selkie_node *node, struct election *election, uint64_t campaign, uint64_t generation) {
+    const bool is_for_this_run = generation != 0 && generation == selkie_inet_generation(node_self(node));
+    if (is_for_this_run && !election->vote.was_voter_before) {
+        election->vote.recent_leader = campaign;
     }
 }
 
@@ -105,7 +116,8 @@ bool vote_renew(selkie_node *node, struct election *election, uint64_t campaign,
  * The Release may have overtaken a request of that campaign, which must not bind us when it arrives. */
 void vote_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct vote *vote = &election->vote;
-    if (campaign == vote->recent_leader) { /* P36.41 */
+    SELKIE_ASSERT(campaign != 0);
+    if (campaign == vote->recent_leader) { /* P36.41: no lease from before our abstention is left */
         vote->abstains_since = NEVER;
         vote->abstains_until = 0;
     }

@@ -31,7 +31,8 @@ struct vote {
     uint64_t quarantine_until; /* see vote_quarantine */
     uint64_t abstains_since;   /* when this node became a voter. NEVER: a Release has ended the abstention */
     uint64_t abstains_until;
-    uint64_t recent_leader; /* a campaign that has led since this node started, so that all earlier leases are over */
+    uint64_t recent_leader; /* a campaign that has led since this node became a voter, or 0 */
+    bool was_voter_before;  /* this node may have left the election since its start */
 };
 
 /* Makes this node cast no vote until every earlier vote has expired. A new voter may have voted just before a restart,
@@ -42,6 +43,9 @@ void vote_quarantine(selkie_node *node, struct election *election);
  * A program may join first, and set its lease in a second call. */
 void vote_begin_abstention(selkie_node *node, struct election *election);
 void vote_extend_abstention(struct election *election);
+
+/* Notes a Renew that names this generation of ours. The Release of its campaign may then end the abstention. */
+void vote_note_leader(const selkie_node *node, struct election *election, uint64_t campaign, uint64_t generation);
 
 bool vote_is_quarantined(const selkie_node *node, const struct election *election);
 

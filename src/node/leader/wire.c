@@ -148,6 +148,7 @@ static bool read_term(struct selkie_reader *reader, uint64_t *term) {
     return selkie_get_u64(reader, term) && *term <= SELKIE_NODE_TERM_MAX;
 }
 
+/* P36.38: a reply without this field grants no extension. */
 static uint64_t read_extension(struct selkie_reader *reader) {
     uint32_t extension_us;
     return selkie_get_u32(reader, &extension_us) ? extension_us : 0;
@@ -224,7 +225,9 @@ bool leader_wire_read_reply(char election[ELECTION_NAME_SIZE], struct leader_rep
     }
     reply->is_granted = (flags & REPLY_IS_GRANTED) != 0;
     reply->knows_leader = (flags & REPLY_KNOWS_LEADER) != 0;
-    const bool is_valid = codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0);
+    if (!codec_get_identity(&reader, &reply->voter, (flags & REPLY_IS_V6) != 0)) {
+        return false;
+    }
     reply->extension_us = read_extension(&reader);
-    return is_valid;
+    return true;
 }

@@ -56,8 +56,8 @@ static uint64_t watch_lease(uint64_t duration_us) {
     return least_us;
 }
 
-static uint64_t least_lease_in_outage(enum outage outage, uint64_t duration_us, uint64_t offset_us) {
-    settle(offset_us);
+/* Returns the least that was left of the lease in the outage and the recovery, and frees the cluster. */
+static uint64_t suffer_outage(enum outage outage, uint64_t duration_us, uint64_t recovery_us) {
     if (outage == OUTAGE_PAUSE) {
         cluster.members[LEADER].paused_until = cluster.now + duration_us;
     } else {
@@ -65,9 +65,14 @@ static uint64_t least_lease_in_outage(enum outage outage, uint64_t duration_us, 
     }
     const uint64_t during_us = watch_lease(duration_us);
     cluster.partition = 0;
-    const uint64_t afterwards_us = watch_lease(SELKIE_S(2));
+    const uint64_t afterwards_us = watch_lease(recovery_us);
     network_free(&cluster);
     return min_u64(during_us, afterwards_us);
+}
+
+static uint64_t least_lease_in_outage(enum outage outage, uint64_t duration_us, uint64_t offset_us) {
+    settle(offset_us);
+    return suffer_outage(outage, duration_us, SELKIE_S(2));
 }
 
 static void assert_keeps_running(const struct work *work, uint64_t least_lease_us) {
@@ -110,4 +115,27 @@ ELECTION_TEST(a_command_keeps_running_at_a_round_trip_of_800_ms) {
     round_trip_us = SELKIE_MS(800);
     settle(0);
     assert_keeps_running(&command, watch_lease(SELKIE_S(60)));
+}
+
+static uint64_t least_long_lease_in_outage(enum outage outage, uint64_t lease_us, uint64_t offset_us) {
+    settle(offset_us);
+    for (unsigned i = 0; i < VOTERS; i++) {
+        assert_int_equal(NAMED_JOIN(i, .name = "db", .quorum = QUORUM, .lease_us = lease_us), 0);
+    }
+    network_run(&cluster, SELKIE_S(1));
+    return suffer_outage(outage, lease_us - SELKIE_S(3), SELKIE_S(4));
+}
+
+/* In the longer outages, the leader and the other voters declare each other failed.
+ * Rules: P36.38, P36.39 */
+ELECTION_TEST(a_command_outlasts_an_outage_that_is_3_s_shorter_than_a_long_lease) {
+    static const unsigned leases_s[] = {5, 10, 15, 30, 60};
+    round_trip_us = SELKIE_MS(2);
+    for (size_t i = 0; i < sizeof leases_s / sizeof *leases_s; i++) {
+        for (uint64_t offset_us = 0; offset_us <= LAST_OFFSET_US; offset_us += 3 * OFFSET_STEP_US) {
+            for (enum outage outage = OUTAGE_CUT; outage <= OUTAGE_PAUSE; outage++) {
+                assert_keeps_running(&command, least_long_lease_in_outage(outage, SELKIE_S(leases_s[i]), offset_us));
+            }
+        }
+    }
 }

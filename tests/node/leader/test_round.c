@@ -266,3 +266,72 @@ ELECTION_TEST(votes_are_released_after_the_host_was_told) {
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
 }
+
+/* ---- Extended leases ---- */
+
+/* Five voters with a quorum of 3 have raised their lease, and the replies to the first extended Renews are held.
+ * Returns the leader. */
+static unsigned hold_first_extension(uint64_t lease_us) {
+    const unsigned leader = election_settle(5, 3, 1);
+    hold_next_renewal();
+    deliver(leader, &held[0]);
+    deliver(leader, &held[1]);
+    for (unsigned i = 0; i < cluster.count; i++) {
+        assert_int_equal(NAMED_JOIN(i, .quorum = 3, .lease_us = lease_us), 0);
+    }
+    hold_next_renewal();
+    return leader;
+}
+
+static void grant_lease(unsigned leader, struct datagram reply, uint64_t lease_us) {
+    struct selkie_writer writer = {reply.bytes + ELECTION_DATAGRAM_SIZE, 4, false};
+    selkie_put_u32(&writer, (uint32_t)(lease_us - SELKIE_S(3)));
+    if (lease_us == SELKIE_S(3)) {
+        reply.size = ELECTION_DATAGRAM_SIZE; /* as from version 0.11 */
+    }
+    deliver(leader, &reply);
+}
+
+static void assert_lease_lasts(unsigned leader, uint64_t expected_us) {
+    assert_in_range(lease_of(leader), expected_us - SELKIE_MS(2), expected_us + SELKIE_MS(2));
+}
+
+/* Rules: P36.39 */
+ELECTION_TEST(the_shortest_grant_of_a_round_decides_the_lease) {
+    static const struct {
+        unsigned own_s, first_s, second_s, expected_s;
+    } rows[] = {{8, 8, 8, 8}, {8, 5, 8, 5}, {8, 8, 5, 5}, {8, 3, 8, 3}, {6, 9, 9, 6}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const unsigned leader = hold_first_extension(SELKIE_S(rows[i].own_s));
+        grant_lease(leader, held[0], SELKIE_S(rows[i].first_s));
+        grant_lease(leader, held[1], SELKIE_S(rows[i].second_s));
+        assert_lease_lasts(leader, SELKIE_S(rows[i].expected_s));
+        network_free(&cluster);
+    }
+}
+
+/* Returns a leader that got a lease of 8 s, half a second before the round whose replies are now held. */
+static unsigned hold_second_extension(void) {
+    const unsigned leader = hold_first_extension(SELKIE_S(8));
+    deliver(leader, &held[0]);
+    deliver(leader, &held[1]);
+    hold_next_renewal();
+    return leader;
+}
+
+/* Rules: P36.39 */
+ELECTION_TEST(a_shorter_grant_does_not_shorten_the_lease) {
+    const unsigned leader = hold_second_extension();
+    grant_lease(leader, held[0], SELKIE_S(3));
+    grant_lease(leader, held[1], SELKIE_S(3));
+    assert_lease_lasts(leader, SELKIE_MS(7500));
+}
+
+/* Rules: P36.39 */
+ELECTION_TEST(grants_that_are_3_s_apart_are_no_quorum) {
+    const unsigned leader = hold_second_extension();
+    deliver(leader, &held[0]);
+    network_run(&cluster, SELKIE_S(3)); /* soon the same voter could grant at another address */
+    deliver(leader, &held[1]);
+    assert_lease_lasts(leader, SELKIE_MS(7500));
+}

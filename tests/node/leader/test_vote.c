@@ -1,6 +1,7 @@
 /* The voter: one node, to which the test sends the requests of made-up campaigns. */
 #include "node/election.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/test.h"
@@ -239,4 +240,173 @@ VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms) {
     restart_voter();
     network_run(&cluster, BINDS_US);
     assert_int_equal(ask(VOTE, FIRST, 1), GRANTED);
+}
+
+/* ---- Extended leases ---- */
+
+static void set_lease(uint64_t lease_us) {
+    assert_int_equal(NAMED_JOIN(0, .quorum = 2, .lease_us = lease_us), 0);
+}
+
+static void restart_with_lease(uint64_t lease_us) {
+    network_crash(&cluster, 0);
+    network_start(&cluster, 0, "10.0.0.1");
+    set_lease(lease_us);
+    network_run(&cluster, BINDS_US);
+}
+
+enum run { THIS_RUN, EARLIER_RUN }; /* of the voter, whose generation a Renew names */
+
+static struct datagram extended_renew(uint64_t campaign, uint64_t lease_us, enum run run) {
+    const uint64_t generation = selkie_inet_generation(node_self(election_node(0)));
+    struct datagram request = election_request(RENEW, campaign, TERM);
+    struct selkie_writer writer = {request.bytes + AT_VOTER, 16, false};
+    selkie_put_u32(&writer, (uint32_t)(lease_us - SELKIE_S(3)));
+    selkie_put_u64(&writer, run == THIS_RUN ? generation : generation - 1);
+    request.size += 4;
+    return request;
+}
+
+/* Returns the lease that is granted. */
+static uint64_t renew(uint64_t campaign, uint64_t lease_us, enum run run) {
+    const struct datagram request = extended_renew(campaign, lease_us, run);
+    assert_int_equal(deliver(&request), GRANTED);
+    assert_true(reply.size <= request.size);
+    struct selkie_reader reader = {reply.bytes + ELECTION_DATAGRAM_SIZE, reply.size - ELECTION_DATAGRAM_SIZE, false};
+    uint32_t extension_us;
+    return SELKIE_S(3) + (selkie_get_u32(&reader, &extension_us) ? extension_us : 0);
+}
+
+static void assert_votes_after(uint64_t wait_us) {
+    network_run(&cluster, wait_us - 1);
+    assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
+    assert_int_equal(ask(VOTE, THIRD, TERM + 1), REFUSED);
+    network_run(&cluster, 1);
+    assert_int_equal(ask(VOTE, THIRD, TERM + 1), GRANTED);
+}
+
+/* Rules: P36.38 */
+VOTER_TEST(a_voter_grants_at_most_its_own_lease_and_never_shortens_a_vote) {
+    set_lease(SELKIE_S(15));
+    assert_int_equal(renew(FIRST, SELKIE_S(10), THIS_RUN), SELKIE_S(10));
+    assert_int_equal(renew(FIRST, SELKIE_S(30), THIS_RUN), SELKIE_S(15));
+    set_lease(0);
+    assert_int_equal(renew(FIRST, SELKIE_S(30), THIS_RUN), SELKIE_S(3));
+    assert_votes_after(SELKIE_S(16));
+}
+
+/* Rules: P36.40, P36.41 */
+VOTER_TEST(a_restarted_voter_abstains_despite_the_late_requests_of_an_earlier_leader) {
+    restart_with_lease(SELKIE_S(15));
+    assert_int_equal(renew(FIRST, SELKIE_S(15), EARLIER_RUN), SELKIE_S(15));
+    (void)ask(RELEASE, FIRST, TERM);
+    assert_votes_after(SELKIE_S(16) - BINDS_US);
+}
+
+/* Rules: P36.41 */
+VOTER_TEST(a_restarted_voter_votes_when_the_current_leader_has_released_it) {
+    restart_with_lease(SELKIE_S(15));
+    assert_int_equal(renew(FIRST, SELKIE_S(15), THIS_RUN), SELKIE_S(15));
+    (void)ask(RELEASE, FIRST, TERM);
+    set_lease(SELKIE_S(15)); /* as in any reload */
+    assert_int_equal(ask(VOTE, THIRD, TERM + 1), GRANTED);
+}
+
+/* Rules: P36.40 */
+VOTER_TEST(a_member_that_becomes_a_voter_abstains_however_long_it_has_run) {
+    network_crash(&cluster, 0);
+    network_start(&cluster, 0, "10.0.0.1");
+    network_run(&cluster, SELKIE_S(20));
+    set_lease(SELKIE_S(15));
+    assert_votes_after(SELKIE_S(16));
+}
+
+/* Rules: P36.40 */
+VOTER_TEST(the_abstention_fits_the_longest_lease_that_was_set) {
+    restart_with_lease(0);
+    set_lease(SELKIE_S(15));
+    set_lease(SELKIE_S(6));
+    assert_votes_after(SELKIE_S(16) - BINDS_US);
+}
+
+/* Rules: P36.3, P36.38 */
+VOTER_TEST(an_extended_renew_must_be_as_large_as_its_reply) {
+    set_lease(SELKIE_S(15));
+    struct datagram request = extended_renew(FIRST, SELKIE_S(15), THIS_RUN);
+    while (--request.size > AT_TYPE) {
+        assert_int_equal(deliver(&request), SILENT);
+    }
+}
+
+/* Rules: P36.38 */
+VOTER_TEST(a_leader_with_the_default_lease_gets_no_extension) {
+    set_lease(SELKIE_S(15));
+    network_run(&cluster, SELKIE_S(16)); /* the abstention */
+    assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
+    assert_int_equal(reply.size, ELECTION_DATAGRAM_SIZE);
+    assert_votes_after(BINDS_US);
+}
+
+/* Rules: P36.41 */
+VOTER_TEST(a_voter_that_returns_abstains_despite_the_late_requests_of_an_earlier_leader) {
+    set_lease(SELKIE_S(15));
+    assert_int_equal(renew(FIRST, SELKIE_S(15), THIS_RUN), SELKIE_S(15));
+    assert_int_equal(selkie_node_leave_election(election_node(0), ""), 0);
+    network_run(&cluster, SELKIE_S(20)); /* in which other voters can elect another leader */
+    set_lease(SELKIE_S(15));
+    network_run(&cluster, BINDS_US);
+    assert_int_equal(renew(FIRST, SELKIE_S(15), THIS_RUN), SELKIE_S(15)); /* a duplicate */
+    (void)ask(RELEASE, FIRST, TERM);
+    assert_votes_after(SELKIE_S(16) - BINDS_US);
+}
+
+/* ---- Extended leases in the election "a", which can be dropped from a full list ---- */
+
+static enum outcome deliver_to_a(struct datagram request) {
+    memmove(request.bytes + AT_TOKEN + 1, request.bytes + AT_TOKEN, request.size - AT_TOKEN);
+    request.bytes[AT_ELECTION] = 1;
+    request.bytes[AT_TOKEN] = 'a';
+    request.size++;
+    return deliver(&request);
+}
+
+static void join_a(uint64_t lease_us) {
+    assert_int_equal(NAMED_JOIN(0, .name = "a", .quorum = 2, .lease_us = lease_us), 0);
+    network_run(&cluster, BINDS_US);
+}
+
+static void leave_a_and_fill_the_list(void) {
+    assert_int_equal(selkie_node_leave_election(election_node(0), "a"), 0);
+    for (unsigned i = 0; i < SELKIE_NODE_CLUSTER_ELECTIONS_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "e%u", i);
+        assert_int_equal(NAMED_JOIN(0, .name = name), 0);
+        assert_int_equal(selkie_node_leave_election(election_node(0), name), 0);
+    }
+}
+
+static void assert_votes_in_a_after(uint64_t wait_us) {
+    network_run(&cluster, wait_us - 1);
+    assert_int_equal(deliver_to_a(election_request(VOTE, THIRD, TERM + 1)), REFUSED);
+    network_run(&cluster, 1);
+    assert_int_equal(deliver_to_a(election_request(VOTE, THIRD, TERM + 1)), GRANTED);
+}
+
+/* Rules: P36.30, P36.38 */
+VOTER_TEST(a_full_list_keeps_an_election_whose_vote_still_binds) {
+    join_a(SELKIE_S(15));
+    assert_int_equal(deliver_to_a(extended_renew(FIRST, SELKIE_S(15), THIS_RUN)), GRANTED);
+    leave_a_and_fill_the_list();
+    join_a(SELKIE_S(3));
+    assert_votes_in_a_after(SELKIE_S(16) - BINDS_US);
+}
+
+/* Rules: P36.30, P36.41 */
+VOTER_TEST(a_voter_that_returns_to_a_dropped_election_abstains_despite_late_requests) {
+    join_a(SELKIE_S(15));
+    leave_a_and_fill_the_list();
+    join_a(SELKIE_S(15));
+    assert_int_equal(deliver_to_a(extended_renew(FIRST, SELKIE_S(15), THIS_RUN)), GRANTED);
+    (void)deliver_to_a(election_request(RELEASE, FIRST, TERM));
+    assert_votes_in_a_after(SELKIE_S(16) - BINDS_US);
 }

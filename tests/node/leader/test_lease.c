@@ -1,0 +1,192 @@
+/* Clusters with a longer lease: the option, and histories in which voters restart or change while such a lease runs.
+ * The fixture fails a test as soon as two members lead. */
+#include "node/election.h"
+
+#include "common/test.h"
+
+enum { MEMBERS = 5, LEADER = 0 };
+
+#define LEASE_US SELKIE_S(30)
+#define BINDS_US SELKIE_S(32)
+
+static void join(unsigned member, uint32_t quorum, uint64_t lease_us) {
+    assert_int_equal(NAMED_JOIN(member, .quorum = quorum, .priority = member == LEADER, .lease_us = lease_us), 0);
+}
+
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave_election(election_node(member), ""), 0);
+}
+
+static void restart(unsigned member) {
+    network_crash(&cluster, member);
+    network_date(&cluster, member);
+    network_start(&cluster, member, "10.0.0.4");
+}
+
+/* The first `voters` members vote. LEADER has renewed its lease. */
+static void settle(unsigned voters, uint64_t lease_us) {
+    named_form(MEMBERS, 1);
+    for (unsigned i = 0; i < voters; i++) {
+        join(i, voters / 2 + 1, lease_us);
+    }
+    assert_int_equal(named_wait("", 0, lease_us + SELKIE_S(10)), LEADER);
+    network_run(&cluster, SELKIE_S(2));
+}
+
+/* ---- The option ---- */
+
+/* Rules: P36.38 */
+ELECTION_TEST(a_lease_lasts_from_3_to_60_s) {
+    settle(1, SELKIE_NODE_LEASE_MIN);
+    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(2500), SELKIE_S(3));
+    join(LEADER, 1, SELKIE_NODE_LEASE_MAX);
+    const uint64_t invalid_us[] = {1, SELKIE_S(3) - 1, SELKIE_S(60) + 1, UINT64_MAX};
+    for (size_t i = 0; i < sizeof invalid_us / sizeof *invalid_us; i++) {
+        assert_int_equal(NAMED_JOIN(LEADER, .quorum = 1, .lease_us = invalid_us[i]), SELKIE_NODE_E_INVALID);
+    }
+    network_run(&cluster, SELKIE_S(2));
+    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(59500), SELKIE_S(60));
+    assert_int_equal(elected.terms, 1);
+}
+
+ELECTION_TEST(the_options_of_an_older_program_give_the_default_lease) {
+    const size_t older_size = offsetof(struct selkie_node_election_options, lease_us);
+    struct selkie_node_election_options options = {.struct_size = older_size - 1, .quorum = 1, .lease_us = LEASE_US};
+    named_form(1, 1);
+    assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), SELKIE_NODE_E_INVALID);
+    options.struct_size = older_size;
+    assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), 0);
+    network_run(&cluster, SELKIE_S(20));
+    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(2500), SELKIE_S(3));
+}
+
+static unsigned requests[TRANSFER + 1];
+
+static bool check_format_of_0_11(struct network *network, struct datagram *datagram) {
+    (void)network;
+    if (datagram->bytes[AT_KIND] == KIND_REPLY) {
+        assert_int_equal(datagram->size, ELECTION_DATAGRAM_SIZE);
+    } else if (datagram->bytes[AT_KIND] == KIND_REQUEST) {
+        const unsigned type = datagram->bytes[AT_TYPE];
+        const size_t padding_at = AT_TERM + 8;
+        assert_int_equal(datagram->size, type >= RELEASE ? padding_at : ELECTION_DATAGRAM_SIZE);
+        for (size_t at = padding_at; at < datagram->size; at++) {
+            assert_int_equal(datagram->bytes[at], 0);
+        }
+        requests[type]++;
+    }
+    return true;
+}
+
+/* Rules: P36.3, P36.38 */
+ELECTION_TEST(the_default_lease_keeps_the_datagrams_of_0_11) {
+    settle(3, 0);
+    join(1, 2, SELKIE_S(3)); /* which is the same as 0 */
+    cluster.on_datagram = check_format_of_0_11;
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(selkie_node_transfer_leader(election_node(2), "", &cluster.members[1].address), 0);
+    network_run(&cluster, SELKIE_S(3));
+    assert_int_equal(named_holder(""), 1);
+    for (unsigned type = PRE_VOTE; type <= TRANSFER; type++) {
+        assert_true(requests[type] > 0);
+    }
+}
+
+/* ---- The leader is cut off ---- */
+
+/* The leader keeps most of its lease, long after the others have declared it failed. They elect another only then. */
+static void cut_off_leader(void) {
+    cluster.partition = LEADER + 1;
+    network_run(&cluster, LEASE_US - SELKIE_S(3));
+    assert_int_equal(named_holder(""), LEADER);
+    network_run(&cluster, SELKIE_S(10));
+    assert_in_range(named_holder(""), LEADER + 1, MEMBERS - 1);
+}
+
+/* Rules: P36.38, P36.39 */
+ELECTION_TEST(voters_wait_for_a_long_lease) {
+    settle(3, LEASE_US);
+    cut_off_leader();
+}
+
+/* Rules: P36.38 */
+ELECTION_TEST(voters_that_lower_their_setting_wait_for_the_old_lease) {
+    settle(3, LEASE_US);
+    for (unsigned i = 0; i < 3; i++) {
+        join(i, 2, 0);
+    }
+    network_run(&cluster, SELKIE_S(2));
+    cut_off_leader();
+}
+
+/* Rules: P36.40 */
+ELECTION_TEST(restarted_voters_wait_for_a_lease_that_they_set_in_a_second_call) {
+    settle(3, LEASE_US);
+    for (unsigned i = 1; i < 3; i++) {
+        restart(i);
+        assert_int_equal(selkie_node_set_can_lead(election_node(i), true, 2), 0);
+        join(i, 2, LEASE_US);
+    }
+    cut_off_leader();
+}
+
+static bool drop_renews_to_member_2(struct network *network, struct datagram *datagram) {
+    const bool is_on_link = selkie_inet_same_address(&datagram->from, &network->members[LEADER].address) &&
+                            selkie_inet_same_address(&datagram->to, &network->members[2].address);
+    return !is_on_link || !election_is_request(datagram, RENEW);
+}
+
+/* The lease then rests on member 1 alone, and member 2 is free to vote. */
+static void settle_with_bad_link(void) {
+    settle(3, LEASE_US);
+    cluster.on_datagram = drop_renews_to_member_2;
+    network_run(&cluster, BINDS_US);
+}
+
+static void grow_to(unsigned voters) {
+    for (unsigned i = 0; i < voters; i++) {
+        join(i, voters / 2 + 1, LEASE_US);
+    }
+    network_run(&cluster, SELKIE_S(2));
+}
+
+/* Rules: P36.40 */
+ELECTION_TEST(a_voter_waits_for_the_lease_that_its_predecessor_has_granted) {
+    settle_with_bad_link();
+    leave(1);
+    join(3, 2, LEASE_US);
+    network_run(&cluster, SELKIE_S(2));
+    cut_off_leader();
+}
+
+/* Rules: P36.40 */
+ELECTION_TEST(five_voters_wait_for_the_lease_of_three) {
+    settle_with_bad_link();
+    grow_to(5);
+    cut_off_leader();
+}
+
+/* Rules: P36.40 */
+ELECTION_TEST(three_voters_wait_for_the_lease_of_one) {
+    settle(1, LEASE_US);
+    grow_to(3);
+    cut_off_leader();
+}
+
+/* ---- Handovers ---- */
+
+/* Rules: P36.41 */
+ELECTION_TEST(a_rolling_restart_in_any_order_does_not_wait_for_the_lease) {
+    for (unsigned first = 0; first < 3; first++) {
+        settle(3, LEASE_US);
+        for (unsigned i = 0; i < 3; i++) {
+            const unsigned member = (first + i) % 3;
+            leave(member);
+            (void)named_wait("", 0, SELKIE_S(2));
+            restart(member);
+            join(member, 2, LEASE_US);
+            network_run(&cluster, SELKIE_S(4));
+        }
+        network_free(&cluster);
+    }
+}
