@@ -12,7 +12,7 @@
 #include "selkie/deprecated_node.h"
 
 enum { STEPS_MAX = 60, WAIT_TICKS_MAX = 40, TEXT_MAX = 255 };
-enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8, NAMED_ELECTION = 16 };
+enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8, NAMED_ELECTION = 16, LONG_LEASE = 32 };
 enum action { TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE, ACTION_COUNT };
 
 #define TICK SELKIE_MS(50)
@@ -148,9 +148,12 @@ static void forge_data(selkie_node *node, struct input *input) {
     (void)!selkie_set_data(node->engine, data, size);
 }
 
-static void join_named_election(selkie_node *node, uint32_t quorum) {
-    const struct selkie_node_election_options options = {
-        .struct_size = sizeof options, .name = "db", .quorum = quorum, .stop_timeout_us = SELKIE_S(1)};
+static void join_named_election(selkie_node *node, uint32_t quorum, uint64_t lease_us) {
+    const struct selkie_node_election_options options = {.struct_size = sizeof options,
+                                                         .name = "db",
+                                                         .quorum = quorum,
+                                                         .stop_timeout_us = SELKIE_S(1),
+                                                         .lease_us = lease_us};
     (void)!selkie_node_join_election(node, &options);
 }
 
@@ -160,7 +163,7 @@ static void use_elections(selkie_node *node, unsigned call) {
     if (call < 4) {
         (void)!selkie_node_set_can_lead(node, call < 3, call % 3);
     } else if (call < 7) {
-        join_named_election(node, call - 4);
+        join_named_election(node, call - 4, 0);
     } else if (call == 7) {
         (void)!selkie_node_leave_election(node, "db");
     } else if (call == 8) {
@@ -239,7 +242,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         FUZZ_MUST(selkie_node_set_can_lead(wire.hosts[i].node, true, flags & QUORUM ? WIRE_NODES : 0) == 0);
     }
     for (unsigned i = 0; i < WIRE_NODES && (flags & NAMED_ELECTION) != 0; i++) {
-        join_named_election(wire.hosts[i].node, flags & QUORUM ? WIRE_NODES : 0);
+        join_named_election(wire.hosts[i].node, flags & QUORUM ? WIRE_NODES : 0, flags & LONG_LEASE ? SELKIE_S(5) : 0);
     }
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);

@@ -840,7 +840,7 @@ def problem() -> Seeds:
 
 # ---- payloads: two members whose payloads are changed on their way; first a byte with options ----
 
-ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION = 1, 2, 4, 8, 16
+ENCRYPTED, CANDIDATES, QUORUM, PLAINTEXT_TOO, NAMED_ELECTION, LONG_LEASE = 1, 2, 4, 8, 16, 32
 TRUNCATE, TRUNCATE_EVERYWHERE, FLIP_BITS, REPLACE_TAIL, INVENT, REPLAY, RUN, QUERY, USE = range(9)
 SECOND = 16  # added to an action: the second node does it
 GREETING, SEGMENT, KV_CONFIRMATION = 34, 41, 49
@@ -896,6 +896,11 @@ def payloads() -> Seeds:
     handover = bytes([USE, 5, 8, USE + SECOND, 5, 8, TRUNCATE_EVERYWHERE, 46, 0, 0, USE, 5, 9, USE + SECOND, 5, 9])
     endings = b"".join(bytes([USE, 5, call, USE + SECOND, 5, call]) + long_run for call in (10, 11, 12, 7))
     yield "named-election", bytes([NAMED_ELECTION | QUORUM]) + long_run * 3 + handover + long_run + endings
+    extended = bytes([NAMED_ELECTION | QUORUM | LONG_LEASE]) + long_run * 3
+    # The highest bytes of a Renew's extension and generation, and of a reply's extension.
+    fields = ((46, 32), (46, 40), (47, 44))
+    damage = b"".join(bytes([TRUNCATE_EVERYWHERE, kind, 0, 0, FLIP_BITS, kind, at, 255]) for kind, at in fields)
+    yield "long-lease", extended + damage + handover + long_run + endings
     entry = b"db\0web\0" + struct.pack("<BBIQ", 1, 9, 2, 7)
     entries = (b"\0\0" + entry[7:] + entry, entry[:-1], entry[:5], entry.upper(), entry[:-1] + b"\xff")
     voter = b"\1\0\0" + bytes([CAN_LEAD | 35]) + b"web\0\0\x50\0" + bytes(9) + b"\2"
