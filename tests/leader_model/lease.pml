@@ -8,9 +8,19 @@
  * lease to pay for clocks that drift.
  *
  * With STOP_TIMEOUT, the host relies on its lease after the campaign has ended, even by a restart, until it confirms that it
- * has stopped. */
+ * has stopped.
+ *
+ * With EXTENSION, any voter may grant any Renew with or without that extension. This covers all mixtures of settings
+ * and versions, and reloads. A voter that restarts while an extended vote binds it still has the longer setting. A
+ * restart without a snapshot also stands for a new voter that replaces another. Only the node swarm changes the number
+ * of voters. */
+#ifndef EXTENSION
+#define EXTENSION 0
+#endif
 #define VOTERS 3
+#ifndef LEASE
 #define LEASE 2
+#endif
 #ifdef SHORT_VOTE
 #define VOTE (LEASE - 1)
 #else
@@ -34,9 +44,11 @@ bit has_won[CAMPAIGNS + 1];
 byte round_left[CAMPAIGNS + 1]; /* of a lease that would count from the start of the open round */
 bit granted[CAMPAIGNS + 1];     /* another voter's reply to that round is on its way */
 byte lease[CAMPAIGNS + 1];
+byte asked[CAMPAIGNS + 1], extended[CAMPAIGNS + 1]; /* the extension of the open round, and of that reply */
 
 /* By voter. */
-byte bound_to[VOTERS], vote_left[VOTERS], floor[VOTERS], quarantine[VOTERS];
+byte bound_to[VOTERS], vote_left[VOTERS], floor[VOTERS], quarantine[VOTERS], abstains[VOTERS];
+byte has_led[VOTERS]; /* while it abstains: the set of campaigns that have led since its start */
 
 byte campaigns, restarts, latest_led_term, highest_used_term, k;
 
@@ -48,10 +60,16 @@ byte campaigns, restarts, latest_led_term, highest_used_term, k;
 #define MAY_SUPPORT(v, c) (quarantine[v] == 0 && (vote_left[v] == 0 || bound_to[v] == c)) /* P36.4, P36.5 */
 #endif
 
-#ifdef NO_FLOOR
-#define MAY_VOTE(v, c) MAY_SUPPORT(v, c)
+#if defined(NO_FLOOR) || defined(NO_TERMS) /* the latter saves states, and needs ONLY_LEASES */
+#define MAY_VOTE(v, c) (MAY_SUPPORT(v, c) && abstains[v] == 0)
 #else
-#define MAY_VOTE(v, c) (MAY_SUPPORT(v, c) && (term[c] > floor[v] || bound_to[v] == c)) /* P36.6 */
+#define MAY_VOTE(v, c) (MAY_SUPPORT(v, c) && abstains[v] == 0 && (term[c] > floor[v] || bound_to[v] == c)) /* P36.6 */
+#endif
+
+#ifdef NO_GENERATION
+#define ENDS_ABSTENTION(v, c) (role[c] == ENDED && lease[c] == 0 && has_won[c])
+#else
+#define ENDS_ABSTENTION(v, c) (role[c] == ENDED && lease[c] == 0 && (has_led[v] & 1 << c)) /* P36.41 */
 #endif
 
 #ifdef RELEASE_ANY
@@ -64,16 +82,29 @@ byte campaigns, restarts, latest_led_term, highest_used_term, k;
 
 #define MAX(a, b) (a > b -> a : b)
 
-inline bind(v, c) {
+inline bind(v, c, extension) {
     bound_to[v] = c;
-    vote_left[v] = VOTE;
+#ifdef VOTE_SHRINKS
+    vote_left[v] = VOTE + extension;
+#else
+    vote_left[v] = MAX(vote_left[v], VOTE + extension);
+#endif
     floor[v] = MAX(floor[v], term[c])
 }
 
 /* A request counts for the open round only if it is of that round's type (P36.18). */
-inline grant(v, c, role_of_request) {
-    bind(v, c);
-    granted[c] = granted[c] || (role[c] == role_of_request && round_left[c] > 0 && owner[c] != v)
+inline grant(v, c, role_of_request, extension) {
+    bind(v, c, extension);
+    if
+    :: role[c] == role_of_request && round_left[c] > 0 && owner[c] != v ->
+        granted[c] = 1;
+#ifdef COUNTS_WHAT_IT_ASKED
+        extended[c] = asked[c]
+#else
+        extended[c] = MAX(extended[c], (extension < asked[c] -> extension : asked[c])) /* P36.39 */
+#endif
+    :: else
+    fi
 }
 
 /* ---- The candidate and the leader ---- */
@@ -87,6 +118,8 @@ inline end_campaign(c) {
 #ifndef STOP_TIMEOUT
     lease[c] = 0;
 #endif
+    asked[c] = 0;
+    extended[c] = 0;
     granted[c] = 0
 }
 
@@ -94,12 +127,16 @@ inline begin_campaign(v, t) {
     campaigns++;
     role[campaigns] = CANDIDATE;
     owner[campaigns] = v;
+#ifndef NO_TERMS
     term[campaigns] = t;
     highest_used_term = MAX(highest_used_term, t)
+#endif
 }
 
-inline start_round(c) {
-    bind(owner[c], c);
+inline start_round(c, extension) {
+    bind(owner[c], c, extension);
+    asked[c] = extension;
+    extended[c] = 0;
     round_left[c] = LEASE;
     granted[c] = 0
 }
@@ -108,8 +145,13 @@ inline count_quorum(c) {
 #ifdef LEASE_FROM_REPLY
     lease[c] = LEASE;
 #else
-    lease[c] = round_left[c]; /* P36.21 */
+    lease[c] = MAX(lease[c], round_left[c] + extended[c]); /* P36.21 */
 #endif
+    asked[c] = 0;
+    extended[c] = 0;
+    for (k : 0 .. VOTERS - 1) {
+        has_led[k] = (abstains[k] > 0 -> has_led[k] | 1 << c : 0)
+    }
     round_left[c] = 0;
     granted[c] = 0;
     role[c] = LEADER;
@@ -129,9 +171,14 @@ inline count_quorum(c) {
 
 inline restart(v) {
     restarts++;
+#ifndef RESTARTS_WITH_SHORTER_LEASE
+    abstains[v] = (vote_left[v] > VOTE || abstains[v] > VOTE -> VOTE + EXTENSION : 0); /* P36.40 */
+#endif
+    has_led[v] = 0;
     for (k : 1 .. CAMPAIGNS) {
         if
         :: IS_ACTIVE(k) && owner[k] == v -> end_campaign(k)
+        :: role[k] == LEADER && owner[k] != v && abstains[v] > 0 -> has_led[v] = has_led[v] | 1 << k
         :: else
         fi
     }
@@ -155,11 +202,18 @@ inline restart(v) {
 inline tick() {
     for (k : 0 .. VOTERS - 1) {
         COUNT_DOWN(vote_left[k]);
+#ifdef NO_TERMS
+        bound_to[k] = (vote_left[k] > 0 -> bound_to[k] : 0);
+#endif
+        COUNT_DOWN(abstains[k]);
+        has_led[k] = (abstains[k] > 0 -> has_led[k] : 0);
         COUNT_DOWN(quarantine[k])
     }
     for (k : 1 .. CAMPAIGNS) {
         COUNT_DOWN(round_left[k]);
         granted[k] = granted[k] && round_left[k] > 0;
+        asked[k] = (round_left[k] > 0 -> asked[k] : 0);
+        extended[k] = (granted[k] -> extended[k] : 0);
         COUNT_DOWN(lease[k]);
 #ifndef LEASE_RESUMES
         if
@@ -187,15 +241,18 @@ end:
 }
 
 #define REQUESTS_TO(v)                                                                                                 \
-    :: d_step { role[c] != UNUSED && MAY_VOTE(v, c) -> grant(v, c, CANDIDATE) }                                        \
-    :: d_step { has_won[c] && MAY_SUPPORT(v, c) -> grant(v, c, LEADER) } /* P36.8 */                                   \
+    :: d_step { role[c] != UNUSED && MAY_VOTE(v, c) -> grant(v, c, CANDIDATE, 0) }                                     \
+    :: d_step { has_won[c] && MAY_SUPPORT(v, c) -> grant(v, c, LEADER, 0) } /* P36.8 */                                \
+    :: d_step { EXTENSION && has_won[c] && MAY_SUPPORT(v, c) -> grant(v, c, LEADER, EXTENSION) }                       \
+    :: d_step { ENDS_ABSTENTION(v, c) -> abstains[v] = 0; has_led[v] = 0 }                                             \
     :: d_step { IS_RELEASED_BY(v, c) -> vote_left[v] = 0 }
 
 proctype campaign(byte c) {
 end:
     do
-    :: d_step { role[c] == CANDIDATE && MAY_VOTE(owner[c], c) -> start_round(c) }
-    :: d_step { role[c] == LEADER && MAY_SUPPORT(owner[c], c) -> start_round(c) }
+    :: d_step { role[c] == CANDIDATE && MAY_VOTE(owner[c], c) -> start_round(c, 0) }
+    :: d_step { role[c] == LEADER && MAY_SUPPORT(owner[c], c) -> start_round(c, 0) }
+    :: d_step { EXTENSION && role[c] == LEADER && MAY_SUPPORT(owner[c], c) -> start_round(c, EXTENSION) }
     :: d_step { granted[c] -> count_quorum(c) }
     :: d_step { IS_ACTIVE(c) -> end_campaign(c) }
     :: d_step { role[c] == ENDED && lease[c] > 0 -> lease[c] = 0 } /* the host confirms */

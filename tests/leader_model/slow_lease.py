@@ -51,6 +51,15 @@ class Lease(ModelTest):
         self.assert_safe("STOP_TIMEOUT")
         self.assert_violates(OVERLAP, "STOP_TIMEOUT", "RELEASE_BEFORE_STOP", "ONLY_LEASES")
 
+    def test_extended_leases_never_overlap(self):
+        self.assert_safe("LEASE=1", "EXTENSION=2", "STOP_TIMEOUT")
+        for defect in ("RESTARTS_WITH_SHORTER_LEASE", "VOTE_SHRINKS", "COUNTS_WHAT_IT_ASKED"):
+            with self.subTest(defect):
+                self.assert_violates(OVERLAP, "LEASE=1", "EXTENSION=2", "ONLY_LEASES", defect)
+
+    def test_extended_leases_never_overlap_when_voters_are_replaced(self):
+        self.assert_safe("LEASE=1", "EXTENSION=2", "NO_SNAPSHOTS", "NO_TERMS", "ONLY_LEASES")
+
     def test_the_model_elects_one_leader_after_another(self):
         self.assert_violates(SECOND_LEADER, "NEVER_A_SECOND_LEADER")
 
