@@ -59,6 +59,11 @@ class MixedCluster(unittest.TestCase):
         gaps = [int(gap) for gap in re.findall(r"handover (\d+) ms", self.run_seeds("mixed_leader", range(1, 201)))]
         print(f"{len(gaps)} handovers: median {statistics.median(gaps)} ms, longest {max(gaps)} ms")
 
+    def test_long_leases_do_not_overlap_beside_earlier_voters(self):
+        output = self.run_seeds("mixed_leases", range(1, 101))
+        mixed_s = sum(int(seconds) for seconds in re.findall(r"mixed for (\d+) s", output))
+        self.assertGreater(mixed_s, 1000, "long leases hardly ever ran beside earlier voters")
+
     def test_impaired_members_move_keys_in_both_versions_but_no_jobs(self):
         self.run_seeds("mixed_impaired", range(1, 11))
 
