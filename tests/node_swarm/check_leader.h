@@ -16,6 +16,7 @@
 #define NODE_SWARM_CHECK_LEADER_H
 
 #include "elections.h"
+#include "node_swarm/leases/settings.h"
 
 #include "selkie/deprecated_node.h"
 
@@ -41,6 +42,7 @@ struct leader_history {
         const struct process *latest; /* the last process that began to lead */
         uint64_t highest_term;
         const struct process *successor; /* of the handover in the settled cluster */
+        struct lease_setting leases[MACHINES_MAX];
     } of[ELECTIONS_MAX];
     const struct process *latest; /* in any election */
     bool snapshot_was_wrong, wall_clock_was_wrong;

@@ -46,6 +46,9 @@ void elections_draw(struct plan *plan) {
     struct elections_plan *elections = &plan->elections;
     elections->count = draw_chance(&draw, plan->focus == FOCUS_ELECTIONS ? 60 : 25) ? ELECTIONS_MAX : 1;
     elections->count = plan->focus == FOCUS_STORE ? 1 : elections->count;
+    if (plan->has_leases) {
+        elections->count = 2; /* these runs are long, and each election makes them more expensive */
+    }
     elections->disturb_every_us = draw_chance(&draw, 50) ? SELKIE_MS(700) : SELKIE_S(3);
     elections->of[UNNAMED].quorum = plan->quorum;
     for (unsigned i = 0; i < plan->machine_count; i++) {
@@ -86,15 +89,21 @@ static bool is_voter(const struct process *process, unsigned election) {
     return (plan_of(process, election)->voters & bit(process->machine->index)) != 0;
 }
 
-static int join(struct process *process, unsigned election) {
+static int join_with_lease(struct process *process, unsigned election, uint64_t lease_us) {
     const struct election_plan *plan = plan_of(process, election);
     const struct selkie_node_election_options options = {.struct_size = sizeof options,
                                                          .name = elections_name(election),
                                                          .quorum = plan->quorum,
                                                          .priority = process->leader.part[election].priority,
                                                          .service = plan->has_service ? service_of(election) : NULL,
-                                                         .stop_timeout_us = plan->stop_timeout_us};
+                                                         .stop_timeout_us = plan->stop_timeout_us,
+                                                         .lease_us = lease_us};
     return selkie_node_join_election(process->node, &options);
+}
+
+static int join(struct process *process, unsigned election) {
+    const struct lease_setting *setting = &process->world->leaders.of[election].leases[process->machine->index];
+    return join_with_lease(process, election, setting->lease_us);
 }
 
 static int set_health(struct process *process, unsigned election, bool is_passing) {
@@ -111,9 +120,29 @@ static int start_participating(struct process *process, unsigned election) {
 void elections_join(struct process *process) {
     for (unsigned election = UNNAMED + 1; election < process->world->plan->elections.count; election++) {
         process->leader.part[election].priority = plan_of(process, election)->priorities[process->machine->index];
-        while (is_voter(process, election) && start_participating(process, election) == SELKIE_NODE_E_NO_MEMORY) {
+        if (!is_voter(process, election)) {
+            continue;
+        }
+        leases_before_start(process->world, election, process->machine);
+        if (process->world->plan->has_leases && process->world->plan->seed % 2 == 0) {
+            (void)join_with_lease(process, election, 0); /* this program sets its lease in a second call */
+        }
+        while (start_participating(process, election) == SELKIE_NODE_E_NO_MEMORY) {
         }
     }
+}
+
+void elections_reload(struct process *process, unsigned election) {
+    const char *name = elections_name(election);
+    const bool votes = is_voter(process, election);
+    trace(process->world, TOPIC_LEADER, process, "[%s] reloads as %s, with the quorum %" PRIu32, name,
+          votes ? "a voter" : "no voter", plan_of(process, election)->quorum);
+    const int error = votes ? start_participating(process, election) : selkie_node_leave_election(process->node, name);
+    if (error != 0 && error != SELKIE_NODE_E_UNKNOWN_ELECTION) {
+        violate(process->world, NODE_CONTRACT, NO_SUBJECTS, "[%s] the reload of %s fails with %s", name, process->name,
+                selkie_node_error_name(error));
+    }
+    process_after_call(process);
 }
 
 /* action.subject is the election, and action.number the term. */
@@ -252,9 +281,23 @@ static void raise_term(struct process *process, unsigned election) {
     }
 }
 
+static bool can_change_options(const struct process *process, unsigned election) {
+    const bool has_left = (process->leader.part[election].hindrances & bit(HINDRANCE_LEFT)) != 0;
+    return election != UNNAMED && is_voter(process, election) && !has_left;
+}
+
+static void change_lease(struct process *process, unsigned election) {
+    struct world *world = process->world;
+    const uint64_t lease_us = leases_draw(world->plan, &world->leaders.draw);
+    if (can_change_options(process, election) && join_with_lease(process, election, lease_us) == 0) {
+        leases_set(world, election, process->machine, lease_us);
+        count_situation(world, LEASE_CHANGED);
+    }
+}
+
 static void change_priority(struct process *process, unsigned election) {
     struct participation *part = &process->leader.part[election];
-    if (election != UNNAMED && is_voter(process, election) && (part->hindrances & bit(HINDRANCE_LEFT)) == 0) {
+    if (can_change_options(process, election)) {
         part->priority = draw_below(&process->world->leaders.draw, SELKIE_NODE_PRIORITY_MAX + 1);
         (void)!join(process, election);
     }
@@ -267,7 +310,9 @@ static struct machine *draw_any_machine(struct world *world) {
 static void disturb_process(struct process *process, unsigned election) {
     struct world *world = process->world;
     uint32_t percentile = draw_below(&world->leaders.draw, 100);
-    if (percentile < 35) {
+    if (world->plan->has_leases && draw_chance(&world->leaders.draw, 40)) {
+        change_lease(process, election);
+    } else if (percentile < 35) {
         hinder(process, election);
     } else if (percentile < 45) {
         report_failure(process, election);

@@ -50,6 +50,9 @@ bool elections_have_majority_quorum(const struct plan *plan, unsigned election);
 /* A process has started. */
 void elections_join(struct process *process);
 
+/* Applies the voters and the quorum of the plan, and the machine's lease, to a process without faults. */
+void elections_reload(struct process *process, unsigned election);
+
 void elections_on_notification(struct process *process, const struct selkie_node_election *given);
 
 /* Schedules the operators, who undo everything by the end of the faults. */
