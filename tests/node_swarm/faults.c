@@ -23,7 +23,7 @@ enum { CLOCK_RATE_MIN = 970000, CLOCK_RATE_MAX = 1030000, WALL_CLOCK_TOLERANCE_M
 
 static uint64_t draw_end(struct world *world) {
     static const uint32_t ranges_ms[][2] = {{1, 300}, {300, 2500}, {2500, 4500}, {4500, 10000}, {8000, 20000}};
-    /* Elections need a quorum, which many long faults at once would never leave. But only long faults end long leases. */
+    /* Elections need a quorum, which many long faults at once would never leave. Long leases need long faults. */
     const bool stays_short = world->plan->focus == FOCUS_ELECTIONS && !world->plan->has_leases;
     uint32_t range_count = stays_short ? 3 : COUNT_OF(ranges_ms);
     const uint32_t *range_ms = ranges_ms[draw_below(&world->fault_draw, range_count)];
