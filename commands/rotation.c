@@ -100,14 +100,18 @@ void rotation_warn_of_last(const struct client_options *options, json_t *before)
 
 /* ---- Waiting for health checks ---- */
 
-/* Returns the own instances that the text selects. NULL chooses those that are not drained. */
+static bool is_taken_out(const json_t *service) {
+    return json_flag_of(service, "drained") || json_is_string(json_object_get(service, "maintenance"));
+}
+
+/* Returns the own instances that the text selects. NULL chooses those that are neither drained nor in maintenance. */
 static json_t *select_own(const json_t *list, const char *instances) {
     struct instance_id selector;
     struct error ignored;
     json_t *own = json_array(), *service;
     size_t i;
     json_array_foreach(list, i, service) {
-        if (json_flag_of(service, "self") && (instances != NULL || !json_flag_of(service, "drained"))) {
+        if (json_flag_of(service, "self") && (instances != NULL || !is_taken_out(service))) {
             json_append(own, json_incref(service));
         }
     }
@@ -148,11 +152,26 @@ static bool are_healthy(const json_t *instances, const json_t *all, struct error
     size_t i;
     json_array_foreach(instances, i, service) {
         if (!json_flag_of(service, "passing") && !is_in_other_role(service, all)) {
-            return error_set(error, "done, but %s does not pass its health checks yet: %s", json_text_of(service, "id"),
+            return error_set(error, "%s does not pass its health checks yet: %s", json_text_of(service, "id"),
                              json_text_of(service, "reason"));
         }
     }
     return true;
+}
+
+static bool are_selected_healthy(const json_t *list, const char *instances, struct error *error) {
+    json_t *selected = select_own(list, instances);
+    const bool good = are_healthy(selected, list, error);
+    json_decref(selected);
+    return good;
+}
+
+bool rotation_check_healthy(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *list = get_list(options, "/v1/services?self=true", &code, error);
+    const bool good = list != NULL && are_selected_healthy(list, NULL, error);
+    json_decref(list);
+    return good;
 }
 
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
@@ -163,49 +182,60 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
         if (list == NULL) {
             return code;
         }
-        json_t *selected = select_own(list, instances);
-        bool is_done = are_healthy(selected, list, error);
-        json_decref(selected);
+        const bool is_done = are_selected_healthy(list, instances, error);
         json_decref(list);
         if (is_done) {
             error->text[0] = '\0'; /* from an earlier poll */
             return EXIT_SUCCESS;
         }
     } while (client_pause_before(deadline_us, POLL_MS));
+    error_prefix(error, "done, but ");
     return EXIT_FAILURE;
 }
 
 /* ---- Waiting for propagation ---- */
 
+/* What an error says. A command that has made a change must not sound as if the change had failed. */
+struct wording {
+    const char *subject; /* what has not reached a member */
+    const char *isolated;
+};
+
+#define ISOLATED_TEXT "this agent has not joined its cluster, or all others have failed"
+
+static const struct wording without_change = {.subject = "the state of this member", .isolated = ISOLATED_TEXT};
+static const struct wording after_change = {.subject = "done, but the change",
+                                            .isolated = "done, but no other member knows: " ISOLATED_TEXT
+                                                        ". The change stays in effect"};
+
 /* Members that have the latest data of this member give the same answer as its own agent. */
-static bool all_know(json_t *answers, const char *own_address, struct error *error) {
+static bool all_know(json_t *answers, const char *own_address, const struct wording *wording, struct error *error) {
     const char *own = json_text_of(answers, own_address), *address;
     json_t *answer;
     json_object_foreach(answers, address, answer) {
         if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
-            return error_set(error, "done, but the change has not reached %s yet", address);
+            return error_set(error, "%s has not reached %s yet", wording->subject, address);
         }
     }
     return true;
 }
 
 /* Returns the agent's description, or NULL with an error and *code if it fails to answer or has no cluster. */
-static json_t *get_connected_agent(const struct client_options *options, int *code, bool *may_retry,
-                                   struct error *error) {
+static json_t *get_connected_agent(const struct client_options *options, const struct wording *wording, int *code,
+                                   bool *may_retry, struct error *error) {
     json_t *agent = client_request(options, "GET", "/v1/agent", NULL, code, error);
     *may_retry = json_flag_of(agent, "isolated");
     if (*may_retry) {
         json_decref(agent);
         *code = EXIT_FAILURE;
-        error_set(error, "done, but no other member knows: this agent has not joined its cluster, or all others have "
-                         "failed. The change stays in effect");
+        error_set(error, "%s", wording->isolated);
         return NULL;
     }
     return agent;
 }
 
-static int compare_views(const struct client_options *options, const char *address, bool *may_retry,
-                         struct error *error) {
+static int compare_views(const struct client_options *options, const char *address, const struct wording *wording,
+                         bool *may_retry, struct error *error) {
     const struct member_query query = {.name = "selkie:view", .payload = address};
     struct client_options retrying = *options;
     int code;
@@ -214,22 +244,23 @@ static int compare_views(const struct client_options *options, const char *addre
     *may_retry = answers != NULL || code == EXIT_NO_AGENT;
     code = EXIT_FAILURE; /* if the agent is gone, the next attempt says so */
     if (answers != NULL) {
-        code = all_know(answers, address, error) ? EXIT_SUCCESS : EXIT_FAILURE;
+        code = all_know(answers, address, wording, error) ? EXIT_SUCCESS : EXIT_FAILURE;
         json_decref(answers);
     }
     return code;
 }
 
 /* An isolated agent agrees with itself, and it can become isolated during the query. So ask before and after. */
-static int check_known(const struct client_options *options, bool *may_retry, struct error *error) {
+static int check_known(const struct client_options *options, const struct wording *wording, bool *may_retry,
+                       struct error *error) {
     int code;
-    json_t *agent = get_connected_agent(options, &code, may_retry, error);
+    json_t *agent = get_connected_agent(options, wording, &code, may_retry, error);
     if (agent == NULL) {
         return code;
     }
-    code = compare_views(options, json_text_of(agent, "address"), may_retry, error);
+    code = compare_views(options, json_text_of(agent, "address"), wording, may_retry, error);
     json_decref(agent);
-    if (code != EXIT_SUCCESS || (agent = get_connected_agent(options, &code, may_retry, error)) == NULL) {
+    if (code != EXIT_SUCCESS || (agent = get_connected_agent(options, wording, &code, may_retry, error)) == NULL) {
         return code;
     }
     json_decref(agent);
@@ -237,11 +268,16 @@ static int check_known(const struct client_options *options, bool *may_retry, st
     return EXIT_SUCCESS;
 }
 
+bool rotation_check_known(const struct client_options *options, struct error *error) {
+    bool may_retry;
+    return check_known(options, &without_change, &may_retry, error) == EXIT_SUCCESS;
+}
+
 int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error) {
     bool may_retry;
     int code;
     do {
-        code = check_known(options, &may_retry, error);
+        code = check_known(options, &after_change, &may_retry, error);
     } while (code != EXIT_SUCCESS && may_retry && client_pause_before(deadline_us, POLL_MS));
     return code;
 }

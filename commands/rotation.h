@@ -18,12 +18,16 @@ void rotation_warn_of_last(const struct client_options *options, json_t *before)
 void rotation_warn_if_not_stored(const struct client_options *options, const char *problem, uint64_t deadline_us);
 
 /* Waits until the instances that NAME[:[ADDRESS:]PORT] selects pass their health checks. NULL selects all instances
- * that are not drained. */
+ * that are neither drained nor in maintenance. */
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
                                 struct error *error);
 
 /* Waits until all members have the latest state of this member. An isolated agent must find its cluster first. */
 int rotation_wait_until_known(const struct client_options *options, uint64_t deadline_us, struct error *error);
+
+/* Check the conditions of those two waits once, for a command that has changed nothing. */
+bool rotation_check_healthy(const struct client_options *options, struct error *error);
+bool rotation_check_known(const struct client_options *options, struct error *error);
 
 /* Waits until all members have the records of the selected instances, which member data does not show. */
 int rotation_wait_for_records(const struct client_options *options, const char *instances, uint64_t deadline_us,
