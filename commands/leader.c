@@ -131,6 +131,17 @@ static void print_elections(const json_t *response) {
     table_end(&table, stdout);
 }
 
+/* An operator who cannot explain a vacancy might restart the voters with a shorter lease, which is not safe. The agent
+ * does not report how many voters are alive. */
+static const char *lease_hint(const json_t *election) {
+    const uint64_t quorum = json_count_of(election, "quorum");
+    const bool has_no_lease = quorum == 0 && strcmp(json_text_of(election, "state"), "observer") != 0;
+    if (has_no_lease || json_count_of(election, "voters") < quorum) {
+        return "";
+    }
+    return ". If enough voters are alive, they may be waiting for a lease to end";
+}
+
 /* Only voters report a quorum. */
 static void explain(const json_t *election, struct error *error) {
     uint64_t candidates = json_count_of(election, "can_lead"), quorum = json_count_of(election, "quorum");
@@ -149,11 +160,11 @@ static void explain(const json_t *election, struct error *error) {
         error_set(error, "there is no leader, and no candidate is alive: start agents with --election, or list the "
                          "elections with --all");
     } else if (candidates < quorum) {
-        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64, candidates, are,
-                  quorum);
+        error_set(error, "there is no leader: %" PRIu64 " %s alive, and the quorum is %" PRIu64 "%s", candidates, are,
+                  quorum, lease_hint(election));
     } else {
-        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s", candidates, are,
-                  quorum == 0 ? ", which may be fewer than the candidates' quorum" : "");
+        error_set(error, "there is no leader yet: %" PRIu64 " %s alive%s%s", candidates, are,
+                  quorum == 0 ? ", which may be fewer than the candidates' quorum" : "", lease_hint(election));
     }
 }
 
@@ -202,8 +213,9 @@ static json_t *raise_term(const struct leader_options *options, int *code, struc
         return NULL;
     }
     json_decref(answer);
-    return wait_for_higher_term(options, options->raise_term,
-                                "the term was raised on this agent, but a quorum may be missing", code, error);
+    return wait_for_higher_term(
+        options, options->raise_term,
+        "the term was raised on this agent, but a quorum may be missing, or a lease may still run", code, error);
 }
 
 /* `selkie leader --transfer db` is easily typed for `selkie leader db --transfer`. */
@@ -265,8 +277,8 @@ static json_t *request_transfer(const struct leader_options *options, int *code,
         return election; /* it may have been the leader already */
     }
     json_decref(election);
-    return wait_for_higher_term(options, term, "the leader may be unreachable, or a quorum may be missing", code,
-                                error);
+    return wait_for_higher_term(
+        options, term, "the leader may be unreachable, a quorum may be missing, or a lease may still run", code, error);
 }
 
 /* If the successor cannot take over, any candidate wins, including the old leader. */

@@ -11,9 +11,9 @@
 #include <string.h>
 #include <strings.h>
 
-enum word { WORD_QUORUM, WORD_PRIORITY, WORD_SERVICE, WORD_SUPERVISED, WORD_WITNESS, WORD_COUNT };
+enum word { WORD_QUORUM, WORD_PRIORITY, WORD_SERVICE, WORD_LEASE, WORD_SUPERVISED, WORD_WITNESS, WORD_COUNT };
 
-static const char *const word_names[] = {"quorum", "priority", "service", "supervised", "witness", NULL};
+static const char *const word_names[] = {"quorum", "priority", "service", "lease", "supervised", "witness", NULL};
 
 static bool check_label(const char *text, size_t length, const char *what, struct error *error) {
     bool is_label = length > 0 && length <= SELKIE_NODE_ELECTION_NAME_MAX && text[0] != '-' && text[length - 1] != '-';
@@ -47,11 +47,22 @@ static bool read_number(uint32_t *number, const char *text, uint64_t min, uint64
     return good;
 }
 
+static bool read_lease(uint64_t *lease_us, const char *text, struct error *error) {
+    const bool is_duration = text != NULL && parse_duration(text, lease_us, error);
+    if (!is_duration || *lease_us < SELKIE_NODE_LEASE_MIN || *lease_us > SELKIE_NODE_LEASE_MAX) {
+        return error_set(error, "a duration from 3s to 60s is expected, as in lease=15s");
+    }
+    return true;
+}
+
 /* `value`: NULL if the word has no =. */
 static bool read_value(struct election_setting *setting, enum word word, const char *value, struct error *error) {
     if (word == WORD_SUPERVISED || word == WORD_WITNESS) {
         bool *flag = word == WORD_SUPERVISED ? &setting->is_supervised : &setting->is_witness;
         return parse_yes_or_no(value != NULL ? value : "yes", flag, error);
+    }
+    if (word == WORD_LEASE) {
+        return read_lease(&setting->lease_us, value, error);
     }
     if (value == NULL) {
         return error_set(error, "a value is expected, as in %s=%s", word_names[word],
@@ -101,6 +112,9 @@ static bool read_election(struct election_setting *setting, const char *text, st
     }
     if (setting->is_supervised && setting->quorum == 0) {
         return error_set(error, "supervised needs a quorum: add quorum=N, more than half of the voters");
+    }
+    if (setting->lease_us != 0 && setting->quorum == 0) {
+        return error_set(error, "lease= needs a quorum: add quorum=N, more than half of the voters");
     }
     if (setting->is_witness && setting->quorum == 0) {
         return error_set(error, "witness needs a quorum: add quorum=N, more than half of the voters");

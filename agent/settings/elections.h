@@ -15,6 +15,7 @@ struct election_setting {
     char service[SELKIE_NODE_ELECTION_NAME_MAX + 1]; /* "": none */
     uint32_t quorum;                                 /* 0: none */
     uint32_t priority;
+    uint64_t lease_us; /* 0: the default */
     bool is_supervised, is_witness;
 };
 

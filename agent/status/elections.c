@@ -1,5 +1,8 @@
 #include "agent/status/elections.h"
 
+#include "agent/settings/options.h"
+#include "base/minmax.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -28,6 +31,22 @@ static void add_left_voters(struct election_tally *tally, const struct selkie_no
     }
 }
 
+/* An operator who cannot explain a vacancy might restart the voters with a shorter lease, which is not safe. */
+static void add_awaited_lease(struct election_tally *tally, const struct elections *elections,
+                              const struct selkie_node_election *state, const struct member_tally *members) {
+    const bool lacks_votes = state->voters < state->quorum + member_tally_count_failed_voters(members, state->name);
+    const bool has_no_lease = state->candidacy != SELKIE_CANDIDACY_NOT_VOTER && state->quorum == 0;
+    if (state->candidates == 0 || lacks_votes || has_no_lease) {
+        return;
+    }
+    tally->may_await_lease = true;
+    const struct election_setting *setting =
+        election_settings_find(&elections->context->options->elections, state->name);
+    if (setting != NULL) {
+        tally->awaited_lease_us = max_u64(tally->awaited_lease_us, setting->lease_us);
+    }
+}
+
 void election_tally_add(struct election_tally *tally, const struct elections *elections,
                         const struct selkie_node_election *state, const struct member_tally *members) {
     const char *name = state->name[0] != '\0' ? state->name : "(unnamed)";
@@ -35,6 +54,7 @@ void election_tally_add(struct election_tally *tally, const struct elections *el
     if (state->term == 0) {
         tally->vacancy = describe_voters(state, own_state);
         add_left_voters(tally, state, members);
+        add_awaited_lease(tally, elections, state, members);
         names_add(&tally->vacant, name);
     } else if (state->voters == 1) {
         names_add(&tally->without_spare_voter, name);
@@ -63,6 +83,12 @@ static void report_vacancies(const struct election_tally *tally, struct findings
     if (tally->left_voters.count > 0) {
         cause = phrase_format(" A voter that leaves no longer counts, and %s %s left.",
                               names_join(&tally->left_voters).text, by_number(tally->left_voters.count, "has", "have"));
+    }
+    if (tally->awaited_lease_us != 0) {
+        cause = phrase_format("%s The voters may be waiting for a lease of %g s to end.", cause.text,
+                              (double)tally->awaited_lease_us / 1e6);
+    } else if (tally->may_await_lease) {
+        cause = phrase_format("%s The voters may be waiting for a lease to end.", cause.text);
     }
     if (tally->vacant.count == 1) {
         findings_add(findings, FINDING_NO_LEADER, SEVERITY_CRITICAL, "The %s has no leader: %s.%s",

@@ -12,6 +12,8 @@ struct election_tally {
     struct names vacant, without_failover, without_spare_voter, small_quorum, unsupervised;
     struct phrase vacancy, last_candidate; /* the voters of one such election */
     struct names left_voters;              /* of a vacant election that has fewer voters than its quorum */
+    bool may_await_lease;      /* a vacant election lacks neither a candidate nor votes, as far as this member knows */
+    uint64_t awaited_lease_us; /* the longest lease= that this member has for such an election; 0: none */
 };
 
 void election_tally_add(struct election_tally *tally, const struct elections *elections,

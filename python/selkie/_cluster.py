@@ -156,7 +156,14 @@ class Cluster(BaseCluster):
     # ---- Leader election ----
 
     def while_leading(
-        self, election: str, *, quorum: int, priority: int = 0, service: Optional[str] = None, stop_timeout: float = 10
+        self,
+        election: str,
+        *,
+        quorum: int,
+        priority: int = 0,
+        service: Optional[str] = None,
+        stop_timeout: float = 10,
+        lease: float = 3,
     ) -> Callable[[LeaderTask], LeaderTask]:
         """Decorates `async def task(term)`, and joins the election. The task runs while this member leads, and is
         cancelled before the lease ends. In a handover, the next leader waits up to stop_timeout for the task to end. If
@@ -169,8 +176,12 @@ class Cluster(BaseCluster):
         :param priority: 0 to 255. The candidate with the highest priority fills a vacancy, but never unseats a leader
         :param service: this member is a candidate only while it has exactly one instance of this service, which passes
             its health check and is not draining
+        :param lease: 3 to 60 seconds, and the same on every voter. The task outlasts outages that are about 3 seconds
+            shorter, but the first election and a failover after a crash take the whole lease. If the leader is cut off,
+            **a voter that starts with a shorter lease can cause two leaders**: after a restart, after a crash soon
+            after the lease was lowered, or as a new voter without this argument. To lower it, first stop all voters
         """
-        options = c_election(election, quorum, priority, service, c_duration("stop_timeout", stop_timeout))
+        options = c_election(election, quorum, priority, service, c_duration("stop_timeout", stop_timeout), lease)
 
         def register(task: LeaderTask) -> LeaderTask:
             self._check_handler(task)

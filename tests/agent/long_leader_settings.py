@@ -177,6 +177,8 @@ class Settings(Case):
             (("--election", "db quorum=2 quorum=3"), "quorum is given twice"),
             (("--election", "db priorty=1"), "did you mean priority?"),
             (("--election", "db supervised"), "supervised needs a quorum"),
+            (("--election", "db lease=15s"), "lease= needs a quorum"),
+            *((("--election", f"db quorum=2 lease{end}"), "3s to 60s") for end in ("", "=", "=0", "=2999ms", "=61s")),
             (("--election", "db witness"), "witness needs a quorum"),
             (("--election", "db quorum=2 witness supervised"), "a witness never leads: remove supervised"),
             (("--election", "db quorum=2 witness service=db"), "a witness never leads: remove service="),

@@ -2,11 +2,12 @@
 
 import asyncio
 import contextlib
+import math
 import time
 from unittest import mock
 
 import selkie
-from _cases import SECONDS, Case, address_of, main, next_of, until
+from _cases import OPTIONS, SECONDS, Case, address_of, main, next_of, until
 
 
 class Elections(Case):
@@ -22,6 +23,22 @@ class Elections(Case):
 
     def setUp(self):
         self.history = []
+
+    async def test_a_wrong_lease_is_refused(self):
+        cluster = await self.start()
+        for join in cluster.join_election, cluster.while_leading, selkie.BlockingCluster(**OPTIONS).while_leading:
+            for lease in -1, 0, 2.9, 60.1, math.inf, math.nan:
+                self.assertRaisesRegex(ValueError, "3 to 60", join, "jobs", quorum=2, lease=lease)
+            self.assertRaisesRegex(TypeError, "lease", join, "jobs", quorum=2, lease="15s")
+            self.assertRaisesRegex(ValueError, "needs a quorum", join, "jobs", quorum=0, lease=15)
+
+    async def test_a_leader_gets_a_longer_lease(self):
+        cluster = await self.start()
+        cluster.join_election("jobs", quorum=1)
+        await until(lambda: cluster.election("jobs").leader)
+        self.assertLessEqual(cluster.election("jobs").lease, 3)
+        cluster.join_election("jobs", quorum=1, lease=60)
+        await until(lambda: cluster.election("jobs").lease > 55)
 
     async def test_the_old_task_ends_before_the_next_begins(self):
         first, second = await self.start_two(leave_timeout=SECONDS)
