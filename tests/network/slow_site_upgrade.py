@@ -1,14 +1,10 @@
 """The upgrade and the rollback of docs/upgrading.md cause no outage in a site under load."""
 
-import time
-
 import _network
 import _site
 from _site import _machines
 
 import _earlier  # noqa: I100  _site adds its directory to the path
-
-VOTER_PAUSE_S = 4
 
 
 class Upgrade(_site.Case):
@@ -21,9 +17,6 @@ class Upgrade(_site.Case):
     def change_all_to(self, version):
         for machine in self.site:
             machine.change_to(version)
-            machine.run(f"selkie wait --members {len(self.site)}")
-            if machine in self.machines:
-                time.sleep(VOTER_PAUSE_S)
 
     def test_an_upgrade_and_a_rollback_cause_no_outage(self):
         self.app.run("selkie kv set --wait flag on")

@@ -7,19 +7,28 @@ import subprocess
 import unittest
 
 import _earlier
+import _manual
 import _network
 from _network import _agents, _selkie
 from _registration import request, stop
 
 OLD, NEW = "the previous release", "this version"
 SEEDS = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4"
+RESTART = "systemctl restart selkie"
 
 
-def documented_commands(heading):
-    """The blocks of commands in a section of upgrading.md, each as a list of lines."""
+def documented_command(beginning):
+    """A command that stands in a sentence of upgrading.md."""
     page = (_earlier.ROOT / "docs/upgrading.md").read_text()
-    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#", page, re.M | re.S).group(1)
-    return [[line.strip() for line in block.splitlines()] for block in re.findall(r"(?:^ {4,}\S.*\n)+", section, re.M)]
+    return re.search(f"`({re.escape(beginning)}[^`]*)`", page)[1]
+
+
+def documented_restart(can_be_ready, members):
+    """The commands with which upgrading.md restarts an agent in a cluster of this size, and waits for it."""
+    restart, wait = _manual.block("docs/upgrading.md", "systemctl restart").strip().split(" && ")
+    if not can_be_ready:
+        wait = documented_command("selkie wait --synced").replace("--members 5", f"--members {members}")
+    return restart, wait
 
 
 class Machine:
@@ -63,7 +72,7 @@ class Machine:
         """Run commands that have to succeed, as on a machine with systemd. Returns what the last one printed."""
         output = ""
         for line in lines:
-            if line == "systemctl restart selkie":
+            if line == RESTART:
                 self.stop()
                 self.start()
             elif (done := self.shell(line)).returncode == 0:
@@ -72,11 +81,11 @@ class Machine:
                 raise AssertionError(f"{self.name}: {line}: exit status {done.returncode}: {done.stderr}")
         return output
 
-    def change_to(self, version):
+    def change_to(self, version, has_failing_check=False):
         """An upgrade or a rollback, as upgrading.md says."""
-        (commands,) = documented_commands("Steps")
+        others = [member for member in self.network.members if member is not self.agent]
         self.version = version
-        self.run(*commands)
+        self.run(*documented_restart(version == NEW and not has_failing_check, len(others) + 1))
 
     def write(self, key, value, **options):
         """Set an entry, or delete it if the value is None."""

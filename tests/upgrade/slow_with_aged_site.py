@@ -3,6 +3,7 @@ have filled their space in the store. Its three voters are upgraded and rolled b
 write with confirmation. No member changes its address, no confirmed write is lost, and no two leaders overlap."""
 
 import json
+import os
 import pathlib
 import signal
 import subprocess
@@ -15,7 +16,7 @@ import _earlier  # noqa: E402
 import _topologies as build  # noqa: E402
 from _address_case import HOLD_S, usually  # noqa: E402
 from _kv_load import Load  # noqa: E402
-from _machines import documented_commands  # noqa: E402
+from _machines import RESTART, documented_restart  # noqa: E402
 from _network import _agents  # noqa: E402
 from _topologies import PRIVATE  # noqa: E402
 from _topology import MEMBERS  # noqa: E402
@@ -27,7 +28,6 @@ FIRST_WORKER_PORT = 20000
 KV_SIZE = "2MiB"  # for about 6,000 deletes of the longest keys
 TOKENS, TOKEN_ROUNDS = 2000, 4
 WRITES = 5  # confirmed by each running member, in each step
-VOTER_PAUSE_S = 4  # upgrading.md asks for it
 
 
 class AgedSite(Site):
@@ -113,8 +113,8 @@ class AgedSite(Site):
 
     def install(self, machine, is_upgrade):
         """The other members confirm writes while the agent is down, so that it has to catch up."""
-        ((restart, wait),) = documented_commands("Steps")
-        self.assertEqual(restart, "systemctl restart selkie")
+        restart, wait = documented_restart(can_be_ready=is_upgrade, members=len(MEMBERS))
+        self.assertEqual(restart, RESTART)
         self.stop(machine)
         self.until_all_confirm_writes()
         if is_upgrade:
@@ -122,9 +122,8 @@ class AgedSite(Site):
         else:
             self.upgraded.remove(machine)
         self.start(machine)
-        self.command(machine, *wait.split()[1:])
-        self.command(machine, "wait", "--members", str(len(MEMBERS)))
-        time.sleep(VOTER_PAUSE_S)
+        environment = {**os.environ, "SELKIE_SOCKET": self.agents[machine].socket}
+        subprocess.run(wait.replace("selkie", str(self.selkie(machine))), shell=True, env=environment, check=True)
 
     def install_in_turn(self, is_upgrade):
         for machine in self.order:

@@ -19,7 +19,7 @@ class Checks(Case):
         file.write_text(json.dumps({"Name": "web", "ID": "web1", "Port": 80, "Checks": checks}))
         machine.run(f"selkie register {file}")
         for version in (OLD, NEW):
-            machine.change_to(version)
+            machine.change_to(version, has_failing_check=True)
             _agents.until(lambda: instances(machine.agent) == {"web1": "failing"}, machine.agent)
 
     def test_registrations_with_each_kind_of_check_outlast_a_rollback(self):
@@ -34,7 +34,7 @@ class Checks(Case):
         registered = {"a:1", "b:1", "c:1", "grpc", "ttl"}
         _agents.until(lambda: set(instances(other.agent)) == registered, other.agent)
         for version in (OLD, NEW):
-            machine.change_to(version)
+            machine.change_to(version, has_failing_check=True)
             found = instances(machine.agent)
             self.assertEqual((set(found), found["a:1"]), (registered, "draining"))
         self.assertNotIn("is damaged", machine.agent.text())

@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 import unittest
 import unittest.mock
 
@@ -39,7 +38,6 @@ check db=every=1s failures=1 sh -c 'grep -qx $SELKIE_SERVICE_TAGS {role_file}'
 HTTPS = "--check-path /health --check-https --check-every 3s"
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
 WRITES = 5  # confirmed by each machine, in each step
-VOTER_PAUSE_S = 4  # upgrading.md asks for it
 
 
 @unittest.skipUnless(shutil.which("openssl") and shutil.which("haproxy"), "needs openssl and haproxy")
@@ -123,9 +121,7 @@ class RolesAndTls(Case):
         self.change_instances(machine)
         with self.load.running([one.agent for one in self.machines]):  # a restart keeps the socket
             self.until_all_confirm_writes()
-            machine.change_to(version)
-            machine.run(f"selkie wait --members {len(self.machines)}")
-            time.sleep(VOTER_PAUSE_S)
+            machine.change_to(version, has_failing_check=True)
             self.until_all_confirm_writes()
         self.assert_site_works()
 
