@@ -1,5 +1,9 @@
 /* The duties of a handler: the elections in which the leader's work that it started may be running. A duty begins when
- * the handler is run with SELKIE_IS_LEADER=yes, and ends when its next run for that election has exited. */
+ * the handler is run with SELKIE_IS_LEADER=yes, and ends when its next run for that election has exited.
+ *
+ * If the agent lacks processes or memory for the run that ends a duty, it retries ten times a second. Of identical
+ * lines in the configuration, only the first runs for a change of the leader, so removing a duplicate stops no
+ * service. */
 #ifndef SELKIE_AGENT_HANDLERS_DUTY_H
 #define SELKIE_AGENT_HANDLERS_DUTY_H
 
