@@ -35,7 +35,8 @@ class Cluster(BaseCluster):
     # ---- Life cycle ----
 
     async def start(self) -> None:
-        """Starts the member, and waits until it has joined, or is alone after join_timeout."""
+        """Starts the member, and waits until it has joined, or is alone after join_timeout. With kv=True, a member that
+        has joined waits up to 2 seconds more for the store."""
         if self._is_running:
             raise RuntimeError("this member is already running")
         session = self._session = Session(self._options, self._registry, TaskRunner())

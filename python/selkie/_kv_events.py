@@ -16,10 +16,14 @@ KV_KINDS = (lib.SELKIE_THREAD_NOTIFY_KV_CHANGED, lib.SELKIE_THREAD_NOTIFY_KV_SYN
 MISSING_SHOWN = 5
 
 
-def read_status(handle: Handle) -> KvStatus:
+def read_native_status(handle: Handle) -> Any:
     status = ffi.new("struct selkie_kv_status *")
     handle.run(lib.selkie_thread_kv_get_status_, status, ffi.sizeof("struct selkie_kv_status"))
-    return KvStatus._from_native(status)
+    return status
+
+
+def read_status(handle: Handle) -> KvStatus:
+    return KvStatus._from_native(read_native_status(handle))
 
 
 def error_of(result: Any) -> Error:

@@ -13,6 +13,7 @@ from selkie._dispatcher import Dispatcher
 from selkie._enums import State
 from selkie._handle import Handle, NotRunning
 from selkie._handlers import Registry, Runner
+from selkie._kv_events import read_native_status
 from selkie._leadership import LeaderJob, Leadership
 from selkie._native import lib
 from selkie._notifications import Message, OwnersChange, Request
@@ -21,6 +22,9 @@ from selkie._stall import StallWatch
 from selkie._waiter import Waiter
 
 LISTENER_GRACE_SECONDS = 1  # for a program with handlers to start its first loop
+LINK_SECONDS = 0.25  # after the join, for the store to find another member that has one
+SYNC_SECONDS = 2  # after the join, for the store to catch up with that member
+STORE_POLL_SECONDS = 0.01  # no notification reports a link
 CLEANUP_SECONDS = 1  # for cancelled handlers, and for an event loop that is late
 
 
@@ -55,6 +59,21 @@ class Session:
 
     async def wait_until_joined(self) -> None:
         await self._wait_while(State.JOINING)
+        if "kv_size" in self._options.thread:
+            await self._wait_for_store()
+
+    async def _wait_for_store(self) -> None:
+        """The entries arrive a moment after the join, and until then `setdefault` would replace the cluster's value.
+        The wait is short, because requests already arrive, and the program may add their handlers only afterwards."""
+        joined_at = time.monotonic()
+        timeout = LINK_SECONDS
+        while self.handle.is_running and self.handle.state() == State.JOINED:
+            status = read_native_status(self.handle)
+            if status.links > 0:
+                timeout = SYNC_SECONDS
+            if status.is_synced or time.monotonic() - joined_at >= timeout:
+                return
+            await asyncio.sleep(STORE_POLL_SECONDS)
 
     def watch_for_listener(self) -> None:
         self.loop.call_later(LISTENER_GRACE_SECONDS, self._check_for_listener)
