@@ -3,6 +3,7 @@ timed/slow_long_lease.py uses it in rolling restarts."""
 
 import http.server
 import json
+import os
 import signal
 import socketserver
 import threading
@@ -40,7 +41,6 @@ class Ready(unittest.TestCase):
         until(is_reported, agent)
 
     def test_one_command_suits_all_machines(self):
-        began = time.monotonic()
         seed = self.agents.start()
         replica = self.agents.start(*ROLES, join=seed)
         drained = self.agents.start(*stopped_server("web"), join=seed)
@@ -52,8 +52,6 @@ class Ready(unittest.TestCase):
         self.assertEqual(seed.run("wait", "--members", 7)[0], 0)
         self.assertEqual(drained.run("drain", "web")[0], 0)
         self.assertEqual(in_maintenance.run("drain", "--all")[0], 0)
-        self.assert_becomes_ready(seed)
-        self.assertGreater(time.monotonic() - began, 3.7, "a voter has not renewed the lease yet")
         crashed.signal(signal.SIGKILL)
         for agent in seed, replica, drained, in_maintenance, without_store, without_leader, alone:
             self.assert_becomes_ready(agent)
@@ -68,6 +66,19 @@ class Ready(unittest.TestCase):
         self.until_missing(server, "web:1 does not pass")
         passed.rmdir()
         self.assertEqual(server.run("wait", "--ready", "--timeout", "2s")[0], 1)
+
+    def test_the_time_for_reading_files_does_not_count(self):
+        """A late key stands in for a large store. The 3.2 s in which a voter gives no vote begin only afterwards."""
+        key = self.agents.folder / "key"
+        os.mkfifo(key, 0o600)
+        agent = _agents.Agent(self.agents.folder, "late", "--key", key)
+        self.agents.all.append(agent)
+        with open(key, "w") as pipe:
+            time.sleep(1.5)
+            pipe.write(_selkie.run("keygen")[1])
+            began = time.monotonic()
+        self.assert_becomes_ready(agent)
+        self.assertGreater(time.monotonic() - began, 3.7)
 
     def test_it_waits_for_each_live_member(self):
         first = self.agents.start("--failed-after", "1h")
