@@ -26,7 +26,7 @@ PROGRAM = """
 import asyncio, selkie, sys
 
 async def main():
-    cluster = selkie.Cluster(sys.argv[1], bind=sys.argv[1] + ":7000")
+    cluster = selkie.Cluster(sys.argv[1] + ":7946", bind=sys.argv[1] + ":7000")
 
     @cluster.while_leading("task", quorum=2, lease=15)
     async def work(term):

@@ -3,6 +3,7 @@ longer lease, give it up again, and are rolled back. No confirmed write, drain o
 never empty, and no two commands of leaders overlap."""
 
 import subprocess
+import sys
 import time
 
 import _earlier
@@ -15,6 +16,12 @@ from _supervised import Election  # isort: skip
 
 LEASE_S = 15
 WRITES = 3  # confirmed by each machine, in each step
+SERVER = """
+import socket
+listener = socket.create_server(("", 80))
+while True:
+    listener.accept()[0].close()
+"""
 
 
 class LongerLease(Case):
@@ -47,8 +54,9 @@ class LongerLease(Case):
             unit.wait(_agents.DEADLINE)
         self.units[machine] = [self.election.supervise(machine.agent, program=machine.program)]
         if machine in self.machines[:2]:
-            command = [machine.program, "register", "--socket", machine.agent.socket, "web:80", "--check", "none"]
-            server = self.enterContext(subprocess.Popen([*command, "--", "sleep", "1000"]))
+            command = [machine.program, "register", "--socket", machine.agent.socket, "web:80", "--check", "tcp"]
+            program = ["nsenter", f"--net=/run/netns/{machine.host}", sys.executable, "-c", SERVER]
+            server = self.enterContext(subprocess.Popen([*command, "--", *program]))
             self.addCleanup(server.kill)
             self.units[machine].append(server)
 
