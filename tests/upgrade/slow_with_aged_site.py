@@ -113,7 +113,9 @@ class AgedSite(Site):
 
     def install(self, machine, is_upgrade):
         """The other members confirm writes while the agent is down, so that it has to catch up."""
-        restart, wait = documented_restart(can_be_ready=is_upgrade, members=len(MEMBERS))
+        # Most members have crashed only minutes ago, so a restarted agent withholds its catalog, which nobody reads
+        # here. `--ready` would ask for `selkie force-leave`, but the failed members are part of this test.
+        restart, wait = documented_restart(can_be_ready=False, members=len(MEMBERS))
         self.assertEqual(restart, RESTART)
         self.stop(machine)
         self.until_all_confirm_writes()
