@@ -1,7 +1,7 @@
 # Runs an agent on every Kubernetes node, with the node's name and address.
 #
-#     selkie keygen >cluster.key
-#     kubectl create secret generic selkie --from-file=cluster.key
+#     (set -C; selkie keygen >cluster.key) &&
+#     kubectl create secret generic selkie --from-file=cluster.key &&
 #     kubectl apply -f daemonset.yaml
 #
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image. Give each installation its own key
@@ -12,7 +12,7 @@
 #
 # With a credential instead of the key, the agents are a group, and are called NODE.nodes. See docs/kubernetes.md.
 #
-#     selkie credential new --group nodes --allow 'service:*,store-read' >credential
+#     (set -C; selkie credential new --group nodes --allow 'service:*,store-read' >credential) &&
 #     kubectl create secret generic selkie --from-file=credential
 #
 # Replace the flag --key with: --credential=/etc/selkie/credential

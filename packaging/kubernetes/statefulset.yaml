@@ -1,7 +1,7 @@
 # Three web server pods that form a selkie cluster, each with an agent as a sidecar.
 #
-#     selkie keygen >cluster.key
-#     kubectl create secret generic web-selkie --from-file=cluster.key
+#     (set -C; selkie keygen >cluster.key) &&
+#     kubectl create secret generic web-selkie --from-file=cluster.key &&
 #     kubectl apply -f statefulset.yaml
 #     kubectl exec web-0 -c selkie -- selkie members
 #
@@ -12,7 +12,7 @@
 #
 # With a credential instead of the key, the agents are a group, and are called web-0.web and so on:
 #
-#     selkie credential new --group web --allow service:web,store-read >credential
+#     (set -C; selkie credential new --group web --allow service:web,store-read >credential) &&
 #     kubectl create secret generic web-selkie --from-file=credential
 #
 # Replace the flag --key with: --credential=/etc/selkie/credential --revocations-file=/var/lib/selkie-store/revocations

@@ -55,7 +55,8 @@ class NewCluster(unittest.TestCase):
 class PackagedSettings(unittest.TestCase):
     def test_the_comments_follow_the_manual(self):
         packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
-        commands = _manual.block("docs/getting-started.md", "selkie keygen >/var/lib/selkie").commands
+        packaged = re.sub(r"\\\n# *", "", packaged)  # joins continued lines
+        commands = _manual.block("docs/getting-started.md", "test -s /").commands
         for command in commands:
             if "web.conf" not in command:
                 self.assertIn(command, packaged)

@@ -90,7 +90,7 @@ def setUpModule():
 class Recipes(unittest.TestCase):
     def test_01_getting_started(self):
         _, install = _manual.block("docs/getting-started.md", "make packages").commands
-        keygen, _, *start = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
+        keygen, _, *start = _manual.block("docs/getting-started.md", "test -s /").commands
         follow(install, keygen, *start)
         for number in 1, 2:
             start_agent_outside(number)
@@ -230,7 +230,8 @@ class Recipes(unittest.TestCase):
         self.assertEqual(follow("cat /etc/selkie-keys/cluster.key"), network.key.read_text())
         self.assertNotIn("in place", follow("docker logs selkie"))
         network.filter("drop")
-        follow("docker stop selkie", "docker rm selkie", start)
+        follow("docker stop selkie", "docker rm selkie", *prepare, start)  # cluster.key still has the removed key
+        self.assertEqual(follow("cat /etc/selkie-keys/cluster.key"), network.key.read_text())
         machine.until("docker exec selkie selkie kv get --stale before", "rotation")
         network.filter()
         follow(wait)

@@ -114,7 +114,7 @@ class Pods:
 
     def test_a_pod_with_the_group_credential_is_ready_and_keeps_revocations(self):
         authority, directory = Authority(self.network.agents.folder), self.network.agents.folder
-        issue, secret = re.search(r"selkie (credential new .*) >(\S+)", self.manifest).groups()
+        issue, secret = re.search(r"selkie (credential new .*) >(\w+)", self.manifest).groups()
         flags = dict(flag.split("=") for flag in re.search(r"flag --key with: (.*)", self.manifest)[1].split())
         self.assertIn(f"--from-file={secret}\n", self.manifest)
         self.assertEqual(flags.pop("--credential"), self.flags["--key"].replace("cluster.key", secret))

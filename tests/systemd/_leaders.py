@@ -31,7 +31,7 @@ note("stop")
 
 def start_cluster(machines):
     """As docs/getting-started.md says. The fixture has given all machines one key."""
-    _, _, *commands = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
+    _, _, *commands = _manual.block("docs/getting-started.md", "test -s /").commands
     for machine in machines:
         machine.succeed(" && ".join(["systemctl stop selkie", "rm -f /var/lib/selkie/[sk][nv]*", *commands]))
     for machine in machines:

@@ -75,11 +75,18 @@ class Recipes(unittest.TestCase):
     def test_a_cluster_starts_after_an_installation_from_source(self):
         """The fixture has installed the program, as the first two commands do. tests/bare runs those."""
         _, _, *install = _manual.block("docs/getting-started.md", "scripts/setup build").commands
-        keygen, _, *start = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
+        keygen, _, *start = _manual.block("docs/getting-started.md", "test -s /").commands
         (machine,) = self.enterContext(_debian.Network()).boot(1, _selkie.SOURCE)
         machine.succeed("systemctl disable --now selkie && rm -r /etc/selkie /var/lib/selkie && userdel selkie")
-        machine.succeed(" && ".join(['sudo() { "$@"; }', "cd /mnt", *install, keygen, *start]))
+        recipe = "\n".join(["set -e", 'sudo() { "$@"; }', "cd /mnt", *install, keygen, *start])
+        machine.succeed(recipe)
         machine.until("selkie members", "web:80")
+
+        machine.succeed("echo tag zone=a >>/etc/selkie/agent.conf")
+        read_files = f"cat {_debian.KEY} /etc/selkie/agent.conf"
+        before = machine.succeed(read_files)
+        machine.succeed(recipe)
+        self.assertEqual(machine.succeed(read_files), before, "pasting the recipe again has changed a file")
 
     def serve_web(self):
         for machine in self.boot():
