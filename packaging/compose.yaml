@@ -1,5 +1,5 @@
 # A cluster of three agents on one Docker host. docs/docker.md says how to get the image, and how to create the files
-# cluster.key and view.token beside this file.
+# cluster.key, view.token and .env beside this file. KEY_GID in .env is the group that can read the other two files.
 name: selkie
 
 services:
@@ -18,6 +18,7 @@ services:
       - --http=0.0.0.0:9746
       - --http-view-token=/run/secrets/view-token
     ports: ["127.0.0.1:9746:9746"]
+    group_add: ["${KEY_GID:-65532}"]
     secrets: [key, view-token]
     volumes: ["state:/var/lib/selkie"] # a named volume keeps the store through `docker compose down`
 
@@ -31,7 +32,10 @@ services:
       - --key=/run/secrets/key
       - --cluster=demo
       - --join=ui,agent
+    group_add: ["${KEY_GID:-65532}"]
     secrets: [key]
+    # `ui` stops last, and so sees these agents leave. Otherwise it would report them as failed after its next start.
+    depends_on: [ui]
     deploy:
       replicas: 2
 

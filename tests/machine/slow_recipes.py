@@ -3,8 +3,11 @@
 A boot takes a minute, so the tests share one machine. They run in the order of their numbers, and build on each other.
 An emulated machine is slow, so they check orders of events, and not times."""
 
+import itertools
 import json
 import os
+import re
+import shlex
 import shutil
 import unittest
 
@@ -38,7 +41,13 @@ tar -C image -c . | docker import --change 'CMD ["/serve"]' - my-web-server
 tar -C image -c . | docker import --change 'USER 1000' - my-scheduler
 printf 'FROM selkie\\nENTRYPOINT []\\n' | docker build -t debian:13-slim -
 """
-COMPOSE = "cd selkie-cluster && docker compose"
+ADD_USER = """useradd --create-home --groups docker alice
+chmod 755 /home/alice
+cp -r packaging /home/alice
+chown -R alice /home/alice
+"""
+CLUSTER = "/home/alice/selkie-cluster"
+COMPOSE = f"cd {CLUSTER} && docker compose"
 
 
 def build():
@@ -57,6 +66,11 @@ def build():
 
 def follow(*commands):
     return machine.succeed("\n".join(commands).replace("VERSION", _images.VERSION))
+
+
+def as_user(script):
+    """The user may use Docker, but not sudo. As in a terminal, a line that fails does not stop the next."""
+    return f"runuser --login alice --command {shlex.quote(script)}"
 
 
 def on_host1(*arguments):
@@ -142,12 +156,37 @@ class Recipes(unittest.TestCase):
         machine.write("image/usr/local/bin/scheduler", SCHEDULER, 0o755)
         follow(MAKE_IMAGES)
 
-    def test_05_compose_starts_a_cluster_with_a_web_ui_and_scales_it(self):
-        follow(*_manual.section("docs/docker.md", "A cluster with Compose"))
-        follow("docker exec selkie-ui-1 selkie wait --members 5")
+    def assert_compose_is_healthy(self):
+        """The catalog waits for the members of the snapshot, and only then can the status report them as failed."""
+        follow("docker exec selkie-ui-1 selkie wait --members 3 --synced --timeout 5m")
+        targets = f"curl -sS -w %{{http_code}} -u anybody:$(cat {CLUSTER}/view.token) 127.0.0.1:9746/v1/targets"
+        machine.until(targets, "200")
+        self.assertNotIn("failed", follow("docker exec selkie-ui-1 selkie members"))
+        machine.until("docker exec selkie-ui-1 selkie status", "Healthy")
+        self.assertNotRegex(follow(as_user(f"{COMPOSE} logs")), "(?i)(warn|error).*/run/secrets")
+
+    def test_05_compose_starts_a_cluster_without_sudo_and_again_after_down(self):
+        start, use = _manual.section("docs/docker.md", "A cluster with Compose")
+        follow(ADD_USER, as_user("echo of the quick start >cluster.key"), as_user(start))
+        self.assert_compose_is_healthy()
+        self.assertIn("denied", machine.run(f"runuser -u nobody -g alice cat {CLUSTER}/cluster.key")[1])
+
+        read_secrets = f"cat /home/alice/cluster.key {CLUSTER}/cluster.key {CLUSTER}/view.token"
+        secrets = follow(read_secrets)
+        for directory in "/home/alice", CLUSTER:
+            machine.run(as_user(f"cd {directory}\n{start}"))
+            self.assertEqual(follow(read_secrets), secrets, "pasting the recipe again has replaced a secret")
+
+        # In any other order, it would be a matter of luck whether `ui` sees the others leave.
+        steps = re.findall(r"selkie-(\w+)-\d+ +Stop", follow(as_user(f"{COMPOSE} down")))
+        self.assertEqual([service for service, _ in itertools.groupby(steps)], ["agent", "ui"])
+        follow(as_user(f"{COMPOSE} up -d"))
+        self.assert_compose_is_healthy()
+
+        follow(as_user(f"set -e; cd {CLUSTER}\n{use}"), "docker exec selkie-ui-1 selkie wait --members 5")
         page = "curl -sS -o /dev/null -w %{http_code} http://127.0.0.1:9746/"
         self.assertEqual(follow(page), "401")
-        self.assertEqual(follow(f"{page} -u anybody:$(sudo cat selkie-cluster/view.token)"), "200")
+        self.assertEqual(follow(as_user(f"{page} -u anybody:$(cat {CLUSTER}/view.token)")), "200")
         self.assertEqual(follow("docker port selkie-ui-1 9746"), "127.0.0.1:9746\n")
 
     def assert_compose_has_its_store(self):
@@ -157,13 +196,13 @@ class Recipes(unittest.TestCase):
     def test_06_compose_keeps_its_state_when_a_flag_or_the_key_changes(self):
         self.addCleanup(follow, f"{COMPOSE} down --volumes")
         follow(f"{COMPOSE} up -d", "docker exec selkie-agent-1 selkie register kept:80")
-        follow(r"sed -i 's/^\( *- \)--cluster.*/&\n\1--tag=zone=a/' selkie-cluster/compose.yaml", f"{COMPOSE} up -d")
+        follow(rf"sed -i 's/^\( *- \)--cluster.*/&\n\1--tag=zone=a/' {CLUSTER}/compose.yaml", f"{COMPOSE} up -d")
         self.assert_compose_has_its_store()
         follow("docker exec selkie-ui-1 selkie wait --tag zone=a --service kept")
         machine.until("docker exec selkie-ui-1 selkie status", "Healthy")
-        old, new = follow("cat selkie-cluster/cluster.key", "selkie keygen").split()
+        old, new = follow(f"cat {CLUSTER}/cluster.key", "selkie keygen").split()
         for keys in f"{old} {new}", f"{new} {old}", new:
-            follow(f"printf '%s\\n' {keys} >selkie-cluster/cluster.key", f"{COMPOSE} restart")
+            follow(f"printf '%s\\n' {keys} >{CLUSTER}/cluster.key", f"{COMPOSE} restart")
             self.assert_compose_has_its_store()
         follow(f"{COMPOSE} down", "docker compose up -d")
         self.assert_compose_has_its_store()
