@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 import _images
+import _manual
 import _selkie
 
 
@@ -20,6 +21,13 @@ class Dockerfile(unittest.TestCase):
         self.assertEqual(variables(built), variables(released))
         for name in "User", "Volumes", "Entrypoint", "Cmd", "ExposedPorts":
             self.assertEqual(built[name], released[name], name)
+
+    def test_a_derived_image_installs_a_package_and_does_not_run_as_root(self):
+        _images.build_dockerfile()
+        context = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        check = 'RUN jq --version && test "$(id -u):$(id -g)" = 65532:65532\n'
+        (context / "Dockerfile").write_text(_manual.block("docs/docker.md", "FROM selkie") + check)
+        _images.buildah("build", "--layers", "--pull-never", context)
 
     def test_builds_and_keys_stay_out_of_the_build_context(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
