@@ -26,7 +26,6 @@ PACKAGES = (
 # A test starts those that it needs.
 SERVICES = ("cron", "dnsmasq", "haproxy", "nginx", "redis-server", "systemd-resolved", "unbound")
 SERVICES += ("podman", "podman.socket", "podman-restart", "podman-auto-update", "podman-auto-update.timer")
-LOCK = ROOT.with_suffix(".lock")
 DEADLINE = 60
 KEY = "/var/lib/selkie/cluster.key"
 REBOOT = 133  # the exit status of systemd-nspawn
@@ -70,39 +69,43 @@ def make_tree(root, release, packages, configure=None):
     new.rename(root)
 
 
-def configure_container(root):
+def disable_services(root):
     call("systemctl", f"--root={root}", "disable", *SERVICES)
+
+
+def configure_container(root, configure):
+    configure(root)
     (root / "etc/systemd/system/systemd-sysctl.service").symlink_to("/dev/null")  # those of the machine are not ours
     (root / "etc/resolv.conf").unlink(missing_ok=True)
 
 
-def install():
+def install(root):
     """Selkie and the libraries that it needs, with a key, as docs/getting-started.md says."""
-    into = {**os.environ, "DESTDIR": str(ROOT)}
+    into = {**os.environ, "DESTDIR": str(root)}
     call("cmake", "--install", _selkie.BUILD, "--component", "program", "--prefix", "/usr", env=into)
     for library in re.findall(r"=> (/\S+)", call("ldd", _selkie.SELKIE)):
-        if not list(ROOT.glob(f"usr/lib/**/{pathlib.Path(library).name}")):
-            shutil.copy(library, ROOT / "usr/lib")
-    call("ldconfig", "-r", ROOT)
-    call("systemd-sysusers", f"--root={ROOT}")
-    key = ROOT / "new.key"
+        if not list(root.glob(f"usr/lib/**/{pathlib.Path(library).name}")):
+            shutil.copy(library, root / "usr/lib")
+    call("ldconfig", "-r", root)
+    call("systemd-sysusers", f"--root={root}")
+    key = root / "new.key"
     key.write_text(call(_selkie.SELKIE, "keygen"))
-    call("chroot", ROOT, "install", "-D", "-o", "selkie", "-g", "selkie", "-m", "600", "/new.key", KEY)
+    call("chroot", root, "install", "-D", "-o", "selkie", "-g", "selkie", "-m", "600", "/new.key", KEY)
     key.unlink()
-    call("systemctl", f"--root={ROOT}", "enable", "selkie")
+    call("systemctl", f"--root={root}", "enable", "selkie")
 
 
-def prepare():
+def prepare(root=ROOT, packages=PACKAGES, configure=disable_services):
     """Skip the tests where no container can run. With root and the tools, a Debian that cannot be made is an error."""
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     missing = [program for program in ("mmdebstrap", "systemd-nspawn") if not shutil.which(program)]
     if missing or os.geteuid() != 0:
         raise unittest.SkipTest(f"there is no {missing[0]}" if missing else "only root can boot a Debian")
-    with open(LOCK, "a") as lock:  # no container may run while its files change
+    with open(root.with_suffix(".lock"), "a") as lock:  # no container may run while its files change
         fcntl.flock(lock, fcntl.LOCK_EX)
-        make_tree(ROOT, codename(), PACKAGES, configure_container)
-        install()
-    with Debian("") as debian:
+        make_tree(root, codename(), packages, lambda new: configure_container(new, configure))
+        install(root)
+    with Debian("", root=root) as debian:
         if not debian.is_up():
             raise unittest.SkipTest(f"systemd-nspawn boots nothing here: {debian.console()}")
 
@@ -160,13 +163,13 @@ class Machine:
 class Debian(Machine):
     """It runs until the end of its `with` block. A folder from here can be its /mnt."""
 
-    def __init__(self, settings, mounted=None, name="selkie-test", network=None):
-        self.name, self.network, self.mounted = name, network, mounted
+    def __init__(self, settings, mounted=None, name="selkie-test", network=None, root=ROOT):
+        self.name, self.network, self.mounted, self.root = name, network, mounted, root
         self.files = {"/etc/selkie/agent.conf": settings}  # what its disk has before the first boot
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            fcntl.flock(stack.enter_context(open(LOCK, "a")), fcntl.LOCK_SH)
+            fcntl.flock(stack.enter_context(open(self.root.with_suffix(".lock"), "a")), fcntl.LOCK_SH)
             self.disk = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
             self.log = self.disk / "console"
             self.format_disk()
@@ -190,7 +193,7 @@ class Debian(Machine):
 
     def power_on(self):
         self.groups = make_control_groups(f"selkie-{self.disk.name}")
-        command = ["unshare", "--mount", "sh", "-ec", BOOT, "sh", self.disk, ROOT, *self.groups, "--"]
+        command = ["unshare", "--mount", "sh", "-ec", BOOT, "sh", self.disk, self.root, *self.groups, "--"]
         command += [f"--machine={self.name}", "--private-network"]
         if self.mounted:
             command.append(f"--bind-ro={self.mounted}:/mnt")
@@ -261,7 +264,7 @@ class Debian(Machine):
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
-            timeout=DEADLINE,
+            timeout=self.deadline_s,
             env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"},
         )
         return done.returncode, done.stdout
@@ -279,7 +282,7 @@ class Network(contextlib.ExitStack):
     """The machines host1 at 10.0.0.1, host2 and so on, with the packaged settings and one key. The directory `shared`
     is the /srv of all. After a boot, a machine waits for as many seconds as /etc/network-delay says for its address."""
 
-    def boot(self, count, mounted=None, names=None):
+    def boot(self, count, mounted=None, names=None, root=ROOT):
         """`names` gives the machines other host names. host1 and so on still resolve."""
         self.shared = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.shared.chmod(0o777)
@@ -291,7 +294,7 @@ class Network(contextlib.ExitStack):
         self.enter = ["nsenter", "--net", f"--target={switch.pid}"]
         numbers = range(1, count + 1)
         settings = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
-        machines = [Debian(settings, mounted, name, self) for name in names or (f"host{n}" for n in numbers)]
+        machines = [Debian(settings, mounted, name, self, root) for name in names or (f"host{n}" for n in numbers)]
         for number, machine in zip(numbers, machines):
             machine.address = f"10.0.0.{number}"
             machine.files |= {

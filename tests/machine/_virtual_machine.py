@@ -20,6 +20,7 @@ ADDRESS, MAC = "10.0.0.3", "52:54:00:00:00:03"
 PACKAGES = (
     "linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,systemd-resolved,udev,dbus,iproute2,procps,openssh-server,"
     "sudo,nginx,curl,bind9-dnsutils,ca-certificates,docker.io,docker-cli,docker-compose,busybox-static,apparmor,ufw,"
+    "dnsmasq-base,"
     "libuv1t64,libsodium23,libjansson4,libhttp-parser2.9,libllhttp9.2"  # for a package from Debian 12 or 13
 )
 FILES = {

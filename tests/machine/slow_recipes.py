@@ -3,6 +3,7 @@
 A boot takes a minute, so the tests share one machine. They run in the order of their numbers, and build on each other.
 An emulated machine is slow, so they check orders of events, and not times."""
 
+import ipaddress
 import itertools
 import json
 import os
@@ -114,7 +115,7 @@ class Recipes(unittest.TestCase):
                 machine.until(command, address)
 
     def test_02_systemd_resolved_resolves_names_and_caches_no_failure(self):
-        unit, enable = _manual.section("docs/dns.md", "systemd-resolved")
+        unit, enable, _ = _manual.section("docs/dns.md", "systemd-resolved")
         machine.install(unit)
         follow(enable, "udevadm settle")
         self.assertIn(ADDRESS, follow("getent hosts host3.node.selkie"))
@@ -159,8 +160,8 @@ class Recipes(unittest.TestCase):
     def assert_compose_is_healthy(self):
         """The catalog waits for the members of the snapshot, and only then can the status report them as failed."""
         follow("docker exec selkie-ui-1 selkie wait --members 3 --synced --timeout 5m")
-        targets = f"curl -sS -w %{{http_code}} -u anybody:$(cat {CLUSTER}/view.token) 127.0.0.1:9746/v1/targets"
-        machine.until(targets, "200")
+        targets = f"curl -sSi -u anybody:$(cat {CLUSTER}/view.token) http://127.0.0.1:9746/v1/targets"
+        machine.until(targets, "HTTP/1.1 200")
         self.assertNotIn("failed", follow("docker exec selkie-ui-1 selkie members"))
         machine.until("docker exec selkie-ui-1 selkie status", "Healthy")
         self.assertNotRegex(follow(as_user(f"{COMPOSE} logs")), "(?i)(warn|error).*/run/secrets")
@@ -275,6 +276,20 @@ class Recipes(unittest.TestCase):
         network.filter()
         follow(wait)
         machine.until("getent hosts db.service.selkie", "10.0.0.1")
+
+    def test_12_with_dnsmasq_only_the_default_bridge_loses_the_hosts_names(self):
+        """tests/systemd/slow_resolvers.py has the recipes that leave a host in this state."""
+        machine.install(
+            _manual.file("docs/dns.md", "/etc/dnsmasq.d/local.conf"),
+            _manual.file("docs/dns.md", "/etc/dnsmasq.d/selkie.conf"),
+        )
+        machine.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
+        follow("dnsmasq --conf-dir=/etc/dnsmasq.d --no-resolv --server=10.0.0.254", "systemctl restart docker")
+        _, on_network = _manual.block("docs/docker.md", "docker network create").commands
+        machine.until(on_network, "10.0.0.1")
+        self.assertIn("10.0.0.2", follow("docker run --rm --network apps debian:13-slim getent hosts host2.test"))
+        servers = follow("docker run --rm debian:13-slim sed -n 's/^nameserver//p' /etc/resolv.conf").split()
+        self.assertEqual({ipaddress.ip_address(server).is_global for server in servers}, {True})
 
 
 if __name__ == "__main__":

@@ -46,9 +46,10 @@ class Recipes(unittest.TestCase):
             machine.until("getent ahostsv4 web.service.selkie", other.address)
 
     def forward_dns(self, unit, *blocks):
+        """On machines that already use their own resolver. slow_resolvers.py has the other machines."""
         for machine in self.boot():
-            machine.install(*blocks)
             machine.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
+            machine.install(*blocks)
         self.exercise(unit, self.resolve)
 
     def test_dnsmasq(self):
