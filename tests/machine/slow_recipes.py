@@ -43,11 +43,11 @@ tar -C image -c . | docker import --change 'USER 1000' - my-scheduler
 printf 'FROM selkie\\nENTRYPOINT []\\n' | docker build -t debian:13-slim -
 """
 ADD_USER = """useradd --create-home --groups docker alice
-chmod 755 /home/alice
-cp -r packaging /home/alice
-chown -R alice /home/alice
+chmod 755 ~alice
+cp -r packaging ~alice
+chown -R alice ~alice
 """
-CLUSTER = "/home/alice/selkie-cluster"
+CLUSTER = "~alice/selkie-cluster"
 COMPOSE = f"cd {CLUSTER} && docker compose"
 
 
@@ -172,9 +172,9 @@ class Recipes(unittest.TestCase):
         self.assert_compose_is_healthy()
         self.assertIn("denied", machine.run(f"runuser -u nobody -g alice cat {CLUSTER}/cluster.key")[1])
 
-        read_secrets = f"cat /home/alice/cluster.key {CLUSTER}/cluster.key {CLUSTER}/view.token"
+        read_secrets = f"cat ~alice/cluster.key {CLUSTER}/cluster.key {CLUSTER}/view.token"
         secrets = follow(read_secrets)
-        for directory in "/home/alice", CLUSTER:
+        for directory in "~alice", CLUSTER:
             machine.run(as_user(f"cd {directory}\n{start}"))
             self.assertEqual(follow(read_secrets), secrets, "pasting the recipe again has replaced a secret")
 
