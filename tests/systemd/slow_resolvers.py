@@ -99,6 +99,7 @@ class Resolvers(unittest.TestCase):
 
     def test_systemd_resolved_that_programs_have_bypassed(self):
         self.machine.succeed("apt install systemd-resolved && ln -sf /run/systemd/resolve/resolv.conf /etc")
+        self.machine.succeed("systemctl restart systemd-resolved")  # the package starts it before D-Bus has its policy
         self.machine.write("/etc/systemd/network/10-lan.network", "[Match]\nName=host0\n[Network]\nDHCP=ipv4\n")
         self.use_dhcp("systemctl enable systemd-networkd && systemctl restart systemd-networkd")
         _, *commands = _manual.section("docs/dns.md", "systemd-resolved")
