@@ -7,7 +7,7 @@ import _selkie
 from _command import call
 
 ROOT = _selkie.SOURCE / "build/debian-stock"
-PACKAGES = "systemd-sysv,dbus,iproute2,procps,sudo,bind9-dnsutils,dnsmasq-base,ifupdown,isc-dhcp-client"
+PACKAGES = "systemd-sysv,dbus,iproute2,procps,sudo,bind9-dnsutils,dnsmasq-base,ifupdown,isc-dhcp-client,netbase"
 AVAILABLE = ("dnsmasq", "resolvconf", "systemd-resolved", "network-manager", "firewalld")  # after a change, delete ROOT
 APT_SETTINGS = 'APT::Get::Assume-Yes "true";\nAPT::Install-Recommends "false";\nDpkg::Use-Pty "false";\n'
 
