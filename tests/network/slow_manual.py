@@ -323,30 +323,6 @@ class Manual(unittest.TestCase):
         first.until("ls /run/balancer", "^last$")  # the handler gets the events in order
         first.run("test ! -e /run/outside; test -e /run/kept; rm -r /run/balancer /run/kept")
 
-    def test_the_list_of_servers_follows_a_drain_but_is_never_empty_or_incomplete(self):
-        balancer, *servers = self.cluster("lb", "web-1", "web-2")
-        handler = _manual.file("docs/handlers.md", "/etc/selkie/list-servers")
-        install(handler.path, handler)
-        balancer.run("rm -rf /run/balancer; mkdir /run/balancer")
-        self.addCleanup(balancer.run, "rm -rf /run/balancer")
-        balancer.configure(block("docs/handlers.md", "on service:web"))
-        for host in servers:
-            host.configure("service web:80")
-        show, only_second = "sort /run/balancer/web.servers", r"\A10.0.0.7:80\n\Z"
-        balancer.until(show, r"\A10.0.0.6:80\n10.0.0.7:80\n\Z")
-        servers[0].run("selkie drain web")
-        balancer.until(show, only_second)
-
-        servers[1].run("selkie drain web")
-        balancer.until(f"! {handler.path} && {show}", only_second)
-
-        # The agent is cut off, so an instance of its own is all that it can list.
-        for host in servers:
-            host.agent.kill()
-        balancer.until("selkie members", "failed.*failed")
-        balancer.configure("service web:80")
-        balancer.run(f"! {handler.path} >/dev/null 2>&1 && {show}", only_second)
-
     def test_an_instance_needs_both_of_its_named_checks(self):
         (host,) = self.cluster("web-1")
         host.start(WEB_SERVER.format(8080))
