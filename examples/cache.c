@@ -1,6 +1,7 @@
 /* A cache that is sharded across its members. Start two: `cache cluster.key 127.0.0.1:7000` and
  * `cache cluster.key 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into the other.
  * A miss prints an empty line. The end of the input, SIGTERM and SIGINT stop a member.
+ * When you restart the first cache, give it a seed too, or all entries can be lost.
  *
  * Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a
  * network partition can lose all. Reads can return overwritten values until the members agree again. */
