@@ -383,11 +383,24 @@ class Manual(unittest.TestCase):
         first.run(block("docs/kv.md", "selkie kv set --ttl") + "selkie kv delete ban/198.51.100.7")
         first.until("tail -n +2 changes", lambda output: comparable(output) == comparable(block("docs/kv.md", "{")))
 
-        export, restore = block("docs/kv.md", "(umask 077").commands
-        first.run(f"{export}; selkie kv export flags/ >flags.json; selkie kv set flags/extra on")
+        first.run("selkie kv export flags/ >flags.json; selkie kv set flags/extra on")
         first.run(block("docs/kv.md", "selkie kv delete --prefix"))
         self.assertEqual(re.findall(r"(?:ban|flags)/\S+", first.run("selkie kv list")), ["flags/checkout"])
-        first.run(f"{restore}; stat -c %a backup.json; selkie kv list", "^600$.*ban/203.0.113.9")
+
+    def test_a_backup_survives_later_exports_and_restores_a_prefix_or_all_keys(self):
+        host, _ = self.cluster("web-1", "web-2")
+        export = block("docs/kv.md", "(umask 077")
+        host.run(f"selkie kv set ban/1 ssh; selkie kv set flag old\n{export}")
+        (backup,) = host.home.glob("backup*.json")
+        self.assertEqual(backup.stat().st_mode & 0o777, 0o600)
+
+        self.assertFalse(host.attempt(f"export SELKIE_SOCKET=no-agent\n{export}"))
+        host.run(f"selkie kv delete --prefix ban/; selkie kv set flag new; sleep 1\n{export}")
+        self.assertIn("ban/1", backup.read_text())
+
+        host.run(f"cp {backup} backup.json")
+        host.run(block("docs/kv.md", "jq ") + "selkie kv list", "ban/1 .* ssh$.*flag .* new$")
+        host.run(block("docs/kv.md", "selkie kv import backup") + "selkie kv list", "flag .* old$")
 
     def test_merging_a_file_that_was_kept_aside(self):
         (host,) = self.hosts("web-1")

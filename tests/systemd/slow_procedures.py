@@ -21,7 +21,7 @@ SETUP, *PASSES = _manual.section("docs/credentials.md", "Migrate from a shared k
 (CHANGE_RIGHTS,) = _manual.section("docs/credentials.md", "Change a machine's rights")
 REVOKE = _manual.block("docs/credentials.md", "selkie revoke web-1")
 (RETIRE,) = _manual.section("docs/maintenance.md", "Retire a machine")
-BACK_UP, RESTORE = _manual.section("docs/kv.md", "Backup and restore")
+BACK_UP, *_, RESTORE = _manual.section("docs/kv.md", "Backup and restore")
 
 HOSTS = "ops-1 ops-2 lb db-1 db-2 db-3 web-1 web-2 web-3".split()  # the first two are also host1 and host2
 QUESTION = "dig @127.0.0.1 -p 8600 +short web.service.selkie"
@@ -167,8 +167,9 @@ class Procedures(unittest.TestCase):
         self.until_settled("web-2")
 
     def lose_all_machines(self):
-        self.admin.succeed(f"cd /var/backups && {BACK_UP.commands[0]}")
-        self.workstation.run("ssh root@ops-1 cat /var/backups/backup.json >backup.json")
+        self.admin.succeed("mkdir /run/alpine && busybox --install -s /run/alpine")  # its tools have fewer options
+        self.assertEqual(self.admin.succeed(f"cd /var/backups && PATH=/run/alpine:$PATH && {BACK_UP}"), "")
+        self.workstation.run("ssh root@ops-1 'cat /var/backups/backup-*.json' >backup.json")
         for name in self.machines.keys() - {"web-1"}:
             self.power_off(name)
             self.machines[name].format_disk()
