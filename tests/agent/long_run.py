@@ -97,7 +97,7 @@ class Run(unittest.TestCase):
         line = re.search("selkie run --one dump .*", (_selkie.SOURCE / "docs/jobs.md").read_text()).group()
         results = self.cron(line.replace("/srv", "."))
         self.assertEqual({(done.returncode, done.stderr) for done, _ in results}, {(0, "")})
-        (archive,) = [path for _, folder in results for path in folder.glob("dump.gz")]
+        (archive,) = [path for _, folder in results for path in folder.glob("dump.sql.gz")]
         self.assertIn(b"UTC", gzip.decompress(archive.read_bytes()))
 
     def test_errors_for_shell_syntax_point_to_sh(self):

@@ -269,7 +269,7 @@ def the_commands_of_the_manual_work(work, prefix, libdir):
     for block in (
         _manual.block("docs/library.md", "cc member.c"),
         _manual.block("docs/programs.md", "cc -shared plugin.c"),
-        _manual.block("docs/programs.md", "selkie keygen"),
+        _manual.block("docs/programs.md", "test -s cluster.key"),
         _manual.block("lab/docs/simulator.md", "cc scenario.c"),
     ):
         commands, _, for_cmake = block.partition("\n\n")

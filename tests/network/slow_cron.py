@@ -45,7 +45,7 @@ class Machine:
         self.srv.mkdir(parents=True)
         (self.folder / "bin").mkdir()
         (self.folder / "empty").touch()
-        (self.srv / "dump.gz").write_bytes(gzip.compress(b"earlier\n"))
+        (self.srv / "dump.sql.gz").write_bytes(gzip.compress(b"earlier\n"))
         for program in (_selkie.SELKIE, shutil.which("cron")):
             shutil.copy(program, self.folder / "bin")
         for name in ("backup", "reports", "certbot"):
@@ -93,7 +93,7 @@ class Cron(unittest.TestCase):
         for job, file, on_owner, on_others in (
             ("backup", "backup", "\n", ""),
             ("renew", "certbot", "-q renew\n", ""),
-            ("dump", "dump.gz", "/srv UTC\n", "earlier\n"),
+            ("dump", "dump.sql.gz", "/srv UTC\n", "earlier\n"),
             ("quoting", "quoting", "a  b\n", ""),
         ):
             contents = [machine.read(file) for machine in machines]

@@ -88,7 +88,7 @@ class Cluster:
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / name).write_text(text)
             (self.folder / name).chmod(0o755)
-        for name in ("etc/selkie", "srv", "var/lib/prometheus/node-exporter"):
+        for name in ("etc/selkie/conf.d", "srv", "var/lib/prometheus/node-exporter"):
             (self.folder / name).mkdir(parents=True)
         self.authority = Authority(self.folder) if has_credentials else None
         self.key = _selkie.run("keygen")[1]
@@ -105,7 +105,7 @@ class Cluster:
     def start_usual_members(self, *db_flags):
         web = "--tag", "role=web", "--service", "web:8080", "--on", f"query:uptime={self.folder}/program"
         settings = write_secret(self.folder / "etc/selkie/agent.conf", "log-level info\n")
-        self.start("web-1", *web, "--tag", "first=yes", "--config", settings)
+        self.start("web-1", *web, "--tag", "first=yes", "--config", settings, "--config", settings.parent / "conf.d")
         self.start("web-2", *web)
         self.start("db-1", *db_flags)
         self.start("db-2", *db_flags)
@@ -178,6 +178,17 @@ class Examples(unittest.TestCase):
                 output = cluster.type("\n".join([*self.examples[page], check]), **variables)
                 self.assertRegex(output, re.compile(wanted, re.S))
 
+    def test_no_example_replaces_a_key_a_credential_or_a_backup(self):
+        cluster = Cluster(self.enterContext(Agents()), has_credentials=True)
+        cluster.start("web-1")
+        files = {"agent": "cluster.key", "keygen": "cluster.key", "credential": "web.credential", "kv": "flags.json"}
+        for page, name in files.items():
+            with self.subTest(page):
+                path = write_secret(cluster.folder / name, "precious\n")
+                (line,) = [line for line in self.examples[page] if f">{name}" in line]
+                cluster.spawn(line).communicate(timeout=DEADLINE)
+                self.assertEqual(path.read_text(), "precious\n")
+
     def test_agent(self):
         cluster = Cluster(self.enterContext(Agents()))
         keygen, *starts = self.examples["agent"]
@@ -214,7 +225,7 @@ class Examples(unittest.TestCase):
         cluster = Cluster(self.enterContext(Agents()))
         cluster.start("web-1", "--tag", "role=db", "--election", "scheduler quorum=1 supervised")
         lines = [line.split("  root  ")[-1] for line in self.examples["run"]]
-        output = cluster.type("\n".join([*lines, "zcat srv/dump.gz"]))
+        output = cluster.type("\n".join([*lines, "zcat srv/dump.sql.gz"]))
         self.assertRegex(output, r"(?s)ran backup.*ran mail -v.*ran scheduler.*ran dump")
 
 

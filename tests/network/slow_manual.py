@@ -88,6 +88,10 @@ class Host:
         self.case.assertRegex(self.output, f"(?ms){pattern}")
         return self.output
 
+    def paste(self, script):
+        """As in a terminal, a command that fails does not keep the next line from running."""
+        return self.attempt(f"set +e\n{script}")
+
     def until(self, script, expected):
         """Repeat it until its output matches a pattern, or satisfies a function: members need time to agree."""
         matches = expected if callable(expected) else re.compile(expected, re.M | re.S).search
@@ -299,20 +303,19 @@ class Manual(unittest.TestCase):
         install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
         install("/etc/selkie/page-somebody", LOGGER)
         install("/etc/selkie/deploy", LOGGER)
-        first.run("mkdir /run/balancer")
         first.configure(block("docs/handlers.md", "on member-join") + "tag role=web")
         second.configure("tag role=db\nservice web:80 check=tcp check-every=1s")
-        first.until("ls /run/balancer; cat calls", "^db-1$.*page-somebody +service-failing db-1web")
+        first.until("ls /run/selkie/members; cat calls", "^db-1$.*page-somebody +service-failing db-1web")
         second.run(block("docs/handlers.md", "selkie event"))
         second.until(block("docs/handlers.md", "selkie query"), "web-1: .*load average")
         second.agent.kill()
         first.until("cat calls", "deploy +event db-1.*page-somebody +member-failed db-1")
-        first.until("ls /run/balancer", lambda output: "db-1" not in output)
+        first.until("ls /run/selkie/members", lambda output: "db-1" not in output)
 
     def test_the_handler_stays_in_its_directory(self):
         first, creator, remover, last = self.hosts("web-1", "outside", "kept", "last")
         install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
-        first.run("rm -rf /run/balancer; mkdir /run/balancer; touch /run/kept")
+        first.run("rm -rf /run/selkie; mkdir /run/selkie; touch /run/selkie/kept")
         first.start_agent(block("docs/handlers.md", "on member-join").commands[0])
         creator.start_agent("join web-1\nname ../outside")
         remover.start_agent("join web-1\nname ../kept")
@@ -320,8 +323,8 @@ class Manual(unittest.TestCase):
         remover.run("selkie leave")
         first.until("selkie members", r"\.\./kept +\S+ +left")
         last.start_agent("join web-1")
-        first.until("ls /run/balancer", "^last$")  # the handler gets the events in order
-        first.run("test ! -e /run/outside; test -e /run/kept; rm -r /run/balancer /run/kept")
+        first.until("ls /run/selkie/members", "^last$")  # the handler gets the events in order
+        first.run("test ! -e /run/selkie/outside; test -e /run/selkie/kept; rm -r /run/selkie")
 
     def test_an_instance_needs_both_of_its_named_checks(self):
         (host,) = self.cluster("web-1")
@@ -358,6 +361,47 @@ class Manual(unittest.TestCase):
         host.start(block("docs/from-serf.md", "selkie agent"))
         seed.until("selkie members", "web-1 +10.0.0.6:7947 +alive .*role=web")
         host.until("cat calls", "member-join.*host1")
+
+    def test_moving_a_handler_of_serf_never_loses_it(self):
+        (host,) = self.hosts("host1")
+        move = block("docs/from-serf.md", "test ! /etc/serf/")
+        old, new = pathlib.Path("/etc/serf/balance.sh"), pathlib.Path("/etc/selkie/balance.sh")
+        old.parent.mkdir(exist_ok=True)
+        install(old, LOGGER)
+        for failing in ("cp", "systemctl"):
+            host.paste(f"systemctl() {{ :; }}; {failing}() {{ false; }}\n{move}")
+            self.assertFalse(old.is_symlink(), failing)
+        for _ in range(2):
+            host.paste(f"systemctl() {{ :; }}\n{move}")
+            self.assertTrue(old.is_symlink())
+            self.assertEqual(new.read_bytes(), LOGGER.encode())
+
+    def test_a_deployment_restarts_no_server_that_it_could_not_drain(self):
+        (host,) = self.hosts("web-1")
+        install(host.home / "sudo", LOGGER)
+        deploy = block("docs/health-checks.md", "selkie drain web ")
+        self.assertFalse(host.paste(deploy))
+        self.assertFalse((host.home / "calls").exists())
+        host.start_agent("service web:80")
+        self.assertTrue(host.paste(deploy), host.output)
+        host.run("cat calls; selkie services", "restart web.*passing")
+
+    def test_the_examples_for_programs_create_a_key_only_once(self):
+        (host,) = self.hosts("web-1")
+        for recipe in block("docs/programs.md", "test -s"), block("contrib/mosquitto/README.md", "cc -shared"):
+            (keygen,) = [command for command in recipe.commands if "keygen" in command]
+            key = host.run(f"rm cluster.key; {keygen}; cat cluster.key", "[0-9a-f]{64}")
+            self.assertEqual(host.run(f"{keygen}; cat cluster.key"), key)
+
+    def test_a_dump_that_fails_is_reported_and_keeps_the_last_dump(self):
+        (host,) = self.cluster("db-1")
+        _, line = block("docs/jobs.md", "0 5 ").commands
+        job = line.split(maxsplit=5)[5].replace("/srv", str(host.home))
+        install(host.home / "dump", "#!/bin/sh\necho complete\n")
+        host.run(job)
+        install(host.home / "dump", "#!/bin/sh\necho half; exit 1\n")
+        self.assertFalse(host.attempt(job))
+        host.run("zcat *.gz", "complete")
 
     def test_jobs(self):
         first, second = self.cluster("db-1", "db-2", settings="tag role=db")

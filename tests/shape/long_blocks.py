@@ -10,7 +10,6 @@ import _tree
 NOT_RUN = [
     ("docs/getting-started.md", "   member web-1", "a diagram"),
     ("docs/platforms.md", "scripts/setup static", "installs on the machine; tests/static runs scripts/static"),
-    ("docs/platforms.md", "tar -C /", "unpacks into the machine's root directory"),
     ("docs/docker.md", "skopeo copy", "needs a registry; tests/static/slow_image.py copies the image to a directory"),
     ("docs/from-serf.md", "serf agent", "Serf's command, with a placeholder for its key"),
     ("docs/interop.md", "udp_agent", "needs foca's agent, a Rust program"),

@@ -1,9 +1,11 @@
-"""The RPM in a Debian that systemd booted: a cluster with its unit, an upgrade, and its removal."""
+"""The RPM in a Debian that systemd booted: a cluster with its unit, an upgrade, and its removal. The
+tar archive has the same files."""
 
 import re
 import unittest
 
 import _debian
+import _manual
 import _selkie
 import _static
 from _command import call
@@ -35,6 +37,16 @@ class Rpm(unittest.TestCase):
         code, output = self.debian.run(script)
         self.assertEqual(code, 0, f"{script}: {output}{self.debian.run('journalctl -u selkie -u other')[1]}")
         return output
+
+    def test_the_archive_replaces_the_program_and_keeps_the_settings_and_the_key(self):
+        version = RPM.split("-")[1]
+        recipe = "cd /mnt\n" + _manual.block("docs/platforms.md", "archive=").replace("VERSION", version)
+        self.succeed(recipe)
+        self.succeed(f"test -s {CONF} && selkie keygen >{_debian.KEY} && echo older >/usr/bin/selkie")
+        self.debian.path(CONF).write_text(SETTINGS)
+        self.succeed(recipe)
+        self.assertEqual(self.debian.path(CONF).read_text(), SETTINGS)
+        self.succeed("systemctl enable --now selkie && selkie members")
 
     def test_its_life(self):
         self.succeed(f"rpm --force-debian --nodeps --install {RPM}")
