@@ -14,7 +14,7 @@ SETUP, *PASSES = _manual.section("docs/credentials.md", "Migrate from a shared k
 TRUST, ISSUE = (block.split("\n", 1)[1] for block in PASSES[:2])  # once a pass has begun, the check is about the next
 (ROLL_BACK,) = _manual.section("docs/credentials.md", "Roll back")
 (ADD,) = _manual.section("docs/credentials.md", "Add a machine")
-(CHANGE_RIGHTS,) = _manual.section("docs/credentials.md", "Change a machine's rights")
+CHANGE_RIGHTS = "".join(_manual.section("docs/credentials.md", "Change a machine's rights"))
 REVOKE, REVOKE_GROUP = _manual.section("docs/credentials.md", "A machine was compromised")
 NEW_AUTHORITY, REMOVE_AUTHORITY = _manual.section("docs/credentials.md", "Replace the authority")
 RECOVER = _manual.block("docs/troubleshooting.md", "selkie kv merge")
@@ -113,10 +113,9 @@ class Site(unittest.TestCase):
         self.finish_with(PASSES[2])
 
     def add_workers(self):
-        issue, *steps, _ = split_commands(ADD)
-        self.follow(issue)
+        install, _ = ADD.rsplit("&&", 1)  # the last command needs systemd
         for host in ("worker-1", "worker-2"):
-            self.follow(*(step.replace("worker-1", host) for step in steps))
+            self.follow(install.replace("worker-1", host))
             self.boot(host)
         self.until_agreed()
 

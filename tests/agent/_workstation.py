@@ -31,7 +31,7 @@ class Workstation:
 
     def attempt(self, command):
         """Exit status and output, as in a terminal."""
-        save = "{ declare -p hosts old SELKIE_AUTHORITY; declare -f; } >state 2>/dev/null"
+        save = "{ declare -p hosts old new SELKIE_AUTHORITY; declare -f; } >state 2>/dev/null"
         script = f". ./state\n{command}\nstatus=$?; set +e; {save}; exit $status"
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         options = {"env": self.environment, "cwd": self.folder, "text": True, "timeout": DEADLINE}

@@ -184,11 +184,10 @@ class Credentials(_site.Case):
 
     def add_workers(self):
         (recipe,) = _manual.section("docs/credentials.md", "Add a machine")
-        issue, *steps, start = _workstation.split_commands(recipe.replace("cluster prod", "cluster selkie"))
-        self.assertEqual(start, "ssh root@worker-1 systemctl enable --now selkie")
-        self.follow(issue)
+        install, start = recipe.replace("cluster prod", "cluster selkie").rsplit("&&", 1)
+        self.assertEqual(start.strip(), "ssh root@worker-1 systemctl enable --now selkie")
         for worker in self.workers:
-            self.follow(*(step.replace("worker-1", worker.name) for step in steps))
+            self.follow(install.replace("worker-1", worker.name))
             worker.boot()
         self.until_agreed()
 

@@ -18,7 +18,7 @@ from _workstation import Workstation, split_commands  # noqa: E402
 
 SETUP, *PASSES = _manual.section("docs/credentials.md", "Migrate from a shared key")
 (ADD,) = _manual.section("docs/credentials.md", "Add a machine")
-(CHANGE_RIGHTS,) = _manual.section("docs/credentials.md", "Change a machine's rights")
+CHANGE_RIGHTS = "".join(_manual.section("docs/credentials.md", "Change a machine's rights"))
 REVOKE = _manual.block("docs/credentials.md", "selkie revoke web-1")
 (RETIRE,) = _manual.section("docs/maintenance.md", "Retire a machine")
 BACK_UP, *_, RESTORE = _manual.section("docs/kv.md", "Backup and restore")
