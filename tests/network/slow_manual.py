@@ -129,7 +129,7 @@ class Manual(unittest.TestCase):
 
     def test_getting_started(self):
         first, second = self.hosts("web-1", "web-2")
-        keygen, agent, *banner, join = block("docs/getting-started.md", "selkie keygen >cluster.key").commands
+        keygen, agent, *banner, join = block("docs/getting-started.md", "test -s cluster.key").commands
         first.run(f"{keygen}; echo 10.0.0.5 host1 >>/etc/hosts")
         first.start(f"{agent} --dns 127.0.0.1:8600 --service web:80")
         first.until("cat log", ".*".join(map(re.escape, [*banner, join])))

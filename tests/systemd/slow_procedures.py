@@ -98,7 +98,7 @@ class Procedures(unittest.TestCase):
 
     def start_with_key(self, name):
         machine = self.machines[name]
-        make_key, copy_key, *start = _manual.block("docs/getting-started.md", "selkie keygen >/").commands
+        make_key, copy_key, *start = _manual.block("docs/getting-started.md", "test -s /").commands
         self.assertEqual(copy_key, f"scp host1:{_debian.KEY} {_debian.KEY.rpartition('/')[0]}/")
         if machine is self.admin:
             machine.succeed(f"{make_key} && cp {_debian.KEY} /srv")
