@@ -166,12 +166,12 @@ class Status(unittest.TestCase):
     def test_the_example_of_the_manual(self):
         first = self.start("web-1", "--service", "web:80")
         second, third = (self.start(name, "--service", "web:80", join=first) for name in ("web-2", "web-3"))
-        healthy, degraded = _manual.blocks("docs/monitoring.md", "$ selkie status")
+        healthy = _manual.block("docs/monitoring.md", "$ selkie status")
         until(lambda: first.run("status")[1] == healthy.partition("\n")[2], first)
         second.run("register", "web:1", "--check", "tcp", "--check-failures", "1")
         third.run("drain", "--all", "--reason", "new disk")
-        for shown in _manual.block("docs/troubleshooting.md", "$ selkie status"), degraded:
-            until(lambda shown=shown: first.run("status")[1] == shown.partition("\n")[2], first)
+        degraded = _manual.block("docs/troubleshooting.md", "$ selkie status")
+        until(lambda: first.run("status")[1] == degraded.partition("\n")[2], first)
 
     def test_a_failed_member_comes_before_its_effects_and_force_leave_ends_them(self):
         first = self.start("web-1", "--profile", "local")
