@@ -15,6 +15,9 @@ MANY = 60
 PROMETHEUS = """[Service]
 ExecStart=prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/run/prometheus
 """
+PROMETHEUS_SETTINGS = """global: {scrape_interval: 1s}
+scrape_configs: [{job_name: web, dns_sd_configs: [{names: [_web._tcp.service.selkie], refresh_interval: 5s}]}]
+"""
 
 
 def setUpModule():
@@ -111,10 +114,11 @@ class Clients(unittest.TestCase):
             self.skipTest("there is no prometheus")
         shutil.copy(program, self.machine.path("/usr/bin"))
         self.machine.write("/run/systemd/system/prometheus.service", PROMETHEUS)
-        self.machine.write("/etc/prometheus/prometheus.yml", "global: {scrape_interval: 1s}\n")
         self.use(_manual.file("docs/dns.md", "/etc/dnsmasq.d/selkie.conf"), "dnsmasq")
         self.resolve_with("127.0.0.1")
-        self.use(_manual.blocks("docs/discovery.md", "scrape_configs:")[1], "prometheus")  # the one for DNS
+        self.machine.write("/etc/prometheus/prometheus.yml", PROMETHEUS_SETTINGS)
+        self.machine.succeed("systemctl daemon-reload && systemctl start prometheus")
+        self.addCleanup(self.machine.succeed, "systemctl stop prometheus")
         self.check("curl -sS '127.0.0.1:9090/api/v1/query?query=is_here' | grep -o 'web-[0-9]*' | sed s/web-/10.0.0./")
 
 

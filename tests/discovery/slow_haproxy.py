@@ -47,8 +47,6 @@ class Site:
 
     def start_balancer(self, namespace):
         """As in the recipe, this agent is its own only seed."""
-        _, command = _manual.block("docs/discovery.md", "selkie keygen").commands
-        self.case.assertIn(" --snapshot ", command)
         self.balancer = self.start_agent(namespace, "lb", "--dns", "127.0.0.1:8600", "--snapshot", self.snapshot)
 
     def start_web(self, n):

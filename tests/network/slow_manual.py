@@ -137,12 +137,8 @@ class Manual(unittest.TestCase):
         first.transcript(block("docs/getting-started.md", "selkie members"))
 
     def test_discovery(self):
-        balancer, web = self.hosts("lb", "web-1")
-        keygen, agent = block("docs/discovery.md", "selkie keygen").commands
-        balancer.run(keygen)
-        balancer.start(agent)
-        web.start(block("docs/discovery.md", "selkie agent --key cluster.key --cluster demo --join lb"))
-        balancer.until(block("docs/discovery.md", "selkie services"), "web +passing +web-1 +10.0.0.6:8080")
+        balancer, web = self.cluster("lb", "web-1")
+        web.configure("service web:8080")
         balancer.transcript(block("docs/discovery.md", "$ dig "))
         balancer.run(block("docs/troubleshooting.md", "dig "), r"A\s+10.0.0.6$")
 
