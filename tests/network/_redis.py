@@ -1,4 +1,4 @@
-"""The Redis recipe of docs/failover.md, with its files as they are written there, and a client that keeps writing."""
+"""The recipe of contrib/redis, with its files as they are written there, and a client that keeps writing."""
 
 import json
 import os
@@ -45,7 +45,7 @@ class Server:
     def install_redis(self, folder):
         self.folder = folder
         folder.mkdir()
-        (folder / "redis.conf").write_text(_manual.file("docs/failover.md", "/etc/redis/redis.conf"))
+        (folder / "redis.conf").write_text(_manual.file("contrib/redis/README.md", "/etc/redis/redis.conf"))
         (folder / "redis-server").symlink_to(SERVER)
 
     def inside(self, *command):
@@ -124,11 +124,11 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.network = self.enterContext(_network.Network())
         folder = self.network.agents.folder
-        script = _manual.file("docs/failover.md", "/etc/selkie/redis-role")
+        script = _manual.file("contrib/redis/README.md", "/etc/selkie/redis-role")
         script = script.replace("/usr/local/bin", str(ROOT / "contrib/redis"))
         (folder / "redis-role").write_text(script)
         (folder / "redis-role").chmod(0o755)
-        settings = "dns 127.0.0.1:8600\n" + _manual.file("docs/failover.md", "/etc/selkie/conf.d/db.conf")
+        settings = "dns 127.0.0.1:8600\n" + _manual.file("contrib/redis/README.md", "/etc/selkie/conf.d/db.conf")
         (folder / "agent.conf").write_text(settings.replace("/etc/selkie", str(folder)))
         self.start_machines()
         self.start_client(self.observer.namespace)

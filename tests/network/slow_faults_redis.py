@@ -1,4 +1,4 @@
-"""The Redis recipe of docs/failover.md has one primary after each fault, and loses only what that page says. The
+"""The recipe of contrib/redis has one primary after each fault, and loses only what that page says. The
 primary is always the victim."""
 
 import itertools

@@ -1,4 +1,4 @@
-"""The Redis recipe of docs/failover.md elects a primary after a frozen agent, restarts and a long outage."""
+"""The recipe of contrib/redis elects a primary after a frozen agent, restarts and a long outage."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""With the Redis recipe of docs/failover.md, a replica that lacks data does not become the primary."""
+"""With the recipe of contrib/redis, a replica that lacks data does not become the primary."""
 
 import time
 

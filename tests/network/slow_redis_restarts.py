@@ -1,4 +1,4 @@
-"""With the Redis recipe of docs/failover.md, a primary that restarts without its data does not erase the replicas."""
+"""With the recipe of contrib/redis, a primary that restarts without its data does not erase the replicas."""
 
 import shutil
 import time

@@ -1,4 +1,4 @@
-"""With the Redis recipe of docs/failover.md, a client writes again in the documented time.
+"""With the recipe of contrib/redis, a client writes again in the documented time.
 
 Most of a handover's time is that of the handlers' processes, which would wait for the CPU beside other tests. So this
 test runs alone."""
