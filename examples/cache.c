@@ -165,14 +165,16 @@ static void serve_and_move(selkie_thread *cluster, size_t open_max) {
     move_entries(cluster, open_max);
 }
 
-/* Returns false if a move has failed, or the time ran out. The last member still owns its keys, and moves nothing. */
+/* Returns false if a move has failed since the start, or the time ran out. The program then exits with status 1. The
+ * last member still owns its keys, so it moves nothing, and succeeds although its entries are reported as lost. */
 static bool hand_over(selkie_thread *cluster) {
     if (selkie_thread_set_available(cluster, false) != 0) /* gives up the keys, but can still send */
         return false;
     struct pollfd notifications = {selkie_thread_fd(cluster), POLLIN, 0};
     for (const uint64_t end = selkie_clock_us() + STOP_US; selkie_clock_us() < end;) {
         next_to_move = 0; /* a request that was still queued can fill any slot */
-        /* No other requests need room now, and moves to a member that hangs must not hold up the rest. */
+        /* No other requests need room now, and moves to a member that hangs must not hold up the rest. They stay open
+         * until that member is declared failed, so they can still fill max_outgoing_bytes until the time runs out. */
         serve_and_move(cluster, SIZE_MAX);
         if (next_to_move == SLOTS && open_moves == 0)
             return failed_moves == 0;

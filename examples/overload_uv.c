@@ -13,7 +13,6 @@ static void render(uv_work_t *work) { /* stands for the real work */
     nanosleep(&(struct timespec){.tv_nsec = WORK_US * 1000}, NULL);
 }
 
-/* example: serve */
 enum { THREADS = 4 }; /* of libuv's pool */
 
 struct job {
@@ -46,7 +45,6 @@ static void on_request(void *ctx, const struct selkie_node_message *request) { /
     open_jobs++;
     uv_queue_work(uv_default_loop(), &job->work, render, on_rendered);
 }
-/* end: serve */
 
 int main(int argc, char **argv) {
     if (argc < 3)

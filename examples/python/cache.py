@@ -82,7 +82,9 @@ def start_move(key: bytes) -> None:
 
 @cluster.on(selkie.OwnersChange)
 async def move_entries(_: selkie.OwnersChange) -> None:
-    """A member that stops waits for this handler, for half of leave_timeout."""
+    """A member that stops waits for this handler, for half of leave_timeout. A slow machine moves about 5,000 small
+    entries per second, with an RTT of 2 ms. Moves to a member that hangs stay open until it is declared failed, so they
+    can use up MOVES_MAX until the time runs out."""
     for index, key in enumerate(list(entries), 1):
         if index % 100 == 0:
             await asyncio.sleep(0)  # a scan can take seconds, and requests must not wait for its end
@@ -98,6 +100,7 @@ async def move_entries(_: selkie.OwnersChange) -> None:
 
 @cluster.on(selkie.StateChange)
 def report_loss(change: selkie.StateChange) -> None:
+    """Also counts the moves that have failed since the start. The last owner has no successor, and reports all."""
     lost = len(entries) + unconfirmed
     if change.state == selkie.State.LEFT and lost > 0:
         print(f"{lost} entries were not handed over", file=sys.stderr)

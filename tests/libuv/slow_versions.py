@@ -1,4 +1,4 @@
-"""The tests of selkie-uv and selkie-thread pass with the versions of libuv that docs/library.md names. conda-forge has
+"""The tests of selkie-uv and selkie-thread pass with the versions of libuv in docs/dev/testing.md. conda-forge has
 their headers and libraries."""
 
 import os
@@ -15,7 +15,8 @@ sys.path.insert(0, str(_selkie.SOURCE / "scripts"))
 import ctest_results  # noqa: E402
 
 DIRECTORY = _selkie.SOURCE / "build/libuv"
-VERSIONS = re.search(r"with libuv ([\d.]+) and ([\d.]+\d)", (_selkie.SOURCE / "docs/library.md").read_text()).groups()
+PAGE = (_selkie.SOURCE / "docs/dev/testing.md").read_text()
+VERSIONS = re.search(r"with libuv ([\d.]+) and ([\d.]+\d)", PAGE).groups()
 
 
 class Libuv(unittest.TestCase):

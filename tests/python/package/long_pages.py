@@ -1,4 +1,4 @@
-"""The Python blocks of all pages. A block is a file of examples/python, which another test runs, or it runs here."""
+"""The Python blocks of all pages. A block comes from a file that another test runs, or it runs here."""
 
 import ast
 import asyncio
@@ -57,7 +57,7 @@ class Pages(Case):
         tests = "".join(path.read_text() for path in runners)
         for path, code in BLOCKS:
             if path:
-                self.assertEqual(code, (SOURCE / path).read_text())
+                self.assertIn(code, (SOURCE / path).read_text())
             else:
                 self.assertTrue(any(f'"{word}"' in code for word in RUN_HERE), code)
         for path in SOURCE.glob("examples/python/*.py"):
