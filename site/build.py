@@ -31,6 +31,12 @@ MARKDOWN = ["*.md", "tests/*.md", "tests/*/*.md", *(f"{top}/**/*.md" for top in 
 LANGUAGES = {".c": "c", ".h": "c", ".py": "python", ".yaml": "yaml", ".yml": "yaml", ".cmake": "cmake"}
 SECTION = re.compile(r'<h(\d)[^>]*id="(.*?)">(.*?)</h\d>(.*?)(?=<h\d|\Z)', re.S)  # in the output of mandoc
 DIRECTORIES = {"include/selkie": "reference/c/index"}
+# The pages that have other pages below them in the sidebar, and the files that list those.
+NAVIGATION = {
+    "index.md": "site/navigation.rst",
+    "docs/protocol/README.md": "site/navigation-protocol.rst",
+    "CONTRIBUTING.md": "site/navigation-development.rst",
+}
 
 
 def link_to_page(match: re.Match[str]) -> str:
@@ -114,7 +120,8 @@ def sources(reference: Reference) -> dict[str, bytes]:
     for name in sorted(path.relative_to(ROOT).as_posix() for pattern in MARKDOWN for path in ROOT.glob(pattern)):
         files[staged_name(name)] = relink(reference, name, files).encode()
         reference.targets[name] = ("file", staged_name(name).removesuffix(".md"), "")
-    files["index.md"] += f"\n```{{eval-rst}}\n{(ROOT / 'site/navigation.rst').read_text()}```\n".encode()
+    for name, navigation in NAVIGATION.items():
+        files[name] += f"\n```{{eval-rst}}\n{(ROOT / navigation).read_text()}```\n".encode()
     for page, text in reference.pages.items():
         files[f"{page}.rst"] = text.encode()
         if page.startswith("files/"):
