@@ -42,11 +42,21 @@ MISTAKES = [
 ]
 
 # Pages with long lines of code, the widths of a phone and of common screens, and the blocks that a page cuts off.
-WITH_CODE = ["index", "docs/engine", "docs/discovery", "reference/commands/selkie-agent"]
+WITH_CODE = ["index", "docs/getting-started", "docs/engine", "docs/discovery", "reference/commands/selkie-agent"]
 WITH_CODE += [f"docs/protocol/{page}" for page in ("engine", "node", "messages", "elections", "store", "credentials")]
-WIDTHS = [390, 1024, 1280, 1366, 1920]
+PHONE_WIDTH = 390
+WIDTHS = [1024, 1280, 1366, 1920]
 CUT_OFF = """[...document.querySelectorAll('article pre, article .Bd')]
     .filter(block => block.scrollWidth > block.clientWidth + 1 || block.getBoundingClientRect().right > innerWidth)
+    .map(block => block.innerText.slice(0, 40))"""
+# On a phone, a block keeps its lines, and scrolls by itself. These blocks do not.
+WRAPPED_OR_STUCK = """[...document.querySelectorAll('article pre')]
+    .filter(block => {
+        block.scrollLeft = block.scrollWidth;
+        const showsEnd = block.scrollLeft + block.clientWidth + 1 >= block.scrollWidth;
+        const fits = block.getBoundingClientRect().right <= innerWidth;
+        return getComputedStyle(block).whiteSpace != 'pre' || !showsEnd || !fits;
+    })
     .map(block => block.innerText.slice(0, 40))"""
 
 
@@ -87,6 +97,8 @@ class Site(unittest.TestCase):
                 for width in WIDTHS:
                     browser.resize(width, 900)
                     self.assertEqual(browser.value(CUT_OFF), [], f"{page} at {width} pixels")
+                browser.resize(PHONE_WIDTH, 900)
+                self.assertEqual(browser.value(WRAPPED_OR_STUCK), [], page)
 
     def test_each_mistake_fails_the_build(self):
         source = self.folder / "selkie"
