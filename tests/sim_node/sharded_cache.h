@@ -3,7 +3,7 @@
  * An *episode* writes all keys, has up to three faults while members read and write, lets the cluster agree, and then
  * reads all keys. A read is *old* if it returns a confirmed write, although a later write was confirmed before it.
  *
- * Two things reach the limits of tenures that docs/sharding.md states: a restart late in a partition, which ends a
+ * Two things reach the limits of tenures in docs/protocol/messages.md: a restart late in a partition, which ends a
  * process that has handled writes; and the read-through cache, in which no handover repairs a missed write. Only there,
  * an old read that these limits explain is *excused*. */
 #ifndef SHARDED_CACHE_H
