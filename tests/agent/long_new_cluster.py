@@ -9,7 +9,7 @@ from _agents import Agents, _selkie, until
 from _credentials import write_secret
 from _workstation import Workstation, split_commands
 
-(NEW_CLUSTER,) = _manual.section("docs/credentials.md", "Start a new cluster")
+NEW_CLUSTER = "".join(_manual.section("docs/credentials.md", "Start a new cluster"))
 RECONFIGURE = split_commands(_manual.block("docs/credentials.md", "selkie authority new cluster.authority"))[-1]
 HOSTS = ("ops-1", "ops-2", "web-1")
 

@@ -44,7 +44,7 @@ class OneMachineIsOff(Site):
         until(lambda: "is revoked" in self.running["web-1"].text())
         self.assert_out("web-1")
         self.rebuild("web-1", "store-read")
-        self.assertIn("worker-2.worker (left) has an older credential", self.paste(REVOKE_GROUP)[2])
+        self.assertIn("worker-2.worker (left) has an older credential", self.paste(REVOKE_GROUP)[1])
         self.assert_out("worker-1", "worker-1.worker")
         self.boot("worker-2")
         self.workstation.run(split_commands(REVOKE_GROUP)[2])
@@ -104,7 +104,7 @@ class OneReloadIsRefused(Site):
         self.assert_rejoins("ops-1")
 
         with self.refusing("worker-2"):
-            output = self.paste(REVOKE_GROUP)[2]
+            output = self.paste(REVOKE_GROUP)[1]
         self.assertIn("nothing was installed", output)
         self.assertIn("worker-2.worker (alive) has an older credential", output)
         self.workstation.run(split_commands(REVOKE_GROUP)[2])

@@ -139,7 +139,7 @@ class Recipes(unittest.TestCase):
 
     def test_a_client_socket(self):
         for machine in self.boot():
-            machine.succeed("useradd --user-group web")
+            machine.succeed("groupadd -f web && useradd --gid web web")
             machine.install(
                 _manual.file("docs/registration.md", "/etc/selkie/conf.d/web.conf"),
                 _manual.file("docs/registration.md", "/etc/systemd/system/selkie.service.d/web.conf"),
@@ -186,14 +186,14 @@ class Recipes(unittest.TestCase):
     def test_redis(self):
         script = (_manual.SOURCE / "contrib/redis/redis-failover").read_text()
         for machine in self.boot(3):
-            redis = _manual.file("docs/failover.md", "/etc/redis/redis.conf")
+            redis = _manual.file("contrib/redis/README.md", "/etc/redis/redis.conf")
             machine.write(redis.path, machine.path(redis.path).read_text() + redis)
-            machine.write("/usr/local/bin/redis-failover", script, 0o755)
+            machine.write("/usr/local/bin/redis-failover", script)
             machine.install(
-                _manual.file("docs/failover.md", "/etc/selkie/conf.d/db.conf"),
-                _manual.file("docs/failover.md", "/etc/selkie/redis-role"),
+                _manual.file("contrib/redis/README.md", "/etc/selkie/conf.d/db.conf"),
+                _manual.file("contrib/redis/README.md", "/etc/selkie/redis-role"),
             )
-            machine.succeed("chown selkie /etc/selkie/redis-role && chmod 700 /etc/selkie/redis-role")
+            machine.succeed(_manual.block("contrib/redis/README.md", "chmod 755"))
         client = "REDISCLI_AUTH=change-me redis-cli -h $(dig @127.0.0.1 -p 8600 +short db.leader.selkie)"
         counts = []
 
@@ -202,6 +202,7 @@ class Recipes(unittest.TestCase):
             write = f"printf 'incr count\\nwait 2 5000\\n' | {client} | paste -sd , | grep -xE '[0-9]+,2'"
             counts.append(int(machine.until(write, ",2\n").split(",")[0]))
 
+        check(machine)  # before anything has restarted the agents
         self.exercise("redis-server", check)
         self.assertEqual(counts, sorted(set(counts)))
 
