@@ -296,7 +296,7 @@ class Manual(unittest.TestCase):
 
     def test_handlers(self):
         first, second = self.cluster("web-1", "db-1")
-        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
+        install("/etc/selkie/track-members", block("docs/handlers.md", "#!/bin/sh"))
         install("/etc/selkie/page-somebody", LOGGER)
         install("/etc/selkie/deploy", LOGGER)
         first.configure(block("docs/handlers.md", "on member-join") + "tag role=web")
@@ -310,7 +310,7 @@ class Manual(unittest.TestCase):
 
     def test_the_handler_stays_in_its_directory(self):
         first, creator, remover, last = self.hosts("web-1", "outside", "kept", "last")
-        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
+        install("/etc/selkie/track-members", block("docs/handlers.md", "#!/bin/sh"))
         first.run("rm -rf /run/selkie; mkdir /run/selkie; touch /run/selkie/kept")
         first.start_agent(block("docs/handlers.md", "on member-join").commands[0])
         creator.start_agent("join web-1\nname ../outside")

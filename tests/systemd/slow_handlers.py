@@ -15,7 +15,7 @@ class Handlers(unittest.TestCase):
     def test_the_files_of_the_members_follow_the_cluster_after_a_reboot(self):
         machines = first, second = self.enterContext(_debian.Network()).boot(2)
         _leaders.start_cluster(machines)
-        first.install(_manual.file("docs/handlers.md", "/etc/selkie/balance"))
+        first.install(_manual.file("docs/handlers.md", "/etc/selkie/track-members"))
         setting = _manual.block("docs/handlers.md", "on member-join").commands[0]
         first.write("/etc/selkie/conf.d/handlers.conf", f"{setting}\n")
         first.succeed("systemctl reload selkie")
