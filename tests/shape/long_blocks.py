@@ -23,7 +23,6 @@ READERS = {
     "_manual.file": lambda *arguments: [_manual.file(*arguments)],
     "_manual.blocks": _manual.blocks,
     "_manual.section": _manual.section,
-    "documented_commands": lambda heading: _manual.section("docs/upgrading.md", heading),  # of tests/upgrade
 }
 
 
@@ -38,7 +37,7 @@ def read_by(source):
 covered = [block for page, start, _ in NOT_RUN for block in _manual.blocks(page, start)]
 for path in (_tree.SOURCE / "tests").glob("*/*.py"):
     source = path.read_text()
-    if "_manual" in source or "documented_commands" in source:
+    if "_manual" in source:
         covered += read_by(source)
 places = {(block.page, block.line) for block in covered}
 everything = [block for page in _manual.PAGES for block in _manual.parse(page)]
