@@ -1,6 +1,7 @@
 /* A cache that is sharded across its members. Start two: `cache cluster.key 127.0.0.1:7000` and
  * `cache cluster.key 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into the other.
  * A miss prints an empty line. The end of the input, SIGTERM and SIGINT stop a member.
+ * When you restart the first cache, give it a seed too, or all entries can be lost.
  *
  * Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a
  * network partition can lose all. Reads can return overwritten values until the members agree again. */
@@ -164,14 +165,16 @@ static void serve_and_move(selkie_thread *cluster, size_t open_max) {
     move_entries(cluster, open_max);
 }
 
-/* Returns false if a move has failed, or the time ran out. The last member still owns its keys, and moves nothing. */
+/* Returns false if a move has failed since the start, or the time ran out. The program then exits with status 1. The
+ * last member still owns its keys, so it moves nothing, and succeeds although its entries are reported as lost. */
 static bool hand_over(selkie_thread *cluster) {
     if (selkie_thread_set_available(cluster, false) != 0) /* gives up the keys, but can still send */
         return false;
     struct pollfd notifications = {selkie_thread_fd(cluster), POLLIN, 0};
     for (const uint64_t end = selkie_clock_us() + STOP_US; selkie_clock_us() < end;) {
         next_to_move = 0; /* a request that was still queued can fill any slot */
-        /* No other requests need room now, and moves to a member that hangs must not hold up the rest. */
+        /* No other requests need room now, and moves to a member that hangs must not hold up the rest. They stay open
+         * until that member is declared failed, so they can still fill max_outgoing_bytes until the time runs out. */
         serve_and_move(cluster, SIZE_MAX);
         if (next_to_move == SLOTS && open_moves == 0)
             return failed_moves == 0;

@@ -1,6 +1,7 @@
 """A cache that is sharded across its members.
 Start several: `cache.py cluster.key 127.0.0.1:7000`, and `cache.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
 Then type `colour=blue` into one, and `colour` into another. A miss prints an empty line.
+When you restart the first cache, give it a seed too, or all entries can be lost.
 
 Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a network
 partition can lose all. Reads can return overwritten values until the members agree again."""
@@ -81,7 +82,9 @@ def start_move(key: bytes) -> None:
 
 @cluster.on(selkie.OwnersChange)
 async def move_entries(_: selkie.OwnersChange) -> None:
-    """A member that stops waits for this handler, for half of leave_timeout."""
+    """A member that stops waits for this handler, for half of leave_timeout. A slow machine moves about 5,000 small
+    entries per second, with an RTT of 2 ms. Moves to a member that hangs stay open until it is declared failed, so they
+    can use up MOVES_MAX until the time runs out."""
     for index, key in enumerate(list(entries), 1):
         if index % 100 == 0:
             await asyncio.sleep(0)  # a scan can take seconds, and requests must not wait for its end
@@ -97,6 +100,7 @@ async def move_entries(_: selkie.OwnersChange) -> None:
 
 @cluster.on(selkie.StateChange)
 def report_loss(change: selkie.StateChange) -> None:
+    """Also counts the moves that have failed since the start. The last owner has no successor, and reports all."""
     lost = len(entries) + unconfirmed
     if change.state == selkie.State.LEFT and lost > 0:
         print(f"{lost} entries were not handed over", file=sys.stderr)

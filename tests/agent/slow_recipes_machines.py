@@ -47,7 +47,7 @@ class OneMachineIsOff(Site):
         self.assertIn("worker-2.worker (left) has an older credential", self.paste(REVOKE_GROUP)[1])
         self.assert_out("worker-1", "worker-1.worker")
         self.boot("worker-2")
-        self.workstation.run(split_commands(REVOKE_GROUP)[1])
+        self.workstation.run(split_commands(REVOKE_GROUP)[2])
         self.until_agreed()
 
         self.shut_down("worker-1", "worker-2", "web-2")
@@ -107,7 +107,7 @@ class OneReloadIsRefused(Site):
             output = self.paste(REVOKE_GROUP)[1]
         self.assertIn("nothing was installed", output)
         self.assertIn("worker-2.worker (alive) has an older credential", output)
-        self.workstation.run(split_commands(REVOKE_GROUP)[1])
+        self.workstation.run(split_commands(REVOKE_GROUP)[2])
         self.assert_out("worker-1", "worker-1.worker")
 
 

@@ -88,6 +88,10 @@ class Host:
         self.case.assertRegex(self.output, f"(?ms){pattern}")
         return self.output
 
+    def paste(self, script):
+        """As in a terminal, a command that fails does not keep the next line from running."""
+        return self.attempt(f"set +e\n{script}")
+
     def until(self, script, expected):
         """Repeat it until its output matches a pattern, or satisfies a function: members need time to agree."""
         matches = expected if callable(expected) else re.compile(expected, re.M | re.S).search
@@ -125,7 +129,7 @@ class Manual(unittest.TestCase):
 
     def test_getting_started(self):
         first, second = self.hosts("web-1", "web-2")
-        keygen, agent, *banner, join = block("docs/getting-started.md", "selkie keygen >cluster.key").commands
+        keygen, agent, *banner, join = block("docs/getting-started.md", "test -s cluster.key").commands
         first.run(f"{keygen}; echo 10.0.0.5 host1 >>/etc/hosts")
         first.start(f"{agent} --dns 127.0.0.1:8600 --service web:80")
         first.until("cat log", ".*".join(map(re.escape, [*banner, join])))
@@ -133,12 +137,8 @@ class Manual(unittest.TestCase):
         first.transcript(block("docs/getting-started.md", "selkie members"))
 
     def test_discovery(self):
-        balancer, web = self.hosts("lb", "web-1")
-        keygen, agent = block("docs/discovery.md", "selkie keygen").commands
-        balancer.run(keygen)
-        balancer.start(agent)
-        web.start(block("docs/discovery.md", "selkie agent --key cluster.key --cluster demo --join lb"))
-        balancer.until(block("docs/discovery.md", "selkie services"), "web +passing +web-1 +10.0.0.6:8080")
+        balancer, web = self.cluster("lb", "web-1")
+        web.configure("service web:8080")
         balancer.transcript(block("docs/discovery.md", "$ dig "))
         balancer.run(block("docs/troubleshooting.md", "dig "), r"A\s+10.0.0.6$")
 
@@ -238,7 +238,7 @@ class Manual(unittest.TestCase):
             host.run("selkie wait --synced --members 3")
             # This machine's check has no result yet, so only the other machine can be in the answer.
             client.run("dig @127.0.0.1 -p 8600 +short web.service.selkie", r"^10\.0\.0\.")
-            host.run(inline_command("docs/upgrading.md", "selkie wait --service"))
+            host.run(block("docs/upgrading.md", "systemctl restart").split(" && ")[1])
 
     def test_services_and_health_checks(self):
         (host,) = self.hosts("web-1")
@@ -296,23 +296,22 @@ class Manual(unittest.TestCase):
 
     def test_handlers(self):
         first, second = self.cluster("web-1", "db-1")
-        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
+        install("/etc/selkie/track-members", block("docs/handlers.md", "#!/bin/sh"))
         install("/etc/selkie/page-somebody", LOGGER)
         install("/etc/selkie/deploy", LOGGER)
-        first.run("mkdir /run/balancer")
         first.configure(block("docs/handlers.md", "on member-join") + "tag role=web")
         second.configure("tag role=db\nservice web:80 check=tcp check-every=1s")
-        first.until("ls /run/balancer; cat calls", "^db-1$.*page-somebody +service-failing db-1web")
+        first.until("ls /run/selkie/members; cat calls", "^db-1$.*page-somebody +service-failing db-1web")
         second.run(block("docs/handlers.md", "selkie event"))
         second.until(block("docs/handlers.md", "selkie query"), "web-1: .*load average")
         second.agent.kill()
         first.until("cat calls", "deploy +event db-1.*page-somebody +member-failed db-1")
-        first.until("ls /run/balancer", lambda output: "db-1" not in output)
+        first.until("ls /run/selkie/members", lambda output: "db-1" not in output)
 
     def test_the_handler_stays_in_its_directory(self):
         first, creator, remover, last = self.hosts("web-1", "outside", "kept", "last")
-        install("/etc/selkie/balance", block("docs/handlers.md", "#!/bin/sh"))
-        first.run("rm -rf /run/balancer; mkdir /run/balancer; touch /run/kept")
+        install("/etc/selkie/track-members", block("docs/handlers.md", "#!/bin/sh"))
+        first.run("rm -rf /run/selkie; mkdir /run/selkie; touch /run/selkie/kept")
         first.start_agent(block("docs/handlers.md", "on member-join").commands[0])
         creator.start_agent("join web-1\nname ../outside")
         remover.start_agent("join web-1\nname ../kept")
@@ -320,32 +319,8 @@ class Manual(unittest.TestCase):
         remover.run("selkie leave")
         first.until("selkie members", r"\.\./kept +\S+ +left")
         last.start_agent("join web-1")
-        first.until("ls /run/balancer", "^last$")  # the handler gets the events in order
-        first.run("test ! -e /run/outside; test -e /run/kept; rm -r /run/balancer /run/kept")
-
-    def test_the_list_of_servers_follows_a_drain_but_is_never_empty_or_incomplete(self):
-        balancer, *servers = self.cluster("lb", "web-1", "web-2")
-        handler = _manual.file("docs/handlers.md", "/etc/selkie/list-servers")
-        install(handler.path, handler)
-        balancer.run("rm -rf /run/balancer; mkdir /run/balancer")
-        self.addCleanup(balancer.run, "rm -rf /run/balancer")
-        balancer.configure(block("docs/handlers.md", "on service:web"))
-        for host in servers:
-            host.configure("service web:80")
-        show, only_second = "sort /run/balancer/web.servers", r"\A10.0.0.7:80\n\Z"
-        balancer.until(show, r"\A10.0.0.6:80\n10.0.0.7:80\n\Z")
-        servers[0].run("selkie drain web")
-        balancer.until(show, only_second)
-
-        servers[1].run("selkie drain web")
-        balancer.until(f"! {handler.path} && {show}", only_second)
-
-        # The agent is cut off, so an instance of its own is all that it can list.
-        for host in servers:
-            host.agent.kill()
-        balancer.until("selkie members", "failed.*failed")
-        balancer.configure("service web:80")
-        balancer.run(f"! {handler.path} >/dev/null 2>&1 && {show}", only_second)
+        first.until("ls /run/selkie/members", "^last$")  # the handler gets the events in order
+        first.run("test ! -e /run/selkie/outside; test -e /run/selkie/kept; rm -r /run/selkie")
 
     def test_an_instance_needs_both_of_its_named_checks(self):
         (host,) = self.cluster("web-1")
@@ -383,6 +358,47 @@ class Manual(unittest.TestCase):
         seed.until("selkie members", "web-1 +10.0.0.6:7947 +alive .*role=web")
         host.until("cat calls", "member-join.*host1")
 
+    def test_moving_a_handler_of_serf_never_loses_it(self):
+        (host,) = self.hosts("host1")
+        move = block("docs/from-serf.md", "test ! /etc/serf/")
+        old, new = pathlib.Path("/etc/serf/balance.sh"), pathlib.Path("/etc/selkie/balance.sh")
+        old.parent.mkdir(exist_ok=True)
+        install(old, LOGGER)
+        for failing in ("cp", "systemctl"):
+            host.paste(f"systemctl() {{ :; }}; {failing}() {{ false; }}\n{move}")
+            self.assertFalse(old.is_symlink(), failing)
+        for _ in range(2):
+            host.paste(f"systemctl() {{ :; }}\n{move}")
+            self.assertTrue(old.is_symlink())
+            self.assertEqual(new.read_bytes(), LOGGER.encode())
+
+    def test_a_deployment_restarts_no_server_that_it_could_not_drain(self):
+        (host,) = self.hosts("web-1")
+        install(host.home / "sudo", LOGGER)
+        deploy = block("docs/health-checks.md", "selkie drain web ")
+        self.assertFalse(host.paste(deploy))
+        self.assertFalse((host.home / "calls").exists())
+        host.start_agent("service web:80")
+        self.assertTrue(host.paste(deploy), host.output)
+        host.run("cat calls; selkie services", "restart web.*passing")
+
+    def test_the_examples_for_programs_create_a_key_only_once(self):
+        (host,) = self.hosts("web-1")
+        for recipe in block("docs/programs.md", "test -s"), block("contrib/mosquitto/README.md", "cc -shared"):
+            (keygen,) = [command for command in recipe.commands if "keygen" in command]
+            key = host.run(f"rm cluster.key; {keygen}; cat cluster.key", "[0-9a-f]{64}")
+            self.assertEqual(host.run(f"{keygen}; cat cluster.key"), key)
+
+    def test_a_dump_that_fails_is_reported_and_keeps_the_last_dump(self):
+        (host,) = self.cluster("db-1")
+        _, line = block("docs/jobs.md", "0 5 ").commands
+        job = line.split(maxsplit=5)[5].replace("/srv", str(host.home))
+        install(host.home / "dump", "#!/bin/sh\necho complete\n")
+        host.run(job)
+        install(host.home / "dump", "#!/bin/sh\necho half; exit 1\n")
+        self.assertFalse(host.attempt(job))
+        host.run("zcat *.gz", "complete")
+
     def test_jobs(self):
         first, second = self.cluster("db-1", "db-2", settings="tag role=db")
         first.run("selkie tags set run=reports")
@@ -407,11 +423,24 @@ class Manual(unittest.TestCase):
         first.run(block("docs/kv.md", "selkie kv set --ttl") + "selkie kv delete ban/198.51.100.7")
         first.until("tail -n +2 changes", lambda output: comparable(output) == comparable(block("docs/kv.md", "{")))
 
-        export, restore = block("docs/kv.md", "(umask 077").commands
-        first.run(f"{export}; selkie kv export flags/ >flags.json; selkie kv set flags/extra on")
+        first.run("selkie kv export flags/ >flags.json; selkie kv set flags/extra on")
         first.run(block("docs/kv.md", "selkie kv delete --prefix"))
         self.assertEqual(re.findall(r"(?:ban|flags)/\S+", first.run("selkie kv list")), ["flags/checkout"])
-        first.run(f"{restore}; stat -c %a backup.json; selkie kv list", "^600$.*ban/203.0.113.9")
+
+    def test_a_backup_survives_later_exports_and_restores_a_prefix_or_all_keys(self):
+        host, _ = self.cluster("web-1", "web-2")
+        export = block("docs/kv.md", "(umask 077")
+        host.run(f"selkie kv set ban/1 ssh; selkie kv set flag old\n{export}")
+        (backup,) = host.home.glob("backup*.json")
+        self.assertEqual(backup.stat().st_mode & 0o777, 0o600)
+
+        self.assertFalse(host.attempt(f"export SELKIE_SOCKET=no-agent\n{export}"))
+        host.run(f"selkie kv delete --prefix ban/; selkie kv set flag new; sleep 1\n{export}")
+        self.assertIn("ban/1", backup.read_text())
+
+        host.run(f"cp {backup} backup.json")
+        host.run(block("docs/kv.md", "jq ") + "selkie kv list", "ban/1 .* ssh$.*flag .* new$")
+        host.run(block("docs/kv.md", "selkie kv import backup") + "selkie kv list", "flag .* old$")
 
     def test_merging_a_file_that_was_kept_aside(self):
         (host,) = self.hosts("web-1")
