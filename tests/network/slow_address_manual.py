@@ -36,7 +36,7 @@ class QuickStart(_address_case.Case):
             self.net.name(name, "127.0.1.1", on=machine)
 
     def assert_quick_start_works(self, pattern):
-        keygen, on_first, on_second = _manual.block("README.md", "selkie keygen").commands
+        keygen, on_first, on_second = _manual.block("README.md", "test -s cluster.key").commands
         dig = _manual.block("README.md", "$ dig").commands[0].removeprefix("$ ")
         os.chdir(self.directory)
         self.shell(keygen)
