@@ -11,19 +11,22 @@ FIGURES = [
     (r"up to (\d+) % of the requests", "docs/comparison.md", r"`agent-pauses` falls from (\d+) %"),
     (r"(\d+) of (\d+) faults", "docs/comparison.md", r"under (\d+) of the (\d+) faults"),
     (r"DNS in \(mean\) \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
+    (r"member data in \| (\S+) ms \| (\S+) ms", "docs/comparison.md", r"change of data, ms \| (\S+) \| (\S+)"),
+    (r"killed process in \| (\S+) s \| (\S+) s", "docs/comparison.md", r"killed process, s \| (\S+) \| (\S+)"),
+    (r"the process \| (\S+) MiB \| (\S+) MiB", "docs/comparison.md", r"resident memory at rest, MiB \| (\S+) \| (\S+)"),
     (r"with 10 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack \| (\S+) / (\S+)"),
     (r"with 1,000 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack (?:\|[^|]*){2}\| (\S+) / (\S+)"),
 ]
 
 # The words in the README, which gives a size in KB, and the row and column of docs/firmware.md that give it in bytes.
-FLASH, HEAP_WITHOUT_LIMITS, STACK = 0, 2, 3
+FLASH, FLASH_WITH_LTO, HEAP_WITH_32, STACK = 0, 1, 3, 6
 SIZES = [
     (r"(\d+) KB of flash", "plain build", FLASH),
-    (r"\| flash [^|]*\| (\S+) KB", "plain build", FLASH),
-    (r"\| heap [^|]*\| (\S+) KB", "plain build", HEAP_WITHOUT_LIMITS),
+    (r"\| flash [^|]*\| (\S+) KB", "plain build", FLASH_WITH_LTO),
+    (r"\| heap [^|]*\| (\S+) KB", "plain build", HEAP_WITH_32),
     (r"\| stack [^|]*\| (\S+) KB", "plain build", STACK),
-    (r"\| flash [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", FLASH),
-    (r"\| heap [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", HEAP_WITHOUT_LIMITS),
+    (r"\| flash [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", FLASH_WITH_LTO),
+    (r"\| heap [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", HEAP_WITH_32),
     (r"\| stack [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", STACK),
 ]
 
