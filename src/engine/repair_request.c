@@ -108,8 +108,9 @@ void repair_request_start(selkie *engine, const void *to) {
     identity_copy(&engine->type, &outgoing->to, to);
     /* P17.10: a member without repair replies only to an Announce. So until we have received a Share, every other
      * request is an Announce. The real request comes first, because we have usually just received a Feed. */
-    bool sends_announce = !repair->has_received_share && repair->unproductive_requests % 2 == 1;
+    bool sends_announce = false; /* once the counter has stopped, because only a request can bring a Share */
     if (repair->unproductive_requests < UINT8_MAX) {
+        sends_announce = !repair->has_received_share && repair->unproductive_requests % 2 == 1;
         repair->unproductive_requests++; /* counts as unproductive until its response changes something */
     }
     outgoing->request.filter.bytes = outgoing->filter;
