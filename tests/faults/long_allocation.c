@@ -53,7 +53,7 @@ static bool may_be_denied(const struct memory *memory, const struct reference *r
 }
 
 /* Take a step, and again until there is memory for it, or just once. The last result. A call that did not fail has
- * queued all that it has to tell. Only for what follows from a timer can nobody try again. */
+ * queued all that it has to tell. */
 static int take(struct world *world, const struct reference *reference, uint32_t step, bool again) {
     bool watched = may_be_denied(&world->memory, reference, step);
     struct snapshot before = {0};
@@ -74,7 +74,7 @@ static int take(struct world *world, const struct reference *reference, uint32_t
     if (result < 0 && (again || result != SELKIE_E_NOT_UNDEAD)) { /* it is not, if there was no memory to leave */
         fail_msg("step %u: %s", (unsigned)step, selkie_strerror(result));
     }
-    assert_true(scenario_is_timer(step) || updates_untold(world) == untold);
+    assert_true(updates_untold(world) == untold);
     return result;
 }
 
@@ -301,6 +301,22 @@ TEST(failures_of_known_members_are_accepted_and_queued_without_memory) {
     }
     assert_int_equal(selkie_active_count(world.engine), 1);
     assert_in_range(selkie_updates_backlog(world.engine), MEMBERS, MEMBERS + 1); /* with the source's own update */
+    world_end(&world);
+}
+
+/* 256 members fill the table exactly, with pages of either size. */
+/* Rules: P25.6 */
+TEST(a_suspicion_is_refuted_without_memory) {
+    struct world world;
+    world_init(&world, true);
+    start(&world);
+    hear_of_some(&world, 0, 0); /* of the source alone */
+    learn_of_some(&world, 0, 255, false /* disseminate */);
+    world.memory.chance = 100;
+    struct built_packet packet = packet_begin(selkie_identity(world.engine), 1, SELKIE_GOSSIP, 0, NULL);
+    packet_add_member(&packet, selkie_identity(world.engine), 0, SELKIE_SUSPECT);
+    assert_int_equal(world_deliver(&world, &packet), SELKIE_OK);
+    assert_int_equal(selkie_incarnation(world.engine), 1);
     world_end(&world);
 }
 

@@ -345,11 +345,6 @@ int scenario_take(struct world *world, uint32_t step, uint32_t scale) {
     return steps[kind].take(world, turns_before(kind) + turn, scale);
 }
 
-bool scenario_is_timer(uint32_t step) {
-    uint32_t turn;
-    return steps[kind_of(step, &turn)].take == let_time_pass;
-}
-
 void scenario_play(struct world *world, uint32_t scale) {
     for (uint32_t step = 0; step < scenario_length(); step++) {
         int result = scenario_take(world, step, scale);
