@@ -165,7 +165,9 @@ static bool require_writable_key(const struct consul_call *call) {
         return false;
     }
     /* Scripts take a failed read for a missing key, and write a default, which would replace the cluster's value. */
-    if (consul_has_failed_kv_read(call->consul, call->name) && consul_store_awaits_cluster(call->consul)) {
+    const bool lacks_store =
+        consul_store_unavailable(call->consul) != NULL && consul_store_awaits_cluster(call->consul);
+    if (lacks_store && consul_has_failed_kv_read(call->consul, call->name)) {
         consul_fail(call->request, 503,
                     "a read of this key has failed, and this agent does not have its cluster's store yet: read the key "
                     "again later, or use `selkie kv` to change it anyway");

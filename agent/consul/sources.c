@@ -39,7 +39,11 @@ const char *consul_store_unavailable(struct consul *consul) {
     if (!status.is_synced) {
         return "the key-value store is not synced yet";
     }
-    return is_store_alone(consul, &status) ? "this agent has not compared its store with another member yet" : NULL;
+    if (is_store_alone(consul, &status)) {
+        return "this agent has not compared its store with another member yet";
+    }
+    (void)json_object_clear(consul->unread_keys);
+    return NULL;
 }
 
 bool consul_source_is_starting(const struct consul *consul, enum consul_source source) {

@@ -31,6 +31,13 @@ class Defaults(_consul_api.Case):
     def test_a_single_agent_accepts_the_write(self):
         self.assertEqual(self.write_after_failed_read(self.start_at(2, "--join", "127.0.0.2")), 200)
 
+    def test_a_failed_read_is_forgotten_once_reads_work(self):
+        agent = self.start_at(2, "--join", "127.0.0.2")
+        self.assertEqual(ask(agent, "kv/color?wait=1ms").status, 503)
+        until(lambda: ask(agent, "kv/size").status == 404, agent)
+        agent.run("join", "127.0.0.3")  # that machine does not run yet
+        self.put(agent, "kv/color", "blue")
+
     def test_the_first_machine_refuses_only_that_key_and_only_until_the_second_runs(self):
         first = self.start_at(1, "--join", "127.0.0.1,127.0.0.2")
         self.assertEqual(_kv.run(first, "get", "size")[0], 1)  # it waits until the store is synced alone
