@@ -91,7 +91,7 @@ class Keys(unittest.TestCase):
         for agent, (before, after) in zip(self.all, skipped_passes):
             self.reload_with(agent, before)
             self.assertIn("cut off", self.reload_with(agent, after))
-            until(lambda: "cut off from members" in agent.text(), agent)
+            until(lambda: "is cut off from them" in agent.text(), agent)
             self.reload_with(agent, old)
             until(self.agree, *self.all)
 
@@ -111,7 +111,7 @@ class Keys(unittest.TestCase):
             agent.signal(signal.SIGHUP)
         self.start("d")
         until(self.agree, *self.all)
-        self.assertIn("cut off from members", self.all[0].text())
+        self.assertIn("is cut off from them", self.all[0].text())
 
     def test_a_member_that_is_away_is_not_locked_out(self):
         away = self.all.pop()
