@@ -73,11 +73,11 @@ struct selkie_node_election_options {
      * its lease. In return, nobody leads for a little longer than the lease after the leader has crashed, and after
      * all voters have joined together. It has no effect without a quorum.
      *
-     * No voter may begin with a shorter lease while a longer one may still run. If the leader is cut off, such a voter
-     * can cause two leaders: after a restart with a lower value, after a crash soon after the value was lowered, or as
-     * a new voter that passes 0. Version 0.11 counts as 3 s. So to shorten the lease, call selkie_node_join_election
-     * again on all running voters, and wait for the length of the old lease before you restart or add a voter. Or stop
-     * all voters and their work first. Raising the value is always safe. */
+     * No voter may begin with a shorter lease while a longer one may still run. Such a voter can cause two leaders, as
+     * when the leader is cut off: after a restart with a lower value, after a crash soon after the value was lowered,
+     * or as a new voter that passes 0. Version 0.11 counts as 3 s. So to shorten the lease, call
+     * selkie_node_join_election again on all running voters, and wait for the old lease plus 4 s before you restart or
+     * add a voter. Or stop all voters and their work first. Raising the value is always safe. */
     uint64_t lease_us;
 };
 

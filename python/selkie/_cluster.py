@@ -178,8 +178,8 @@ class Cluster(BaseCluster):
         :param service: this member is a candidate only while it has exactly one instance of this service, which passes
             its health check and is not draining
         :param lease: 3 to 60 seconds, and the same on every voter. The task outlasts outages that are about 3 seconds
-            shorter, but the first election and a failover after a crash take the whole lease. If the leader is cut off,
-            **a voter that starts with a shorter lease can cause two leaders**: after a restart, after a crash soon
+            shorter, but the first election and a failover after a crash take the whole lease.
+            **A voter that starts with a shorter lease can cause two leaders**: after a restart, after a crash soon
             after the lease was lowered, or as a new voter without this argument. To lower it, first stop all voters
         """
         options = c_election(election, quorum, priority, service, c_duration("stop_timeout", stop_timeout), lease)
