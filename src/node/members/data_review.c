@@ -11,15 +11,6 @@ static struct data_signer *signer_at(const selkie_node *node, const struct selki
     return &slots_find(node, member->slot)->signer;
 }
 
-/* Takes the result of a call to the engine. If the engine lacked memory, schedules another review and returns false. */
-static bool had_enough_memory(selkie_node *node, int error) {
-    node_check(node, error);
-    if (error == SELKIE_E_NO_MEMORY) {
-        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
-    }
-    return error != SELKIE_E_NO_MEMORY;
-}
-
 /* Gives this node a new identity. The engine renews its identity when it learns that the current one is down for good,
  * so this feeds it such an update, without gossiping it. */
 static void renew_identity(selkie_node *node) {
@@ -29,7 +20,11 @@ static void renew_identity(selkie_node *node) {
                                          .incarnation = UINT16_MAX,
                                          .state = SELKIE_DOWN,
                                          .flags = SELKIE_LEFT};
-    (void)had_enough_memory(node, selkie_apply_many(node->engine, &update, 1, false));
+    const int error = selkie_apply_many(node->engine, &update, 1, false);
+    node_check(node, error);
+    if (error == SELKIE_E_NO_MEMORY) {
+        node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
+    }
 }
 
 /* Verifies held data again after a change of our credential. The data has counted as unsigned so far, or we no longer
@@ -93,9 +88,10 @@ static void expel_if_revoked(selkie_node *node, const struct selkie_member *memb
         signer_at(node, member)->is_revoked = true;
     }
     if (signed_data_is_revoked(node, member->slot) && !signer_at(node, member)->is_expelled) {
-        const bool is_expelled =
-            member->state == SELKIE_DOWN || had_enough_memory(node, selkie_declare_down(node->engine, &identity));
-        signer_at(node, member)->is_expelled = is_expelled;
+        if (member->state != SELKIE_DOWN) {
+            node_check(node, selkie_declare_down(node->engine, &identity));
+        }
+        signer_at(node, member)->is_expelled = true;
     }
 }
 
