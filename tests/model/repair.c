@@ -168,7 +168,7 @@ static void ask(struct model *model, struct id to) {
     struct repair *repair = &model->repair;
     struct ask_fields ask;
     unsigned char body[2 + ASK_FIELDS + FILTER_MOST] = {0};
-    bool announce = !repair->understood && repair->fruitless % 2 == 0;
+    bool announce = !repair->understood && repair->fruitless % 2 == 1 && repair->fruitless < UINT8_MAX;
     repair->fruitless += repair->fruitless < UINT8_MAX;
     if (announce || !make_ask(model, &ask)) {
         expect_send(model, SELKIE_ANNOUNCE, &to, NULL, 0);

@@ -57,10 +57,12 @@ static void leave(void) {
 
 /* ---- States ---- */
 
-/* The first request goes out after 20 ms, and the second after 60 ms. With one other member, no view can differ. */
+/* The first request goes out after 20 ms, and the second after 60 ms. */
 /* Rules: P17.10 */
 LEDGER_TEST(a_node_has_joined_after_its_first_repair_request) {
-    form_others(2);
+    form_others(LEDGER_MEMBERS);
+    ledger_run(SELKIE_S(10));    /* until gossip is idle, and brings no member data by chance */
+    ledger.network.delay_us = 0; /* no datagram overtakes another */
     start("10.0.0.2");
     ledger_run(SELKIE_MS(40));
     assert_string_equal(states, "joining joined");
