@@ -22,6 +22,7 @@ from _loopback import free_address
 FOLDER = pathlib.Path(__file__).resolve().parent
 VERSIONS = sorted(path for path in FOLDER.iterdir() if (path / "headers").is_dir())
 FLAGS = ["-std=c11", "-O0", "-pipe", "-Wall", "-Wextra", "-Werror", "-Wno-error=deprecated-declarations"]
+FLAGS += ["-Wno-error=missing-field-initializers"]  # structs grow at their end, and zero selects the default
 LINKER = ["-fuse-ld=gold"] if shutil.which("ld.gold") else []  # which takes half the time
 SECONDS = 120  # far more than anything here takes
 AT_ONCE = 4  # programs, most of which wait for each other or for timers
