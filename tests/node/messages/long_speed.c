@@ -233,12 +233,20 @@ static unsigned tcp_kb_per_s(struct line_options options) {
     return (unsigned)(1000 * mb_per_s);
 }
 
-/* The line carries 6 MB/s. The queue never raises the RTT by more than a tenth. */
+/* The line carries 6 MB/s. The queue never raises the RTT by more than a tenth. TCP's share depends on the phase of
+ * the two flows: with one seed in eight, it gets only 36 %. */
 /* Rules: P34.23, P34.33 */
 TEST(tcp_keeps_its_share_of_a_shallow_queue) {
+    enum { SEEDS = 8 };
     struct line_options options = line_of(50, SELKIE_MS(20));
     options.queue_bytes /= 10;
-    assert_in_range(tcp_kb_per_s(options), 2500, 4000);
+    unsigned sum = 0;
+    for (options.seed = 1; options.seed <= SEEDS; options.seed++) {
+        const unsigned tcp = tcp_kb_per_s(options);
+        assert_in_range(tcp, 2000, 4000);
+        sum += tcp;
+    }
+    assert_in_range(sum / SEEDS, 2500, 4000);
 }
 
 /* The line carries 11 MB/s, and its queue lasts for 1 ms. */
