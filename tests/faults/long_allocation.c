@@ -131,6 +131,7 @@ static bool survives_one(bool by_equal_keys, uint32_t which, const struct refere
     } else {
         assert_true(denied);
     }
+    world.memory.fail_at = 0; /* if the scenario has not reached that request, the check must not meet it */
     scenario_check_usable(&world);
     world_end(&world);
     return denied;
