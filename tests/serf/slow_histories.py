@@ -31,7 +31,8 @@ TOLERATED = {
     ),
     "time of failures": (
         "after several seconds, and much later on an agent that is cut off",
-        "[sooner](failure-detection.md), so Serf and selkie can disagree about a short outage: one runs the"
+        "sooner for a killed agent, but in a cluster of ten [about a second later](comparison.md#crashes-and-pauses)"
+        " for a crashed machine. So Serf and selkie can disagree about a short outage: one runs the"
         " `member-failed` and `member-join` handlers, and the other runs none",
     ),
     "own leave": ("an agent that leaves can run its own `member-leave` handlers", "only the other agents run theirs"),
