@@ -135,6 +135,7 @@ static void become_leader(selkie_node *node, struct election *election, uint64_t
     campaign->lease_ends = lease_ends;
     campaign->timeouts = 0;
     terms_note_leader(node, election, campaign->term);
+    election->vote.recent_leader = campaign->number; /* P36.41; the number is 0 without a quorum */
     round_close(&election->round);
 }
 

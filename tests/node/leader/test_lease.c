@@ -190,3 +190,15 @@ ELECTION_TEST(a_rolling_restart_in_any_order_does_not_wait_for_the_lease) {
         network_free(&cluster);
     }
 }
+
+/* Rules: P36.41 */
+ELECTION_TEST(a_leader_that_has_just_raised_the_lease_votes_for_its_successor) {
+    settle(3, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        join(i, 2, LEASE_US);
+    }
+    network_run(&cluster, SELKIE_S(3));
+    network_crash(&cluster, 2);
+    assert_int_equal(selkie_node_set_candidate(election_node(LEADER), "", false), 0);
+    assert_int_equal(named_wait("", 0, SELKIE_S(12)), 1);
+}
