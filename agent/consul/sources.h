@@ -10,7 +10,7 @@ enum consul_source {
     CONSUL_FROM_STORE    /* 503 while the store is stalled or not synced. Depends on the prefix `name` */
 };
 
-/* Returns why the store may lack entries, or NULL. In that case reads work, so it forgets those that have failed. */
+/* Returns why the store may lack entries, or NULL. Before it returns NULL, it forgets the failed reads. */
 const char *consul_store_unavailable(struct consul *consul);
 
 /* Returns true if the agent has or expects other members, and has not received their entries yet. */

@@ -1,4 +1,5 @@
 /* In a cut, the Consul-compatible API still lists the services. A balancer removes what that list omits. */
+#include "agent/catalog/state.h"
 #include "agent/consul/catalog_reads.h"
 #include "reader.h"
 
@@ -62,6 +63,32 @@ TEST_WITH(the_list_waits_for_the_records_of_a_member_that_restarts_after_a_cut, 
     announce_record_that_never_arrives(WEB);
     RUN_UNTIL(service("web") == NULL || !answers(CONSUL_CATALOG_SERVICES), 120)
     assert_false(answers(CONSUL_CATALOG_SERVICES));
+}
+
+/* Readers come more often than the catalog decides its readiness. */
+static void expect_list_to_follow_records(bool are_complete) {
+    const uint64_t version = view->version;
+    for (unsigned waited_ms = 0; (catalog->counts.lacking_records == 0) != are_complete; waited_ms++) {
+        assert_in_range(waited_ms, 0, 20000);
+        network_run(&network, SELKIE_MS(1));
+        (void)catalog_update(catalog);
+    }
+    assert_int_not_equal(view->readiness, CATALOG_READY);
+    assert_int_equal(answers(CONSUL_CATALOG_SERVICES), are_complete);
+    assert_true(view->version > version);
+}
+
+CLUSTER_TEST(readers_notice_at_once_when_the_list_comes_and_goes_after_a_cut) {
+    for (unsigned member = WEB; member < MEMBERS; member++) {
+        network_crash(&network, member);
+    }
+    RUN_UNTIL(view->readiness == CATALOG_CUT_OFF, 120)
+    start_numbered(WEB);
+    RUN_UNTIL(!member_at(WEB)->is_failed, 120)
+    announce_record_that_never_arrives(WEB);
+    expect_list_to_follow_records(false);
+    assert_int_equal(selkie_node_announce_records(node_of(WEB), 0, 0), 0);
+    expect_list_to_follow_records(true);
 }
 
 TEST_WITH(an_agent_that_is_leaving_lists_no_services, set_up_three, tear_down) {
