@@ -26,7 +26,8 @@ int main(int argc, char **argv) {
 
     const struct selkie_members *members = selkie_thread_members(cluster);
     for (size_t i = 1; i < members->count; i++) /* the first member is this program */
-        printf("%s %s\n", members->list[i].name, selkie_member_status_name(members->list[i].status));
+        if (members->list[i].status != SELKIE_MEMBER_LEFT)
+            printf("%s %s\n", members->list[i].name, selkie_member_status_name(members->list[i].status));
     selkie_members_free(members);
     return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
 }

@@ -42,11 +42,12 @@ class Member(unittest.TestCase):
         self.assertEqual(one.output.readline(), f"{second} joined\n")
 
     def test_a_program_lists_the_members_and_leaves(self):
-        key, first, second = self.key_file("1"), free_address(), free_address()
+        key, first = self.key_file("1"), free_address()
         member = self.start(key, first)
-        command = [example("list_members"), key, second, first]
-        self.assertEqual(subprocess.check_output(command, text=True, timeout=SECONDS), " alive\n")  # it has no name
-        self.assertIn(f"{second} left\n", member.output)
+        for second in free_address(), free_address():  # the second run must not list the first
+            command = [example("list_members"), key, second, first]
+            self.assertEqual(subprocess.check_output(command, text=True, timeout=SECONDS), " alive\n")  # it has no name
+            self.assertIn(f"{second} left\n", member.output)
 
     def test_members_on_poll_meet(self):
         first, second = free_address(), free_address()
