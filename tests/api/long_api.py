@@ -39,7 +39,7 @@ LIBRARIES = {
     '"selkie/': "selkie",
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
-SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10 0.11".split(), "0.2")  # by release, oldest first
+SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10 0.11 0.12".split(), "0.2")  # by release, oldest first
 *OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
 # The first takes 10 s, and the others need a client. headers/ covers their calls.
 ONLY_BUILT = {"simulated_cache", "overload_thread", "overload_uv"}
@@ -249,6 +249,15 @@ class Examples(Api):
     def drive_member(self, program):
         first, _, address = self.start_pair(program)
         self.until_printed(first, f"^{address} joined")
+
+    def drive_list_members(self, program):
+        key = self.file_of(program, "key")
+        key.write_text(os.urandom(32).hex() + "\n")
+        seed = free_address()
+        flags = ["--name", "seed", "--cluster", "demo", "--bind", seed, "--key", key]
+        agent = self.start(self.prefix / "bin/selkie", "agent", *flags, "--socket", self.file_of(program, "socket"))
+        self.until_printed(agent, seed)
+        self.until_printed(self.start(program, key, free_address(), seed), "^seed alive")
 
     def drive_threaded(self, program):
         first, _, address = self.start_pair(program)

@@ -1,9 +1,9 @@
-/* The bare protocol engine, without encryption, member names or I/O. Most programs want a complete member instead:
- * selkie/thread.h (-lselkie-thread) runs one in its own thread, and selkie/uv.h (-lselkie-uv) on your libuv loop.
+/* The engine: the SWIM protocol (Das, Gupta, Motivala, DSN 2002) without encryption, member names or I/O. It knows
+ * which members are in a cluster, which left and which failed, by gossip. It has no clock and no threads: you pass in
+ * packets and timers that have fired, and it gives you packets to send, timers to schedule, and notifications.
  *
- * An engine knows which members are in a cluster, which left and which failed. Updates spread by gossip (SWIM:
- * Das, Gupta, Motivala, DSN 2002); there is no server. The engine does no I/O and has no clock and no threads: you pass
- * in packets and timers that have fired, and it gives you packets to send, timers to schedule, and notifications.
+ * For a complete member, with encryption and sockets, use selkie/thread.h (-lselkie-thread), which runs it in its own
+ * thread, or selkie/uv.h (-lselkie-uv), which runs it on your libuv loop.
  *
  * Terms
  *   identity       names a member: an address, and a generation that grows with each restart (chapter 2)
@@ -535,15 +535,13 @@ SELKIE_API int selkie_apply_many(selkie *engine, const struct selkie_member *mem
 /* Declares a member down, for example because an operator removed its machine. If the member is in fact alive, it is
  * notified, and may rejoin with a new identity. Pass its exact identity, as selkie_find returns it. Errors:
  * - UNKNOWN_MEMBER: no other active member has this exact identity
- * - NO_MEMORY: nothing has changed
  * - ENCODE, TIMER_LOST */
 SELKIE_API int selkie_evict(selkie *engine, const void *identity) SELKIE_CHECK;
 
 /* Reports that a packet to this member was refused: its machine runs, but no program listens on the port (ICMP port
  * unreachable, ECONNREFUSED). The engine treats that as a failed probe, and not as proof of a crash, because a program
  * that is restarting looks the same. Call it for each such error, with the identity that the packet was sent to. It
- * does nothing unless an active member has this exact identity. Errors: ENCODE, TIMER_LOST, or NO_MEMORY, after which
- * nothing has changed. */
+ * does nothing unless an active member has this exact identity. Errors: ENCODE, TIMER_LOST. */
 SELKIE_API int selkie_unreachable(selkie *engine, const void *identity);
 
 /* Removes a down member from the member table now, instead of after remove_down_after_us, and reports MEMBER_REMOVED.

@@ -230,9 +230,11 @@ enum selkie_log_level { SELKIE_LOG_ERROR, SELKIE_LOG_WARNING, SELKIE_LOG_INFO };
 
 /* What the node needs from your program. All but `now` and `send` may be NULL.
  *
- * The callbacks `changed`, `event`, `query`, `replied`, `message`, `lost`, `election`, `left`, `resolve`, `ping_reply`,
- * `write_snapshot`, `state_changed`, `request`, `response`, `cancelled`, `owners_changed` and `kv_*` may call any
- * function, including selkie_node_free. The other callbacks must not call this node. */
+ * These callbacks may call any function, including selkie_node_free:
+ *   membership     `changed`, `state_changed`, `left`, `resolve`, `write_snapshot`, `ping_reply`, `full_size_reply`
+ *   communication  `event`, `query`, `replied`, `message`, `lost`, `request`, `response`, `cancelled`
+ *   coordination   `election`, `owners_changed`, `kv_changed`, `kv_synced`, `kv_write`, `kv_waited`
+ * `contact` may call selkie_node_move. The other callbacks must not call this node. */
 struct selkie_host {
     size_t struct_size;
     void *ctx; /* passed to all functions */
@@ -361,8 +363,7 @@ struct selkie_host {
     void (*response)(void *ctx, const struct selkie_node_response *response);
     void (*cancelled)(void *ctx, uint64_t request);
 
-    /* Keys may have other owners now (selkie/owners.h). While this node is joining, it is called only at the end. It
-     * may call any function. */
+    /* Keys may have other owners now (selkie/owners.h). While this node is joining, it is called only at the end. */
     void (*owners_changed)(void *ctx);
 
     /* The callbacks of the key-value store: see selkie/kv.h. */

@@ -336,7 +336,9 @@ SELKIE_API int selkie_thread_kv_set(selkie_thread *thread, const struct selkie_k
                                     char *message) SELKIE_CHECK;
 SELKIE_API int selkie_thread_kv_delete(selkie_thread *thread, const char *key, bool is_ephemeral) SELKIE_CHECK;
 
-/* Sets *entry to a copy of the shared entry of a key, or to NULL if there is none or the call fails. */
+/* Sets *entry to a copy of the shared entry of a key, or to NULL if there is none or the call fails. After a start,
+ * entries can be missing until selkie_thread_kv_wait_synced has succeeded. A default that you write for a missing key
+ * before that replaces the cluster's value. */
 SELKIE_API int selkie_thread_kv_get(selkie_thread *thread, const char *key,
                                     struct selkie_kv_entry **entry) SELKIE_CHECK;
 

@@ -14,7 +14,7 @@
  *             stop_work(election->name);
  *     }
  *
- * With a quorum that is a majority of the voters, the leader holds a lease of 3 s, and leases never overlap. A program
+ * With a quorum that is a majority of the voters, the leader holds a lease, and leases never overlap. A program
  * that is paused can still act after its lease has expired. So pass the term as a fencing token to whatever the leader
  * writes to. Without a quorum, each side of a network partition has a leader, and terms are no fencing tokens.
  * docs/leader.md has the assumptions.
@@ -43,6 +43,8 @@ struct selkie_node_instance;
 #define SELKIE_NODE_CLUSTER_ELECTIONS_MAX 256u /* named elections that one member knows */
 #define SELKIE_NODE_ELECTION_NAME_MAX 63u      /* bytes of the name of an election */
 #define SELKIE_NODE_PRIORITY_MAX 255u          /* the highest priority of a candidate */
+#define SELKIE_NODE_LEASE_MIN SELKIE_S(3)      /* the shortest lease, which is the default */
+#define SELKIE_NODE_LEASE_MAX SELKIE_S(60)     /* the longest lease */
 
 /* The options of selkie_node_join_election. */
 struct selkie_node_election_options {
@@ -65,6 +67,18 @@ struct selkie_node_election_options {
      * call selkie_node_confirm_stop or this time has passed (UINT64_MAX: no limit). And however a term ends, no other
      * member leads before you have confirmed that, or the `lease_us` that you read last has passed. */
     uint64_t stop_timeout_us;
+
+    /* The length of the lease, from 3 s (SELKIE_NODE_LEASE_MIN) to 60 s (SELKIE_NODE_LEASE_MAX). 0: 3 s. Pass the same
+     * value on all voters, or else the shortest may apply. A leader outlasts outages that are about 3 s shorter than
+     * its lease. In return, nobody leads for a little longer than the lease after the leader has crashed, and after
+     * all voters have joined together. It has no effect without a quorum.
+     *
+     * No voter may begin with a shorter lease while a longer one may still run. Such a voter can cause two leaders, as
+     * when the leader is cut off: after a restart with a lower value, after a crash soon after the value was lowered,
+     * or as a new voter that passes 0. Version 0.11 counts as 3 s. So to shorten the lease, call
+     * selkie_node_join_election again on all running voters, and wait for the old lease plus 4 s before you restart or
+     * add a voter. Or stop all voters and their work first. Raising the value is always safe. */
+    uint64_t lease_us;
 };
 
 /* Whether this node is a candidate, or else the first reason why it is not. */
@@ -108,10 +122,10 @@ struct selkie_node_election {
     uint64_t reserved_numbers[4];
 };
 
-/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s. A
- * leader keeps its term, unless it stops being a candidate or its quorum changes from or to 0. INVALID: the name,
- * service or priority. NOT_ALLOWED, TOO_MANY. TOO_LARGE: the member data has no room for 16 bytes, the name and the
- * service. LEAVING, NO_MEMORY. */
+/* Makes this node a voter and a candidate, or changes its options. A new voter casts its first vote after 3.2 s, but
+ * may wait for 16/15 of `lease_us` before it elects a new leader. A leader keeps its term, unless it stops being a
+ * candidate or its quorum changes from or to 0. INVALID: the name, service, priority or lease. NOT_ALLOWED, TOO_MANY.
+ * TOO_LARGE: the member data has no room for 16 bytes, the name and the service. LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_join_election(selkie_node *node,
                                          const struct selkie_node_election_options *options) SELKIE_CHECK;
 

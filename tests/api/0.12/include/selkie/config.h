@@ -57,7 +57,10 @@ struct selkie_config {
      *                            suspicion_confirmations + 2 other active members, every suspicion lasts for
      *                            suspect_to_down_after_us
      *   suspects_hear_first      a Ping to a suspect carries the suspicion, so that the suspect can refute it
-     * Confirmations need packets that are large enough for an accuser: see "Small links" in docs/firmware.md. */
+     * Confirmations need packets that are large enough for an accuser: see "Small links" in docs/firmware.md.
+     *
+     * With awareness_max and without refutable_down, the engine asks its helpers for nacks. The plain build sends none,
+     * so beside such members the engine would blame its own network, and probe more slowly. */
     uint8_t awareness_max;
     uint8_t suspicion_max_factor;
     uint8_t suspicion_confirmations;

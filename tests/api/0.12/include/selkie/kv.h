@@ -94,7 +94,8 @@ SELKIE_API const char *selkie_node_kv_validate(const struct selkie_node *node, c
                                                char text[SELKIE_ERRMSG_SIZE]);
 
 /* Finds the shared entry of a key. Returns false and leaves *entry unchanged if there is none. What *entry points to is
- * valid until the next call that changes the node. */
+ * valid until the next call that changes the node. After a start, entries can be missing until the store is synced. A
+ * default that you write for a missing key before that replaces the cluster's value. */
 #define selkie_node_kv_get(node, key, entry) selkie_node_kv_get_((node), (key), (entry), sizeof *(entry))
 SELKIE_API bool selkie_node_kv_get_(const struct selkie_node *node, const char *key, struct selkie_kv_entry *entry,
                                     size_t struct_size);
