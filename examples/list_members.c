@@ -22,7 +22,7 @@ int main(int argc, char **argv) {
         selkie_thread_notification_free(next);
     }
     if (state != SELKIE_NODE_STATE_JOINED)
-        errx(1, "no member answered at %s: check the port and the key", argv[3]);
+        errx(1, "no member answered at %s: check the port, the key and the cluster name", argv[3]);
 
     const struct selkie_members *members = selkie_thread_members(cluster);
     for (size_t i = 1; i < members->count; i++) /* the first member is this program */
