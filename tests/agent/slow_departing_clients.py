@@ -57,8 +57,10 @@ class SlowReaders(_departing_clients.Case):
         server = self.start()
         monitor = server.send("control", Row("POST /v1/monitor", body={"events": ["event"]}))
         server.catch_up("control")
-        for name in 900 * ["filler"] + ["last"]:
+        for number, name in enumerate(900 * ["filler"] + ["last"], start=1):
             until(lambda: request(server.agent, "POST", "event", {"name": name})[0] == 200, server.agent)
+            if number % 50 == 0:  # on a busy machine, this loop takes longer than a reader may stall
+                monitor.recv(400)
         self.assertNotIn(b'"last"', read_slowly(monitor, 2000))
         self.assertTrue(any(b'"last"' in line for line in monitor.makefile("rb")))
 
