@@ -193,6 +193,8 @@ class Recipes(unittest.TestCase):
                 _manual.file("contrib/redis/README.md", "/etc/selkie/conf.d/db.conf"),
                 _manual.file("contrib/redis/README.md", "/etc/selkie/redis-role"),
             )
+            stop = _manual.file("contrib/redis/README.md", "/etc/systemd/system/redis-server.service.d/stop.conf")
+            machine.write(stop.path, stop)
             machine.succeed(_manual.block("contrib/redis/README.md", "chmod 755"))
         client = "REDISCLI_AUTH=change-me redis-cli -h $(dig @127.0.0.1 -p 8600 +short db.leader.selkie)"
         counts = []
@@ -204,6 +206,10 @@ class Recipes(unittest.TestCase):
 
         check(machine)  # before anything has restarted the agents
         self.exercise("redis-server", check)
+        for setting in "appendonly no", "rdb-key-save-delay 2000000", "appendonly yes":  # as after a synchronization
+            machine.succeed(f"REDISCLI_AUTH=change-me redis-cli -e config set {setting}")
+        machine.reboot()
+        check(machine)
         self.assertEqual(counts, sorted(set(counts)))
 
 
