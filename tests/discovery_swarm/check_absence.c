@@ -520,6 +520,29 @@ static struct process *find_neighbour(const struct process *reader) {
     return NULL;
 }
 
+/* Returns the time between the failure of a machine and the nearest other one, as the agent saw them before its first
+ * stop, or NEVER. */
+static uint64_t gap_between_failures(const struct process *agent, unsigned machine) {
+    const struct history *history = history_of(agent->world, agent->machine->index);
+    uint64_t gap_us = NEVER;
+    for (unsigned i = 0; i < agent->world->plan->machine_count; i++) {
+        const uint64_t first_us = smaller(history->saw_failure_us[i], history->saw_failure_us[machine]);
+        const uint64_t second_us = larger(history->saw_failure_us[i], history->saw_failure_us[machine]);
+        if (i != machine && second_us < history->first_stopped_us) {
+            gap_us = smaller(gap_us, second_us - first_us);
+        }
+    }
+    return gap_us;
+}
+
+/* Each agent times failures itself, with its own failed-after, so two agents can differ even without a restart. */
+static bool were_failures_close_only_for(const struct process *keeper, const struct process *other, unsigned machine) {
+    const uint64_t together_us = SELKIE_S(30), sampling_us = SELKIE_MS(500);
+    const uint64_t other_gap_us = gap_between_failures(other, machine);
+    return gap_between_failures(keeper, machine) < together_us + sampling_us && other_gap_us != NEVER &&
+           other_gap_us > together_us - sampling_us;
+}
+
 /* Returns the exception that applies to a difference about a machine, or COUNTER_COUNT. */
 static enum counter find_excuse(const struct process *reader, const struct process *neighbour, unsigned machine,
                                 bool offers_more) {
@@ -529,7 +552,9 @@ static enum counter find_excuse(const struct process *reader, const struct proce
     }
     const uint64_t gone_us = unreachable_since(reader, machine);
     const bool failed_while_down = has_missed(reader, gone_us) || has_missed(reader, gone_us + DETECTED_US);
-    if (failed_while_down && has_failed_alone(reader, machine)) {
+    const bool differed_before = offers_more ? were_failures_close_only_for(reader, neighbour, machine)
+                                             : were_failures_close_only_for(neighbour, reader, machine);
+    if ((failed_while_down || differed_before) && has_failed_alone(reader, machine)) {
         return EXCUSE_ONE_BY_ONE;
     }
     if (claim_failed_first(offers_more ? neighbour : reader, machine)) {
