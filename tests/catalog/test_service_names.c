@@ -67,9 +67,10 @@ TEST_WITH(the_list_waits_for_the_records_of_a_member_that_restarts_after_a_cut, 
 
 /* Readers come more often than the catalog decides its readiness. */
 static void expect_list_to_follow_records(bool are_complete) {
-    const uint64_t version = view->version;
+    uint64_t version = view->version;
     for (unsigned waited_ms = 0; (catalog->counts.lacking_records == 0) != are_complete; waited_ms++) {
         assert_in_range(waited_ms, 0, 20000);
+        version = view->version;
         network_run(&network, SELKIE_MS(1));
         (void)catalog_update(catalog);
     }
@@ -84,7 +85,8 @@ CLUSTER_TEST(readers_notice_at_once_when_the_list_comes_and_goes_after_a_cut) {
     }
     RUN_UNTIL(view->readiness == CATALOG_CUT_OFF, 120)
     start_numbered(WEB);
-    RUN_UNTIL(!member_at(WEB)->is_failed, 120)
+    PUBLISH(WEB, "web", .id = "w");
+    assert_true(answers(CONSUL_CATALOG_SERVICES));
     announce_record_that_never_arrives(WEB);
     expect_list_to_follow_records(false);
     assert_int_equal(selkie_node_announce_records(node_of(WEB), 0, 0), 0);
