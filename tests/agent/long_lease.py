@@ -5,6 +5,7 @@ import time
 import unittest
 
 import _agents
+import _selkie
 from _agents import request, until
 from _status import until_finding
 from _supervised import Election
@@ -24,6 +25,7 @@ class Lease(unittest.TestCase):
             until_finding(agent, "no-leader", hint)
             until(lambda: "lease" in agent.run("leader", "db")[2], agent)
 
+    @unittest.skipIf(_selkie.PORTABLE, "`run --leader` needs Linux")
     def test_after_a_reload_the_command_outlasts_a_pause_of_its_supervisor(self):
         settings = self.agents.folder / "agent.conf"
         settings.write_text("election db quorum=1 supervised lease=3s\n")
