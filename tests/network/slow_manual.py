@@ -455,7 +455,8 @@ class Manual(unittest.TestCase):
     def test_leader(self):
         settings = block("docs/leader.md", "election db") + block("docs/leader.md", "on leader:db")
         install("/etc/selkie/scheduler", block("docs/leader.md", "#!/bin/sh"))
-        install("/usr/local/bin/systemctl", '#!/bin/sh\necho "$*" >state\n')
+        # The former leader's handler runs again for the new leader, and must not leave an empty file meanwhile.
+        install("/usr/local/bin/systemctl", '#!/bin/sh\necho "$*" >state.new && mv state.new state\n')
         first, second, _ = self.cluster("db-1", "db-2", "db-3", settings=f"service db:5432\n{settings}")
         first.until("selkie leader db --transfer db-1; cat state", "^start scheduler")
         second.transcript(block("docs/leader.md", "$ selkie leader db"))
