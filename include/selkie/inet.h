@@ -115,8 +115,8 @@ SELKIE_API size_t selkie_inet_receive(int socket, void *bytes, size_t size, stru
  *
  * enable_icmp_errors enables the socket's error queue, and returns false if it cannot. next_icmp_error then returns
  * true for each refused packet, and writes the packet's destination to *by. Call it until it returns false whenever the
- * socket is readable or poll reports POLLERR, which stays set until then. Pass the addresses to
- * selkie_node_unreachable.
+ * socket is readable or poll reports POLLERR, which stays set until then. With a node, pass each address to
+ * selkie_node_unreachable. With an engine, look it up with selkie_find, and pass that identity to selkie_unreachable.
  *
  * On such a socket, sendto and recvfrom can fail once with the error of an earlier packet. selkie_inet_send and
  * selkie_inet_receive handle that. */
