@@ -1,6 +1,7 @@
 """A start script reads a key, and writes a default if the read fails. That must not replace the cluster's value, and
 all other writes must go on working. network/slow_consul_defaults.py has the cases that take long."""
 
+import contextlib
 import socket
 import struct
 import unittest
@@ -23,12 +24,15 @@ class Defaults(_consul_api.Case):
     def fail_read(self, key, wait="1ms"):
         self.assertEqual(ask(self.agent, f"kv/{key}?wait={wait}").status, 503)
 
+    def hold_reads(self, path, count):
+        """The agent holds reads only in its first 25 s, which is too short to wait for each of many reads in turn."""
+        expected = metric(self.agent, "requests_total") + count
+        readers = [self.enterContext(contextlib.closing(send(self.agent, path))) for _ in range(count)]
+        until(lambda: metric(self.agent, "requests_total") >= expected, self.agent)
+        return readers
+
     def hold_read(self, path):
-        count = metric(self.agent, "requests_total")
-        reader = send(self.agent, path)
-        self.addCleanup(reader.close)
-        until(lambda: metric(self.agent, "requests_total") > count, self.agent)
-        return reader
+        return self.hold_reads(path, 1)[0]
 
     def assert_refused(self, key):
         self.assertEqual(ask(self.agent, f"kv/{key}", "PUT", "default").status, 503)
@@ -61,8 +65,7 @@ class Defaults(_consul_api.Case):
 
     def test_reads_count_if_too_many_others_are_waiting(self):
         self.hold_read("kv/displaced").close()
-        for _ in range(HELD_MAX):
-            self.hold_read("catalog/nodes")
+        self.hold_reads("catalog/nodes", HELD_MAX)
         self.assertIn("too many", ask(self.agent, "kv/refused").text)
         self.assert_refused("displaced")
         self.assert_refused("refused")
