@@ -68,6 +68,29 @@ class Manual(unittest.TestCase):
         first, _ = self.start_both(Amalgamation(self).build(source))
         self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-data")))
 
+    def test_icmp_errors_reveal_a_killed_process_without_probes(self):
+        """The program follows the advice of inet.h, and never probes, so only a refusal can start a suspicion."""
+        configure = """
+            config.probe_period_us = SELKIE_S(3600);
+            config.adapt_multiplier = 0; /* suspicions would otherwise last for several probe periods */
+            config.periodic_announce.every_us = SELKIE_S(1); /* packets to be refused */
+            if (!selkie_inet_enable_icmp_errors(udp.fd))
+                err(1, "ICMP errors");
+        """
+        report = """
+            struct selkie_inet refuser;
+            struct selkie_member found;
+            while (selkie_inet_next_icmp_error(udp.fd, &refuser))
+                if (selkie_find(engine, &refuser, &found))
+                    selkie_unreachable(engine, found.identity);
+        """
+        source = pathlib.Path(SOURCE).read_text()
+        source = source.replace("struct selkie_options options;", configure + "struct selkie_options options;")
+        source = source.replace("for (;;) {", "for (;;) {" + report)
+        first, second = self.start_both(Amalgamation(self).build(source))
+        second.kill()
+        self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-down")))
+
     def test_the_page_has_the_limit_of_broadcasts(self):
         report = 'printf("%zu", selkie_broadcast_limit(engine));\nreturn 0;\n'
         program = Amalgamation(self).build(pathlib.Path(SOURCE).read_text().replace("for (;;)", report + "for (;;)"))
