@@ -20,6 +20,7 @@ COMMITS = {
     "0.9": "29461fec",
     "0.10": "90771027",
     "0.11": "a3f12b3a",
+    "0.12": "a126b55b",
 }
 setUpModule = long_api.setUpModule
 
