@@ -1,5 +1,5 @@
 /* Validates and applies the updates of a packet. They are decoded in *groups* of up to MEMBERS_BATCH, so that the
- * members of a whole group can be looked up together. That takes a third less time if the member table does not fit
+ * members of a whole group can be prefetched together. That takes a third less time if the member table does not fit
  * into the CPU caches.
  *
  * An update is *redundant* if it certainly has no effect. The *packed codec* gives all updates the same size,
@@ -13,7 +13,6 @@
 
 struct group {
     uint32_t count;
-    uint32_t slots[MEMBERS_BATCH]; /* looked up before any update of the group is applied */
     struct selkie_member updates[MEMBERS_BATCH];
     struct identity storage[2]; /* aligned storage for all identities; long identities make the group smaller */
 };
@@ -40,28 +39,32 @@ static int decode_group(const selkie *engine, struct selkie_reader *reader, uint
     return error;
 }
 
-static void find_group_slots(const selkie *engine, struct group *group) {
+static void prefetch_group(const selkie *engine, const struct group *group) {
     const void *addresses[MEMBERS_BATCH];
+    if (!members_is_large(&engine->members)) {
+        return;
+    }
     for (uint32_t i = 0; i < group->count; i++) {
         addresses[i] = group->updates[i].identity;
     }
-    members_find_several(&engine->members, addresses, group->count, group->slots);
+    members_prefetch(&engine->members, addresses, group->count);
 }
 
 /* ---- validating ---- */
 
 /* Returns true if an update certainly has no effect. Even an update that is not newer can matter if it is an
  * accusation, has the flag SELKIE_LEFT, or is about our own address. */
-static bool is_redundant_update(const selkie *engine, uint32_t slot, const struct selkie_member *update) {
+static bool is_redundant_update(const selkie *engine, const struct selkie_member *update) {
+    uint32_t slot = members_find(&engine->members, update->identity);
     return members_compare(&engine->members, slot, update) == MEMBERS_NOT_NEWER && update->state != SELKIE_SUSPECT &&
            update->flags == 0 && !state_has_our_address(engine, update->identity);
 }
 
-static bool is_group_redundant(const selkie *engine, struct group *group) {
+static bool is_group_redundant(const selkie *engine, const struct group *group) {
     bool redundant = true;
-    find_group_slots(engine, group);
+    prefetch_group(engine, group);
     for (uint32_t i = 0; i < group->count && redundant; i++) {
-        redundant = is_redundant_update(engine, group->slots[i], &group->updates[i]);
+        redundant = is_redundant_update(engine, &group->updates[i]);
     }
     return redundant;
 }
@@ -125,6 +128,17 @@ OUTLINE int check_received_updates(const selkie *engine, struct selkie_reader *r
 
 /* ---- applying ---- */
 
+static void prefetch_queue_entries(const selkie *engine, const struct group *group) {
+    uint32_t slots[MEMBERS_BATCH];
+    if (!members_is_large(&engine->members)) {
+        return;
+    }
+    for (uint32_t i = 0; i < group->count; i++) {
+        slots[i] = members_find(&engine->members, group->updates[i].identity);
+    }
+    update_queue_prefetch(&engine->update_queue, slots, group->count);
+}
+
 /* Decodes and applies `count` updates, group by group. They were validated before, so decoding fails only if the codec
  * is inconsistent. The updates before such a failure are still applied. */
 void apply_received_updates(selkie *engine, struct selkie_reader reader, uint32_t count, bool disseminate) {
@@ -132,12 +146,10 @@ void apply_received_updates(selkie *engine, struct selkie_reader reader, uint32_
     int error = SELKIE_OK;
     for (; count > 0 && error == SELKIE_OK; count -= group.count) {
         error = decode_group(engine, &reader, count, &group);
-        find_group_slots(engine, &group);
-        if (members_is_large(&engine->members)) {
-            update_queue_prefetch(&engine->update_queue, group.slots, group.count);
-        }
+        prefetch_group(engine, &group);
+        prefetch_queue_entries(engine, &group);
         for (uint32_t i = 0; i < group.count; i++) {
-            handle_update(engine, group.slots[i], &group.updates[i], disseminate);
+            handle_update(engine, &group.updates[i], disseminate);
         }
     }
 }

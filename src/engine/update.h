@@ -7,8 +7,8 @@
 /* Returns true if the hook check_update rejects the update (P18.28). The hook must be set. */
 bool is_rejected_update(const selkie *engine, const struct selkie_member *update);
 
-/* Handles one update. `slot` is a hint: the slot that its address had at an earlier look-up, or SELKIE_NO_SLOT. With
- * `disseminate`, a change is queued for gossip. Call connection_adjust after the last update of a batch (P12.3). */
-void handle_update(selkie *engine, uint32_t slot, struct selkie_member *update, bool disseminate);
+/* Handles one update. With `disseminate`, a change is queued for gossip. Call connection_adjust after the last update
+ * of a batch (P12.3). */
+void handle_update(selkie *engine, struct selkie_member *update, bool disseminate);
 
 #endif
