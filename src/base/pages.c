@@ -21,7 +21,7 @@ OUTLINE void pages_init(struct pages *pages, const struct selkie_allocator *allo
     pages->allocator = allocator;
     pages->directory = NULL;
     pages->directory_room = 0;
-    pages->item_size = (uint32_t)item_size;
+    pages->item_size = (uint16_t)item_size;
     pages->capacity = 0;
     pages->limit = limit;
     pages->zeroed = true;
@@ -35,10 +35,10 @@ OUTLINE void pages_init_raw(struct pages *pages, const struct selkie_allocator *
 }
 
 OUTLINE void pages_init_few(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size,
-                            uint32_t limit) {
+                            uint32_t limit, enum pages_step step) {
     pages_init_raw(pages, allocator, item_size, limit);
     if (pages_bits(pages) == SMALL_PAGE_BITS) {
-        pages->page_bits = FEW_PAGE_BITS;
+        pages->page_bits = (uint8_t)step;
     }
 }
 

@@ -8,15 +8,15 @@
 
 /* With pages of 256 items, an engine without limits takes 65 KB for its first members. So firmware has small pages,
  * except in an arena: all is allocated at once there, and small pages would only need a larger directory. */
-enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS, SMALL_PAGE_BITS = 3, FEW_PAGE_BITS = 1 };
+enum { PAGE_BITS = 8, PAGE_ITEMS = 1 << PAGE_BITS, SMALL_PAGE_BITS = 3 };
 
 struct pages {
     const struct selkie_allocator *allocator;
     unsigned char **directory; /* pointers to the pages */
     uint32_t directory_room;   /* pages that the directory has room for */
-    uint32_t item_size;
-    uint32_t capacity; /* items that there is room for */
-    uint32_t limit;    /* the most items; the last page is cut to it */
+    uint32_t capacity;         /* items that there is room for */
+    uint32_t limit;            /* the most items; the last page is cut to it */
+    uint16_t item_size;
     bool zeroed;       /* new items are all zero */
     uint8_t page_bits; /* read it with pages_bits, which is a constant except in firmware */
 };
@@ -30,15 +30,18 @@ static inline uint32_t pages_items_per_page(const struct pages *pages) {
     return (uint32_t)1 << pages_bits(pages);
 }
 
-/* Makes an empty array of items of `item_size` bytes (not 0), at most `limit` of them (UINT32_MAX: no limit). Allocates
- * nothing. New items are all zero. */
+/* Makes an empty array of items of `item_size` bytes (1 to 65,535), at most `limit` of them (UINT32_MAX: no limit).
+ * Allocates nothing. New items are all zero. */
 void pages_init(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit);
 
 /* The same, but new items have any content. This saves a twelfth of the time of the first 100 members. */
 void pages_init_raw(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit);
 
-/* Like pages_init_raw, for an array that rarely has more than a few items. Firmware grows it two items at a time. */
-void pages_init_few(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit);
+enum pages_step { PAGES_OF_TWO = 1, PAGES_OF_FOUR = 2 }; /* the values are those of page_bits */
+
+/* Like pages_init_raw, for an array that rarely has more than a few items. Firmware grows it in this `step`. */
+void pages_init_few(struct pages *pages, const struct selkie_allocator *allocator, size_t item_size, uint32_t limit,
+                    enum pages_step step);
 
 /* Makes room for `capacity` items. Returns false if there is no memory, or if that is over the limit; the items are
  * then unchanged. */

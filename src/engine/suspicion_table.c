@@ -41,7 +41,7 @@ void suspicion_table_init(struct suspicion_table *suspicions, const struct selki
                           uint32_t accusers) {
     suspicions->type = type;
     size_t entry_size = item_bytes(type, accusers);
-    pages_init_few(&suspicions->entries, allocator, entry_size, limit); /* suspicion_table_add clears an entry */
+    pages_init_few(&suspicions->entries, allocator, entry_size, limit, PAGES_OF_TWO); /* adding clears an entry */
     /* The key of the index is the address at the start of an entry, and its link is at the end. */
     index_init(&suspicions->index, &suspicions->entries, type->addr_size, entry_size - INDEX_LINK_BYTES, hash_key);
     suspicions->max_accusers = accusers;

@@ -49,7 +49,8 @@ void update_queue_init(struct update_queue *queue, const struct selkie_identity_
     queue->type = type;
     backlog_init(&queue->backlog, &queue->entries, &queue->leave_updates);
     pages_init(&queue->entries, allocator, sizeof(struct backlog_entry), max_members);
-    pages_init_few(&queue->leave_updates, allocator, leave_update_bytes(type), leave_update_limit(max_members));
+    pages_init_few(&queue->leave_updates, allocator, leave_update_bytes(type), leave_update_limit(max_members),
+                   PAGES_OF_TWO);
 }
 
 void update_queue_free(struct update_queue *queue) {
