@@ -39,12 +39,16 @@ struct selkie_config {
     uint64_t remove_down_after_us;            /* how long down members stay in the table, so that partitions can heal */
     uint32_t max_packet_size;                 /* largest packet to send, in bytes. Up to 1,400 are always accepted */
     uint8_t num_indirect_probes;              /* helpers per probe; also the fan-out of selkie_gossip */
-    uint8_t max_transmissions;                /* how many times each update is sent */
+    uint8_t max_transmissions;                /* how many times each update is sent; not for member data */
     bool notify_down_members;                 /* notify members that we consider down, so that they can rejoin */
     struct selkie_periodic periodic_announce; /* request members that gossip missed */
     struct selkie_periodic periodic_announce_to_down_members; /* check whether down members are back */
     struct selkie_periodic periodic_gossip;                   /* send updates between probes, if any are queued */
     uint32_t observe;                                         /* of enum selkie_observe: optional notifications */
+
+    /* Whatever these settings are, each member sends a change of member data eight times, two packets at a time. For
+     * member data, periodic_gossip.members is how often in one period new changes are forwarded immediately. If it is
+     * 1, one packet is sent at a time. */
 
     /* Lifeguard (Dadgar, Phillips, Currey 2017) avoids false failures: a member that is slow itself waits longer before
      * it accuses others, and a suspicion lasts longer unless others confirm it. 0 turns each part off.

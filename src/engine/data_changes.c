@@ -1,15 +1,21 @@
 /* Gossips changed member data in MemberData messages (P18.12, P18.13), and manages our own data.
  *
- * A *change* is an item that waits in the queue data->changes, whose front is sent first. Our own item has the slot
- * DATA_OWN. We are *catching up* after we connect or gossip is overloaded, until our data digest matches that of
- * another member. Missing items are then fetched mostly with data requests. */
+ * A *change* is an item that waits in the queue data->changes, the newest first. It is *due* on each data ring
+ * (neighbour.h) on which we have not sent it yet. Our own item has the slot DATA_OWN. We are *catching up* after we
+ * connect or gossip is overloaded, until our data digest matches that of another member. Missing items are then fetched
+ * mostly with data requests. */
 #include "engine/data.h"
 
 #include "engine/packet.h"
 #include "engine/receivers.h"
 #include "engine/state.h"
 
-enum { DATA_TRANSMISSIONS = 10 }; /* the minimum number of transmissions of a change */
+enum {
+    DATA_PUSH_PACKETS = 2,   /* one ring reaches n members in n steps, and two rings in about log2(n) */
+    DATA_DUE_PACKETS_MAX = 3 /* gossip is overloaded if more packets than this are due on one ring */
+};
+
+_Static_assert(DATA_RINGS <= 8, "rings_done has a bit for each ring");
 
 static void put_data_changes(selkie *engine, struct selkie_writer *writer, const void *ctx) {
     data_put_kind(writer, DATA_CHANGES);
@@ -51,8 +57,7 @@ static uint8_t change_transmissions(const selkie *engine, uint32_t item_index) {
     if (engine->data->catching_up && data_at(engine, item_index)->slot != DATA_OWN) {
         return 1;
     }
-    uint8_t maximum = engine->config.max_transmissions;
-    return maximum > DATA_TRANSMISSIONS ? maximum : (uint8_t)DATA_TRANSMISSIONS;
+    return DATA_RINGS;
 }
 
 void data_queue_change(selkie *engine, uint32_t item_index) {
@@ -61,36 +66,42 @@ void data_queue_change(selkie *engine, uint32_t item_index) {
     /* Shift the earlier changes back by one, which overwrites the chosen entry and frees the front. */
     memmove(data->changes + 1, data->changes, position * sizeof *data->changes);
     data->changes[0].item = item_index;
+    data->changes[0].rings_done = 0;
     data->changes[0].transmissions_left = change_transmissions(engine, item_index);
 }
 
-/* Counts one transmission of the first change. Moves the change to the end of the queue, or drops it if that was its
- * last transmission. */
-static void rotate_changes(struct data *data) {
-    struct data_change first = data->changes[0];
-    data->change_count--;
-    memmove(data->changes, data->changes + 1, data->change_count * sizeof *data->changes);
-    if (--first.transmissions_left > 0) {
-        data->changes[data->change_count++] = first;
-    }
+/* ---- sending on the rings ---- */
+
+static bool is_due_on_ring(const struct data_change *change, uint32_t ring) {
+    return (change->rings_done & (1u << ring)) == 0;
 }
 
-/* Sends one packet with as many changes from the front of the queue as fit. Each of them loses one transmission, and
- * moves to the back or is dropped. Returns the number of these changes. */
-static uint32_t send_queued_changes(selkie *engine, const void *to) {
-    struct data *data = engine->data;
-    struct data_list list;
-    for (list.count = 0; list.count < data->change_count; list.count++) {
-        list.items[list.count] = data->changes[list.count].item;
+/* Returns the next ring of the newest change. Its hash chooses the first, so all members begin with the same rings. */
+static uint32_t next_ring(const selkie *engine) {
+    const struct data_change *newest = &engine->data->changes[0];
+    SELKIE_ASSERT(newest->rings_done != (1u << DATA_RINGS) - 1);
+    uint32_t ring = (uint32_t)(data_at(engine, newest->item)->item_hash % DATA_RINGS);
+    while (!is_due_on_ring(newest, ring)) {
+        ring = (ring + 1) % DATA_RINGS;
     }
-    data_send_changes(engine, to, &list);
-    /* items_written is now the number of changes that fit. If not even the first did, it loses a transmission anyway,
-     * because it would otherwise block the queue. */
-    uint32_t sent = data->items_written == 0 ? 1 : data->items_written;
-    for (uint32_t i = 0; i < sent; i++) {
-        rotate_changes(data);
+    return ring;
+}
+
+/* Counts a transmission for the first `sent` changes that are due on this ring, and drops those that are finished. */
+static void count_transmissions(struct data *data, uint32_t ring, uint32_t sent) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < data->change_count; i++) {
+        struct data_change change = data->changes[i];
+        if (sent > 0 && is_due_on_ring(&change, ring)) {
+            sent--;
+            change.rings_done |= (uint8_t)(1u << ring);
+            change.transmissions_left--;
+        }
+        if (change.transmissions_left > 0) {
+            data->changes[kept++] = change;
+        }
     }
-    return sent;
+    data->change_count = kept;
 }
 
 /* P18.29: more has changed than gossip can carry, so we switch to requests, which transfer each item only once. The
@@ -109,24 +120,67 @@ static void switch_to_requests(selkie *engine, const void *peer) {
     }
 }
 
-/* Sends one packet of queued changes to each of up to `members` random members. If these packets cannot keep up with
- * the changes, we fetch missing data with requests instead. */
-void data_gossip(selkie *engine, uint32_t members) {
+/* Sends one packet with the changes that are due on this ring, as many as fit. If such packets cannot keep up with the
+ * changes, we fetch missing data with requests instead. */
+static void send_due_changes(selkie *engine, uint32_t ring, const void *to) {
+    struct data *data = engine->data;
+    const bool may_have_dropped_changes = data->change_count == DATA_CHANGES_MAX;
+    struct data_list due;
+    due.count = 0;
+    for (uint32_t i = 0; i < data->change_count; i++) {
+        if (is_due_on_ring(&data->changes[i], ring)) {
+            due.items[due.count++] = data->changes[i].item;
+        }
+    }
+    data_send_changes(engine, to, &due);
+    /* items_written is now the number of changes that fit. If not even the first did, it loses a transmission anyway,
+     * because it would otherwise block the queue. */
+    uint32_t sent = data->items_written == 0 ? 1 : data->items_written;
+    count_transmissions(data, ring, sent);
+    if (may_have_dropped_changes || due.count > DATA_DUE_PACKETS_MAX * sent) {
+        switch_to_requests(engine, to);
+    }
+}
+
+void data_gossip(selkie *engine, uint32_t packets) {
+    if (!data_has_changes(engine) || engine->members.active_count == 0) {
+        return;
+    }
+    engine->data->sends_this_period++;
+    /* In a small cluster, several rings have the same neighbour, which may have crashed. So if the packets suffice for
+     * all members, each member gets one. */
+    const bool reaches_all = engine->members.active_count <= packets;
     struct receivers receivers = receivers_begin(engine);
-    uint32_t queued = engine->data ? engine->data->change_count : 0, sent = 0;
-    for (; members > 0 && data_has_changes(engine); members--) {
-        uint32_t slot = receivers_next(engine, &receivers);
+    neighbour_continue_search(engine); /* not for each packet, because it may search 1,000 slots */
+    for (; packets > 0 && data_has_changes(engine); packets--) {
+        const uint32_t ring = next_ring(engine);
+        uint32_t slot = engine->data->neighbours[ring].slot;
+        if (reaches_all || slot == SELKIE_NO_SLOT) {
+            slot = receivers_next(engine, &receivers);
+        }
         if (slot == SELKIE_NO_SLOT) {
             return;
         }
-        const void *to = members_identity(&engine->members, slot);
-        sent += send_queued_changes(engine, to);
-        bool is_last_packet = members == 1;
-        /* Some changes were not sent at all, or the queue was full and so may have dropped changes. */
-        bool is_overloaded = sent < queued || queued == DATA_CHANGES_MAX;
-        if (is_last_packet && is_overloaded) {
-            switch_to_requests(engine, to);
-        }
+        SELKIE_ASSERT(members_is_active(&engine->members, slot));
+        send_due_changes(engine, ring, members_identity(&engine->members, slot));
+    }
+}
+
+static void push_changes(selkie *engine) {
+    const uint32_t members = engine->config.periodic_gossip.members;
+    data_gossip(engine, members < DATA_PUSH_PACKETS ? members : (uint32_t)DATA_PUSH_PACKETS);
+}
+
+void data_forward_changes(selkie *engine) {
+    if (engine->data->sends_this_period < engine->config.periodic_gossip.members) {
+        push_changes(engine);
+    }
+}
+
+/* Any packets since the last round have taken the older changes along, and so have done this round's work. */
+void data_push_in_round(selkie *engine) {
+    if (state_has_data(engine) && engine->data->sends_this_period == 0) {
+        push_changes(engine);
     }
 }
 

@@ -167,10 +167,9 @@ struct data_result data_store_items(selkie *engine, const void *source, struct s
     if (corrections.count > 0) {
         data_send_changes(engine, source, &corrections);
     }
-    /* P18.14: the first new change in each gossip period is forwarded immediately, to speed up its propagation. */
-    if (result.stored_count > 0 && !requested && !engine->data->forwarded_this_period) {
-        engine->data->forwarded_this_period = true;
-        data_gossip(engine, engine->config.periodic_gossip.members);
+    /* P18.14: a new change is forwarded immediately, a few times in each gossip period. */
+    if (result.stored_count > 0 && !requested) {
+        data_forward_changes(engine);
     }
     return result;
 }

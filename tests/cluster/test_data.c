@@ -129,20 +129,14 @@ TEST(the_first_data_of_a_cluster_is_gossiped_to_all) {
 }
 
 /* Rules: P18.13 */
-TEST(a_change_reaches_all_within_a_second) {
+TEST(a_change_reaches_all_with_the_next_gossip_round) {
     struct cluster cluster;
     form(&cluster, 100, NULL);
-    unsigned late = 0;
     for (uint32_t member = 0; member < 20; member++) {
         change(&cluster, member);
-        if (selkie_sim_until_all_have_data(cluster.sim, SELKIE_S(1)) == SELKIE_SIM_NEVER) {
-            late++;
-        }
-        expect_all(&cluster, 0, SELKIE_S(10)); /* the last extra digests follow gossip after 8 s (P17.4) */
+        expect_all(&cluster, 1, SELKIE_MS(230)); /* the next gossip round, and a few trips */
         selkie_sim_run(cluster.sim, SELKIE_S(10));
     }
-    /* Each member sends a change 10 times, so about one change in 1,000 misses a member: 29 * e^-10. */
-    check(cluster.sim, late <= 1);
     expect_rest(&cluster);
 }
 

@@ -201,7 +201,7 @@ NETWORK_TEST(sites_recover_while_tags_keep_changing) {
     }
 }
 
-NETWORK_TEST(five_changes_per_second_take_about_20_kbit_per_member) {
+NETWORK_TEST(five_changes_per_second_take_about_12_kbit_per_member) {
     enum { MEMBERS = 40, SECONDS = 30, DIRECTIONS = 2 };
     form_sites(MEMBERS, MEMBERS / 2, NULL);
     tag_changes_per_s = 5;
@@ -209,7 +209,7 @@ NETWORK_TEST(five_changes_per_second_take_about_20_kbit_per_member) {
     run_seconds(SECONDS);
     const uint64_t bits_per_s = 8 * wire.bytes / SECONDS / DIRECTIONS / MEMBERS;
     printf("%u bit/s per member\n", (unsigned)bits_per_s);
-    assert_in_range(bits_per_s, 16000, 22000);
+    assert_in_range(bits_per_s, 10000, 14000);
 }
 
 NETWORK_TEST(a_thin_link_with_a_long_queue_recovers_only_once_the_queue_is_shortened) {

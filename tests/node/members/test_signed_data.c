@@ -149,6 +149,7 @@ NETWORK_TEST(nobody_accepts_data_that_exceeds_its_rights_or_name) {
 NETWORK_TEST(the_format_of_signed_data_is_stable) {
     signers_form(3, "all", 0);
     const struct forged_data data = data_forge(node_of(1), *node_self(node_of(1)), 9, "m1", "zone=a");
+    network_crash(&network, 1); /* the owner would supersede data that it has not set */
     data_relay(HOSTILE, 0, NULL, &data);
     network_run(&network, SELKIE_MS(10));
     assert_true(holds(0, &data));
