@@ -16,7 +16,7 @@ enum {
     KNOWS_EVENTS = 1,     /* always set, and never read */
     KNOWS_RECEIVERS = 2,  /* always set */
     ACCEPTS_MESSAGES = 4, /* its program accepts messages */
-    ACCEPTS_ANSWERS = 8,  /* over a message channel */
+    ACCEPTS_ANSWERS = 8,  /* always set, and read only by version 0.12 */
     CAN_LEAD = 16,
     CASTS_VOTES = 32, /* set with CAN_LEAD, and never read */
     RUNS_NO_JOBS = 64,
@@ -135,10 +135,6 @@ uint8_t tags_read_problem(const void *data, size_t size) {
 
 bool tags_accept_messages(const void *data, size_t size) {
     return (tags_read(data, size).flags & ACCEPTS_MESSAGES) != 0;
-}
-
-bool tags_accept_answers(const void *data, size_t size) {
-    return (tags_read(data, size).flags & ACCEPTS_ANSWERS) != 0;
 }
 
 /* A member owns jobs unless it accepts messages, or has opted out. Every member sets KNOWS_RECEIVERS, so without that

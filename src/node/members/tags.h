@@ -65,10 +65,6 @@ struct selkie_reader tags_read_section(const void *data, size_t size, enum data_
 /* Returns true if the program of the member with this data accepts messages. */
 bool tags_accept_messages(const void *data, size_t size);
 
-/* Returns true if the member with this data accepts answers over a message channel, even if its program accepts no
- * messages. */
-bool tags_accept_answers(const void *data, size_t size);
-
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);
 

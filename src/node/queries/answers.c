@@ -111,57 +111,19 @@ bool answers_has_space_for_restricted(selkie_node *node) {
     return remove_abandoned_query(node, SHARE_RESTRICTED);
 }
 
-/* ---- How an asker accepts answers (P32.31) ---- */
-
-enum answer_transport { VIA_CHANNEL, VIA_DATAGRAM, VIA_UNKNOWN };
-
-static enum answer_transport transport_for(const selkie_node *node, const struct selkie_inet *address) {
-    size_t size;
-    const void *data = selkie_member_data(node->engine, address, &size);
-    if (selkie_inet_same_address(address, node_self(node)) || tags_accept_answers(data, size)) {
-        return VIA_CHANNEL;
-    }
-    return data != NULL ? VIA_DATAGRAM : VIA_UNKNOWN;
-}
-
-static size_t datagram_capacity(const selkie_node *node) {
-    return min_size(node->max_payload_size - ANSWER_HEAD_MAX, ANSWER_DATAGRAM_MAX);
-}
-
-size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram) {
-    enum answer_transport kind = transport_for(node, asker);
-    const bool uses_datagram = kind == VIA_DATAGRAM || (kind == VIA_UNKNOWN && assume_datagram);
-    return uses_datagram ? datagram_capacity(node) : SELKIE_NODE_MESSAGE_MAX;
-}
-
 /* ---- Answers in datagrams ---- */
 
-static size_t answer_size(const struct message *answer) {
-    return answer->frame_size - FRAME_HEAD - 1 - FRAME_QUERY;
-}
-
-/* Returns true for the first transmission of an answer, and for later ones only if the asker is an active member.
- * P32.32: a query can name a forged asker, whom the retransmissions of all members would flood. We still send once,
- * because the asker may be a member that we do not know yet. The backoff is BACKOFF_FIRST until the first
- * transmission. */
-static bool may_send_datagram(const selkie_node *node, const struct incoming_query *query) {
-    struct selkie_member asker;
-    return query->backoff_us == BACKOFF_FIRST ||
-           (selkie_find(node->engine, &query->asker, &asker) && asker.state != SELKIE_DOWN);
-}
-
-/* Sends the answer in one datagram, with the query's ID and our identity. An answer that does not fit is truncated, and
- * flagged ANSWER_CUT. The asker assumes that an answer of exactly ANSWER_DATAGRAM_MAX bytes is truncated, so a complete
- * answer of that size is flagged ANSWER_WHOLE. */
+/* Sends the answer with the query's ID and our identity, if it fits into one datagram. */
 static void send_datagram(selkie_node *node, const struct incoming_query *query) {
     unsigned char payload[ANSWER_HEAD_MAX + ANSWER_DATAGRAM_MAX];
     const struct message *answer = query->answer;
     const struct selkie_inet *self = node_self(node);
-    size_t size = answer_size(answer), capacity = datagram_capacity(node);
-    unsigned flags = wire_get_frame(answer->frame).number & (ANSWER_NONE | ANSWER_CUT);
-    if (size > capacity) {
-        flags = ANSWER_CUT;
-    } else if (flags == 0 && size == ANSWER_DATAGRAM_MAX) {
+    const size_t size = answer->frame_size - FRAME_HEAD - 1 - FRAME_QUERY;
+    if (size > min_size(node->max_payload_size - ANSWER_HEAD_MAX, ANSWER_DATAGRAM_MAX)) {
+        return;
+    }
+    unsigned flags = wire_get_frame(answer->frame).number & ANSWER_NONE;
+    if (size == ANSWER_DATAGRAM_MAX) {
         flags = ANSWER_WHOLE;
     }
     struct selkie_writer writer = {payload, sizeof payload, false};
@@ -169,7 +131,7 @@ static void send_datagram(selkie_node *node, const struct incoming_query *query)
     selkie_put_u8(&writer, (uint8_t)(flags | (selkie_inet_is_v4(self) ? 0u : ANSWER_V6)));
     selkie_put_u64(&writer, query->id);
     codec_put_identity(&writer, self);
-    selkie_put(&writer, answer->frame + answer->frame_size - size, min_size(size, capacity));
+    selkie_put(&writer, answer->frame + answer->frame_size - size, size);
     envelope_send(node, &query->asker, payload, (size_t)(writer.next - payload));
 }
 
@@ -201,17 +163,16 @@ static struct message *new_answer_message(const selkie_node *node, uint64_t quer
     return message;
 }
 
-/* Queues the answer in the channel to the asker, if the asker is active and the answer is not queued already. An outbox
- * holds its own reference, so an answer with only one reference is in no outbox: it was never queued, or the outbox
- * dropped it when the asker was considered failed. */
-static void send_in_channel(selkie_node *node, const struct incoming_query *query) {
-    struct selkie_member asker;
-    if (query->answer->references == 1 && selkie_find(node->engine, &query->asker, &asker) &&
-        asker.state != SELKIE_DOWN) {
-        struct outbox *outbox = outbox_for(node, &asker, CHANNEL_ANSWERS);
-        if (outbox != NULL) {
-            (void)outbox_add(node, outbox, query->answer);
-        }
+/* Queues the answer in the channel to the asker, unless it is queued already. An outbox holds its own reference, so an
+ * answer with only one reference is in no outbox: it was never queued, or the outbox dropped it when the asker was
+ * considered failed. */
+static void send_in_channel(selkie_node *node, const struct incoming_query *query, const struct selkie_member *asker) {
+    if (query->answer->references > 1) {
+        return;
+    }
+    struct outbox *outbox = outbox_for(node, asker, CHANNEL_ANSWERS);
+    if (outbox != NULL) {
+        (void)outbox_add(node, outbox, query->answer);
     }
 }
 
@@ -228,15 +189,13 @@ static bool may_answer_asker(const selkie_node *node, const struct incoming_quer
     return strcmp(data.certificate.name, query->signer.certificate_name) == 0;
 }
 
-/* Sends the answer once, in a channel or as a datagram. If the asker's member data has not arrived, we do not know
- * whether it has a channel for answers. We then send only an answer that fits into a datagram. A longer one waits,
- * because a datagram would truncate it. */
+/* Only an active member has a channel, but a query can arrive before the gossip about its asker. P32.32: it can also
+ * name a forged asker, so we send at most one datagram. The backoff is BACKOFF_FIRST until the first transmission. */
 static void transmit_answer(selkie_node *node, const struct incoming_query *query) {
-    enum answer_transport kind = transport_for(node, &query->asker);
-    if (kind == VIA_CHANNEL) {
-        send_in_channel(node, query);
-    } else if ((kind == VIA_DATAGRAM || answer_size(query->answer) <= datagram_capacity(node)) &&
-               may_send_datagram(node, query)) {
+    struct selkie_member asker;
+    if (selkie_find(node->engine, &query->asker, &asker) && asker.state != SELKIE_DOWN) {
+        send_in_channel(node, query, &asker);
+    } else if (query->backoff_us == BACKOFF_FIRST) {
         send_datagram(node, query);
     }
 }

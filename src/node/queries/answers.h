@@ -1,8 +1,8 @@
 /* Incoming queries, and this node's answers to them.
  *
- * An answer is kept until the asker has it or the query times out. It normally travels in the channel for answers. If
- * the asker does not announce that channel in its member data, or that data has not arrived yet, the answer is sent as
- * a datagram and retransmitted until a receipt arrives. Sections 31 and 34 of docs/protocol/ have the formats.
+ * An answer is kept until the asker has it or the query times out. It travels in the channel for answers. If the
+ * asker is not an active member yet, a short answer is also sent once as a datagram. Sections 31 and 34 of
+ * docs/protocol/ have the formats.
  *
  * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
  * buffer, and so would their retransmissions, whose timers all started together. So each answer waits for a random
@@ -26,7 +26,7 @@ enum {
     ANSWER_HEAD_MAX = 1 + 1 + 8 + 24 /* the header before these bytes */
 };
 
-/* Flags of an answer. An answer that fills its datagram counts as truncated unless it has ANSWER_WHOLE. */
+/* Flags of an answer. Version 0.12 considers an answer of 1,024 bytes truncated unless it has ANSWER_WHOLE. */
 enum { ANSWER_V6 = 1, ANSWER_NONE = 2, ANSWER_WHOLE = 4, ANSWER_CUT = 8 };
 
 struct incoming_query {
@@ -56,10 +56,6 @@ bool answers_has_space_for_restricted(selkie_node *node);
 struct incoming_query *answers_find_open(const selkie_node *node, uint64_t id);
 
 void answers_remove_query(selkie_node *node, struct incoming_query *query);
-
-/* Returns the maximum size of an answer to this member. `assume_datagram`: if the member's data has not arrived yet,
- * assume that it accepts only datagrams. */
-size_t answers_capacity(const selkie_node *node, const struct selkie_inet *asker, bool assume_datagram);
 
 /* Sends an answer, with these flags, to another member, now or after its random delay. Returns 0 or NO_MEMORY. */
 int answers_send(selkie_node *node, struct incoming_query *query, const void *bytes, size_t size, unsigned flags);

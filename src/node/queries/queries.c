@@ -256,13 +256,6 @@ static struct query_target *find_target(struct query *query, uint32_t slot, cons
     return found ? &query->targets[begin] : NULL;
 }
 
-static bool is_truncated(size_t size, unsigned flags) {
-    if ((flags & ANSWER_CUT) != 0) {
-        return true;
-    }
-    return size == ANSWER_DATAGRAM_MAX && (flags & ANSWER_WHOLE) == 0;
-}
-
 static void deliver_reply(selkie_node *node, const struct selkie_node_reply *reply) {
     if (node->host.replied != NULL) {
         node->peer = NULL; /* the host may call the node, which may close the session */
@@ -305,7 +298,7 @@ static void receive_answer(selkie_node *node, uint64_t id, const struct selkie_i
                                             .member = *member,
                                             .answer = answer,
                                             .answer_size = size,
-                                            .is_truncated = is_truncated(size, flags)};
+                                            .is_truncated = (flags & ANSWER_CUT) != 0};
     deliver_reply(node, &reply);
 }
 
@@ -384,18 +377,17 @@ bool queries_deliver(selkie_node *node) {
 /* ---- Incoming queries ---- */
 
 /* Sends our answer to an incoming query. With `bytes` NULL, the asker is told that we have no answer. An answer that is
- * too long for the asker is truncated if `may_truncate`, and is an error otherwise. The answer to our own query is
- * delivered directly. */
+ * too long is truncated if `may_truncate`, and is an error otherwise. Our own query gets its answer directly. */
 static int answer_query(selkie_node *node, struct incoming_query *incoming, const void *bytes, size_t size,
                         bool may_truncate) {
-    size_t capacity = answers_capacity(node, &incoming->asker, false), answer_length = bytes != NULL ? size : 0;
+    size_t answer_length = bytes != NULL ? size : 0;
     unsigned flags = bytes != NULL ? ANSWER_WHOLE : ANSWER_NONE;
-    if (answer_length > capacity) {
+    if (answer_length > SELKIE_NODE_MESSAGE_MAX) {
         if (!may_truncate) {
             return SELKIE_NODE_E_EVENT_TOO_LARGE;
         }
         flags = ANSWER_CUT;
-        answer_length = capacity;
+        answer_length = SELKIE_NODE_MESSAGE_MAX;
     }
     if (!selkie_inet_same_address(&incoming->asker, node_self(node))) {
         return answers_send(node, incoming, bytes, answer_length, flags);
@@ -413,10 +405,9 @@ int queries_answer(selkie_node *node, uint64_t query, const void *bytes, size_t 
 }
 
 /* Applies a key query, and answers it. While the host is still storing the keys, or if there is no memory, there is no
- * answer yet (size 0), and we try again after KEYS_RETRY. If we lack the asker's member data, we limit the answer to
- * one datagram, because the asker may have no channel for answers. */
+ * answer yet (size 0), and we try again after KEYS_RETRY. */
 static void answer_key_query(selkie_node *node, struct incoming_query *incoming) {
-    const size_t limit = answers_capacity(node, &incoming->asker, true);
+    const size_t limit = SELKIE_NODE_MESSAGE_MAX;
     char *bytes = node_allocate(node, limit);
     const size_t size =
         bytes != NULL ? key_query_answer(node, &incoming->key_request, &incoming->asker, bytes, limit) : 0;
@@ -451,10 +442,9 @@ static void retry_key_query(selkie_node *node) {
     }
 }
 
-/* Answers a reserved query, or tells the asker that we have no answer if this function does not know the name. If we
- * lack the asker's member data, we limit the answer to one datagram, because it may have no channel for answers. */
+/* Answers a reserved query, or tells the asker that we have no answer if this function does not know the name. */
 static void answer_builtin(selkie_node *node, const struct selkie_node_incoming_query *incoming) {
-    const size_t limit = answers_capacity(node, &incoming->sender, true);
+    const size_t limit = SELKIE_NODE_MESSAGE_MAX;
     char *bytes = node_allocate(node, limit);
     const char *answer = bytes;
     size_t size = 0;
@@ -556,15 +546,14 @@ static struct incoming_query *find_query_awaiting_reach(const selkie_node *node)
     return NULL;
 }
 
-/* If we lack an asker's member data, we limit the answer to one datagram, because the asker may have no channel for
- * answers. If the result does not fit, or there is no memory, the asker is told that we have no answer. */
+/* If the result does not fit, or there is no memory, the asker is told that we have no answer. */
 void queries_reach(selkie_node *node) {
     struct incoming_query *incoming;
     if (!reach_run(node)) {
         return;
     }
     while ((incoming = find_query_awaiting_reach(node)) != NULL) {
-        size_t limit = answers_capacity(node, &incoming->asker, true);
+        const size_t limit = SELKIE_NODE_MESSAGE_MAX;
         char *bytes = node_allocate(node, limit);
         size_t size = bytes != NULL ? reach_query_answer(node, incoming->wants_full_size, bytes, limit) : 0;
         incoming->waits_for_reach = false;
@@ -587,7 +576,7 @@ void queries_retransmit(selkie_node *node) {
 /* ---- Payloads ---- */
 
 /* Handles an answer that came as a datagram. In a session, it must name the session's peer as its sender. We send a
- * receipt even for a duplicate or a query that has ended, so that the retransmissions stop. */
+ * receipt even for a duplicate or a query that has ended, so that the answer is not sent again. */
 void queries_receive_answer(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
                             size_t size) {
     struct selkie_reader reader = {payload + 1, size - 1, false};

@@ -157,8 +157,6 @@ NETWORK_TEST(the_format_of_member_data_is_stable) {
     const void *data = selkie_member_data(engine, selkie_identity(engine), &size);
     assert_int_equal(size, sizeof sample - 1);
     assert_memory_equal(data, sample, size);
-    assert_true(tags_accept_answers(sample, size));
-    assert_false(tags_accept_answers("\1name\0\0\7", 8));
     for (size_t cut = 0; cut < size - 1; cut++) { /* truncated data has no name and no tags */
         assert_string_equal(tags_read(sample, cut).name, "");
     }

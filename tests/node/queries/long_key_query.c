@@ -2,7 +2,6 @@
 #include "node/fixture.h"
 
 #include "node/core/state.h"
-#include "node/earlier.h"
 #include "node/queries/builtin/key_query.h"
 #include "node/queries/builtin/key_request.h"
 #include "selkie/key_file.h"
@@ -343,7 +342,7 @@ NETWORK_TEST(a_member_that_returned_at_another_address_is_no_absentee) {
     assert_non_null(strstr(answers[0], "\"away_count\":1}"));
 }
 
-NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit) {
+NETWORK_TEST(an_answer_lists_the_absentees) {
     begin(MEMBERS_MOST, 8);
     for (unsigned i = 2; i < MEMBERS_MOST; i++) {
         leave(MEMBERS_MOST + 1 - i);
@@ -352,13 +351,6 @@ NETWORK_TEST(an_answer_in_a_datagram_lists_the_absentees_that_fit) {
     for (unsigned i = 2; i < MEMBERS_MOST; i++) {
         must_name(1, i, "0");
     }
-    assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
-    earlier_takes_no_long_answers(node_of(0));
-    network_run(&network, SELKIE_S(2));
-    ask(0, "{\"do\":\"list\"}");
-    must_name(1, MEMBERS_MOST - 1, "0");
-    must_name(1, MEMBERS_MOST - 2, "0");
-    assert_null(strstr(answers[1], "node2\""));
     assert_non_null(strstr(answers[1], "],\"away_count\":38}"));
 }
 

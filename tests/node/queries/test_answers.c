@@ -2,7 +2,6 @@
 #include "node/fixture.h"
 
 #include "node/core/state.h"
-#include "node/earlier.h"
 #include "node/incast.h"
 #include "node/messages/outbox.h"
 #include "node/queries/answers.h"
@@ -235,35 +234,23 @@ NETWORK_TEST(acknowledged_answers_free_their_slots) {
 
 /* ---- New members ---- */
 
-NETWORK_TEST(a_new_member_gets_long_answers_once_its_data_has_arrived) {
-    for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
-        begin(3, 10);
-        network.options.key_count = 0;
-        network_start(&network, 0, "10.0.0.1");
-        network_start(&network, 1, "10.0.0.1");
-        network_run(&network, SELKIE_S(3));
-        network.on_datagram = newcomer_is_hidden;
-        network.options.name = "newcomer";
-        network_start(&network, 2, "10.0.0.1");
-        if (is_earlier) {
-            earlier_takes_no_long_answers(network.members[2].node);
-        }
-        network_run(&network, SELKIE_S(5));
-        size_t size;
-        assert_int_equal(network_status(&network, 0, 2), SELKIE_MEMBER_ALIVE);
-        assert_null(selkie_member_data(network.members[0].node->engine, &network.members[2].address, &size));
-        ask(2, 100, 0);
-        run_until_ended(SELKIE_S(1));
-        assert_int_equal(whole, 3); /* short answers do not wait */
-        ask(2, 5000, SELKIE_S(100));
-        network_run(&network, SELKIE_S(2));
-        assert_int_equal(whole + cut, 1);
-        network.on_datagram = NULL;
-        run_until_ended(SELKIE_S(90));
-        assert_int_equal(whole, is_earlier ? 1 : 3);
-        assert_int_equal(cut, is_earlier ? 2 : 0);
-        network_free(&network);
-    }
+/* Rules: P32.31 */
+NETWORK_TEST(a_new_member_gets_long_answers_before_its_data_has_arrived) {
+    begin(3, 10);
+    network.options.key_count = 0;
+    network_start(&network, 0, "10.0.0.1");
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    network.on_datagram = newcomer_is_hidden;
+    network.options.name = "newcomer";
+    network_start(&network, 2, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    size_t size;
+    assert_int_equal(network_status(&network, 0, 2), SELKIE_MEMBER_ALIVE);
+    assert_null(selkie_member_data(network.members[0].node->engine, &network.members[2].address, &size));
+    ask(2, 5000, 0);
+    run_until_ended(SELKIE_S(1));
+    assert_int_equal(whole, 3);
 }
 
 /* ---- Large clusters ---- */

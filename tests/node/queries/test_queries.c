@@ -2,7 +2,6 @@
 #include "node/fixture.h"
 
 #include "node/core/state.h"
-#include "node/earlier.h"
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
 
@@ -188,43 +187,6 @@ NETWORK_TEST(an_invalid_query_is_rejected) {
     assert_int_equal(selkie_node_answer(node, 5, "", 0), SELKIE_NODE_E_UNKNOWN_QUERY);
 }
 
-/* Member 0 has a long answer, member 1 an answer that just fits into a datagram, and member 2 a short answer. Member 3
- * sends the query, and accepts answers only as datagrams. */
-static void answer_at_length(struct member *member, const struct selkie_node_incoming_query *question) {
-    static const char text[1100];
-    static const size_t sizes[] = {1100, 1024, 10, 1100};
-    size_t size = sizes[member - network.members];
-    bool is_too_long = member == &network.members[0];
-    int error = selkie_node_answer(member->node, question->query, text, size);
-    assert_int_equal(error, is_too_long ? SELKIE_NODE_E_EVENT_TOO_LARGE : 0);
-    error = selkie_node_answer_truncated(member->node, question->query, text, size);
-    assert_int_equal(error, is_too_long ? 0 : SELKIE_NODE_E_UNKNOWN_QUERY);
-}
-
-static void note_cut(struct member *member, const struct selkie_node_reply *reply) {
-    static const size_t sizes[] = {1024, 1024, 10, 1100};
-    (void)member;
-    if (reply->kind == SELKIE_REPLY_ANSWER) {
-        replies[reply->kind]++;
-        assert_int_equal(reply->answer_size, sizes[member_number(&reply->member)]);
-        assert_int_equal(reply->is_truncated, member_number(&reply->member) == 0);
-    }
-}
-
-/* Rules: P32.31 */
-NETWORK_TEST(an_asker_without_a_channel_learns_that_an_answer_is_truncated) {
-    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
-    form(4, 8);
-    earlier_takes_no_long_answers(network.members[3].node);
-    network_run(&network, SELKIE_S(2));
-    network.on_question = answer_at_length;
-    network.on_reply = note_cut;
-    memset(replies, 0, sizeof replies);
-    assert_int_equal(selkie_node_send_query(network.members[3].node, &query, &number), 0);
-    network_run(&network, SELKIE_S(2));
-    assert_int_equal(replies[SELKIE_REPLY_ANSWER], 4);
-}
-
 /* ---- Formats ---- */
 
 /* An event and a query from 10.0.0.1, the answer of 10.0.0.2 in a channel and as a datagram, and its receipt. Later
@@ -275,11 +237,12 @@ static void give(const char *event, size_t size) {
 
 /* Rules: P32.2, P32.26, P32.31 */
 NETWORK_TEST(formats_stay_as_they_are) {
-    for (unsigned is_earlier = 0; is_earlier < 2; is_earlier++) {
+    for (unsigned is_asker_down = 0; is_asker_down < 2; is_asker_down++) {
         form(2, 7);
-        if (is_earlier) {
-            earlier_takes_no_long_answers(network.members[0].node);
-            network_run(&network, SELKIE_S(2));
+        if (is_asker_down) {
+            network.partition = 1;
+            network_run(&network, SELKIE_S(30));
+            network.partition = 0;
         }
         network.on_datagram = compare;
         questions = 0;
@@ -289,8 +252,8 @@ NETWORK_TEST(formats_stay_as_they_are) {
         network_run(&network, SELKIE_S(1));
         assert_int_equal(questions, 1);
         assert_int_equal(messages_seen, 1);
-        assert_int_equal(answers_seen, is_earlier);
-        assert_int_equal(receipts_seen, is_earlier);
+        assert_int_equal(answers_seen, is_asker_down);
+        assert_int_equal(receipts_seen, is_asker_down);
         network_free(&network);
     }
     form(1, 7);
@@ -313,20 +276,19 @@ NETWORK_TEST(a_query_for_nodes_of_a_later_version_does_not_reach_the_host) {
     assert_int_equal(questions, 0);
 }
 
-static bool drop_receipts(struct network *where, struct datagram *datagram) {
-    (void)where;
-    return datagram->bytes[SELKIE_CLUSTER_PREFIX] != PAYLOAD_RECEIPT;
-}
-
-/* The query stays open, because a member is silent. */
+/* If the receipt of a datagram is lost, the answer arrives a second time. */
 /* Rules: P32.28, P32.32 */
-NETWORK_TEST(a_retransmitted_answer_counts_once) {
+NETWORK_TEST(an_answer_that_arrives_in_the_channel_and_as_a_datagram_counts_once) {
+    unsigned char datagram[SELKIE_CLUSTER_PREFIX + sizeof answer_sample - 1];
     form(4, 9);
-    earlier_takes_no_long_answers(network.members[0].node);
-    network_run(&network, SELKIE_S(2));
-    network_crash(&network, 3);
-    network.on_datagram = drop_receipts;
+    network_crash(&network, 3); /* so the query stays open */
     ask(NULL, NULL);
+    memcpy(datagram, node_of(0)->cluster, SELKIE_CLUSTER_PREFIX);
+    memcpy(datagram + SELKIE_CLUSTER_PREFIX, answer_sample, sizeof answer_sample - 1);
+    struct selkie_writer query_id = {datagram + SELKIE_CLUSTER_PREFIX + 2, sizeof number, false};
+    selkie_put_u64(&query_id, number);
+    selkie_node_receive(node_of(0), &network.members[1].address, datagram, sizeof datagram);
+    assert_int_equal(replies[SELKIE_REPLY_ANSWER], 1);
     network_run(&network, SELKIE_S(6));
     check(1, 2, 1);
 }

@@ -2,7 +2,6 @@
 #include "node/fixture.h"
 
 #include "node/core/state.h"
-#include "node/earlier.h"
 #include "node/snapshot/snapshot.h"
 
 #include <sodium.h>
@@ -353,7 +352,8 @@ NETWORK_TEST(the_snapshot_format_is_stable) {
     network.on_datagram = remove_jitter;
     network.members[1].address = network_address("[2001:db8::1]:7946");
     network_start_all(&network, "10.0.0.1");
-    earlier_takes_no_long_answers(network.members[1].node);
+    static const unsigned char data_of_sample[] = {1, 0, 0, 3}; /* no name, no tags, and the flags of version 0.1 */
+    assert_int_equal(selkie_set_data(node_of(1)->engine, data_of_sample, sizeof data_of_sample), SELKIE_OK);
     network_run(&network, SELKIE_S(30));
     struct member *member = &network.members[0];
     /* The sample is from version 0.7. It lacks only section 10, which that version skips. */

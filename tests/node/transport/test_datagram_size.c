@@ -1,7 +1,8 @@
 /* Nodes with different values of max_datagram_size in one cluster. The network checks the size of every datagram. */
 #include "node/fixture.h"
 
-#include "node/earlier.h"
+#include "node/core/state.h"
+#include "node/queries/answers.h"
 
 #include <string.h>
 
@@ -57,55 +58,45 @@ NETWORK_TEST(a_member_receives_larger_datagrams_than_it_sends) {
     assert_int_equal(network.members[1].events, 1);
 }
 
-static size_t whole_size; /* of the longest answer that a member with small datagrams may give */
-static unsigned whole, cut;
+static struct selkie_inet stranger;
+static unsigned sent_to_stranger;
 
-static bool is_small(const struct selkie_inet *address) {
-    return (address->ip[15] - 1) % 2 == 1;
+static bool count_for_the_stranger(struct network *of, struct datagram *datagram) {
+    (void)of;
+    if (selkie_inet_same_address(&datagram->to, &stranger)) {
+        sent_to_stranger++;
+    }
+    return true;
 }
 
-static void answer_at_length(struct member *member, const struct selkie_node_incoming_query *question) {
-    char text[1025];
-    size_t size = 1024;
-    memset(text, 'x', sizeof text);
-    if (!is_small(&member->address)) {
-        assert_int_equal(selkie_node_answer_truncated(member->node, question->query, text, 1025), 0);
-        return;
-    }
-    while (selkie_node_answer(member->node, question->query, text, size) == SELKIE_NODE_E_EVENT_TOO_LARGE) {
-        size--;
-    }
-    whole_size = size;
-}
-
-static void note_reply(struct member *member, const struct selkie_node_reply *reply) {
-    (void)member;
-    if (reply->kind == SELKIE_REPLY_ANSWER) {
-        whole += !reply->is_truncated;
-        cut += reply->is_truncated;
-        assert_int_equal(reply->answer_size, is_small(&reply->member) ? whole_size : reply->is_truncated ? 1024 : 1025);
-    }
-}
-
-/* For an asker whose data has no flags. */
-NETWORK_TEST(an_answer_is_as_long_as_a_datagram_allows) {
-    for (unsigned i = 0; i < 4; i++) {
-        const struct selkie_node_query query = {.struct_size = sizeof query, .name = "who"};
-        bool is_earlier = i >= 2;
-        uint64_t number;
-        form(i % 2 == 1);
-        if (is_earlier) {
-            earlier_takes_no_long_answers(network.members[0].node);
-            network_run(&network, SELKIE_S(2));
+/* Answers queries of an unknown asker with each size, and returns the largest answer that was sent. */
+static size_t find_largest_answer_to_a_stranger(unsigned member) {
+    static const char text[ANSWER_DATAGRAM_MAX + 1];
+    selkie_node *node = node_of(member);
+    size_t largest = 0;
+    for (size_t size = 1; size <= sizeof text; size++) {
+        const uint64_t id = size;
+        struct incoming_query *query = answers_add_query(node, id, &stranger, network.now + SELKIE_S(1));
+        sent_to_stranger = 0;
+        assert_int_equal(selkie_node_answer(node, id, text, size), 0);
+        network_run(&network, 2 * network.delay_us);
+        answers_remove_query(node, query);
+        if (sent_to_stranger > 0) {
+            largest++;
+            assert_int_equal(size, largest); /* so all smaller answers were sent too */
         }
-        whole = cut = 0;
-        network.on_question = answer_at_length;
-        network.on_reply = note_reply;
-        assert_int_equal(selkie_node_send_query(network.members[0].node, &query, &number), 0);
-        network_run(&network, SELKIE_S(6));
-        assert_in_range(whole_size, is_earlier ? 390 : 1024, is_earlier ? 500 : 1024);
-        assert_int_equal(cut, is_earlier ? 2 : 0); /* of the members 2 and 4 */
-        assert_int_equal(whole, MEMBERS - cut);
+    }
+    return largest;
+}
+
+/* Rules: P32.32 */
+NETWORK_TEST(an_unknown_asker_gets_only_an_answer_that_fits_into_a_datagram) {
+    stranger = network_address("10.0.0.99:7946");
+    for (unsigned is_encrypted = 0; is_encrypted < 2; is_encrypted++) {
+        form(is_encrypted);
+        network.on_datagram = count_for_the_stranger;
+        assert_int_equal(find_largest_answer_to_a_stranger(0), ANSWER_DATAGRAM_MAX);
+        assert_in_range(find_largest_answer_to_a_stranger(1), 390, 500); /* its datagrams have at most 500 bytes */
         network_free(&network);
     }
 }
