@@ -223,9 +223,10 @@ TEST(a_long_lossy_line_is_fast_again_soon_after_an_outage) {
     }
 }
 
-/* Returns the KB/s of a TCP flow beside a stream. */
-static unsigned tcp_kb_per_s(struct line_options options) {
+/* Returns the KB/s of a TCP flow beside a stream. Both start after this delay. */
+static unsigned tcp_kb_per_s(struct line_options options, uint64_t delay_us) {
     line_init(&options);
+    network_run(&line_network, delay_us);
     line_start_tcp();
     (void)line_stream(&one_stream, SELKIE_S(2));
     const double mb_per_s = line_stream(&one_stream, SELKIE_S(10)).tcp_mb_per_s;
@@ -242,7 +243,7 @@ TEST(tcp_keeps_its_share_of_a_shallow_queue) {
     options.queue_bytes /= 10;
     unsigned sum = 0;
     for (options.seed = 1; options.seed <= SEEDS; options.seed++) {
-        const unsigned tcp = tcp_kb_per_s(options);
+        const unsigned tcp = tcp_kb_per_s(options, 0);
         assert_in_range(tcp, 2000, 4000);
         sum += tcp;
     }
@@ -254,16 +255,22 @@ TEST(tcp_keeps_its_share_of_a_shallow_queue) {
 TEST(tcp_keeps_its_share_of_a_queue_that_does_not_show) {
     struct line_options options = line_of(100, SELKIE_MS(20));
     options.queue_bytes /= 20;
-    assert_in_range(tcp_kb_per_s(options), 5000, 8000);
+    assert_in_range(tcp_kb_per_s(options, 0), 5000, 8000);
 }
 
-/* The line carries 2.3 MB/s. Depending on the phase of the two flows, TCP gets 36 to 50 % of that. If the drops counted
- * as random loss, it would get 17 to 34 %. */
+/* The line carries 2.3 MB/s. TCP gets 19 to 55 % of that, depending on the phase of the two flows, which a single
+ * packet of gossip can shift. So the flows start at many moments. The mean is 41 %, and would be 27 % if the drops
+ * counted as random loss. */
 /* Rules: P34.33 */
 TEST(tcp_keeps_its_share_of_a_policer) {
+    enum { STARTS = 24 };
     struct line_options options = line_of(20, SELKIE_MS(20));
     options.is_policed = true;
-    assert_in_range(tcp_kb_per_s(options), 805, 1600);
+    unsigned sum = 0;
+    for (unsigned start = 0; start < STARTS; start++) {
+        sum += tcp_kb_per_s(options, start * SELKIE_MS(137));
+    }
+    assert_in_range(sum / STARTS, 805, 1600);
 }
 
 /* Alone, the TCP flow gets about 900 KB/s. A full queue would double its RTT. */
@@ -271,7 +278,7 @@ TEST(tcp_keeps_its_share_of_a_policer) {
 TEST(a_stream_builds_no_queue_for_tcp_on_a_lossy_line) {
     struct line_options options = line_of(50, SELKIE_MS(20));
     options.loss = 0.01;
-    assert_in_range(tcp_kb_per_s(options), 750, 1200);
+    assert_in_range(tcp_kb_per_s(options, 0), 750, 1200);
 }
 
 struct path {
