@@ -17,7 +17,7 @@ struct run {
     struct selkie_config config, config_without_data;
     uint32_t version;
     uint32_t informed;                /* the other members that were notified of `version` */
-    unsigned copies[WATCHED_MEMBERS]; /* the MemberData packets that were sent to each member */
+    unsigned copies[WATCHED_MEMBERS]; /* the packets with `version` that were sent to each member */
 };
 
 static void prepare(void *ctx, uint32_t member, struct selkie_options *options) {
@@ -42,8 +42,9 @@ static void notified(void *ctx, uint32_t member, const struct selkie_notificatio
 static void sent(void *ctx, uint32_t from, uint32_t to, const struct selkie_header *header, const void *bytes,
                  size_t size) {
     struct run *run = ctx;
-    (void)from, (void)bytes, (void)size;
-    if (header->message == SELKIE_MEMBER_DATA && to < run->members) {
+    const unsigned char *last_bytes = (const unsigned char *)bytes + size - sizeof run->version;
+    (void)from;
+    if (header->message == SELKIE_MEMBER_DATA && memcmp(last_bytes, &run->version, sizeof run->version) == 0) {
         run->copies[to]++;
     }
 }
@@ -73,7 +74,7 @@ static void form(struct run *run, unsigned number) {
     for (uint32_t member = 0; member < run->members - run->without_data; member++) {
         selkie_sim_set_data(run->sim, member, "first", 5);
     }
-    selkie_sim_run(run->sim, SELKIE_S(20)); /* after the extra digests, and before the periodic ones (P17.4) */
+    selkie_sim_run(run->sim, SELKIE_S(20)); /* until the cluster is at rest */
 }
 
 /* Publishes a change as the node does. */

@@ -170,3 +170,25 @@ ENGINE_TEST(small_items_use_the_space_that_a_large_one_leaves) {
         assert_int_equal(sent_fields(f)[ANSWER - 1], 1); /* the flag `more` */
     }
 }
+
+/* Rules: P18.18, P18.12 */
+ENGINE_TEST(the_share_that_ends_a_join_causes_one_data_request_and_our_data_waits_for_its_round) {
+    struct fixture *f = *state;
+    with_data(f);
+    assert_int_equal(selkie_set_data(f->engine, "blue", 4), SELKIE_OK);
+    hear(f, "feed from B1@0 (C1@0 alive)");
+    assert_int_equal(count_lines(f, "> member-data"), 0);
+    struct fields share;
+    share.size = text_to_packet("share from C1@0 ()", "A1", share.bytes);
+    put(&share, view_digest(f->engine), 8);
+    put(&share, f->engine->repair.salt, 4);
+    hear_bytes(f, share.bytes, share.size);
+    assert_int_equal(count_lines(f, "> member-data"), 1);
+    assert_int_equal(count_lines(f, "> member-data from A1@0 to C1"), 1);
+    assert_int_equal(sent_fields(f)[0], DATA_REQUEST);
+    /* The others store no data and never respond, which must not cause further requests. */
+    forget(f);
+    fire(f, TIMER_PERIODIC_GOSSIP);
+    assert_int_equal(count_lines(f, "> member-data"), 1);
+    assert_int_equal(count_lines_with(f, "and 16 bytes"), 1); /* our change */
+}

@@ -1,4 +1,4 @@
-/* Many nodes start together: the time and traffic until all know every member with its name and tags. */
+/* The time and traffic until all nodes know every member with its name and tags: at a start, and after changes. */
 #include "node/fixture.h"
 
 #include <stdio.h>
@@ -47,15 +47,19 @@ struct start {
     uint64_t bytes;   /* sent in 10 s, by all together */
 };
 
-/* All start at once and join the first one, with a key. */
-static struct start start_all(unsigned members, unsigned loss_percent, uint64_t seed) {
+static void init_with_key(unsigned members, uint64_t seed) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1, 2, 3};
-    struct start start = {0, 0};
     network_init(&network, members, seed);
-    network.loss_percent = loss_percent;
     network.options.trusted_network = false;
     network.options.keys = key;
     network.options.key_count = 1;
+}
+
+/* All start at once and join the first one. */
+static struct start start_all(unsigned members, unsigned loss_percent, uint64_t seed) {
+    struct start start = {0, 0};
+    init_with_key(members, seed);
+    network.loss_percent = loss_percent;
     uint64_t begin = network.now;
     for (unsigned member = 0; member < members; member++) {
         start_one(member);
@@ -93,4 +97,53 @@ TEST(a_hundred_nodes_learn_all_tags_quickly) {
 
 TEST(lost_packets_delay_tags_little) {
     check_start(50, 5, SELKIE_MS(2400), 2500000);
+}
+
+/* The time of a start is part of a member's identity, so each seed has other rings. One address stays free. */
+static void form_one_by_one(unsigned members, uint64_t seed) {
+    init_with_key(members + 1, seed);
+    network.delay_us = 200; /* up to twice that, so packets overtake each other */
+    for (unsigned member = 0; member < members; member++) {
+        network_run(&network, SELKIE_MS(20 + seed));
+        network_date(&network, member);
+        start_one(member);
+    }
+    network_run(&network, SELKIE_S(20));
+}
+
+/* Rules: P17.7, P18.18 */
+TEST(a_join_costs_only_round_trips) {
+    enum { MEMBERS = 10, JOINS = 30 };
+    for (uint64_t seed = 1; seed <= JOINS; seed++) {
+        form_one_by_one(MEMBERS, seed);
+        start_one(MEMBERS);
+        network_run(&network, SELKIE_MS(10));
+        for (unsigned member = 0; member < MEMBERS; member++) {
+            assert_true(knows(MEMBERS, member));
+        }
+        network_free(&network);
+    }
+}
+
+static uint64_t count_packets(void) {
+    uint64_t packets = 0;
+    for (unsigned member = 0; member < network.count; member++) {
+        packets += network.members[member].sent;
+    }
+    return packets;
+}
+
+/* A member of memberlist sends 16 packets per second in such a cluster. */
+/* Rules: P18.14, P21.2 */
+NETWORK_TEST(four_changes_per_second_cost_each_member_at_most_16_packets) {
+    enum { MEMBERS = 50, SECONDS = 30 };
+    form_one_by_one(MEMBERS, 1);
+    const uint64_t before = count_packets();
+    for (unsigned change = 0; change < 4 * SECONDS; change++) {
+        char role[60];
+        write_role(role, MEMBERS + change);
+        assert_int_equal(selkie_node_set_tag(node_of(change % MEMBERS), "role", role), 0);
+        network_run(&network, SELKIE_MS(250));
+    }
+    assert_in_range(count_packets() - before, 8 * MEMBERS * SECONDS, 16 * MEMBERS * SECONDS);
 }
