@@ -26,6 +26,14 @@ class Block(str):
         lines = re.sub(r"\\\n *", "", self).splitlines()
         return [line.split(" #")[0].strip() for line in lines if line]
 
+    @property
+    def chain(self):
+        """Its commands without `&&`, for a test that runs them one by one and stops at a failure, as the block must."""
+        *first, last = self.commands
+        if not all(command.endswith(" &&") for command in first):
+            raise AssertionError(f"{self.page}:{self.line}: the block goes on after a command has failed")
+        return [*(command.removesuffix(" &&") for command in first), last]
+
 
 @functools.cache
 def parse(page):

@@ -19,7 +19,7 @@ PORT = 8080
 WARM_UP_S = 4
 PER_SECOND = 60  # for each of the two load balancers
 HAPROXY, NGINX = "172.17.0.2", "172.17.0.3"
-DEPLOY = [line.removesuffix(" &&") for line in _manual.block("docs/health-checks.md", "selkie drain web ").commands]
+DEPLOY = _manual.block("docs/health-checks.md", "selkie drain web ").chain
 
 
 def for_container(example):
@@ -161,7 +161,7 @@ class Containers(unittest.TestCase):
 
         with self.no_request_fails():
             _agents.until(lambda: all(s["stot"] != "0" for s in self.servers_in_use()))
-            self.follow(machine, _manual.block("docs/maintenance.md", "selkie drain --all").splitlines(), reboot)
+            self.follow(machine, _manual.block("docs/maintenance.md", "selkie drain --all").chain, reboot)
             machine.agent.until_prints("kernel update", "services")
             other.agent.until_prints("kernel update", "services")
             self.assertEqual(self.haproxy_uses(), instances_of(other))

@@ -170,9 +170,22 @@ class Manual(unittest.TestCase):
 
     def test_maintenance(self):
         first, second = self.cluster("web-1", "web-2")
-        second.run(block("docs/maintenance.md", "selkie drain --all").commands[0])
+        install(second.home / "sudo", LOGGER)
+        self.assertTrue(second.paste(block("docs/maintenance.md", "selkie drain --all")), second.output)
+        second.run("cat calls", "systemctl reboot")
         during, _ = _manual.blocks("docs/maintenance.md", "$ selkie status")
         first.transcript(during)
+
+    def test_a_leader_whose_handler_fails_in_the_drain_is_not_rebooted(self):
+        """The handler of contrib/redis fails like this if no replica has the last writes."""
+        (host,) = self.hosts("db-1")
+        install(host.home / "sudo", LOGGER)
+        install(host.home / "role", '#!/bin/sh\ntest "$SELKIE_IS_LEADER" = yes && touch primary\n')
+        host.start_agent(f"election db quorum=1\non leader:db={host.home}/role")
+        host.until("ls", "primary")
+        self.assertFalse(host.paste(block("docs/maintenance.md", "selkie drain --all")), host.output)
+        self.assertFalse((host.home / "calls").exists())
+        host.until("selkie members", "kernel update")
 
     def test_an_autoscaling_group(self):
         first, _ = self.cluster("host1", "host2", settings="cluster prod")

@@ -10,13 +10,12 @@ import _site
 class PlannedWork(_site.Case):
     def deploy(self):
         for web in self.webs:
-            commands = _manual.block("docs/health-checks.md", "selkie drain web ").commands
-            web.run(*(command.removesuffix(" &&") for command in commands))
+            web.run(*_manual.block("docs/health-checks.md", "selkie drain web ").chain)
 
     def reboot(self):
         """All machines but those of haproxy and the application, which the site has only once."""
         for machine in (*self.webs, *self.machines):
-            machine.run(*_manual.block("docs/maintenance.md", "selkie drain --all").commands)
+            machine.run(*_manual.block("docs/maintenance.md", "selkie drain --all").chain)
             machine.run(*_manual.block("docs/maintenance.md", "selkie undrain --all").commands)
 
     def fingerprints(self, machine):

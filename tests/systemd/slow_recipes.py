@@ -9,6 +9,7 @@ import _manual
 import _resolved
 import _selkie
 
+SUDO = 'sudo() { "$@"; }\n'  # the machines have only root
 WEB_SERVER = "server { listen 8080; return 200 $hostname; }\n"
 API_SERVER = """#!/bin/sh
 trap 'selkie services | grep "api.*$(hostname)" >>/srv/api; exit 0' TERM
@@ -108,8 +109,7 @@ class Recipes(unittest.TestCase):
         self.exercise("haproxy", lambda machine: self.balance(machine, 80))
 
         first, second = self.machines
-        commands = _manual.block("docs/maintenance.md", "selkie drain --all").commands
-        second.reboot(" && ".join(commands).replace("sudo ", ""))
+        second.reboot(SUDO + _manual.block("docs/maintenance.md", "selkie drain --all"))
         second.succeed("selkie wait --members 2")
         self.assertEqual(set(first.succeed("for i in 1 2 3 4; do curl -sS 127.0.0.1; echo; done").split()), {"host1"})
         second.succeed(_manual.block("docs/maintenance.md", "selkie undrain --all"))
