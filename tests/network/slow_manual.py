@@ -187,6 +187,26 @@ class Manual(unittest.TestCase):
         self.assertFalse((host.home / "calls").exists())
         host.until("selkie members", "kernel update")
 
+    def test_the_wait_after_a_reboot_lasts_until_the_service_has_registered_itself(self):
+        first, second = self.cluster("web-1", "web-2", settings="snapshot snapshot")
+        server = "exec selkie register web:80 --drain-delay 0 -- sleep 600"
+        first.start(server)  # this instance must not end the wait
+        wrapper = second.start(server)
+        second.run("selkie wait --service web --instances 2")
+        install(second.home / "sudo", LOGGER)
+        second.run(block("docs/maintenance.md", "selkie drain --all"))
+        for process in wrapper, second.agent:
+            process.terminate()
+            process.wait()
+        second.start_agent("join web-1\nsnapshot snapshot")
+
+        second.run(block("docs/maintenance.md", "selkie undrain --all"))
+        wait = second.start(block("docs/maintenance.md", "selkie wait"))
+        second.run("selkie wait --ready")
+        self.assertRaises(subprocess.TimeoutExpired, wait.wait, 1)
+        second.start(server)
+        self.assertEqual(wait.wait(_agents.DEADLINE), 0)
+
     def test_an_autoscaling_group(self):
         first, _ = self.cluster("host1", "host2", settings="cluster prod")
         worker = Host(self, "worker-1", "10.0.0.9")
