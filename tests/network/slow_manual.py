@@ -317,7 +317,7 @@ class Manual(unittest.TestCase):
         self.assertNotIn("172.17.0.5", host.run(f"{deregister} >/dev/null; selkie services"))
         for path in (host.home / "api-server", "/usr/local/bin/api-server"):
             install(path, f"#!/bin/sh\n{WEB_SERVER.format('$2')}\n")
-        in_unit = re.search("ExecStart=/usr/bin/(.*)", block("docs/registration.md", "[Unit]"))[1]
+        in_unit = re.search("ExecStart=(.*)", block("docs/registration.md", "[Unit]"))[1]
         for command in (block("docs/registration.md", "selkie register api:7000"), in_unit):
             wrapper = host.start(f"exec {command}")
             host.until("selkie services", "api +passing .*:7000")
