@@ -56,8 +56,8 @@ class PackagedSettings(unittest.TestCase):
     def test_the_comments_follow_the_manual(self):
         packaged = (_selkie.SOURCE / "packaging/systemd/agent.conf").read_text()
         packaged = re.sub(r"\\\n# *", "", packaged)  # joins continued lines
-        commands = _manual.block("docs/getting-started.md", "test -s /").commands
-        for command in commands:
+        keygen, copy_key, start, _ = _manual.section("docs/getting-started.md", "Start a cluster")
+        for command in keygen.commands + copy_key.commands + start.commands:
             if "web.conf" not in command:
                 self.assertIn(command, packaged)
         (rights,) = re.findall(r"--allow (\S+)", packaged)

@@ -105,8 +105,8 @@ def setUpModule():
 class Recipes(unittest.TestCase):
     def test_01_getting_started(self):
         _, install = _manual.block("docs/getting-started.md", "make packages").commands
-        keygen, _, *start = _manual.block("docs/getting-started.md", "test -s /").commands
-        follow(install, keygen, *start)
+        keygen, _, start, _ = _manual.section("docs/getting-started.md", "Start a cluster")
+        follow(install, keygen, start)
         for number in 1, 2:
             start_agent_outside(number)
         shown = _manual.block("docs/getting-started.md", "selkie members").commands

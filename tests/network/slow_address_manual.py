@@ -83,7 +83,7 @@ class GettingStarted(_address_case.Case):
         for machine, address in each(PRIVATE).items():
             self.net.name(HOST_NAMES[machine], address)
             self.net.name(HOST_NAMES[machine], "127.0.1.1", on=machine)
-        commands = _manual.block("docs/getting-started.md", "test -s /").commands
+        commands = _manual.block("docs/getting-started.md", "echo cluster").commands
         seeds = next(line for line in commands if line.startswith("echo join")).removeprefix("echo join").split(">")[0]
         self.net.join_all("lan," + seeds.replace(" ", ""))
         self.assert_forms(PRIVATE)

@@ -31,9 +31,9 @@ note("stop")
 
 def start_cluster(machines):
     """As docs/getting-started.md says. The fixture has given all machines one key."""
-    _, _, *commands = _manual.block("docs/getting-started.md", "test -s /").commands
     for machine in machines:
-        machine.succeed(" && ".join(["systemctl stop selkie", "rm -f /var/lib/selkie/[sk][nv]*", *commands]))
+        machine.succeed("systemctl stop selkie && rm -f /var/lib/selkie/[sk][nv]*")
+        machine.succeed(_manual.block("docs/getting-started.md", "echo cluster"))
     for machine in machines:
         machine.succeed(f"selkie wait --members {len(machines)} --synced")
 

@@ -98,13 +98,14 @@ class Procedures(unittest.TestCase):
 
     def start_with_key(self, name):
         machine = self.machines[name]
-        make_key, copy_key, *start = _manual.block("docs/getting-started.md", "test -s /").commands
-        self.assertEqual(copy_key, f"scp host1:{_debian.KEY} {_debian.KEY.rpartition('/')[0]}/")
+        make_key, copy_key, start, _ = _manual.section("docs/getting-started.md", "Start a cluster")
+        self.assertEqual(copy_key.strip(), f"scp host1:{_debian.KEY} {_debian.KEY.rpartition('/')[0]}/")
         if machine is self.admin:
-            machine.succeed(f"{make_key} && cp {_debian.KEY} /srv")
+            machine.succeed(make_key)
+            machine.succeed(f"cp {_debian.KEY} /srv")
         else:
             machine.succeed("cp /srv/cluster.key /var/lib/selkie/")
-        machine.succeed(" && ".join(line for line in start if "web" in name or "web" not in line))
+        machine.succeed("\n".join(line for line in start.commands if "web" in name or "web" not in line))
         self.assertEqual(machine.succeed(f"stat -c '%U %a' {_debian.KEY}"), "selkie 600\n")
         self.members.add(name)
 

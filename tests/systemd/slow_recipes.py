@@ -77,10 +77,10 @@ class Recipes(unittest.TestCase):
     def test_a_cluster_starts_after_an_installation_from_source(self):
         """The fixture has installed the program, as the first two commands do. tests/bare runs those."""
         _, _, *install = _manual.block("docs/getting-started.md", "scripts/setup build").commands
-        keygen, _, *start = _manual.block("docs/getting-started.md", "test -s /").commands
+        keygen, _, start, _ = _manual.section("docs/getting-started.md", "Start a cluster")
         (machine,) = self.enterContext(_debian.Network()).boot(1, _selkie.SOURCE)
         machine.succeed("systemctl disable --now selkie && rm -r /etc/selkie /var/lib/selkie && userdel selkie")
-        recipe = "\n".join(["set -e", 'sudo() { "$@"; }', "cd /mnt", *install, keygen, *start])
+        recipe = "\n".join([SUDO, "cd /mnt", *install, keygen, start])
         machine.succeed(recipe)
         machine.until("selkie members", "web:80")
 
