@@ -258,9 +258,9 @@ class Recipes(unittest.TestCase):
         self.assertIn("10.0.0.1", follow(on_bridge))
 
     def test_11_an_agent_in_a_container_keeps_a_rotated_key_and_its_store(self):
-        *prepare, start, wait = _manual.block("docs/docker.md", "install -d").commands
+        start, wait = _manual.section("docs/docker.md", "An agent on a Docker host")
         follow("systemctl disable --now selkie", f"cp {_debian.KEY} .", _manual.block("docs/docker.md", "docker load"))
-        follow(*prepare, start, wait, "docker exec selkie selkie kv set --wait --timeout 1m before rotation")
+        follow(start, wait, "docker exec selkie selkie kv set --wait --timeout 1m before rotation")
         on_host1("wait", "--members", "3")
         (old,) = fingerprints()
         on_host1("keys", "install", network.key)  # a key that nobody has used yet
@@ -270,7 +270,7 @@ class Recipes(unittest.TestCase):
         self.assertEqual(follow("cat /etc/selkie-keys/cluster.key"), network.key.read_text())
         self.assertNotIn("in place", follow("docker logs selkie"))
         network.filter("drop")
-        follow("docker stop selkie", "docker rm selkie", *prepare, start)  # cluster.key still has the removed key
+        follow("docker stop selkie", "docker rm selkie", start)  # cluster.key still has the removed key
         self.assertEqual(follow("cat /etc/selkie-keys/cluster.key"), network.key.read_text())
         machine.until("docker exec selkie selkie kv get --stale before", "rotation")
         network.filter()

@@ -415,6 +415,23 @@ class Manual(unittest.TestCase):
         self.assertTrue(host.paste(deploy), host.output)
         host.run("cat calls; selkie services", "restart web.*passing")
 
+    def test_a_recipe_installs_and_starts_nothing_after_a_failed_step(self):
+        (host,) = self.hosts("web-1")
+        for program in "make", "apt", "docker", "install", "useradd", "systemctl":
+            install(host.home / program, f'{LOGGER}[ "${{0##*/}}" != "$FAILING" ]\n')
+        for recipe, failing, next_step in (
+            (block("docs/getting-started.md", "make packages"), "make", "apt install"),
+            (block("docs/docker.md", "docker load"), "docker", "docker tag"),
+            (block("docs/docker.md", "install -d"), "install", "docker run"),
+            (block("docs/docker.md", "docker build -t supervised"), "docker", "docker run"),
+            (block("docs/leader.md", "useradd"), "systemctl", "systemctl enable"),
+        ):
+            with self.subTest(recipe):
+                host.paste(f"rm -f calls; export FAILING={failing}\n{recipe}")
+                self.assertNotIn(next_step, host.run("cat calls"))
+                self.assertTrue(host.paste(recipe), host.output)
+                host.run("cat calls", next_step)
+
     def test_the_examples_for_programs_create_a_key_only_once(self):
         (host,) = self.hosts("web-1")
         for recipe in block("docs/programs.md", "test -s"), block("contrib/mosquitto/README.md", "cc -shared"):

@@ -46,7 +46,7 @@ class Podman(unittest.TestCase):
     def boot(self, count):
         self.network = self.enterContext(_debian.Network())
         machines = self.network.boot(count, IMAGE.parent)
-        load = with_version(" && ".join(_manual.block("docs/docker.md", "docker load").commands))
+        load = with_version(_manual.block("docs/docker.md", "docker load"))
         for machine in machines:
             machine.write("/etc/containers/storage.conf", STORAGE)
             machine.write("/etc/containers/containers.conf", CONTAINERS)
@@ -56,10 +56,10 @@ class Podman(unittest.TestCase):
         return machines
 
     def test_containers_on_two_machines_form_a_cluster(self):
-        *start, wait = _manual.block("docs/docker.md", "install -d").commands
+        start, wait = _manual.section("docs/docker.md", "An agent on a Docker host")
         machines = self.boot(2)
         for machine in machines:
-            machine.succeed(" && ".join(["systemctl disable --now selkie", f"cp {_debian.KEY} .", *start]))
+            machine.succeed(f"systemctl disable --now selkie && cp {_debian.KEY} . && {start}")
         for machine in machines:
             machine.succeed(wait)
             for other in machines:
@@ -71,7 +71,7 @@ class Podman(unittest.TestCase):
         machine.succeed(f"install -D /bin/busybox image/bin/sh && ln -s sh image/bin/sleep && {MAKE_IMAGE}")
         machine.install(election)
         machine.write("/scheduler/Dockerfile", with_version(dockerfile))
-        machine.succeed(" && ".join(["systemctl reload selkie", "cd scheduler", *start.commands]))
+        machine.succeed(f"systemctl reload selkie && cd scheduler && {start}")
         self.addCleanup(machine.run, "docker stop --time 0 scheduler")  # it would delay the shutdown
 
     def test_a_leader_that_ignores_sigterm_never_runs_beside_its_successor(self):

@@ -43,7 +43,7 @@ def use_supervisor(machine):
         _manual.file("docs/leader.md", "/etc/selkie/conf.d/scheduler.conf"),
         _manual.file("docs/leader.md", "/etc/systemd/system/scheduler.service"),
     )
-    machine.succeed(" && ".join(_manual.block("docs/leader.md", "useradd").commands))
+    machine.succeed(_manual.block("docs/leader.md", "useradd"))
     return "scheduler"
 
 

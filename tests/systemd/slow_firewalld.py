@@ -25,7 +25,7 @@ class Firewalld(unittest.TestCase):
         seed, other = _stock.boot_cluster(self)
         seed.succeed("apt install firewalld && firewall-cmd --state")
         self.assertFalse(self.can_join(other, seed, 8001))
-        seed.succeed(" && ".join(_manual.block("docs/configuration.md", "sudo firewall-cmd").commands))
+        seed.succeed(_manual.block("docs/configuration.md", "sudo firewall-cmd"))
         self.assertTrue(self.can_join(other, seed, 8002))
         seed.reboot()
         seed.succeed("firewall-cmd --state")

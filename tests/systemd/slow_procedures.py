@@ -152,7 +152,7 @@ class Procedures(unittest.TestCase):
             self.assertEqual(machine.path("/etc/selkie/agent.conf").read_text(), packaged)
 
     def retire_machine(self):
-        self.machines["web-3"].succeed(f"set -e\n{RETIRE}")
+        self.machines["web-3"].succeed(RETIRE)
         self.members.remove("web-3")
         self.reboot("web-3")
         self.assertEqual(self.machines["web-3"].run("systemctl is-active selkie")[1], "inactive\n")
