@@ -74,6 +74,23 @@ class Recipes(unittest.TestCase):
         self.resolve(first)
         first.until("getent hosts example.com", "10.9.9.9")
 
+    def test_systemd_resolved_that_requires_dnssec_or_tls(self):
+        settings = dict(zip(self.boot(), ("DNSSEC", "DNSOverTLS")))
+        _, *commands = _manual.section("docs/dns.md", "systemd-resolved")
+        for machine, setting in settings.items():
+            with self.subTest(setting):
+                machine.write("/etc/systemd/resolved.conf", f"[Resolve]\nFallbackDNS=\n{setting}=yes\n")
+                machine.install(_resolved.unit())
+                machine.succeed(SUDO + "".join(commands))
+                self.resolve(machine)
+                machine.succeed("systemctl restart systemd-resolved")
+                self.resolve(machine)
+                machine.reboot()
+                self.resolve(machine)
+                values = machine.succeed(f"resolvectl {setting.lower()}")
+                self.assertIn("Global: yes", values)
+                self.assertIn("(host0): yes", values)
+
     def test_a_cluster_starts_after_an_installation_from_source(self):
         """The fixture has installed the program, as the first two commands do. tests/bare runs those."""
         _, _, *install = _manual.block("docs/getting-started.md", "scripts/setup build").commands
