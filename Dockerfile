@@ -22,7 +22,7 @@ RUN groupadd --gid 65532 selkie && install -d -o 65532 -g 65532 /run/selkie /var
 COPY --from=build /src/LICENSE /usr/share/doc/selkie/
 COPY --from=build /src/build/selkie /usr/bin/
 
-# The release's image has the same settings, in scripts/image.
+# The static image has the same settings, in scripts/image.
 USER 65532:65532
 ENV SELKIE_SOCKET=/run/selkie/agent.sock STATE_DIRECTORY=/var/lib/selkie
 VOLUME /var/lib/selkie
