@@ -1,4 +1,5 @@
-/* Draws the settings of an aged run, equips its workers, and has the drills of service discovery. */
+/* Service discovery in a cluster with many former members: their random settings and services, and the operations
+ * that must still work afterwards. aged.h explains the terms. */
 #include "aged.h"
 
 #include "operator.h"
