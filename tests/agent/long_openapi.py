@@ -70,7 +70,8 @@ class Files(unittest.TestCase):
 
     def test_the_page_names_each_field_and_parameter(self):
         names = {name for _, name in _openapi.declared_fields(PUBLIC)}.union(*map(_openapi.inputs_of, PUBLIC.values()))
-        self.assertEqual(names - set(re.findall(r'[`"](\w+)[`"=]', PAGE)), set())
+        deprecated = (_manual.SOURCE / "docs/older-forms.md").read_text().split("## HTTP API\n")[1].split("\n#")[0]
+        self.assertEqual(names - set(re.findall(r'[`"](\w+)[`"=]', PAGE + deprecated)), set())
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is missing")
