@@ -77,7 +77,7 @@ class Voters:
             state = f"selkie leader {self.election} --json | grep -cE '\"state\": \"(candidate|leader)\"' | sed s/^/=/"
             machine.succeed("selkie wait --members 3")
             machine.until(state, "=1")
-        time.sleep(4)  # the manual's pause between two voters
+            machine.succeed("selkie wait --ready")  # the manual's step between two voters
         deadline = time.monotonic() + _debian.DEADLINE
         while (last := [("", ""), *self.record()][-1])[0] != "start":
             self.test.assertLess(time.monotonic(), deadline, self.record())
