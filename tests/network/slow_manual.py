@@ -170,9 +170,42 @@ class Manual(unittest.TestCase):
 
     def test_maintenance(self):
         first, second = self.cluster("web-1", "web-2")
-        second.run(block("docs/maintenance.md", "selkie drain --all").commands[0])
+        install(second.home / "sudo", LOGGER)
+        self.assertTrue(second.paste(block("docs/maintenance.md", "selkie drain --all")), second.output)
+        second.run("cat calls", "systemctl reboot")
         during, _ = _manual.blocks("docs/maintenance.md", "$ selkie status")
         first.transcript(during)
+
+    def test_a_leader_whose_handler_fails_in_the_drain_is_not_rebooted(self):
+        """The handler of contrib/redis fails like this if no replica has the last writes."""
+        (host,) = self.hosts("db-1")
+        install(host.home / "sudo", LOGGER)
+        install(host.home / "role", '#!/bin/sh\ntest "$SELKIE_IS_LEADER" = yes && touch primary\n')
+        host.start_agent(f"election db quorum=1\non leader:db={host.home}/role")
+        host.until("ls", "primary")
+        self.assertFalse(host.paste(block("docs/maintenance.md", "selkie drain --all")), host.output)
+        self.assertFalse((host.home / "calls").exists())
+        host.until("selkie members", "kernel update")
+
+    def test_the_wait_after_a_reboot_lasts_until_the_service_has_registered_itself(self):
+        first, second = self.cluster("web-1", "web-2", settings="snapshot snapshot")
+        server = "exec selkie register web:80 --drain-delay 0 -- sleep 600"
+        first.start(server)  # this instance must not end the wait
+        wrapper = second.start(server)
+        second.run("selkie wait --service web --instances 2")
+        install(second.home / "sudo", LOGGER)
+        second.run(block("docs/maintenance.md", "selkie drain --all"))
+        for process in wrapper, second.agent:
+            process.terminate()
+            process.wait()
+        second.start_agent("join web-1\nsnapshot snapshot")
+
+        second.run(block("docs/maintenance.md", "selkie undrain --all"))
+        wait = second.start(block("docs/maintenance.md", "selkie wait"))
+        second.run("selkie wait --ready")
+        self.assertRaises(subprocess.TimeoutExpired, wait.wait, 1)
+        second.start(server)
+        self.assertEqual(wait.wait(_agents.DEADLINE), 0)
 
     def test_an_autoscaling_group(self):
         first, _ = self.cluster("host1", "host2", settings="cluster prod")
@@ -284,7 +317,7 @@ class Manual(unittest.TestCase):
         self.assertNotIn("172.17.0.5", host.run(f"{deregister} >/dev/null; selkie services"))
         for path in (host.home / "api-server", "/usr/local/bin/api-server"):
             install(path, f"#!/bin/sh\n{WEB_SERVER.format('$2')}\n")
-        in_unit = re.search("ExecStart=/usr/bin/(.*)", block("docs/registration.md", "[Unit]"))[1]
+        in_unit = re.search("ExecStart=(.*)", block("docs/registration.md", "[Unit]"))[1]
         for command in (block("docs/registration.md", "selkie register api:7000"), in_unit):
             wrapper = host.start(f"exec {command}")
             host.until("selkie services", "api +passing .*:7000")
@@ -381,6 +414,23 @@ class Manual(unittest.TestCase):
         host.start_agent("service web:80")
         self.assertTrue(host.paste(deploy), host.output)
         host.run("cat calls; selkie services", "restart web.*passing")
+
+    def test_a_recipe_installs_and_starts_nothing_after_a_failed_step(self):
+        (host,) = self.hosts("web-1")
+        for program in "make", "apt", "docker", "install", "useradd", "systemctl":
+            install(host.home / program, f'{LOGGER}[ "${{0##*/}}" != "$FAILING" ]\n')
+        for recipe, failing, next_step in (
+            (block("docs/getting-started.md", "make packages"), "make", "apt install"),
+            (block("docs/docker.md", "docker load"), "docker", "docker tag"),
+            (block("docs/docker.md", "install -d"), "install", "docker run"),
+            (block("docs/docker.md", "docker build -t supervised"), "docker", "docker run"),
+            (block("docs/leader.md", "useradd"), "systemctl", "systemctl enable"),
+        ):
+            with self.subTest(recipe):
+                host.paste(f"rm -f calls; export FAILING={failing}\n{recipe}")
+                self.assertNotIn(next_step, host.run("cat calls"))
+                self.assertTrue(host.paste(recipe), host.output)
+                host.run("cat calls", next_step)
 
     def test_the_examples_for_programs_create_a_key_only_once(self):
         (host,) = self.hosts("web-1")

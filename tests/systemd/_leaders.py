@@ -31,9 +31,9 @@ note("stop")
 
 def start_cluster(machines):
     """As docs/getting-started.md says. The fixture has given all machines one key."""
-    _, _, *commands = _manual.block("docs/getting-started.md", "test -s /").commands
     for machine in machines:
-        machine.succeed(" && ".join(["systemctl stop selkie", "rm -f /var/lib/selkie/[sk][nv]*", *commands]))
+        machine.succeed("systemctl stop selkie && rm -f /var/lib/selkie/[sk][nv]*")
+        machine.succeed(_manual.block("docs/getting-started.md", "echo cluster"))
     for machine in machines:
         machine.succeed(f"selkie wait --members {len(machines)} --synced")
 
@@ -43,7 +43,7 @@ def use_supervisor(machine):
         _manual.file("docs/leader.md", "/etc/selkie/conf.d/scheduler.conf"),
         _manual.file("docs/leader.md", "/etc/systemd/system/scheduler.service"),
     )
-    machine.succeed(" && ".join(_manual.block("docs/leader.md", "useradd").commands))
+    machine.succeed(_manual.block("docs/leader.md", "useradd"))
     return "scheduler"
 
 
@@ -77,7 +77,7 @@ class Voters:
             state = f"selkie leader {self.election} --json | grep -cE '\"state\": \"(candidate|leader)\"' | sed s/^/=/"
             machine.succeed("selkie wait --members 3")
             machine.until(state, "=1")
-        time.sleep(4)  # the manual's pause between two voters
+            machine.succeed("selkie wait --ready")  # the manual's step between two voters
         deadline = time.monotonic() + _debian.DEADLINE
         while (last := [("", ""), *self.record()][-1])[0] != "start":
             self.test.assertLess(time.monotonic(), deadline, self.record())

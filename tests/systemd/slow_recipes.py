@@ -9,6 +9,7 @@ import _manual
 import _resolved
 import _selkie
 
+SUDO = 'sudo() { "$@"; }\n'  # the machines have only root
 WEB_SERVER = "server { listen 8080; return 200 $hostname; }\n"
 API_SERVER = """#!/bin/sh
 trap 'selkie services | grep "api.*$(hostname)" >>/srv/api; exit 0' TERM
@@ -73,13 +74,30 @@ class Recipes(unittest.TestCase):
         self.resolve(first)
         first.until("getent hosts example.com", "10.9.9.9")
 
+    def test_systemd_resolved_that_requires_dnssec_or_tls(self):
+        settings = dict(zip(self.boot(), ("DNSSEC", "DNSOverTLS")))
+        _, *commands = _manual.section("docs/dns.md", "systemd-resolved")
+        for machine, setting in settings.items():
+            with self.subTest(setting):
+                machine.write("/etc/systemd/resolved.conf", f"[Resolve]\nFallbackDNS=\n{setting}=yes\n")
+                machine.install(_resolved.unit())
+                machine.succeed(SUDO + "".join(commands))
+                self.resolve(machine)
+                machine.succeed("systemctl restart systemd-resolved")
+                self.resolve(machine)
+                machine.reboot()
+                self.resolve(machine)
+                values = machine.succeed(f"resolvectl {setting.lower()}")
+                self.assertIn("Global: yes", values)
+                self.assertIn("(host0): yes", values)
+
     def test_a_cluster_starts_after_an_installation_from_source(self):
         """The fixture has installed the program, as the first two commands do. tests/bare runs those."""
         _, _, *install = _manual.block("docs/getting-started.md", "scripts/setup build").commands
-        keygen, _, *start = _manual.block("docs/getting-started.md", "test -s /").commands
+        keygen, _, start, _ = _manual.section("docs/getting-started.md", "Start a cluster")
         (machine,) = self.enterContext(_debian.Network()).boot(1, _selkie.SOURCE)
         machine.succeed("systemctl disable --now selkie && rm -r /etc/selkie /var/lib/selkie && userdel selkie")
-        recipe = "\n".join(["set -e", 'sudo() { "$@"; }', "cd /mnt", *install, keygen, *start])
+        recipe = "\n".join([SUDO, "cd /mnt", *install, keygen, start])
         machine.succeed(recipe)
         machine.until("selkie members", "web:80")
 
@@ -108,8 +126,7 @@ class Recipes(unittest.TestCase):
         self.exercise("haproxy", lambda machine: self.balance(machine, 80))
 
         first, second = self.machines
-        commands = _manual.block("docs/maintenance.md", "selkie drain --all").commands
-        second.reboot(" && ".join(commands).replace("sudo ", ""))
+        second.reboot(SUDO + _manual.block("docs/maintenance.md", "selkie drain --all"))
         second.succeed("selkie wait --members 2")
         self.assertEqual(set(first.succeed("for i in 1 2 3 4; do curl -sS 127.0.0.1; echo; done").split()), {"host1"})
         second.succeed(_manual.block("docs/maintenance.md", "selkie undrain --all"))
