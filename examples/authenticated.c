@@ -36,11 +36,20 @@ static void send_sealed(int udp, const unsigned char *key, const struct selkie_q
     selkie_inet_send(udp, send->identity, sealed, send->size + OVERHEAD);
 }
 
+/* A member with a wrong key gets no answer, so only the receiver of its packets can report the mistake. It warns at
+ * most once per second, so that a remote sender cannot flood the log. */
 static void receive_sealed(int udp, const unsigned char *key, selkie *engine) {
+    static uint64_t next_warning_us;
     unsigned char sealed[ROOM], packet[ROOM];
-    size_t size = selkie_inet_receive(udp, sealed, sizeof sealed, NULL);
-    if (unseal(key, packet, sealed, size))
+    struct selkie_inet from;
+    size_t size = selkie_inet_receive(udp, sealed, sizeof sealed, &from);
+    if (unseal(key, packet, sealed, size)) {
         selkie_handle_data(engine, packet, size - OVERHEAD);
+    } else if (size > 0 && selkie_clock_us() >= next_warning_us) {
+        fprintf(stderr, "authenticated: cannot decrypt a packet from %s: does it have another key?\n",
+                selkie_inet_format(&from, (char[SELKIE_INET_TEXT_SIZE]){0}));
+        next_warning_us = selkie_clock_us() + SELKIE_S(1);
+    }
 }
 
 static selkie *make_engine(const struct selkie_inet *self, struct selkie_queue *queue) {

@@ -13,6 +13,7 @@ int main(int argc, char **argv) {
                                             .revocations_path = argv[2],
                                             .bind = argv[3],
                                             .seeds = argv[4]};
+    setvbuf(stdout, NULL, _IOLBF, 0);
     selkie_thread *cluster;
     if (selkie_thread_new(&cluster, &options, error) != 0)
         errx(1, "%s", error);
@@ -22,6 +23,8 @@ int main(int argc, char **argv) {
     while ((notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL) {
         if (notification->kind == SELKIE_THREAD_NOTIFY_EVENT && notification->event->certified_name != NULL)
             printf("%s from %s\n", notification->event->name, notification->event->certified_name);
+        if (notification->kind == SELKIE_THREAD_NOTIFY_LOG)
+            warnx("%s", notification->text);
         if (notification->kind == SELKIE_THREAD_NOTIFY_REVOKED)
             printf("%s is revoked\n", notification->revocation->name);
         selkie_thread_notification_free(notification);

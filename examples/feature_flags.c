@@ -17,14 +17,35 @@ static void set_flag(selkie_thread *cluster, const char *key, const char *value)
 }
 /* end: set */
 
+/* Waits for a notification, and then empties the queue. */
+static void print_log(selkie_thread *cluster, uint64_t timeout_us) {
+    struct selkie_thread_notification *notification = selkie_thread_wait(cluster, timeout_us);
+    for (; notification != NULL; notification = selkie_thread_next(cluster)) {
+        if (notification->kind == SELKIE_THREAD_NOTIFY_LOG)
+            warnx("%s", notification->text);
+        selkie_thread_notification_free(notification);
+    }
+}
+
+static void wait_until_synced(selkie_thread *cluster) {
+    for (int seconds = 0; seconds < 30; seconds++) {
+        const int error = selkie_thread_kv_wait_synced(cluster, SELKIE_S(1));
+        print_log(cluster, 0);
+        if (error == 0)
+            return;
+    }
+    errx(1, "the store is not synced after 30 s");
+}
+
 static void print_flags(selkie_thread *cluster) {
     selkie_kv_watch *watch;
     struct selkie_kv_entry *flag;
     int error = selkie_thread_kv_watch(cluster, "flags/", &watch);
     while (error == 0) {
-        selkie_thread_notification_free(selkie_thread_wait(cluster, UINT64_MAX));
+        print_log(cluster, UINT64_MAX); /* a change of a flag also ends this wait */
         while ((error = selkie_thread_kv_next_change(cluster, watch, &flag)) == 0 && flag != NULL) {
-            printf("%s is %s\n", flag->key, flag->value != NULL ? (const char *)flag->value : "deleted");
+            if (!flag->is_ephemeral) /* an ephemeral entry can have the key of a flag, but does not replace it */
+                printf("%s is %s\n", flag->key, flag->value != NULL ? (const char *)flag->value : "deleted");
             selkie_kv_entry_free(flag);
         }
     }
@@ -42,11 +63,11 @@ int main(int argc, char **argv) {
     if (selkie_thread_new(&cluster, &options, error) != 0)
         errx(1, "%s", error);
     setvbuf(stdout, NULL, _IOLBF, 0);
-    if (argc < 6)
+    if (argc < 6) {
         print_flags(cluster);
-    else if (selkie_thread_kv_wait_synced(cluster, SELKIE_S(30)) == 0)
+    } else {
+        wait_until_synced(cluster);
         set_flag(cluster, argv[4], argv[5]);
-    else
-        errx(1, "the store is not synced after 30 s");
+    }
     return selkie_thread_stop(cluster, SELKIE_S(5)) != 0;
 }

@@ -16,6 +16,11 @@ static void changed(void *ctx, enum selkie_node_change change, const struct selk
     printf("%s %s\n", selkie_inet_format(&member->address, address), selkie_node_change_name(change));
 }
 
+static void print_log(void *ctx, enum selkie_log_level level, const char *line) {
+    (void)ctx, (void)level;
+    warnx("%s", line);
+}
+
 int main(int argc, char **argv) {
     struct selkie_node_options options = {.struct_size = sizeof options};
     struct selkie_inet from;
@@ -27,11 +32,13 @@ int main(int argc, char **argv) {
                                .ctx = &udp.fd,
                                .now = selkie_clock_with_sleep_us,
                                .send = send_to,
-                               .changed = changed};
+                               .changed = changed,
+                               .log = print_log};
     selkie_inet_set_generation(&options.address, selkie_inet_generation_now());
     options.host = &host;
     if (udp.fd < 0)
         err(1, "%s", argv[1]);
+    setvbuf(stdout, NULL, _IOLBF, 0);
     selkie_inet_enable_icmp_errors(udp.fd);
     int error = selkie_node_new(&node, &options);
     if (error != 0 || (error = selkie_node_join(node, argv[2])) != 0)

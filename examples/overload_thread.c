@@ -36,6 +36,8 @@ int main(int argc, char **argv) {
         errx(1, "%s", error);
     struct selkie_thread_notification *notification;
     while ((notification = selkie_thread_wait(cluster, UINT64_MAX)) != NULL) {
+        if (notification->kind == SELKIE_THREAD_NOTIFY_LOG)
+            warnx("%s", notification->text);
         if (notification->kind == SELKIE_THREAD_NOTIFY_REQUEST)
             serve(notification);
         else

@@ -1,5 +1,6 @@
 /* Events, messages and an election on libuv. Start two: `tour cluster.key 127.0.0.1:7000`, and
- * `tour cluster.key 127.0.0.1:7001 127.0.0.1:7000`. They elect a leader, which sends an event and a message. */
+ * `tour cluster.key 127.0.0.1:7001 127.0.0.1:7000`. They elect a leader, which sends an event and a message.
+ * Start at most three: the quorum of 2 must be a majority, or there can be two leaders. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/uv.h"
 #include <err.h>
@@ -64,6 +65,11 @@ static int join_election(selkie_node *node) {
 }
 /* end: election */
 
+static void print_log(void *ctx, enum selkie_log_level level, const char *line) {
+    (void)ctx, (void)level;
+    warnx("%s", line);
+}
+
 static void on_change(void *ctx, enum selkie_node_change change, const struct selkie_node_member *other) {
     char address[SELKIE_INET_TEXT_SIZE];
     (void)ctx;
@@ -73,6 +79,7 @@ static void on_change(void *ctx, enum selkie_node_change change, const struct se
 static void start(uv_loop_t *loop, selkie_uv *member, const char *key_file, const char *bind, const char *seeds) {
     struct selkie_host host = {.struct_size = sizeof host,
                                .changed = on_change,
+                               .log = print_log,
                                .event = on_event,
                                .message = on_message,
                                .election = on_election};
@@ -86,6 +93,7 @@ static void start(uv_loop_t *loop, selkie_uv *member, const char *key_file, cons
 int main(int argc, char **argv) {
     if (argc < 3)
         errx(2, "usage: tour KEY_FILE ADDRESS [SEEDS]");
+    setvbuf(stdout, NULL, _IOLBF, 0);
     selkie_uv member;
     start(uv_default_loop(), &member, argv[1], argv[2], argv[3]);
     check(selkie_node_set_tag(member.node, "role", "cache"));
