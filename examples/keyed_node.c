@@ -1,5 +1,5 @@
 /* A member that uses the cluster's key file: `keyed_node cluster.key 10.0.0.5 10.0.0.1`. It takes part in key rotation
- * with `selkie keys`, like an agent. */
+ * with `selkie keys`, like an agent, and leaves the cluster on SIGTERM or SIGINT. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/uv.h"
 #include <err.h>
@@ -17,10 +17,18 @@ static void left(void *member, bool heard) {
     selkie_uv_close(member, NULL);
 }
 
-static void on_signal(uv_signal_t *interrupt, int number) {
+static void on_signal(uv_signal_t *handle, int number) { /* for SIGTERM and SIGINT */
+    const selkie_uv *member = handle->data;
     (void)number;
-    selkie_node_leave(((selkie_uv *)interrupt->data)->node, SELKIE_S(5));
-    uv_close((uv_handle_t *)interrupt, NULL);
+    if (member->node != NULL) /* another signal can arrive after selkie_uv_close */
+        selkie_node_leave(member->node, SELKIE_S(5));
+}
+
+static void leave_on_signal(selkie_uv *member, uv_signal_t *handle, int number) {
+    uv_signal_init(uv_default_loop(), handle);
+    handle->data = member;
+    uv_signal_start(handle, on_signal, number);
+    uv_unref((uv_handle_t *)handle); /* so that the loop ends with the member */
 }
 /* end: leave */
 
@@ -34,8 +42,8 @@ int main(int argc, char **argv) {
     selkie_uv member;
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
         errx(1, "%s", selkie_uv_errmsg(&member));
-    uv_signal_t interrupt = {.data = &member};
-    uv_signal_init(uv_default_loop(), &interrupt);
-    uv_signal_start(&interrupt, on_signal, SIGINT);
+    uv_signal_t terminate, interrupt;
+    leave_on_signal(&member, &terminate, SIGTERM);
+    leave_on_signal(&member, &interrupt, SIGINT);
     return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 }

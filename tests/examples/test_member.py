@@ -59,11 +59,12 @@ class Member(unittest.TestCase):
     def test_a_thread_sees_a_member_join_and_leave(self):
         key, first = self.key_file("1"), free_address()
         thread = _terminal.start(self, example("threaded"), key, first)
-        other = _terminal.start(self, example("keyed_node"), key, free_address(), first)
-        self.assertTrue(any("keyed" in line and "joined" in line for line in thread.output))
-        other.send_signal(signal.SIGINT)
-        self.assertEqual(other.wait(SECONDS), 0)
-        self.assertTrue(any("keyed" in line and "left" in line for line in thread.output))
+        for number in signal.SIGINT, signal.SIGTERM:
+            other = _terminal.start(self, example("keyed_node"), key, free_address(), first)
+            self.assertTrue(any("keyed" in line and "joined" in line for line in thread.output))
+            other.send_signal(number)
+            self.assertEqual(other.wait(SECONDS), 0)
+            self.assertTrue(any("keyed" in line and "left" in line for line in thread.output))
 
     def test_a_member_with_a_credential_prints_names_and_its_missing_right(self):
         directory, first = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), free_address()

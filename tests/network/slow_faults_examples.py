@@ -2,7 +2,6 @@
 
 import os
 import re
-import signal
 import unittest
 
 import _faults
@@ -34,7 +33,7 @@ class Member(_faults.Application):
         return machine.spawn(*self.command(), self.address(machine), self.address(*seeds), on_line=on_line)
 
     def command(self):
-        return ("stdbuf", "-oL", _faults.EXAMPLES / self.program, self.key)
+        return (_faults.EXAMPLES / self.program, self.key)
 
     def check(self, fault):
         for machine, view in self.views.items():
@@ -53,7 +52,7 @@ class Node(Member):
         _network.run("ip", "link", "set", "lo", "up")
 
     def command(self):
-        return ("nsenter", f"--net=/proc/{os.getpid()}/ns/net", "stdbuf", "-oL", _faults.EXAMPLES / "node")
+        return ("nsenter", f"--net=/proc/{os.getpid()}/ns/net", _faults.EXAMPLES / "node")
 
     def address(self, *machines):
         return ",".join(f"127.0.0.{self.machines.index(machine) + 1}:{self.port}" for machine in machines)
@@ -65,12 +64,9 @@ class KeyedNode(_faults.Application):
     def launch(self, machine, seeds):
         return machine.spawn(_faults.EXAMPLES / "keyed_node", self.key, self.address(machine), self.address(*seeds))
 
-    def stop(self, machine):
-        self.processes[machine].send_signal(signal.SIGINT)
-
     def check(self, fault):
         host, lines = self.machines[0], []
-        program = ("stdbuf", "-oL", _faults.EXAMPLES / "threaded", self.key)
+        program = (_faults.EXAMPLES / "threaded", self.key)
         visitor = host.spawn(*program, f"{host.address}:0", self.address(host), on_line=lines.append)
         until(lambda: all(f"keyed at {self.address(machine)} joined" in lines for machine in self.machines))
         visitor.terminate()
@@ -156,8 +152,8 @@ class Certified(_faults.Application):
         self.started.add(machine)
         lines = self.heard[machine] = []
         files = (self.credentials[machine], self.folder / f"{machine.name}.revocations")
-        program = ("stdbuf", "-oL", _faults.EXAMPLES / "certified")
-        return machine.spawn(*program, *files, self.address(machine), self.address(*seeds), on_line=lines.append)
+        program = _faults.EXAMPLES / "certified"
+        return machine.spawn(program, *files, self.address(machine), self.address(*seeds), on_line=lines.append)
 
     def check(self, fault):
         for machine in set(self.machines) - self.started:
