@@ -33,6 +33,7 @@ static struct entry {
 
 static size_t next_to_move = SLOTS; /* the slot at which the handover goes on. SLOTS: all moves are sent */
 static size_t open_moves, failed_moves;
+static bool is_reading; /* a GET is open. Responses come in any order, so the next line of input waits */
 
 /* ---- Entries ---- */
 
@@ -133,8 +134,10 @@ static const char *serve(const struct selkie_node_message *request, uint64_t ten
 static void on_response(const struct selkie_node_response *response) {
     if (response->error != 0)
         warnx("%s", selkie_node_strerror(response->error));
-    if (response->number == GET)
+    if (response->number == GET) {
         puts(response->error == 0 ? (const char *)response->payload : "");
+        is_reading = false;
+    }
     if (response->number == MOVE) {
         open_moves--;
         if (response->error != 0)
@@ -194,14 +197,19 @@ static void on_signal(int number) {
 
 /* Returns false at the end of the input. */
 static bool read_command(selkie_thread *cluster) {
-    char line[1000];
-    if (fgets(line, sizeof line, stdin) == NULL)
+    static char *line;
+    static size_t capacity;
+    if (getline(&line, &capacity, stdin) < 0)
         return false;
     line[strcspn(line, "\n")] = '\0';
     char *sign = strchr(line, '=');
     int error;
     if (sign == NULL) {
         error = ask_owner(cluster, GET, "", line, "");
+        if (error == 0)
+            is_reading = true;
+        else
+            puts(""); /* each read prints one line, or later answers would seem to belong to other keys */
     } else {
         *sign = '\0';
         error = ask_owner(cluster, PUT, "", line, sign + 1);
@@ -236,6 +244,7 @@ int main(int argc, char **argv) {
         if (files[0].revents != 0 && !read_command(cluster))
             break;
         serve_and_move(cluster, MOVES_MAX);
+        files[0].fd = is_reading ? -1 : STDIN_FILENO;
     }
 
     const bool is_complete = hand_over(cluster);

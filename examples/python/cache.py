@@ -33,6 +33,7 @@ MISSING = Entry(b"", 0, 0)
 entries: dict[bytes, Entry] = {}
 moves: set[asyncio.Task[None]] = set()
 unconfirmed = 0  # moves that are open or have failed
+is_scanning = is_scan_due = False
 cluster = selkie.Cluster(
     sys.argv[3:], key_file=sys.argv[1], bind=sys.argv[2], tags={"role": "cache"}, owns_among=CACHES, leave_timeout=5
 )
@@ -80,11 +81,7 @@ def start_move(key: bytes) -> None:
     move.add_done_callback(moves.remove)
 
 
-@cluster.on(selkie.OwnersChange)
-async def move_entries(_: selkie.OwnersChange) -> None:
-    """A member that stops waits for this handler, for half of leave_timeout. A slow machine moves about 5,000 small
-    entries per second, with an RTT of 2 ms. Moves to a member that hangs stay open until it is declared failed, so they
-    can use up MOVES_MAX until the time runs out."""
+async def scan() -> None:
     for index, key in enumerate(list(entries), 1):
         if index % 100 == 0:
             await asyncio.sleep(0)  # a scan can take seconds, and requests must not wait for its end
@@ -94,6 +91,24 @@ async def move_entries(_: selkie.OwnersChange) -> None:
             return
         if key in entries and not cluster.owns(key, among=CACHES):
             start_move(key)
+
+
+@cluster.on(selkie.OwnersChange)
+async def move_entries(_: selkie.OwnersChange) -> None:
+    """A member that stops waits for this handler, for half of leave_timeout. A slow machine moves about 5,000 small
+    entries per second, with an RTT of 2 ms. Moves to a member that hangs stay open until it is declared failed, so they
+    can use up MOVES_MAX until the time runs out."""
+    global is_scanning, is_scan_due
+    is_scan_due = True  # a running scan may have passed a key that has just moved
+    if is_scanning:  # even a client's tags call this handler, so scans must not pile up
+        return
+    is_scanning = True
+    try:
+        while is_scan_due:
+            is_scan_due = False
+            await scan()
+    finally:
+        is_scanning = False
     if moves:
         await asyncio.wait(moves)
 

@@ -2,9 +2,11 @@
 `read_through.py cluster.key 127.0.0.1:7000`, and `read_through.py cluster.key 127.0.0.1:7001 127.0.0.1:7000`.
 Then type `colour=blue` into one, and `colour` into another.
 
-No fault loses a write. Reads can return overwritten values until the members agree again, at most until the expiry."""
+No fault loses a confirmed write. A write fails if the stored value has a later time, so keep the clocks synchronized.
+Reads can return overwritten values until the members agree again, at most until the expiry."""
 import asyncio
 import contextlib
+import signal
 import sqlite3
 import sys
 import time
@@ -18,7 +20,7 @@ EXPIRY_SECONDS = 60
 CREATE = "CREATE TABLE IF NOT EXISTS items (key PRIMARY KEY, value, version)"
 LOAD = "SELECT value FROM items WHERE key = ?"
 STORE = """INSERT INTO items VALUES (?, ?, ?) ON CONFLICT (key) DO UPDATE
-           SET value = excluded.value, version = excluded.version WHERE excluded.version > items.version"""
+           SET value = excluded.value, version = excluded.version WHERE excluded.version >= items.version"""
 
 cluster = selkie.Cluster(
     sys.argv[3:], key_file=sys.argv[1], bind=sys.argv[2], tags={"role": "cache"}, owns_among=CACHES
@@ -28,8 +30,10 @@ locks: weakref.WeakValueDictionary[bytes, asyncio.Lock] = weakref.WeakValueDicti
 
 
 def execute(statement: str, *parameters: Any) -> Any:
+    """Returns the first row of a query, or the number of rows that a write has changed."""
     with contextlib.closing(sqlite3.connect("items.db")) as database, database:
-        return database.execute(statement, parameters).fetchone()
+        cursor = database.execute(statement, parameters)
+        return cursor.fetchone() if cursor.description else cursor.rowcount
 
 
 @cluster.on_request("get")
@@ -47,7 +51,8 @@ async def get(request: selkie.Request) -> bytes:
 async def store(key: bytes, value: bytes, version: int) -> None:
     async with locks.setdefault(key, asyncio.Lock()):
         entries.pop(key, None)  # the next read loads whatever the database has accepted
-        await asyncio.to_thread(execute, STORE, key, value, version)
+        if await asyncio.to_thread(execute, STORE, key, value, version) == 0:
+            raise selkie.Rejected("the stored value has a later time: is the writer's clock behind?")
 
 
 @cluster.on_request("put")
@@ -66,6 +71,8 @@ async def ask_owner(name: str, key: str, payload: str = "") -> bytes:
 
 
 async def main() -> None:
+    # SIGTERM makes the member leave and exit. After a KeyboardInterrupt, Python would wait for another line.
+    asyncio.get_running_loop().add_signal_handler(signal.SIGINT, signal.raise_signal, signal.SIGTERM)
     execute(CREATE)
     async with cluster:
         while line := await asyncio.to_thread(sys.stdin.readline):

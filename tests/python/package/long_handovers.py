@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 import tempfile
 
@@ -31,6 +32,18 @@ selkie.Cluster.owns = owns_slowly
 entries.update((b"%d" % number, MISSING) for number in range(100_000))
 """
 
+# Ten more changes arrive while the first scan runs. Each scan asks once for the owner of each key.
+COUNT_SCANS = """
+from unittest import mock
+
+async def main():
+    global cluster
+    cluster = mock.Mock()
+    entries.update((b"%d" % number, MISSING) for number in range(200))
+    await asyncio.gather(*(move_entries(None) for _ in range(11)))
+    print(cluster.owns.call_count / len(entries))
+"""
+
 
 class Handovers:
     async def start_cache(self, command):
@@ -42,7 +55,7 @@ class Handovers:
         self.cluster.on_request()(self.receive_move)
 
         arguments = (key_file.name, "127.0.0.1:0", str(address_of(self.cluster)))
-        pipes = {"stdin": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), asyncio.subprocess.PIPE)
         self.cache = await asyncio.create_subprocess_exec(*command, *arguments, **pipes)
         self.stack.push_async_callback(self.kill_cache)
         await until(lambda: self.cluster.owners("", among=CACHES))
@@ -135,6 +148,20 @@ class Handovers:
         self.may_respond.set()
         await until(lambda: all(key in self.moved for key in keys if self.cluster.owns(key, among=CACHES)))
 
+    async def test_each_piped_read_prints_one_line_in_order_although_an_owner_is_slow(self):
+        await self.start_full_cache(keys=KEYS[:30])
+        self.cluster.set_tag("role", "cache")
+        await until(lambda: self.moved)
+        slow = next(key for key in KEYS[30:] if self.cluster.owns(key, among=CACHES))
+        local = next(key for key in KEYS[30:] if not self.cluster.owns(key, among=CACHES))
+        too_long = b"k" * 70_000
+        self.cache.stdin.write(b"\n".join([local + b"=here", slow, local, too_long, local, b""]))
+        await until(lambda: slow in self.moved)
+        await self.cluster.request_owner(local, "", b"", GET, among=CACHES, timeout=10)  # it serves while it waits
+        self.may_respond.set()
+        answers = [await asyncio.wait_for(self.cache.stdout.readline(), SECONDS) for _ in range(4)]
+        self.assertEqual(answers, [b"\n", b"here\n", b"\n", b"here\n"])
+
 
 class InPython(Handovers, Case):
     STATUS_AFTER_LOSS = 0
@@ -166,6 +193,11 @@ class InPython(Handovers, Case):
         await asyncio.wait_for(self.cache.stderr.readuntil(b"scanning"), SECONDS)
         key = next(key for key in KEYS if not self.cluster.owns(key, among=CACHES))
         self.assertEqual(await self.cluster.request_owner(key, "", b"", GET, among=CACHES, timeout=SECONDS / 2), b"")
+
+    def test_all_changes_during_a_scan_cause_one_more_scan(self):
+        program = CACHE_PY.read_text().replace("asyncio.run(", f"{COUNT_SCANS}\nasyncio.run(")
+        scans = subprocess.check_output([sys.executable, "-c", program, "unused.key", "127.0.0.1:0"], timeout=SECONDS)
+        self.assertEqual(float(scans), 2)
 
     async def test_a_signal_stops_it_and_reports_the_loss_too(self):
         await self.start_full_cache(leave_timeout=1)

@@ -105,9 +105,11 @@ class ReadThrough(Case):
         await asyncio.sleep(0.2)
         self.assertEqual(await self.get(), b"bypassed")
 
-    async def test_a_late_write_does_not_undo_a_newer_one(self):
+    async def test_a_repeated_write_succeeds_and_an_older_write_fails(self):
         await self.put("new", version=3)
-        await self.put("late", version=2)
+        await self.put("new", version=3)
+        with self.assertRaisesRegex(selkie.Rejected, "clock"):
+            await self.put("late", version=2)
         self.assertEqual(await self.get(), b"new")
 
     async def test_a_slow_load_does_not_bring_back_an_overwritten_value(self):
