@@ -13,11 +13,13 @@ import time
 import unittest
 
 import _failures
+import _manual
 from _loopback import HOST, free_port
 
 PLUGIN = pathlib.Path(os.environ["SELKIE_BUILD_DIR"], "contrib", "mosquitto", "mosquitto_selkie.so")
 BROKER = shutil.which("mosquitto", path=os.environ["PATH"] + ":/usr/sbin")
 SECONDS = 120  # far more than anything here takes
+SETUP = _manual.block("contrib/mosquitto/README.md", "plugin /").commands
 
 
 def why_not():
@@ -46,6 +48,7 @@ class Broker:
             f"plugin_opt_bind {self.address}",
             f"plugin_opt_seeds {seeds or self.address}",
             f"plugin_opt_key_file {folder}/key",
+            *(line for line in SETUP if not line.startswith("plugin")),
             *settings,
         ]
         config = folder / f"{name}.conf"
@@ -64,9 +67,9 @@ class Broker:
             timeout=SECONDS,
         ).returncode
 
-    def subscribe(self):
+    def subscribe(self, *arguments):
         with self.messages.open("w") as messages:
-            command = self.client("mosquitto_sub", "-t", "#", "-F", "%t %l")
+            command = self.client("mosquitto_sub", "-t", "#", "-F", "%t %l", *arguments)
             self.worker = subprocess.Popen(command, stdout=messages, stderr=subprocess.DEVNULL)
 
     def topics(self):
@@ -197,11 +200,11 @@ class Plugin(unittest.TestCase):
 
     def test_the_only_broker_keeps_the_messages_until_its_worker_can_have_connected(self):
         only = self.start_without_worker("only")
-        count = 1500  # more than the plugin takes from its queue
+        count = 3000  # more than the plugin takes from its queue, and than Mosquitto queues for a client by default
         lines = "text\n" * count
         subprocess.run(only.client("mosquitto_pub", "-q", "1", "-t", "job/0", "-l"), input=lines.encode(), check=True)
         time.sleep(1)  # the worker is late
-        only.subscribe()
+        only.subscribe("-q", "1")
         self.until(lambda: self.mine() == {"mine/job/0": count}, "some messages come to no worker")
 
     def test_it_needs_only_functions_that_all_brokers_export(self):
