@@ -60,14 +60,17 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
 
 static void notify(void *ctx, const struct selkie_notification *notification) {
     const struct member *self = ctx;
-    const struct identity *other = notification->member.identity;
+    const struct identity *other = notification->member.identity, *former = notification->old_identity;
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP || notification->kind == SELKIE_NOTIFY_MEMBER_DOWN)
         printf("%s: %s %s\n", self->identity.name, selkie_notification_name(notification->kind), other->name);
+    if (notification->kind == SELKIE_NOTIFY_RENAME) /* a quick restart causes no MEMBER_DOWN or MEMBER_UP */
+        printf("%s: %s replaces %s\n", self->identity.name, other->name, former->name);
 }
 /* end: callbacks */
 
 /* ---- A member ---- */
 
+/* example: member */
 /* Gets the identity that ours has to beat. It may be that of an earlier member at our address, with another name. */
 static bool renew(void *ctx, void *identity) {
     struct identity *renewed = identity;
@@ -135,6 +138,7 @@ static void run_for(uint64_t duration_us) {
                 selkie_handle_timer(member->engine, &timer);
     }
 }
+/* end: member */
 
 int main(void) {
     if (!start((struct identity){0, {0, 0, 0, 1}, "alice"}) || !start((struct identity){1, {0, 0, 0, 1}, "bob"}) ||

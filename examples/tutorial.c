@@ -1,5 +1,6 @@
 /* A cluster member in a custom event loop, with callbacks, broadcasts and a graceful leave. It broadcasts each line of
- * its input to all members, and leaves the cluster on end of file, SIGINT or SIGTERM.
+ * its input to all members, and leaves the cluster on end of file, SIGINT or SIGTERM. Only a speaker's newest line
+ * spreads, so members can miss a line that is quickly followed by another. Lines from before the join can be lost too.
  *
  *     tutorial 127.0.0.1:7000
  *     tutorial 127.0.0.1:7001 127.0.0.1:7000     (a second member, which joins the first) */
@@ -87,8 +88,12 @@ static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, co
     if (!sender) {
         return SELKIE_NEW; /* our own line, from selkie_add_broadcast */
     }
-    if (!selkie_find(app->engine, &line.speaker, &speaker) ||
-        line_number(&line) <= app->peers[speaker.slot].lines_heard) {
+    if (!selkie_find(app->engine, &line.speaker, &speaker)) {
+        return SELKIE_KNOWN;
+    }
+    /* selkie_find compares only the address. A late line from before a restart would hide the new, lower numbers. */
+    bool is_current_run = selkie_inet_generation(speaker.identity) == selkie_inet_generation(&line.speaker);
+    if (!is_current_run || line_number(&line) <= app->peers[speaker.slot].lines_heard) {
         return SELKIE_KNOWN;
     }
     app->peers[speaker.slot].lines_heard = line_number(&line);
@@ -209,6 +214,7 @@ int main(int argc, char **argv) {
         return 2;
     }
     selkie_inet_set_generation(&self, selkie_inet_generation_now());
+    setvbuf(stdin, NULL, _IONBF, 0); /* with buffering, poll would miss the second of two lines */
     setvbuf(stdout, NULL, _IOLBF, 0);
     app.udp = selkie_inet_open(&self);
     if (app.udp < 0) {

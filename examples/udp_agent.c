@@ -21,6 +21,12 @@ static const char usage[] =
     "no hello. --any-source: answer an Announce from wherever it comes.\n";
 
 enum { JOINS_MAX = 16, HEARD_MAX = 1024 };
+
+struct heard {
+    struct selkie_inet key; /* of a hello */
+    uint64_t at_us;
+};
+
 struct agent {
     struct selkie_inet identity, joins[JOINS_MAX];
     const char *bind, *reached_at, *codec_name, *file; /* from the command line, or NULL */
@@ -33,8 +39,8 @@ struct agent {
     uint64_t bad_at_us; /* earliest time to log bad packets again */
     struct selkie_inet bad_from;
     const char *bad_why;
-    unsigned bad_count;                  /* bad packets since the last log line */
-    struct selkie_inet heard[HEARD_MAX]; /* the newest hello per address; a ring buffer indexed by heard_next */
+    unsigned bad_count;            /* bad packets since the last log line */
+    struct heard heard[HEARD_MAX]; /* the newest hello per address; a ring buffer indexed by heard_next */
     unsigned joins_count, heard_next;
 };
 
@@ -92,6 +98,15 @@ static void write_members(struct agent *agent) {
     agent->members_changed = false;
 }
 
+/* Versions start from the wall clock, so they can be lower after a restart. A lower version counts if it comes from its
+ * author, and the higher one has stopped spreading. Any sooner, the two would keep replacing each other. */
+static bool is_new_hello(const struct heard *last, const struct selkie_inet *key, const struct selkie_inet *sender) {
+    const uint64_t version = selkie_inet_generation(key), last_version = selkie_inet_generation(&last->key);
+    if (version < last_version)
+        return selkie_inet_same_address(sender, key) && selkie_clock_us() - last->at_us > SELKIE_S(10);
+    return version > last_version;
+}
+
 static enum selkie_verdict on_hello(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     struct agent *agent = ctx;
     struct hello hello;
@@ -102,11 +117,13 @@ static enum selkie_verdict on_hello(void *ctx, const void *bytes, size_t size, c
     memcpy(key, &hello, SELKIE_INET_ADDR_SIZE);
     if (selkie_inet_same_address(&hello.key, &agent->identity))
         return sender == NULL ? SELKIE_NEW : SELKIE_KNOWN;
-    while (i < HEARD_MAX && !selkie_inet_same_address(&agent->heard[i], &hello.key))
+    while (i < HEARD_MAX && !selkie_inet_same_address(&agent->heard[i].key, &hello.key))
         i++;
-    if (i < HEARD_MAX && memcmp(&hello.key, &agent->heard[i], sizeof hello.key) <= 0)
+    if (i == HEARD_MAX)
+        i = agent->heard_next++ % HEARD_MAX;
+    else if (!is_new_hello(&agent->heard[i], &hello.key, sender))
         return SELKIE_KNOWN;
-    agent->heard[i < HEARD_MAX ? i : agent->heard_next++ % HEARD_MAX] = hello.key;
+    agent->heard[i] = (struct heard){hello.key, selkie_clock_us()};
     selkie_inet_format(&hello.key, who);
     say("heard %s %" PRIu64 " %.*s", who, selkie_inet_generation(&hello.key), (int)sizeof hello.text, hello.text);
     return SELKIE_NEW;

@@ -1,4 +1,4 @@
-"""A reader changes the options of three_members.c, so that its static memory is too small."""
+"""A reader changes three_members.c: its options, so that its static memory is too small, or its story."""
 
 import re
 import subprocess
@@ -12,6 +12,12 @@ ARRAY = re.compile(r"(?:engine|timer)_memory\[\d+\]")
 
 
 class ThreeMembers(unittest.TestCase):
+    def test_it_reports_a_replacement_that_comes_before_the_crash_is_noticed(self):
+        program = Amalgamation(self).build(SOURCE.replace("SELKIE_S(15)", "SELKIE_S(2)"))
+        printed = subprocess.check_output([program], text=True)
+        self.assertNotIn("member-down", printed)
+        self.assertIn("alice: dave replaces carol", printed)
+
     def test_it_prints_the_sizes_with_which_it_runs(self):
         engine = Amalgamation(self)
         for options in (".max_members = 32", ".max_members = 8, .max_data_size = 64"):

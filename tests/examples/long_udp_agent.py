@@ -1,5 +1,6 @@
 """The agent as a process, on loopback: joining, leaving, dying, coming back, and what it does with strangers."""
 
+import itertools
 import os
 import signal
 import subprocess
@@ -241,6 +242,23 @@ class Codecs(AgentTest):
         self.assertEqual(agent.hellos, [("127.0.0.1:8301", 1795445742)])
         heard = [line for line in agent.lines if " heard " in line]
         self.assertTrue(heard[0].endswith(" Hello from ID(127.0.0.1:8301, 1795445742)! I have 2 peers?[2J"), heard)
+
+    def test_it_hears_a_member_whose_clock_went_back_but_no_late_hello(self):
+        udp, agent, ours, theirs = self.foca_peer()
+        generations = itertools.count(1000)  # this socket answers no probes, so one identity would be declared down
+
+        def say_hello(version):
+            generation = b"\xfb" + next(generations).to_bytes(2, "little")
+            header, hello = ours + generation + b"\0" + theirs + b"\x08", ours + bytes([version]) + b"\2hi"
+            udp.sendto(header + b"\0\0" + len(hello).to_bytes(2, "big") + hello, place_of(agent.address))
+
+        for version in (100, 99, 100, 101):
+            say_hello(version)
+        for _ in range(SECONDS):
+            say_hello(5)
+            if self.agents.wait(lambda: len(agent.hellos) >= 3, seconds=1) is not None:
+                break
+        self.assertEqual([version for _, version in agent.hellos], [100, 101, 5])
 
     def test_it_says_hello_as_focas_example_agent_does(self):
         udp, agent, ours, theirs = self.foca_peer()

@@ -65,8 +65,15 @@ class Manual(unittest.TestCase):
         source = pathlib.Path(SOURCE).read_text()
         source = re.sub(r" printf\(.*\n", lambda line: line[0] + read, source)
         source = source.replace("    for (;;)", publish + "for (;;)")
-        first, _ = self.start_both(Amalgamation(self).build(source))
-        self.expect(first, self.lines_of(_manual.block("docs/engine.md", "member-data")))
+        first, second = self.start_both(Amalgamation(self).build(source))
+        arrival = self.lines_of(_manual.block("docs/engine.md", "member-data"))
+        self.expect(first, arrival)
+
+        second.kill()
+        second.wait()
+        restarted = self.enterContext(subprocess.Popen(second.args, stdout=subprocess.DEVNULL))
+        self.addCleanup(restarted.kill)
+        self.expect(first, [*self.lines_of("rename 127.0.0.1:7001"), *arrival])
 
     def test_icmp_errors_reveal_a_killed_process_without_probes(self):
         """The program follows the advice of inet.h, and never probes, so only a refusal can start a suspicion."""

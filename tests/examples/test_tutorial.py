@@ -43,7 +43,7 @@ class Tutorial(unittest.TestCase):
         for process, others in ((first, (b, c)), (second, (a, c)), (third, (a, b))):
             for other in others:
                 self.until_printed(process, other + " is here")
-        second.stdin.write("good morning\n")
+        second.stdin.write("hello\ngood morning\n")  # the second line must not wait for more input
         second.stdin.flush()
         self.until_printed(first, b + ": good morning")
         self.until_printed(third, b + ": good morning")
@@ -52,6 +52,21 @@ class Tutorial(unittest.TestCase):
         self.until_printed(first, b + " left after")
         self.until_printed(first, c + " left after")
         self.assertEqual((second.wait(SECONDS), third.wait(SECONDS)), (0, 0))
+
+    def test_the_lines_of_a_former_run_do_not_hide_those_after_a_restart(self):
+        a, b, c = free_address(), free_address(), free_address()
+        listeners = self.start(a), self.start(b, a)
+        for run in range(3):
+            speaker = self.start(c, a)
+            for other in a, b:
+                self.until_printed(speaker, other + " is here")
+            time.sleep(0.5)  # two rounds of gossip, in which the listeners still pass on the former run's line
+            speaker.stdin.write(f"run {run}\n")
+            speaker.stdin.flush()
+            for listener in listeners:
+                self.until_printed(listener, f"{c}: run {run}")
+            speaker.kill()
+            speaker.wait()
 
     def test_a_seed_that_starts_late_is_joined_by_those_who_know_each_other(self):
         seed, a, b = free_address(), free_address(), free_address()
