@@ -19,9 +19,14 @@ async def get_pid(_: selkie.Request) -> str:
 async def app(scope: dict[str, Any], receive: Any, send: Any) -> None:
     if scope["type"] == "lifespan":
         await receive()
-        async with cluster:
-            await send({"type": "lifespan.startup.complete"})
-            await receive()
+        try:
+            await cluster.start()
+        except Exception as error:  # the server would take an exception to mean "no lifespan", and start anyway
+            await send({"type": "lifespan.startup.failed", "message": str(error)})
+            return
+        await send({"type": "lifespan.startup.complete"})
+        await receive()
+        await cluster.stop()
         await send({"type": "lifespan.shutdown.complete"})
         return
     try:
