@@ -1,11 +1,15 @@
 """The Python package, with the library of this build: its long tests, those of earlier releases, and examples."""
 
+import concurrent.futures
 import os
 import pathlib
+import signal
 import subprocess
 import sys
+import textwrap
 import unittest
 
+import _examples
 import _install
 from _install import EXAMPLES, SOURCE
 
@@ -26,6 +30,55 @@ def setUpModule():
 class Package(unittest.TestCase):
     def test_the_programs_pass_without_warnings(self):
         _install.assert_programs_pass(self, runs)
+
+
+class Examples(unittest.TestCase):
+    def test_the_table_has_every_example(self):
+        files = {path.name for path in pathlib.Path(SOURCE, "examples").rglob("*") if path.suffix in (".c", ".py")}
+        self.assertEqual(files, {*(example.file for example in _examples.TABLE), *_examples.SELF_CONTAINED})
+
+    def test_each_handles_a_late_seed_a_quick_restart_a_wrong_key_sigterm_and_a_pipe(self):
+        with concurrent.futures.ThreadPoolExecutor(len(_examples.TABLE)) as pool:  # they mostly wait
+            checks = {example.command: pool.submit(_examples.check, example, python) for example in _examples.TABLE}
+        for command, check in checks.items():
+            with self.subTest(command):
+                check.result()
+
+    def start_first(self, file, **options):
+        site, address = self.enterContext(_examples.Site(_examples.find(file), python)), test_cache.free_address()
+        return site, site.start(site.example.command, seed=address, address=address, **options)
+
+    def test_the_tour_warns_that_four_members_can_have_two_leaders(self):
+        site, first = self.start_first("tour.c")
+        for _ in range(3):
+            site.start(site.example.command, first.address)
+        _examples.until(lambda: any(member.has_printed("not a majority") for member in site.members), "no warning")
+
+    def test_the_asgi_server_does_not_start_without_its_member(self):
+        _, server = self.start_first("asgi.py", key="")
+        server.expect("there is no key in it")
+        self.assertNotEqual(server.process.wait(_examples.SECONDS), 0)
+
+    def test_the_read_through_cache_ends_on_sigint_while_it_waits_for_input(self):
+        _, cache = self.start_first("read_through.py")
+        cache.type(["colour=blue", "colour"])
+        cache.expect("blue")
+        cache.process.send_signal(signal.SIGINT)
+        self.assertEqual(cache.process.wait(_examples.SECONDS), -signal.SIGTERM)
+
+    def test_an_ephemeral_entry_is_no_feature_flag(self):
+        site, watcher = self.start_first("feature_flags.c")
+        program = """
+            import sys, selkie
+            seed, key = sys.argv[1:]
+            with selkie.BlockingCluster(seed, key_file=key, bind="127.0.0.1:0", kv=True, join_timeout=60) as cluster:
+                cluster.kv.set("flags/a", "off", ephemeral=True)
+                cluster.kv.wait(timeout=60)
+                cluster.kv.set("flags/b", "on")
+                cluster.kv.wait(timeout=60)"""
+        _install.run(python, "-c", textwrap.dedent(program), watcher.address, str(site.key_file("1", "client")))
+        watcher.expect("flags/b is on")
+        self.assertNotIn("flags/a", watcher.output)
 
 
 class Presence(unittest.TestCase):
