@@ -15,6 +15,7 @@ import time
 import unittest
 
 import _layout
+import _releases
 import _skips
 from _command import call
 from _loopback import free_address
@@ -40,7 +41,7 @@ LIBRARIES = {
 }
 SYSTEM_LIBRARIES = {"selkie-uv": "-luv -lresolv -pthread", "selkie": "-lsodium"}  # what ours need
 SONAMES = dict.fromkeys("0.2 0.3 0.4 0.5 0.6 0.7 0.8 0.9 0.10 0.11 0.12".split(), "0.2")  # by release, oldest first
-*OLDER, NEWEST = SONAMES  # only the newest release has its include/ here
+*OLDER, NEWEST = SONAMES
 # The first takes 10 s, and the others need a client. headers/ covers their calls.
 ONLY_BUILT = {"simulated_cache", "overload_thread", "overload_uv"}
 FORMER_NAMES = """
@@ -103,13 +104,16 @@ class Api(unittest.TestCase):
         return program
 
     def for_each(self, pattern, check, versions=VERSIONS):
-        """Call `check` with each file of this name, several at a time. It may return reasons for skips."""
+        """Call `check` with each file of this name."""
         for version in versions:
             self.assertTrue(any(version.glob(pattern)), f"{version.name}/{pattern}")
-        sources = [source for version in versions for source in sorted(version.glob(pattern))]
+        self.check_all([source for version in versions for source in sorted(version.glob(pattern))], check)
+
+    def check_all(self, sources, check):
+        """Call `check` with several sources at a time. It may return reasons for skips."""
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             for source, run in [(source, pool.submit(check, source)) for source in sources]:
-                with self.subTest(source=str(source.relative_to(FOLDER))):
+                with self.subTest(source="/".join(source.parts[-3:])):
                     _skips.report(self, run.result() or [])
 
 
@@ -120,12 +124,9 @@ class Headers(Api):
 
         self.for_each("headers/*.c", check)
 
-    def test_only_the_newest_release_has_its_headers_here(self):
-        self.assertEqual(list(FOLDER.glob("*/include")), [FOLDER / NEWEST / "include"])
-
     def test_each_header_alone_still_declares_its_names(self):
         """The headers of the latest release have the names of all earlier releases."""
-        for header in sorted((FOLDER / NEWEST / "include/selkie").iterdir()):
+        for header in sorted((_releases.shipped(self.work, NEWEST) / "include/selkie").iterdir()):
             old, new = (_layout.names(tree, header.name) for tree in (header.parents[1], self.prefix / "include"))
             self.assertEqual(old - new, set(), header.name)
 
@@ -141,15 +142,12 @@ class Binaries(Api):
 
     releases = [NEWEST]
 
-    def headers_of(self, version):
-        return version / "include"
-
     def setUp(self):
         kept = [name for name in self.releases if (self.libdir / f"libselkie.so.{SONAMES[name]}").exists()]
         self.versions = [FOLDER / name for name in kept]
         if not self.versions:
             self.skipTest("no earlier version has this SONAME")
-        self.headers = {version: self.headers_of(version) for version in self.versions}
+        self.headers = {version: _releases.shipped(self.work, version.name) / "include" for version in self.versions}
 
     def test_programs_that_were_compiled_before_run(self):
         def check(source):
@@ -353,7 +351,7 @@ class Examples(Api):
 
     def check_example(self, source):
         program = self.build(source)
-        expected = source.parent.parent / "output" / f"{source.stem}.txt"
+        expected = FOLDER / source.parts[-3] / "output" / f"{source.stem}.txt"
         if expected.exists():
             run = (program.read_bytes(), expected.read_text())
             if self.runs.setdefault(run, source) == source:  # sources that differ in comments give the same program
@@ -363,8 +361,7 @@ class Examples(Api):
 
     def test_each_example_does_what_it_did(self):
         self.runs = {}
-        versions = [version for version in VERSIONS if (version / "examples").is_dir()]  # 0.8 changed none
-        self.for_each("examples/*.c", self.check_example, versions)
+        self.check_all(_releases.examples(self.work), self.check_example)
 
 
 class Agents(Api):
