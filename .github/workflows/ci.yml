@@ -38,7 +38,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 
-  # These two have never run. Remove continue-on-error from a job once it has passed.
+  # macOS and Windows are below tier 1 of docs/platforms.md, so a failure there does not block a merge.
   macos:
     if: github.event_name != 'schedule'
     runs-on: macos-latest
