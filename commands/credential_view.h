@@ -15,9 +15,6 @@ json_t *credential_view_get(const struct client_options *options, int *code, str
 /* For an authority, which often works offline: returns NULL if no agent responds soon. */
 json_t *credential_view_try(const struct client_options *options);
 
-/* Takes the response to GET /v1/agent. */
-bool credential_view_may_be_isolated(const json_t *agent);
-
 /* Fails if the agent may be isolated, so that its view lacks the other members, or if it does not respond. */
 bool credential_view_check_joined(const struct client_options *options, struct error *error);
 

@@ -115,7 +115,7 @@ static void find_next_pass(struct migration *migration) {
 
 /* In both cases, the view can lack members. */
 static void check_agent(struct migration *migration, const json_t *agent) {
-    if (credential_view_may_be_isolated(agent)) {
+    if (json_flag_of(agent, "may_be_isolated")) {
         json_append(migration->blockers, json_string(ISOLATED_TEXT));
     } else if (json_flag_of(agent, "awaits_members")) {
         json_append(migration->blockers, json_string("the agent has restarted, and a former member is neither back nor "

@@ -24,8 +24,9 @@ class Upgrades(History):
         return super().selkie(machine) if self.is_upgraded else _earlier.release(_earlier.VERSION_0_7) / "bin/selkie"
 
     def upgrade(self):
+        """An upgrade that skips releases stops all members first."""
         self.is_upgraded = True
-        self.restart_in_turn()
+        self.restart_together()
 
     def test_the_cluster_moves_between_a_rollback_and_the_second_upgrade(self):
         self.form(PUBLIC_SEEDS, PUBLIC)

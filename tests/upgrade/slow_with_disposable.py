@@ -1,4 +1,4 @@
-"""Earlier releases read what disposable members leave in the store. Version 0.7 ignores forget-after."""
+"""The previous release reads what disposable members leave in the store."""
 
 import signal
 import unittest
@@ -6,12 +6,12 @@ import unittest
 import _earlier
 from _machines import _agents, _network, _selkie
 
-from _status import until_finding, until_healthy  # isort: skip (_machines extends the path)
+from _status import until_healthy  # isort: skip (_machines extends the path)
 
 
 class Disposable(unittest.TestCase):
-    def crash_worker(self, program, worker_program=_selkie.SELKIE):
-        """Returns an agent of this program, and one of this version that has forgotten the worker."""
+    def crash_worker(self, program, worker_program):
+        """Returns an agent of this program, once an agent of this version has forgotten the worker."""
         _network.run("ip", "link", "set", "lo", "up")
         agents = self.enterContext(_agents.Agents())
         fast = "--profile", "local"
@@ -28,21 +28,15 @@ class Disposable(unittest.TestCase):
         worker.signal(signal.SIGKILL)
         new.until_prints("worker.*left", "members")
         until_healthy(new)
-        return old, new
+        return old
 
     def test_both_versions_forget_a_worker_of_either_version(self):
         previous = _earlier.previous() / "bin/selkie"
         for worker_program in _selkie.SELKIE, previous:
-            old, _ = self.crash_worker(previous, worker_program)
+            old = self.crash_worker(previous, worker_program)
             old.until_prints("worker.*left", "members")
             until_healthy(old)
             self.doCleanups()
-
-    def test_version_0_7_reports_the_worker_until_a_force_leave_through_a_new_agent(self):
-        old, new = self.crash_worker(_earlier.release(_earlier.VERSION_0_7) / "bin/selkie")
-        until_finding(old, "member-failed", "worker")
-        self.assertEqual(new.run("force-leave", "worker")[0], 0)
-        until_healthy(old)
 
 
 if __name__ == "__main__":
