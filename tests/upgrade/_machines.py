@@ -85,7 +85,7 @@ class Machine:
         """An upgrade or a rollback, as upgrading.md says."""
         others = [member for member in self.network.members if member is not self.agent]
         self.version = version
-        self.run(*documented_restart(version == NEW and not has_failing_check, len(others) + 1))
+        self.run(*documented_restart(not has_failing_check, len(others) + 1))
 
     def write(self, key, value, **options):
         """Set an entry, or delete it if the value is None."""

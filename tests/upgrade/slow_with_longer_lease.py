@@ -1,7 +1,8 @@
-"""Three voters with credentials and supervised commands follow all steps of upgrading.md: they are upgraded, get a
-longer lease, give it up again, and are rolled back. No confirmed write, drain or registration is lost, a service is
-never empty, and no two commands of leaders overlap."""
+"""Three voters with credentials, a longer lease and supervised commands follow all steps of upgrading.md: they are
+upgraded and rolled back, while their tags change. No confirmed write, drain, registration or change of a tag is lost,
+a service is never empty, and no two commands of leaders overlap."""
 
+import collections
 import subprocess
 import sys
 import time
@@ -31,6 +32,7 @@ class LongerLease(Case):
         self.load = Load(seed=1, threads=1)
         self.units = {}  # the supervisors of each machine
         self.registered = {}  # the state of each instance, by its ID
+        self.revisions = collections.Counter()  # the latest value of the changing tags, by the name of the machine
         for _ in range(3):
             machine = self.add_machine()
             machine.flags += ("--config", machine.state / "agent.conf")
@@ -45,7 +47,7 @@ class LongerLease(Case):
     def reload_all(self, lease):
         for machine in self.machines:
             self.configure(machine, lease)
-            machine.run(documented_command("selkie reload"))
+            machine.run("selkie reload")
 
     def restart_units(self, machine):
         """Two of the machines run a web server."""
@@ -65,14 +67,25 @@ class LongerLease(Case):
         machine.run(f"selkie register api:{port}", f"selkie register mail:{port}", f"selkie drain mail:{port}")
         self.registered |= {f"api:{port}": "passing", f"mail:{port}": "draining"}
 
+    def change_tags(self, machines):
+        for machine in machines:
+            self.revisions[machine.name] += 1
+            revision = self.revisions[machine.name]
+            machine.run(f"selkie tags set code={revision} schema={revision}")
+
     def install(self, machine, version):
         print(f"{machine.name} gets {version}", flush=True)
         self.register_and_drain(machine)
-        observer = next(other for other in self.machines if other is not machine)
-        with repeating(lambda: self.assert_has_web_server(observer), 0.05):
+        others = [other for other in self.machines if other is not machine]
+        with (
+            repeating(lambda: self.assert_has_web_server(others[0]), 0.05),
+            repeating(lambda: self.change_tags(others), 0.5),
+        ):
             machine.change_to(version)
             self.restart_units(machine)
             machine.run(documented_command("selkie wait --service"))
+        self.change_tags([machine])
+        self.until_all_know_the_tags()
         for writer in self.machines:
             self.load.until_confirmed(WRITES, via=writer.host)
 
@@ -101,7 +114,21 @@ class LongerLease(Case):
         for machine in self.machines:
             machine.run(documented_command("selkie wait --service"))
 
+    def cut_off_leader_briefly(self):
+        """For longer than the default lease."""
+        self.cut_off_leader()
+        time.sleep(LEASE_S - 5)
+        self.heal()
+
     # ---- What must hold ----
+
+    def tags_seen_by(self, machine):
+        return {member["name"]: member["tags"] for member in machine.agent.json("members")["members"]}
+
+    def until_all_know_the_tags(self):
+        expected = {name: {"host": name, "code": str(n), "schema": str(n)} for name, n in self.revisions.items()}
+        for machine in self.machines:
+            _agents.until(lambda: self.tags_seen_by(machine) == expected, machine.agent)
 
     def assert_has_web_server(self, machine):
         self.assertTrue(request(machine.agent, "GET", "services?stale=true&name=web&state=passing")[1]["services"])
@@ -111,29 +138,27 @@ class LongerLease(Case):
             _agents.until(lambda: self.registered.items() <= instances(machine.agent).items(), machine.agent)
             _agents.until(lambda: not self.load.violations(machine.run("selkie kv export load/")), machine.agent)
 
-    def test_an_upgrade_a_longer_lease_and_a_rollback(self):
+    def test_an_upgrade_and_a_rollback(self):
         for machine in self.machines:
             machine.start()
             self.restart_units(machine)
         self.heal()
         _agents.until(self.starts)
-        self.install_in_turn(self.leader_last(), NEW)
+        self.reload_all(f"lease={LEASE_S}s")  # a new election would have no leader for that long
+
+        *followers, leader = self.leader_last()
+        self.install_in_turn(followers, NEW)
+        self.cut_off_leader_briefly()
+        self.install_in_turn([leader], NEW)
         self.assertEqual(len(self.starts()), 2, "only the leader's own restart moves the command")
 
         before = self.election.runs()
-        self.reload_all(f"lease={LEASE_S}s")
-        time.sleep(2)  # for a renewal
-        self.cut_off_leader()
-        time.sleep(LEASE_S - 5)
-        self.heal()
-
-        self.reload_all("")
-        time.sleep(LEASE_S + 4)
         *followers, leader = self.leader_last()
         self.install_in_turn(followers, OLD)
+        self.cut_off_leader_briefly()
         self.assertEqual(self.election.runs(), before)
 
-        # The voters of the previous release elect without the leader, which must no longer count on a long lease.
+        # The voters of the previous release elect without the leader, but only after its lease.
         self.cut_off_leader()
         _agents.until(lambda: len(self.starts()) == 3)
         self.heal()
@@ -143,6 +168,7 @@ class LongerLease(Case):
         terms = [term for _, term in self.starts()]
         self.assertEqual(terms, sorted(set(terms)))
         print(f"{self.load.confirmed()} confirmed writes, {len(self.registered)} instances", flush=True)
+        print(f"{self.revisions.total()} changes of tags", flush=True)
 
 
 if __name__ == "__main__":

@@ -42,7 +42,7 @@ class WithKey(Case):
         self.run_cluster([OLD])
 
     def test_a_series_of_confirmed_writes_is_on_all_members_whichever_version_writes(self):
-        """A lone writer skips pauses, and gets a second answer. Version 0.9 neither sends nor expects that answer."""
+        """A lone writer skips pauses, and gets a second answer."""
         for machine, version in zip(self.machines, (NEW, OLD, NEW, OLD)):
             machine.version = version
             machine.start()

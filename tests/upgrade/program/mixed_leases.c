@@ -1,5 +1,5 @@
-/* Voters with long leases beside voters of the previous version (versions.h), through cuts, pauses, restarts, upgrades
- * and rollbacks. Some datagrams are delayed for longer than any lease. Two members must never lead at once. */
+/* Voters of both versions (versions.h) have long leases, through cuts, pauses, restarts, upgrades and rollbacks.
+ * Some datagrams are delayed for longer than any lease. Two members must never lead at once. */
 #include "versions.h"
 
 #include <stdio.h>
@@ -56,15 +56,11 @@ static bool observe(uint64_t duration_us) {
     return leaders == 1;
 }
 
-static void set_lease(unsigned member, uint64_t lease_us) {
-    const struct selkie_node_election_options options = {
-        .struct_size = sizeof options, .quorum = network.count / 2 + 1, .lease_us = lease_us};
-    must(selkie_node_join_election(network.members[member].node, &options) == 0, "cannot vote");
-}
-
 static void start(unsigned member, enum version version) {
+    const struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .quorum = network.count / 2 + 1, .lease_us = leases_us[member]};
     versions_start(member, version);
-    set_lease(member, version == CURRENT ? leases_us[member] : 0);
+    must(selkie_node_join_election(network.members[member].node, &options) == 0, "cannot vote");
 }
 
 static void restart(unsigned member, enum version version) {
@@ -75,26 +71,10 @@ static void restart(unsigned member, enum version version) {
     start(member, version);
 }
 
-/* As docs/leader.md says: all voters lower their lease, and the first restarts when the old lease has passed. */
 static void roll_back_all(void) {
-    for (unsigned i = 0; i < network.count; i++) {
-        set_lease(i, 0);
-    }
-    observe(SELKIE_S(LONGEST_S));
     for (unsigned i = 0; i < network.count; i++) {
         restart(i, PREVIOUS);
         observe(SELKIE_S(4));
-    }
-}
-
-/* The rollback of a single voter takes the same steps, but the other voters keep their long leases. */
-static void change_version(unsigned member) {
-    if (versions_of(member) == PREVIOUS) {
-        restart(member, CURRENT);
-    } else if (versions_draw(3) == 0) {
-        set_lease(member, 0);
-        observe(leases_us[member]);
-        restart(member, PREVIOUS);
     }
 }
 
@@ -114,7 +94,7 @@ static void inject_fault(void) {
     } else if (versions_draw(30) == 0) {
         roll_back_all();
     } else {
-        change_version(any);
+        restart(any, versions_of(any) == PREVIOUS ? CURRENT : PREVIOUS);
     }
 }
 
