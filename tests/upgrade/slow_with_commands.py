@@ -1,5 +1,6 @@
 """Commands and jobs in a cluster of one upgraded agent and one of the previous release."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -11,18 +12,86 @@ import _agents  # noqa: E402
 import _earlier  # noqa: E402
 from _agents import _selkie  # noqa: E402
 from _jobs import PATIENT, Run, until_state  # noqa: E402
+from _registration import stop  # noqa: E402
 
 FILE = b'[{"key": "app/a", "value": "1"}]'
+ANSWER_SIZES = 1, 1024, 1025, 30000  # up to version 0.12, an answer of up to 1,024 bytes has a transport of its own
+ZEROS = """query:zeros=sh -c 'printf %0${SELKIE_EVENT_PAYLOAD}d 0'"""
 
 
 class Mixed(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
         self.previous = _earlier.previous() / "bin/selkie"
-        self.old = self.agents.start("--name", "old", "--tag", "old=1", *PATIENT, program=self.previous)
-        self.new = self.agents.start("--name", "new", "--tag", "new=1", *PATIENT, join=self.old)
+        key = _selkie.run("keygen")[1]
+        for name in "old", "new":
+            self.write_key(name, key)
+        self.old = self.start("old", self.previous)
+        self.new = self.start("new", _selkie.SELKIE, join=self.old)
+        self.until_synced()
+
+    def write_key(self, name, text):
+        path = self.agents.folder / f"{name}.key"
+        path.touch(0o600)
+        path.write_text(text)
+        return path
+
+    def start(self, name, program, **options):
+        files = self.agents.folder / name
+        flags = ("--name", name, "--tag", f"{name}=1", "--key", f"{files}.key", "--snapshot", f"{files}.snapshot")
+        agent = self.agents.start(*flags, "--on", ZEROS, *PATIENT, program=program, **options)
+        agent.name, agent.program = name, program
+        return agent
+
+    def restart(self, agent, program, seed):
+        address = agent.address
+        stop(agent)
+        return self.start(agent.name, program, bind=address, join=seed)
+
+    def until_synced(self):
         for agent in (self.old, self.new):
             self.assertEqual(agent.run("wait", "--members", "2", "--synced")[0], 0)
+
+    def succeed(self, agent, command, *arguments):
+        """Runs a command of the agent's own version, and returns what it printed."""
+        words = [agent.program, command, "--socket", agent.socket, *arguments]
+        done = subprocess.run(words, capture_output=True, text=True, timeout=_agents.DEADLINE)
+        self.assertEqual(done.returncode, 0, f"{words}: {done.stdout}{done.stderr}")
+        return done.stdout
+
+    def check_answers(self, asker, size):
+        lines = self.succeed(asker, "query", "--json", "--timeout", "30s", "zeros", str(size)).splitlines()
+        answers = [(one["address"], one["answer"]) for one in map(json.loads, lines) if one["reply"] == "answer"]
+        self.assertCountEqual(answers, [(agent.address, "0" * size) for agent in (self.old, self.new)])
+
+    def keys_seen_by(self, asker):
+        keys = {member["name"]: member["keys"] for member in json.loads(self.succeed(asker, "keys", "--json"))}
+        self.assertEqual(keys["old"], keys["new"])
+        return keys["old"]
+
+    def check_key_rotation(self, asker):
+        self.succeed(asker, "keys", "install", self.write_key("next", _selkie.run("keygen")[1]))
+        retired, installed = self.keys_seen_by(asker)
+        self.succeed(asker, "keys", "use", installed)
+        self.succeed(asker, "keys", "remove", retired)
+        self.assertEqual(self.keys_seen_by(asker), [installed])
+
+    def check_queries(self):
+        self.until_synced()
+        for asker in self.old, self.new:
+            for size in ANSWER_SIZES:
+                self.check_answers(asker, size)
+            self.check_key_rotation(asker)
+            self.succeed(asker, "reachability")
+            self.succeed(asker, "reachability", "--all")
+
+    def test_queries_work_in_both_directions_through_an_upgrade_and_a_rollback(self):
+        self.check_queries()
+        for program in _selkie.SELKIE, self.previous:
+            self.old = self.restart(self.old, program, seed=self.new)
+            self.check_queries()
+        self.new = self.restart(self.new, self.previous, seed=self.old)
+        self.check_queries()
 
     def test_the_previous_agent_registers_a_file(self):
         path = self.agents.folder / "services.json"
