@@ -301,6 +301,10 @@ void handover_release(selkie_node *node, struct election *election, uint64_t cam
     if (release.successor != 0 || campaign != 0) {
         round_release_all(node, election, &release);
     }
+    if (campaign != 0 && election->settings.extension_us != 0) {
+        /* P36.24: a loss would cost the whole of the longer lease, and our process may exit before any timer. */
+        round_release_all(node, election, &release);
+    }
 }
 
 /* ---- Retransmission ---- */

@@ -4,6 +4,8 @@
 
 #include "common/test.h"
 
+#include <string.h>
+
 enum { MEMBERS = 5, LEADER = 0 };
 
 #define LEASE_US SELKIE_S(30)
@@ -174,6 +176,45 @@ ELECTION_TEST(three_voters_wait_for_the_lease_of_one) {
 }
 
 /* ---- Handovers ---- */
+
+static unsigned releases[MEMBERS]; /* from LEADER, by receiver */
+
+static bool drop_first_releases(struct network *network, struct datagram *datagram) {
+    const bool is_from_leader = selkie_inet_same_address(&datagram->from, &network->members[LEADER].address);
+    if (!is_from_leader || !election_is_request(datagram, RELEASE)) {
+        return true;
+    }
+    unsigned receiver = 0;
+    while (!selkie_inet_same_address(&datagram->to, &network->members[receiver].address)) {
+        receiver++;
+    }
+    releases[receiver]++;
+    return releases[receiver] > 1;
+}
+
+/* The process exits too soon for a retransmission by a timer. */
+static void stop_leader_under_loss(void) {
+    memset(releases, 0, sizeof releases);
+    cluster.on_datagram = drop_first_releases;
+    leave(LEADER);
+    network_run(&cluster, SELKIE_MS(10));
+    network_crash(&cluster, LEADER);
+}
+
+/* Rules: P36.24 */
+ELECTION_TEST(one_lost_release_does_not_cost_a_longer_lease) {
+    settle(3, LEASE_US);
+    stop_leader_under_loss();
+    (void)named_wait("", elected.highest_term, LEASE_US / 2);
+    assert_int_equal(releases[1], 2);
+}
+
+/* Rules: P36.24 */
+ELECTION_TEST(the_default_lease_has_one_release_for_each_voter) {
+    settle(3, 0);
+    stop_leader_under_loss();
+    assert_int_equal(releases[1], 1);
+}
 
 /* Rules: P36.41 */
 ELECTION_TEST(a_rolling_restart_in_any_order_does_not_wait_for_the_lease) {
