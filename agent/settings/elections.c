@@ -155,6 +155,28 @@ bool election_settings_add(struct election_settings *settings, const char *text,
     return true;
 }
 
+static bool runs_without_quorum(const struct election_settings *running, const char *name) {
+    const struct election_setting *setting = running != NULL ? election_settings_find(running, name) : NULL;
+    return setting != NULL && setting->quorum == 0;
+}
+
+void election_settings_warn_of_no_quorum(const struct election_settings *settings,
+                                         const struct election_settings *running, struct origins *origins) {
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct election_setting *setting = &settings->items[i];
+        if (setting->quorum != 0 || runs_without_quorum(running, setting->name)) {
+            continue;
+        }
+        struct error message;
+        error_set(&message,
+                  "--election %s: without a quorum, a network partition can cause two leaders: add quorum=N, more than "
+                  "half of the voters",
+                  setting->name);
+        origins_locate(origins, &message);
+        origins_add_notice(origins, SELKIE_LOG_WARNING, &message);
+    }
+}
+
 static unsigned count_instances(const struct agent_options *options, const char *service) {
     const struct instance_spec *spec;
     unsigned count = 0;

@@ -34,6 +34,11 @@ bool election_settings_check(const struct agent_options *options, struct error *
 /* Adds notices for names that are valid, but may be misspelled. */
 void election_settings_warn(const struct agent_options *options, struct origins *origins);
 
+/* Warns of each election without a quorum, unless it has none in the `running` settings either. Those are NULL at a
+ * start. */
+void election_settings_warn_of_no_quorum(const struct election_settings *settings,
+                                         const struct election_settings *running, struct origins *origins);
+
 /* Ignores case. Returns NULL if there is no such election. */
 const struct election_setting *election_settings_find(const struct election_settings *settings, const char *name);
 

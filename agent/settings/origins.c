@@ -198,6 +198,12 @@ static size_t common_length(const char *a, const char *b) {
     return length;
 }
 
+/* How much of a value the text quotes. The end of the value's name counts too, so that "db: ..." does not mean db2. */
+static size_t quoted_length(const char *value, const char *text) {
+    const size_t length = common_length(value, text);
+    return have_same_start(value, text, " \t:=") ? length + 1 : length;
+}
+
 /* The libraries name a setting without its dashes: "bind: ...". Among the values of a list, the one that the error
  * quotes most of wins, and then the last one. */
 void origins_locate(const struct origins *origins, struct error *error) {
@@ -207,7 +213,7 @@ void origins_locate(const struct origins *origins, struct error *error) {
     rest += strspn(rest, " :");
     for (size_t i = 0; i < origins->count; i++) {
         const struct origin *origin = &origins->items[i];
-        size_t length = common_length(origin->value, rest);
+        size_t length = quoted_length(origin->value, rest);
         if (!origin->is_overridden && have_same_start(origin->setting->name, text, " :") && length >= best_length) {
             best = origin;
             best_length = length;

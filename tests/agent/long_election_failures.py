@@ -1,5 +1,6 @@
-"""Named elections in which a handler fails or is busy, or the service is missing."""
+"""Named elections in which a handler fails or is busy, or the service or the quorum is missing."""
 
+import re
 import signal
 import unittest
 
@@ -34,13 +35,35 @@ class Failures(Case):
 
     def test_validate_reports_names_that_may_be_misspelled(self):
         def notices(service, election):
-            flags = ("--service", "db:1", "--election", f"db service={service}", "--on", f"leader:{election}=/bin/true")
+            flags = ("--service", "db:1", "--election", f"db quorum=1 service={service}")
+            flags += ("--on", f"leader:{election}=/bin/true")
             code, _, err = _selkie.run("validate", "--bind", "127.0.0.1", *flags)
             self.assertEqual(code, 0, err)
             return err
 
         self.assertRegex(notices("bd", "dbx"), "warning: --election db: .* no service bd.*\n.*info: --on leader:dbx: ")
         self.assertNotRegex(notices("db", "DB"), "--election|--on")
+
+    def test_validate_warns_of_a_named_election_without_a_quorum(self):
+        path = self.configure("m1", "election db", "election db2 quorum=2", "lead")
+        code, _, err = _selkie.run("validate", "--bind", "127.0.0.1", path)
+        self.assertEqual((code, err.count("quorum=")), (0, 1), err)
+        self.assertRegex(err, "warning: .*m1.conf:2: --election db: .*quorum=")
+
+    def test_the_log_warns_once_of_each_election_without_a_quorum(self):
+        member = self.start("m1", "election db", "election cache quorum=1")
+
+        def warned_of():
+            return re.findall(r"warning .*--election (\w+): .*quorum=", member.text())
+
+        until(lambda: warned_of() == ["db"], member)
+        self.configure("m1", "election db", "election cache", "election mail")
+        for new_warnings in 2, 0:
+            code, _, err = member.run("reload")
+            self.assertEqual((code, err.count("quorum=")), (0, new_warnings), err)
+        until(lambda: member.text().count("reloaded the settings") == 2, member)
+        self.assertEqual(warned_of(), ["db", "cache", "mail"])
+        until(lambda: member.run("status")[0] == 0, member)
 
     def test_a_handover_interrupts_the_start_handler_and_reports_a_failed_stop(self):
         (self.folder / "hang-m1").touch()
