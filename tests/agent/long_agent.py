@@ -88,6 +88,10 @@ class Refusals(unittest.TestCase):
             ("--bind 127.0.0.1:0 --socket /tmp", "--socket /tmp: there is a file that is not a socket"),
             ("--jion host", "did you mean --join?"),
             ("host", "did you mean --join host?"),
+            ("--service web:80 check-path=/", "after --service: quote the value with its options"),
+            ("--election db quorum=2", "after --election: quote the value with its options"),
+            ("--client-socket web.sock group=web", "after --client-socket: quote the value with its options"),
+            ("--service web:80 host", "seeds need --join"),
         ):
             code, out, err = _selkie.run("agent", *flags.split())
             self.assertNotEqual(code, 0, flags)
