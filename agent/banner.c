@@ -37,6 +37,9 @@ static void shorten(char *address) {
 
 static void print_command(FILE *out, const struct agent_options *options, char *address, bool is_local) {
     fprintf(out, "    selkie agent");
+    if (is_local && options->credential[0] == '\0') { /* by default, both agents would have the machine's name */
+        print_flag(out, "name", "second");
+    }
     if (is_local) {
         print_flag(out, "bind", "127.0.0.1:0");
         print_flag(out, "socket", "/tmp/second.sock");

@@ -334,6 +334,9 @@ class Settings(unittest.TestCase):
         self.addCleanup(second.wait)
         self.addCleanup(second.kill)
         until(lambda: list(first.members().values()) == ["alive", "alive"], first)
+        self.assertEqual(first.run("wait", "--members", 2)[0], 0)
+        names = [member["name"] for member in first.json("members")["members"]]
+        self.assertNotEqual(*names)
 
 
 if __name__ == "__main__":
