@@ -197,24 +197,33 @@ int rotation_wait_until_healthy(const struct client_options *options, const char
 
 /* What an error says. A command that has made a change must not sound as if the change had failed. */
 struct wording {
+    const char *prefix;
     const char *subject; /* what has not reached a member */
     const char *isolated;
 };
 
 #define ISOLATED_TEXT "this agent has not joined its cluster, or all others have failed"
 
-static const struct wording without_change = {.subject = "the state of this member", .isolated = ISOLATED_TEXT};
-static const struct wording after_change = {.subject = "done, but the change",
-                                            .isolated = "done, but no other member knows: " ISOLATED_TEXT
-                                                        ". The change stays in effect"};
+static const struct wording without_change = {
+    .prefix = "", .subject = "the state of this member", .isolated = ISOLATED_TEXT};
+static const struct wording after_change = {.prefix = "done, but ",
+                                            .subject = "the change",
+                                            .isolated =
+                                                "no other member knows: " ISOLATED_TEXT ". The change stays in effect"};
 
 /* Members that have the latest data of this member give the same answer as its own agent. */
 static bool all_know(json_t *answers, const char *own_address, const struct wording *wording, struct error *error) {
     const char *own = json_text_of(answers, own_address), *address;
     json_t *answer;
     json_object_foreach(answers, address, answer) {
-        if (strcmp(json_string_value(answer), own) != 0 || *own == '\0') {
-            return error_set(error, "%s has not reached %s yet", wording->subject, address);
+        const char *view = json_string_value(answer);
+        if (*view == '\0') {
+            /* Gossip goes around a blocked path, so the member may well have the data. */
+            return error_set(error, "%s%s does not answer this agent: see `selkie reachability`", wording->prefix,
+                             address);
+        }
+        if (strcmp(view, own) != 0) {
+            return error_set(error, "%s%s has not reached %s yet", wording->prefix, wording->subject, address);
         }
     }
     return true;
@@ -228,7 +237,7 @@ static json_t *get_connected_agent(const struct client_options *options, const s
     if (*may_retry) {
         json_decref(agent);
         *code = EXIT_FAILURE;
-        error_set(error, "%s", wording->isolated);
+        error_set(error, "%s%s", wording->prefix, wording->isolated);
         return NULL;
     }
     return agent;

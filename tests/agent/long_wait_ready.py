@@ -67,6 +67,16 @@ class Ready(unittest.TestCase):
         passed.rmdir()
         self.assertEqual(server.run("wait", "--ready", "--timeout", "2s")[0], 1)
 
+    def test_it_waits_for_a_service_that_registers_itself_as_its_help_says(self):
+        self.assertRegex(" ".join(_selkie.run("wait", "--help")[1].split()), "After a reboot, .* --service and --name")
+        other = self.agents.start("--service", "web:1")
+        rebooted = self.agents.start("--name", "web-2", join=other)
+        self.assert_becomes_ready(rebooted)
+        wait = "wait", "--ready", "--service", "web", "--name", "web-2"
+        self.assertEqual(rebooted.run(*wait, "--timeout", "0")[0], 1)
+        self.assertEqual(rebooted.run("register", "web:2")[0], 0)
+        self.assertEqual(rebooted.run(*wait)[0], 0)
+
     def test_the_time_for_reading_files_does_not_count(self):
         """A late key stands in for a large store. The 3.2 s in which a voter gives no vote begin only afterwards."""
         key = self.agents.folder / "key"
@@ -87,7 +97,7 @@ class Ready(unittest.TestCase):
         address = paused.address
         self.assert_becomes_ready(first)
         paused.signal(signal.SIGSTOP)
-        self.until_missing(first, address)
+        self.until_missing(first, f"{address} does not answer")
         paused.signal(signal.SIGCONT)
         self.assert_becomes_ready(first)
 

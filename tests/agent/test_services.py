@@ -104,7 +104,7 @@ class Services(unittest.TestCase):
         address = second.address
         second.signal(signal.SIGSTOP)
         code, out, err = first.run("drain", "--timeout", "100ms", "web")
-        expected = f"selkie drain: done, but the change has not reached {address} yet\n"
+        expected = f"selkie drain: done, but {address} does not answer this agent: see `selkie reachability`\n"
         self.assertEqual((code, out, err.splitlines(keepends=True)[-1]), (1, "", expected))
         self.assertEqual(services(first), {"web:80 draining"})
         second.signal(signal.SIGCONT)
