@@ -9,7 +9,8 @@ void consul_hold_or_fail_read(const struct consul_call *call, const struct consu
                               const char *unavailable);
 
 /* Returns true if such a read of this key has failed, or its client has given up. Only the latest keys are remembered.
- * Reads with an index do not count, because watchers retry instead of writing a default. */
+ * Reads with an index do not count, because watchers retry instead of writing a default. A watcher's first read has no
+ * index, so it counts like the read of a script. */
 bool consul_has_failed_kv_read(const struct consul *consul, const char *key);
 
 void consul_stop_held_reads(struct consul *consul);
