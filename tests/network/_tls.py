@@ -5,6 +5,7 @@ import ctypes
 import socket
 import ssl
 import threading
+import time
 
 import _network
 from _grpc import fields, frame
@@ -16,7 +17,7 @@ AUTHORITY, LOOPBACK = "basicConstraints=CA:true", "subjectAltName=IP:127.0.0.1"
 
 
 def certify(path, extensions=LOOPBACK, by=None, common_name=None, key=P256, days=2):
-    """Writes a certificate, and its key beside it."""
+    """Writes a certificate, and its key beside it. With 0 days, the certificate has expired on return."""
     key_file, request, settings = (path.with_suffix(suffix) for suffix in (".key", ".csr", ".ext"))
     settings.write_text(extensions)
     words = f"openssl req -new -nodes -newkey {key} -subj /CN={common_name or path.name}".split()
@@ -24,6 +25,8 @@ def certify(path, extensions=LOOPBACK, by=None, common_name=None, key=P256, days
     signer = ("-CA", by, "-CAkey", by.with_suffix(".key")) if by else ("-key", key_file)
     words = f"openssl x509 -req -days {days}".split()
     _network.run(*words, *signer, "-in", request, "-extfile", settings, "-out", path)
+    if days == 0:
+        time.sleep(1.1)  # OpenSSL 3.5 refuses a negative number of days
     return path
 
 

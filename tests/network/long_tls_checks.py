@@ -146,7 +146,7 @@ class Servers(CaseWithAgent):
 
     def test_a_certificate_must_be_current_trusted_and_for_servers(self):
         for reason, certificate in (
-            ("certificate has expired", self.certify(days=-1)),
+            ("certificate has expired", self.certify(days=0)),
             ("self-signed certificate", self.certify(by=None)),
             ("unable to get local issuer", self.certify(by=self.certify(AUTHORITY, by=None))),
             (UNTRUSTED, self.certify(by=self.certify(AUTHORITY, by=None, common_name=CA.name))),
@@ -478,7 +478,7 @@ class Machines(Case):
             self.start()
 
     def test_an_emptied_file_keeps_its_authorities_with_one_warning_each_time(self):
-        bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=-1))
+        bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=0))
         self.start(SSL_CERT_FILE=bundle)
         for count, damaged in enumerate(("", CA.read_text()[:100]), 1):
             shutil.copy(CA, bundle)
