@@ -521,7 +521,9 @@ class Machines(Case):
         mib = resident_mib(self.agent, "RssAnon")
         self.expect(PASSES, server, "grpcs://127.0.0.1", count=100)
         if _selkie.QUICK:  # sanitizers keep freed memory
-            self.assertLess(resident_mib(self.agent, "RssAnon") - mib, 6.5)
+            # From version 3.5 on, the system's OpenSSL also makes a post-quantum key of 12 KiB for each handshake.
+            ml_kem_mib = 1.25 if ssl.OPENSSL_VERSION_INFO >= (3, 5) else 0
+            self.assertLess(resident_mib(self.agent, "RssAnon") - mib, 6.5 + ml_kem_mib)
 
     def test_a_file_that_hangs_stops_neither_the_loop_nor_the_exit(self):
         os.mkfifo(self.etc / "bundle")
