@@ -33,10 +33,12 @@ jobs:
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # tests/api takes the headers and examples of releases from the history
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 
-  # These two have never run. Remove continue-on-error from a job once it has passed.
+  # macOS and Windows are below tier 1 of docs/platforms.md, so a failure there does not block a merge.
   macos:
     if: github.event_name != 'schedule'
     runs-on: macos-latest

@@ -146,7 +146,7 @@ class Servers(CaseWithAgent):
 
     def test_a_certificate_must_be_current_trusted_and_for_servers(self):
         for reason, certificate in (
-            ("certificate has expired", self.certify(days=-1)),
+            ("certificate has expired", self.certify(days=0)),
             ("self-signed certificate", self.certify(by=None)),
             ("unable to get local issuer", self.certify(by=self.certify(AUTHORITY, by=None))),
             (UNTRUSTED, self.certify(by=self.certify(AUTHORITY, by=None, common_name=CA.name))),
@@ -478,7 +478,7 @@ class Machines(Case):
             self.start()
 
     def test_an_emptied_file_keeps_its_authorities_with_one_warning_each_time(self):
-        bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=-1))
+        bundle, server, expired = self.etc / "bundle", self.serve(), self.serve(certificate=self.certify(days=0))
         self.start(SSL_CERT_FILE=bundle)
         for count, damaged in enumerate(("", CA.read_text()[:100]), 1):
             shutil.copy(CA, bundle)
@@ -521,7 +521,9 @@ class Machines(Case):
         mib = resident_mib(self.agent, "RssAnon")
         self.expect(PASSES, server, "grpcs://127.0.0.1", count=100)
         if _selkie.QUICK:  # sanitizers keep freed memory
-            self.assertLess(resident_mib(self.agent, "RssAnon") - mib, 6.5)
+            # From version 3.5 on, the system's OpenSSL also makes a post-quantum key of 12 KiB for each handshake.
+            ml_kem_mib = 1.25 if ssl.OPENSSL_VERSION_INFO >= (3, 5) else 0
+            self.assertLess(resident_mib(self.agent, "RssAnon") - mib, 6.5 + ml_kem_mib)
 
     def test_a_file_that_hangs_stops_neither_the_loop_nor_the_exit(self):
         os.mkfifo(self.etc / "bundle")
