@@ -13,7 +13,6 @@ import tempfile
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
 PREVIOUS = "a126b55b"  # the last release, version 0.12
 VERSION_0_7 = "2e01496e"
-VERSION_0_11 = "a3f12b3a"
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
 

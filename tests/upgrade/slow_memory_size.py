@@ -1,4 +1,4 @@
-"""Programs size their static arrays by hand, so selkie_memory_size is never above that of version 0.11. Compares the
+"""Programs size their static arrays by hand, so selkie_memory_size never exceeds that of the last release. Compares the
 two for the random options of program/memory_sizes.c, on this machine and in firmware. SELKIE_SEED repeats a run."""
 
 import os
@@ -26,7 +26,7 @@ class MemorySize(unittest.TestCase):
     def setUpClass(cls):
         print(f"seed {SEED}")
         cls.work = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.earlier = _earlier.source(cls.work, _earlier.VERSION_0_11)
+        cls.earlier = _earlier.source(cls.work, _earlier.PREVIOUS)
 
     def sizes(self, tree, compiler, emulator):
         """The limits and the size for each set of options. A size of 0 means that the options are refused."""
