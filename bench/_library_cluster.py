@@ -11,6 +11,7 @@ import functools
 import itertools
 import math
 import random
+import signal
 import subprocess
 import time
 from collections.abc import Callable
@@ -59,6 +60,11 @@ class Member:
         self.process.kill()
         self.process.communicate()
 
+    def pause(self, seconds: float) -> None:
+        self.process.send_signal(signal.SIGSTOP)
+        time.sleep(seconds)
+        self.process.send_signal(signal.SIGCONT)
+
     def knows(self, other: Member) -> bool:
         versions = [version for _, version in self.reports[other.name]]
         return bool(versions) and versions[-1] != DOWN
@@ -85,6 +91,9 @@ class Update:
 
     def latency(self) -> float:
         return max(map(self.latency_at, self.observers))
+
+    def count_informed(self) -> int:
+        return sum(self.latency_at(observer) < math.inf for observer in self.observers)
 
 
 class Cluster:

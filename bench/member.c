@@ -7,12 +7,15 @@
  *
  *     TIME NAME start
  *     TIME NAME up OTHER VERSION
- *     TIME NAME down OTHER */
+ *     TIME NAME down OTHER
+ *
+ * The environment variable FAILED_AFTER_MS replaces the default of `failed_after_us`, unless it is 0. */
 
 #include "bench/common.h"
 #include "selkie/uv.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -61,13 +64,28 @@ static void read_input(uv_poll_t *handle, int status, int events) {
     }
 }
 
+static uint64_t read_failed_after_us(void) {
+    const char *text = getenv("FAILED_AFTER_MS");
+    if (text == NULL) {
+        return 0;
+    }
+    char *end;
+    const uint64_t ms = strtoull(text, &end, 10);
+    require(*end == '\0', "FAILED_AFTER_MS: expected a number of milliseconds");
+    return SELKIE_MS(ms);
+}
+
 static void start_member(const char *ip, const char *port) {
     static const unsigned char key[] = "a key that only benchmarks share";
     char address[64];
     snprintf(address, sizeof address, "%s:%s", ip, port);
     const struct selkie_host host = {.struct_size = sizeof host, .changed = report_change, .left = close_member};
-    const struct selkie_node_options node = {
-        .struct_size = sizeof node, .host = &host, .name = name, .keys = key, .key_count = 1};
+    const struct selkie_node_options node = {.struct_size = sizeof node,
+                                             .host = &host,
+                                             .name = name,
+                                             .keys = key,
+                                             .key_count = 1,
+                                             .failed_after_us = read_failed_after_us()};
     const struct selkie_uv_options options = {.struct_size = sizeof options, .bind = address, .node = &node};
     require(selkie_uv_init(uv_default_loop(), &member) == 0, "cannot initialise the member");
     if (selkie_uv_start(&member, &options) != 0) {

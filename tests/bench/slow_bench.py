@@ -82,7 +82,7 @@ class Tables(unittest.TestCase):
         flags = "--systems selkie --members 4 --seconds 15".split()
         _, _, *rows = self.rows(SOURCE / "bench/libraries", *flags, separator=" | ")
         figures = {row[0]: float(row[1].replace(",", "")) for row in rows if len(row) == 2}
-        section = (SOURCE / "docs/comparison.md").read_text().partition("\n## memberlist")[2]
+        section = (SOURCE / "docs/comparison.md").read_text().partition("\n## memberlist")[2].partition("\n#")[0]
         self.assertEqual(list(figures), re.findall(r"^\| (\w.*?) \|", section, re.M))
         for name, figure in figures.items():
             self.assertLess(figure, float("inf"), name)
@@ -94,6 +94,18 @@ class Tables(unittest.TestCase):
         self.assertTrue(1 < figures["at rest, packets/s"] < 4, figures)  # about one Ping and one Ack
         # Each member changes 100 bytes per second, which three others must receive.
         self.assertGreater(figures["with four changes a second, bytes/s"], figures["at rest, bytes/s"] + 300)
+        self.assertLess(figures["at rest, bytes/s"], figures["with a change every 3 s, bytes/s"])
+        self.assertLess(figures["with a change every 3 s, bytes/s"], figures["with four changes a second, bytes/s"] / 2)
+        # A restarted member receives the data of three others, and they receive its data: 75 bytes/s per member.
+        self.assertGreater(figures["with a restart every 2 s, bytes/s"], figures["at rest, bytes/s"] + 75)
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_a_longer_timeout_of_the_library_delays_detection_and_tolerates_longer_pauses(self):
+        flags = "--systems selkie --members 4 --seconds 1 --failed-after 9 --pauses 8.5,15".split()
+        _, _, crash, short, long, *_ = self.rows(SOURCE / "bench/libraries", *flags, separator=" | ")
+        self.assertGreater(float(crash[1]), 9)
+        self.assertEqual(short, ["a member survives a pause of 8.5 s", "1 of 1"])
+        self.assertEqual(long, ["a member survives a pause of 15 s", "0 of 1"])
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_failed_requests_are_counted(self):
