@@ -11,8 +11,10 @@ import subprocess
 import tempfile
 import unittest
 
+import _manual
 from _agents import DEADLINE, _selkie
 
+STEP = re.compile(r"(?m)^(.*?) +[\d.]+ [mu]?s +(.*)$")
 STEPS = [  # with the DNS answer after each
     ("five agents start", "ann bob cat dan eve"),
     ("eve is killed", "ann bob cat dan"),
@@ -62,7 +64,10 @@ class Demo(unittest.TestCase):
         self.assertEqual((self.demo.returncode, err), (0, ""))
         introduction, table, next_step = out.split("\n\n")
         self.assertIn('the profile "local"', introduction)
-        self.assertEqual(re.findall(r"(?m)^(.*?) +[\d.]+ [mu]?s +(.*)$", table), STEPS)
+        self.assertEqual(STEP.findall(table), STEPS)
+        header, *shown, _ = _manual.block("README.md", "STEP").splitlines()
+        self.assertEqual(header, table.splitlines()[0])
+        self.assertEqual([STEP.match(line).groups() for line in shown], STEPS[: len(shown)])
         heading = re.search(r'"(.*)" in README.md', next_step)[1]
         self.assertIn(f"\n## {heading}\n", (_selkie.SOURCE / "README.md").read_text())
         self.assertLessEqual(max(map(len, out.splitlines())), 80)

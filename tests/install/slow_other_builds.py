@@ -185,6 +185,12 @@ class OtherBuilds(unittest.TestCase):
         self.shell(f"export CMAKE_GENERATOR=Ninja CMAKE_BUILD_TYPE=None\n{commands}")
         self.assertEqual([path.name for path in (self.work / "engine").rglob("*.a")], ["libselkie.a"])
 
+    def test_plain_cmake_installs_the_agent(self):
+        shutil.copytree(_selkie.SOURCE, self.work / "selkie", ignore=shutil.ignore_patterns("build", ".git"))
+        commands = _manual.block("README.md", "cmake -B").replace("sudo ", "")
+        self.shell(f'export DESTDIR="$PWD/root" CMAKE_BUILD_TYPE=None\ncd selkie\n{commands}')
+        self.assertIn("--join", self.shell("root/usr/local/bin/selkie agent --help"))
+
     def test_tcc_builds_the_amalgamation(self):
         self.need("tcc")
         self.shell(f"'{_selkie.SOURCE}/scripts/amalgamate' . && tcc -Wall -Werror -I. '{EXAMPLE}' selkie.c -o program")

@@ -1,55 +1,93 @@
-"""The figures that the README repeats are those of the pages that measure them. Tables of figures name the version."""
+"""The README's figures are those of the pages that measure them, rounded. Tables of figures name the version."""
 
 import re
 
 import _tree
 
-# The words in the README, the page, and the words there.
-FIGURES = [
-    (r"(\d,\d+) simulated members\]", "docs/dev/performance.md", r"was tested has (\S+) simulated members"),
-    (r"(\d+) real agents", "docs/dev/performance.md", r"cluster of real agents has \[(\d+)"),
-    (r"up to (\d+) % of the requests", "docs/comparison.md", r"`agent-pauses` falls from (\d+) %"),
-    (r"(\d+) of (\d+) faults", "docs/comparison.md", r"under (\d+) of the (\d+) faults"),
-    (r"DNS in \(mean\) \| (\S+) s \|[^|]*\| (\S+) s", "docs/comparison.md", r"answers after \| (\S+) s \| (\S+) s"),
-    (r"member data in \| (\S+) ms \| (\S+) ms", "docs/comparison.md", r"change of data, ms \| (\S+) \| (\S+)"),
-    (r"killed process in \| (\S+) s \| (\S+) s", "docs/comparison.md", r"killed process, s \| (\S+) \| (\S+)"),
-    (r"the process \| (\S+) MiB \| (\S+) MiB", "docs/comparison.md", r"resident memory at rest, MiB \| (\S+) \| (\S+)"),
-    (r"with 10 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack \| (\S+) / (\S+)"),
-    (r"with 1,000 members \| (\S+) \| (\S+)", "docs/dev/performance.md", r"in each Ack (?:\|[^|]*){2}\| (\S+) / (\S+)"),
+COMPARISON, PERFORMANCE = "docs/comparison.md", "docs/dev/performance.md"
+KILLED = r"killed process after \| # s \| Serf and memberlist # s"
+CRASHED = r"crashed machine after \| # s \| Serf and memberlist # s"
+WINS = r"ahead under # of the \d+ faults, and Consul under #"
+LEAD_POINTS = 2
+
+# The words in the README, the page, and the words there. Each # stands for a figure.
+COUNTS = [
+    (r"# simulated members\]", PERFORMANCE, r"was tested has # simulated members"),
+    (r"# real agents", PERFORMANCE, r"cluster of real agents has \[#"),
+    (r"Under # faults", COMPARISON, r"of the # faults"),
+    (r"with Consul in #, and worse in #", COMPARISON, WINS),
+]
+ROUNDED = [
+    (r"# MiB of memory", COMPARISON, r"selkie \| 10 \| # MiB"),
+    (r"an agent \| # MiB \| Serf # MiB", COMPARISON, r"selkie \| 10 \| # MiB.*?Serf \| 10 \| # MiB"),
+    (r"Consul # MiB", COMPARISON, r"a median of # MiB resident"),
+    (KILLED, COMPARISON, r"killed process, s \| # \| #"),
+    (KILLED, COMPARISON, r"safe pause \|.*?selkie \| 10 \| # s.*?Serf \| 10 \| # s"),
+    (CRASHED, COMPARISON, r"crashed machine, s \| # \| #"),
+    (CRASHED, COMPARISON, r"safe pause \|.*?selkie \| 10 \| \S+ s \| # s.*?Serf \| 10 \| \S+ s \| # s"),
+    (r"DNS after \| # s \| Consul # s", COMPARISON, r"answers after \| # s \| # s"),
+    (r"new data after \| # ms \| memberlist # ms", COMPARISON, r"change of data, ms \| # \| #"),
+    (r"with updates \| # \| foca #", PERFORMANCE, r"in each Ack \| # / #"),
+    (r"with 1,000 members \| # \| foca #", PERFORMANCE, r"in each Ack (?:\|[^|]*){2}\| # / #"),
+]
+# The words in the README, and a part of the names of the faults whose worst result they give.
+WORST_LOSSES = [
+    (r"blocked, where selkie lost up to # %", "udp"),
+    (r"short, where selkie lost up to # %", "pauses"),
 ]
 
-# The words in the README, which gives a size in KB, and the row and column of docs/firmware.md that give it in bytes.
-FLASH, FLASH_WITH_LTO, HEAP_WITH_32, STACK = 0, 1, 3, 6
-SIZES = [
-    (r"(\d+) KB of flash", "plain build", FLASH),
-    (r"\| flash [^|]*\| (\S+) KB", "plain build", FLASH_WITH_LTO),
-    (r"\| heap [^|]*\| (\S+) KB", "plain build", HEAP_WITH_32),
-    (r"\| stack [^|]*\| (\S+) KB", "plain build", STACK),
-    (r"\| flash [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", FLASH_WITH_LTO),
-    (r"\| heap [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", HEAP_WITH_32),
-    (r"\| stack [^|]*\|[^|]*\| (\S+) KB", "foca, in Rust", STACK),
-]
+
+def read(page):
+    return " ".join((_tree.SOURCE / page).read_text().replace("**", "").split())
 
 
 def find(pattern, page):
-    return set(re.findall(pattern, " ".join((_tree.SOURCE / page).read_text().split())))
+    match = re.search(pattern.replace("#", r"(\d+(?:[.,]\d+)*)"), read(page))
+    return [float(figure.replace(",", "")) for figure in match.groups()] if match else []
+
+
+def rounded(figures):
+    """To whole numbers with at most two significant digits."""
+    return [round(figure, min(0, 2 - len(str(int(figure))))) for figure in figures]
+
+
+def read_faults():
+    """For each fault, the percentages of both clients with selkie and with Consul, with requests beyond capacity."""
+    rows = re.findall(r"\| `([\w-]+)` \|[^|]*\|([^|]*)\|([^|]*)\|", read(COMPARISON))
+    return {name: [list(map(float, re.findall(r"[\d.]+", cell)[-2:])) for cell in cells] for name, *cells in rows}
+
+
+def is_ahead(percentages, others):
+    return any(round(other - own, 1) > LEAD_POINTS for own, other in zip(percentages, others))
+
+
+def check(pattern, expected, page="README.md"):
+    found = find(pattern, page)
+    if not expected or found != expected:
+        complaints.append(f"{pattern}: {page} has {found}, but its source gives {expected}")
 
 
 complaints = []
-for in_readme, page, in_page in FIGURES:
-    repeated, measured = find(in_readme, "README.md"), find(in_page, page)
-    if not measured or repeated != measured:
-        complaints.append(f"{in_readme}: the README has {sorted(repeated)}, and {page} has {sorted(measured)}")
-for in_readme, row, column in SIZES:
-    (size,) = find(rf"\| {row} (?:\|[^|]*){{{column}}}\| ([\d,]+) \|", "docs/firmware.md")
-    size_kb = int(size.replace(",", "")) / 1000
-    if find(in_readme, "README.md") not in ({f"{size_kb:.0f}"}, {f"{size_kb:.1f}"}):
-        complaints.append(f"{in_readme}: the README does not have the {size} bytes of docs/firmware.md")
+for in_readme, page, in_page in COUNTS:
+    check(in_readme, find(in_page, page))
+for in_readme, page, in_page in ROUNDED:
+    check(in_readme, rounded(find(in_page, page)))
+check(r"# KB of flash", rounded(size / 1000 for size in find(r"\| plain build \| #", "docs/firmware.md")))
 
-WITHOUT_MEASUREMENTS = ("| question |", "| limit | parts |", "| operation | what it does |")
-paragraphs = (_tree.SOURCE / "docs/dev/performance.md").read_text().split("\n\n")
-for table, caption in zip(paragraphs, paragraphs[1:]):
-    is_measured = table.startswith("|") and not table.startswith(WITHOUT_MEASUREMENTS)
-    if is_measured and not re.fullmatch(r"\*.* version \d.*\*", caption):
-        complaints.append(f"docs/dev/performance.md: no version follows the table {table.splitlines()[0]}")
-_tree.finish(complaints, len(FIGURES) + len(SIZES), "figures")
+faults = read_faults()
+for in_readme, word in WORST_LOSSES:
+    worst = max(max(selkie) for name, (selkie, _) in faults.items() if word in name)
+    check(in_readme, rounded([worst]))
+omitted = " ".join(re.findall(r"The count omits (.*?) because", read(COMPARISON)))
+counted = [results for name, results in faults.items() if f"`{name}`" not in omitted]
+wins = sum(is_ahead(selkie, consul) for selkie, consul in counted)
+losses = sum(is_ahead(consul, selkie) for selkie, consul in counted)
+check(WINS, [wins, losses], COMPARISON)
+
+for page in COMPARISON, PERFORMANCE:
+    paragraphs = (_tree.SOURCE / page).read_text().split("\n\n")
+    for table, caption in zip(paragraphs, paragraphs[1:]):
+        is_measured = table.startswith("|") and not table.startswith("| question |")
+        if is_measured and not re.fullmatch(r"(?is)\*.*\bversion \d.*\*", caption):
+            complaints.append(f"{page}: no version follows the table {table.splitlines()[0]}")
+_tree.finish(complaints, len(COUNTS) + len(ROUNDED) + len(WORST_LOSSES), "figures")
