@@ -6,6 +6,7 @@
  * mostly with data requests. */
 #include "engine/data.h"
 
+#include "base/panic.h"
 #include "engine/packet.h"
 #include "engine/receivers.h"
 #include "engine/state.h"
