@@ -26,6 +26,7 @@ CONCEPTS = {
         "services": "Services",
         "kv": "Key-value store",
         "propagation": "Propagation latency",
+        "node_members": "Members and their changes",
         "node_stats": "Counters of a node",
     },
     "Utilities": {"basics": "Basics", "inet": "Addresses and sockets", "key_file": "Key files", "file": "Files"},

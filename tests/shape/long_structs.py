@@ -78,7 +78,7 @@ if declarations() != declarations("-DSELKIE_PLAIN", "-DSELKIE_IDENTITY_MAX=8"):
     complaints.append("SELKIE_PLAIN or SELKIE_IDENTITY_MAX changes a declaration in the public headers")
 
 # A copy of a member starts as a copy of the struct, so a pointer that it does not redirect would dangle.
-copying = (_tree.SOURCE / "src/node/members/members.c").read_text()
+copying = (_tree.SOURCE / "src/node/members/member_copy.c").read_text()
 complaints += [
     f"selkie_node_copy_member does not copy `{field}`"
     for field in re.findall(r"\*(\w+)[;,]", structs["selkie_node_member"])

@@ -1,5 +1,6 @@
 #include "node/members/changes.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/fnv.h"
@@ -59,40 +60,54 @@ static void note_dropped_change(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_CHANGES, node->now + RETRY_US);
 }
 
-/* Appends a change to the queue, with a deep copy of the member. `former` is the failed member that this one replaces,
- * or NULL. Returns false if there is no memory. */
-static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
-                          const struct selkie_member *former) {
-    struct selkie_node_member described = member_describe(node, member);
-    if (former != NULL) {
-        memcpy(&described.former, former->identity, sizeof described.former);
-        described.former_tags = member_describe(node, former).tags;
+/* Appends a change to the queue, with a deep copy of the member. Returns false if there is no memory. */
+static bool append_change(selkie_node *node, enum selkie_node_change change, const struct selkie_node_member *member) {
+    if (node->host.changed == NULL) {
+        return true;
     }
     struct change item = {.change = change};
     /* Without a buffer, this call only measures the strings. */
-    item.strings_size = selkie_node_copy_member(&item.member, &described, NULL, 0);
+    item.strings_size = selkie_node_copy_member(&item.member, member, NULL, 0);
     item.strings = reserve_change(node) ? node_allocate(node, item.strings_size) : NULL;
     if (item.strings == NULL) {
         return false;
     }
-    (void)selkie_node_copy_member(&item.member, &described, item.strings, item.strings_size);
+    (void)selkie_node_copy_member(&item.member, member, item.strings, item.strings_size);
     SELKIE_ASSERT(node->changes.first <= node->changes.end && node->changes.end < node->changes.capacity);
     node->changes.items[node->changes.end++] = item;
     return true;
 }
 
-static uint32_t hash_name_and_tags(const selkie_node *node, const struct selkie_member *member) {
+/* A peer ends under the name that the host knows, and keeps that name after a restart until its data arrives (P31.69).
+ * It does not keep its tags and services, which were claims of the previous run. */
+static struct selkie_node_member describe_for_host(const selkie_node *node, const struct selkie_member *member) {
     struct selkie_node_member described = member_describe(node, member);
-    uint32_t hash = fnv_add_string(FNV_INIT, described.name);
-    for (const char *tag = described.tags; *tag != '\0'; tag += strlen(tag) + 1) {
-        hash = fnv_add_string(hash, tag);
+    const struct peer_labels *labels = peer_list_find(node, member->slot);
+    if (labels == NULL || node->host.wants_moves) {
+        return described;
     }
-    return described.certified_name != NULL ? fnv_add_string(hash, described.certified_name) : hash;
+    size_t size;
+    if (member->state == SELKIE_DOWN || selkie_member_data(node->engine, member->identity, &size) == NULL) {
+        described.name = labels->name;
+    }
+    return described;
 }
 
-static uint32_t hash_services(const selkie_node *node, const struct selkie_member *member) {
-    const char *services = member_describe(node, member).services;
-    return fnv_add(FNV_INIT, services, instance_list_size(services));
+static bool has_member_data(const selkie_node *node, const struct selkie_member *member) {
+    size_t size;
+    return history_data(node, member, &size) != NULL;
+}
+
+static uint32_t hash_name_and_tags(const struct selkie_node_member *member) {
+    uint32_t hash = fnv_add_string(FNV_INIT, member->name);
+    for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
+        hash = fnv_add_string(hash, tag);
+    }
+    return member->certified_name != NULL ? fnv_add_string(hash, member->certified_name) : hash;
+}
+
+static uint32_t hash_services(const struct selkie_node_member *member) {
+    return fnv_add(FNV_INIT, member->services, instance_list_size(member->services));
 }
 
 static bool is_about_data(enum selkie_node_change change) {
@@ -103,47 +118,106 @@ static bool is_about_data(enum selkie_node_change change) {
 /* Records what the host knows after this change. The host learns the status of a member only from changes such as
  * JOINED and SUSPECTED. So a change that is about data leaves the recorded status as it is, even if the member has
  * become suspect. That suspicion is then still reported later. */
-static void note_reported(const selkie_node *node, struct reported_member *reported, enum selkie_node_change change,
-                          const struct selkie_member *member) {
-    struct selkie_node_member described = member_describe(node, member);
+static void note_reported(struct reported_member *reported, enum selkie_node_change change,
+                          const struct selkie_node_member *member) {
     if (change == SELKIE_NODE_FORGOTTEN) {
         reported->status = REPORTED_NOTHING;
     } else if (!is_about_data(change)) {
-        reported->status = 1 + (unsigned)described.status; /* REPORTED_ALIVE, ... */
+        reported->status = 1 + (unsigned)member->status; /* REPORTED_ALIVE, ... */
     }
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED) {
-        reported->generation = selkie_inet_generation(&described.address);
+        reported->generation = selkie_inet_generation(&member->address);
     }
     if (change == SELKIE_NODE_JOINED || change == SELKIE_NODE_RESTARTED || change == SELKIE_NODE_IMPAIRMENT) {
-        reported->is_impaired = described.is_impaired != 0;
+        reported->is_impaired = member->is_impaired != 0;
     }
     /* From here on, the record describes a report of this run, and no longer the snapshot. */
     reported->is_from_snapshot = false;
-    reported->name_and_tags_hash = hash_name_and_tags(node, member);
-    reported->services_hash = hash_services(node, member);
+    reported->name_and_tags_hash = hash_name_and_tags(member);
+    reported->services_hash = hash_services(member);
 }
 
 static bool is_active_for_host(const struct reported_member *reported) {
     return reported->status == REPORTED_ALIVE || reported->status == REPORTED_SUSPECT;
 }
 
-/* Queues a change for the host, and records that the host knows it. Once a change has been dropped, later changes are
- * held back too, so that the host sees them in order (P31.51). */
-static void queue_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
-    if (node->host.changed == NULL) {
-        return;
-    }
+/* Queues a change for the host, and records that the host knows it. If there is no memory, this does neither, and
+ * returns false. */
+static bool commit_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member,
+                          const struct selkie_node_member *described) {
     struct reported_member *reported = reserve_reported(node, member->slot);
-    if (node->changes.has_gaps && change != SELKIE_NODE_FORGOTTEN) {
-        /* The function reconcile reports this change later. FORGOTTEN cannot be left to it, because it only visits the
-         * members that the engine still has. */
-        return;
-    }
-    if (reported == NULL || !append_change(node, change, member, NULL)) {
+    const bool stays_peer = member_is_live(described) && peer_list_find(node, member->slot) != NULL;
+    const bool is_peer = change == SELKIE_NODE_JOINED || stays_peer;
+    struct peer_labels *labels = is_peer ? peer_labels_new(node, described, has_member_data(node, member)) : NULL;
+    const bool lacks_memory = reported == NULL || (is_peer && labels == NULL);
+    if (lacks_memory || !append_change(node, change, described)) {
+        peer_labels_free(node, labels);
         note_dropped_change(node);
+        return false;
+    }
+    note_reported(reported, change, described);
+    peer_list_set(node, member->slot, labels); /* last, because *described may point to the previous labels */
+    return true;
+}
+
+/* Queues a change about a live member. Once a change has been dropped, later changes are held back too, so that the
+ * host sees them in order (P31.51). The function reconcile reports them later. */
+static void queue_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+    if (!node->changes.has_gaps) {
+        const struct selkie_node_member described = describe_for_host(node, member);
+        (void)commit_change(node, change, member, &described);
+    }
+}
+
+/* ---- Ends ---- */
+
+/* A host that keeps members by name has just deleted this name. If a peer has the name, UPDATED brings that peer back
+ * (P31.70). */
+static void repeat_peer_named(selkie_node *node, const char *name) {
+    struct selkie_member peer;
+    if (node->host.wants_moves || !duplicate_names_find_peer(node, name, &peer)) {
         return;
     }
-    note_reported(node, reported, change, member);
+    const struct selkie_node_member described = member_describe_peer(node, &peer);
+    if (node->changes.has_gaps || !append_change(node, SELKIE_NODE_UPDATED, &described)) {
+        find_reported(node, peer.slot)->name_and_tags_hash = 0; /* so that reconcile finds a difference */
+        note_dropped_change(node);
+    }
+}
+
+/* Describes a member that ends. The name is copied, because reporting the end frees the labels of a peer. */
+static struct selkie_node_member describe_end(const selkie_node *node, const struct selkie_member *member,
+                                              char name[SELKIE_DATA_MAX]) {
+    struct selkie_node_member described = describe_for_host(node, member);
+    snprintf(name, SELKIE_DATA_MAX, "%s", described.name);
+    described.name = name;
+    return described;
+}
+
+/* Like queue_change, for LEFT and FAILED. */
+static void queue_end(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+    char name[SELKIE_DATA_MAX];
+    const struct selkie_node_member described = describe_end(node, member, name);
+    if (!node->changes.has_gaps && commit_change(node, change, member, &described)) {
+        repeat_peer_named(node, name);
+    }
+}
+
+/* Queues FORGOTTEN, and before it the member's end, if the host still knows the member as live (P31.49). A gap does not
+ * hold them back, because reconcile only visits the members that the engine still has. */
+static void queue_forgotten(selkie_node *node, const struct selkie_member *member) {
+    const struct reported_member *reported = find_reported(node, member->slot);
+    if (reported == NULL || reported->status == REPORTED_NOTHING) {
+        return;
+    }
+    char name[SELKIE_DATA_MAX];
+    const struct selkie_node_member described = describe_end(node, member, name);
+    const enum selkie_node_change end = member_has_left(node, member) ? SELKIE_NODE_LEFT : SELKIE_NODE_FAILED;
+    if (is_active_for_host(reported) && !commit_change(node, end, member, &described)) {
+        return;
+    }
+    (void)commit_change(node, SELKIE_NODE_FORGOTTEN, member, &described);
+    repeat_peer_named(node, name);
 }
 
 /* ---- Members that are replaced ---- */
@@ -153,8 +227,12 @@ static void queue_moved(selkie_node *node, const struct selkie_member *live, con
     if (node->changes.has_gaps) {
         return;
     }
-    if (append_change(node, SELKIE_NODE_MOVED, live, failed)) {
+    struct selkie_node_member described = member_describe(node, live);
+    memcpy(&described.former, failed->identity, sizeof described.former);
+    described.former_tags = member_describe(node, failed).tags;
+    if (append_change(node, SELKIE_NODE_MOVED, &described)) {
         find_reported(node, failed->slot)->status = REPORTED_NOTHING;
+        peer_list_set(node, failed->slot, NULL);
     } else {
         note_dropped_change(node);
     }
@@ -166,26 +244,14 @@ static void queue_moved(selkie_node *node, const struct selkie_member *live, con
 static void queue_failed(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member live;
     if (!duplicate_names_find_replacement(node, member, &live)) {
-        queue_change(node, SELKIE_NODE_FAILED, member);
+        queue_end(node, SELKIE_NODE_FAILED, member);
         return;
     }
     duplicate_names_mark_replaced(node, member);
-    if (node->host.changed != NULL && node->host.wants_moves) {
+    if (node->host.wants_moves) {
         queue_moved(node, &live, member);
-        return;
-    }
-    queue_change(node, SELKIE_NODE_FAILED, member);
-    queue_change(node, SELKIE_NODE_FORGOTTEN, member);
-    const struct reported_member *reported = live.slot != SELKIE_NO_SLOT ? find_reported(node, live.slot) : NULL;
-    if (reported != NULL && reported->status != REPORTED_NOTHING) { /* otherwise JOINED is still to come */
-        queue_change(node, SELKIE_NODE_UPDATED, &live);
-    }
-}
-
-static void queue_forgotten(selkie_node *node, const struct selkie_member *member) {
-    const struct reported_member *reported = find_reported(node, member->slot);
-    if (reported != NULL && reported->status != REPORTED_NOTHING) {
-        queue_change(node, SELKIE_NODE_FORGOTTEN, member);
+    } else {
+        queue_forgotten(node, member);
     }
 }
 
@@ -222,18 +288,32 @@ static void queue_and_check_name(selkie_node *node, enum selkie_node_change chan
     }
 }
 
+static bool waits_for_data(const selkie_node *node, const struct selkie_member *member) {
+    const struct reported_member *reported = find_reported(node, member->slot);
+    return reported != NULL && reported->waits_for_data;
+}
+
+/* Returns true if a change must not show this member yet. A host that stores the member of each change would get a run
+ * that has not joined, perhaps with the name of a former member at that address. */
+static bool is_too_early_to_show(const selkie_node *node, const struct selkie_member *member) {
+    return !node->host.wants_moves && waits_for_data(node, member);
+}
+
 void changes_check_name(selkie_node *node) {
     struct selkie_member member;
     for (uint32_t link = 0; duplicate_names_next_of_ours(node, &link, &member);) {
-        queue_name_taken(node, &member);
+        if (!is_too_early_to_show(node, &member)) { /* otherwise its name is checked when it joins */
+            queue_name_taken(node, &member);
+        }
     }
 }
 
 /* Reports that another member has accused this one. If there is no memory, the report is dropped without recording a
  * gap, because an accusation does not change the status that the host knows. */
 static void queue_accused(selkie_node *node, const struct selkie_member *member) {
-    if (node->host.changed != NULL && !node->changes.has_gaps && !signed_data_is_missing(node, member)) {
-        (void)append_change(node, SELKIE_NODE_ACCUSED, member, NULL);
+    if (!node->changes.has_gaps && !signed_data_is_missing(node, member) && !is_too_early_to_show(node, member)) {
+        const struct selkie_node_member described = describe_for_host(node, member);
+        (void)append_change(node, SELKIE_NODE_ACCUSED, &described);
     }
 }
 
@@ -244,12 +324,16 @@ static void queue_accused(selkie_node *node, const struct selkie_member *member)
  * often arrives again, for example after a partition, and is not reported (P31.47, P31.48). */
 static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
-    if (reported == NULL || reported->name_and_tags_hash != hash_name_and_tags(node, member)) {
+    const struct selkie_node_member described = describe_for_host(node, member);
+    if (reported == NULL || reported->name_and_tags_hash != hash_name_and_tags(&described)) {
         queue_and_check_name(node, SELKIE_NODE_UPDATED, member);
-    } else if (reported->services_hash != hash_services(node, member)) {
+    } else if (reported->services_hash != hash_services(&described)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
+    } else if (peer_list_find(node, member->slot) != NULL && has_member_data(node, member)) {
+        /* Late data without tags and services causes no change, but the peer has to be listed now. */
+        peer_list_find(node, member->slot)->has_data = true;
     }
-    if (reported != NULL && reported->is_impaired != member_describe(node, member).is_impaired) {
+    if (reported != NULL && reported->is_impaired != described.is_impaired) {
         queue_change(node, SELKIE_NODE_IMPAIRMENT, member);
     }
 }
@@ -303,7 +387,7 @@ void changes_withdraw(selkie_node *node, const struct selkie_member *member) {
     failed.state = SELKIE_DOWN;
     failed.accuser = NULL;
     if (is_active_for_host(reported)) {
-        queue_change(node, SELKIE_NODE_FAILED, &failed);
+        queue_end(node, SELKIE_NODE_FAILED, &failed);
     }
     queue_forgotten(node, &failed);
     /* An active member is reported again when valid data arrives. */
@@ -331,11 +415,6 @@ static bool report_if_waiting(selkie_node *node, const struct selkie_member *mem
     return true;
 }
 
-static bool waits_for_data(const selkie_node *node, const struct selkie_member *member) {
-    const struct reported_member *reported = find_reported(node, member->slot);
-    return reported != NULL && reported->waits_for_data;
-}
-
 void changes_review(selkie_node *node, const struct selkie_member *member) {
     if (waits_for_data(node, member)) {
         await_data(node, member);
@@ -361,7 +440,7 @@ static void report_suspicion(selkie_node *node, const struct selkie_member *memb
 /* Reports a member that is down as left or as failed. A revoked member counts as having left (P41.9). */
 static void queue_down(selkie_node *node, const struct selkie_member *member) {
     if (member->flags & SELKIE_LEFT || signed_data_is_revoked(node, member->slot)) {
-        queue_change(node, SELKIE_NODE_LEFT, member);
+        queue_end(node, SELKIE_NODE_LEFT, member);
     } else {
         queue_failed(node, member);
     }
@@ -520,7 +599,8 @@ static void queue_own_impairment(selkie_node *node) {
         return;
     }
     /* A member without a slot stands for this node. */
-    if (append_change(node, SELKIE_NODE_IMPAIRMENT, &(struct selkie_member){.slot = SELKIE_NO_SLOT}, NULL)) {
+    const struct selkie_node_member self = member_describe(node, &(struct selkie_member){.slot = SELKIE_NO_SLOT});
+    if (append_change(node, SELKIE_NODE_IMPAIRMENT, &self)) {
         changes->is_self_impaired = is_impaired;
     } else {
         note_dropped_change(node);

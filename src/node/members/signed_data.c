@@ -325,7 +325,10 @@ enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie
 void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
     slots_find(node, member->slot)->signer.section_offset = 0;
     history_drop_data(node, member->slot);
-    name_index_remove(node, member->slot);
+    /* A peer that has restarted must still be found under the name that the host knows (P31.70). */
+    if (peer_list_find(node, member->slot) == NULL) {
+        name_index_remove(node, member->slot);
+    }
 }
 
 /* Records the signer of new data. When a new identity takes over an address (RENAME), forgets the data that was signed

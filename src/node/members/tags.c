@@ -417,14 +417,24 @@ static const char *name_under_certificate(const struct certificate *certificate,
     return name;
 }
 
-/* Starts a draft: copies the name and tags of `before`, and sets one tag. The name is adapted to the tail's
- * certificate. A NULL value removes the tag. Returns false if the result does not fit. */
-static bool copy_with_tag(const struct tags *current, const struct data_tail *tail, struct tags *draft, const char *key,
-                          const char *value) {
+/* Returns true if one of the changes is about the key of this tag. */
+static bool is_changed(const char *tag, const char *changes) {
+    const size_t key_size = strcspn(tag, "=");
+    for (; *changes != '\0'; changes = next_string(changes)) {
+        if (strcspn(changes, "=") == key_size && memcmp(changes, tag, key_size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Starts a draft: copies our name and tags, with changes as for selkie_node_set_tags. Of several changes of one key,
+ * the last counts. The name is adapted to the tail's certificate. Returns false if the result does not fit. */
+static bool copy_with_changes(const struct tags *current, const struct data_tail *tail, struct tags *draft,
+                              const char *changes) {
     const struct labels labels = tags_read(current->data, current->size);
     char buffer[NAME_SIZE];
     const char *name = name_under_certificate(tail->certificate, labels.name, buffer);
-    size_t key_size = strlen(key);
     draft->size = 0;
     draft->flags = current->flags;
     draft->candidacy = current->candidacy;
@@ -434,31 +444,31 @@ static bool copy_with_tag(const struct tags *current, const struct data_tail *ta
         return false;
     }
     for (const char *tag = labels.tags; *tag != '\0'; tag = next_string(tag)) {
-        const bool is_replaced = strncmp(tag, key, key_size) == 0 && tag[key_size] == '=';
-        if (!is_replaced && !append(draft, tag, strlen(tag) + 1)) {
+        if (!is_changed(tag, changes) && !append(draft, tag, strlen(tag) + 1)) {
             return false;
         }
     }
-    if (value != NULL) {
-        if (!append(draft, key, key_size) || !append(draft, "=", 1) || !append(draft, value, strlen(value) + 1)) {
+    for (const char *tag = changes; *tag != '\0'; tag = next_string(tag)) {
+        const bool is_final_value = strchr(tag, '=') != NULL && !is_changed(tag, next_string(tag));
+        if (is_final_value && !append(draft, tag, strlen(tag) + 1)) {
             return false;
         }
     }
     return append(draft, "", 1);
 }
 
-int tags_set(selkie_node *node, const char *key, const char *value) {
+int tags_change(selkie_node *node, const char *changes) {
     struct tags draft;
-    const bool is_key_valid = key[0] != '\0' && strchr(key, '=') == NULL && tags_is_text(key);
-    const bool is_value_valid = value == NULL || tags_is_text(value);
-    if (!is_key_valid || !is_value_valid) {
-        return SELKIE_NODE_E_INVALID;
+    for (const char *tag = changes; *tag != '\0'; tag = next_string(tag)) {
+        if (tag[0] == '=' || !tags_is_text(tag)) {
+            return SELKIE_NODE_E_INVALID;
+        }
     }
     if (node_is_leaving(node)) {
         return SELKIE_NODE_E_LEAVING;
     }
     const struct data_tail tail = current_tail(node);
-    if (!copy_with_tag(&node->tags, &tail, &draft, key, value)) {
+    if (!copy_with_changes(&node->tags, &tail, &draft, changes)) {
         return SELKIE_NODE_E_TOO_LARGE;
     }
     int error = publish(node, &draft, &tail);
@@ -468,9 +478,27 @@ int tags_set(selkie_node *node, const char *key, const char *value) {
     return error;
 }
 
-/* Starts a draft with our current name and tags. No tag has the key "", so none is removed. */
+int tags_set(selkie_node *node, const char *key, const char *value) {
+    const bool is_key_valid = key[0] != '\0' && strchr(key, '=') == NULL && tags_is_text(key);
+    const bool is_value_valid = value == NULL || tags_is_text(value);
+    if (!is_key_valid || !is_value_valid) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    char change[SELKIE_DATA_MAX + 1] = ""; /* the additional zero ends the list */
+    const int length = value != NULL ? snprintf(change, SELKIE_DATA_MAX, "%s=%s", key, value)
+                                     : snprintf(change, SELKIE_DATA_MAX, "%s", key);
+    if (length < 0 || length >= (int)SELKIE_DATA_MAX) {
+        return value != NULL ? SELKIE_NODE_E_TOO_LARGE : 0; /* no tag has such a long key, so none has to be removed */
+    }
+    return tags_change(node, change);
+}
+
+/* Starts a draft with our current name and tags. */
 static bool copy_name_and_tags(const selkie_node *node, const struct data_tail *tail, struct tags *draft) {
-    return copy_with_tag(&node->tags, tail, draft, "", NULL);
+    return copy_with_changes(&node->tags, tail, draft, "");
 }
 
 /* Publishes our current name and tags with this tail. */

@@ -86,6 +86,9 @@ int tags_sign_again(selkie_node *node);
 /* See selkie_node_set_tag. This and the following functions also return NOT_ALLOWED. */
 int tags_set(selkie_node *node, const char *key, const char *value);
 
+/* See selkie_node_set_tags. */
+int tags_change(selkie_node *node, const char *changes);
+
 /* Replaces the list of instances and the state of their records, if that leaves `reserve` bytes free. Returns 0,
  * TOO_LARGE or NO_MEMORY. */
 int tags_set_services(selkie_node *node, const char *list, uint32_t record_state, size_t reserve);

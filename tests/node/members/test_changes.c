@@ -397,6 +397,7 @@ NETWORK_TEST(a_member_that_moved_is_not_updated_before_it_has_joined) {
     assert_true(selkie_find(network.members[0].node->engine, &network.members[2].address, &moved));
     /* As if there had been no memory for JOINED. */
     slots_find(network.members[0].node, moved.slot)->reported.status = 0;
+    peer_list_set(network.members[0].node, moved.slot, NULL);
     network_run(&network, SELKIE_S(15));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_FORGOTTEN], 1);
     assert_int_equal(network.members[0].changes[SELKIE_NODE_UPDATED], 0);

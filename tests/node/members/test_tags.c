@@ -1,11 +1,10 @@
 /* Names and tags: they reach all members, and invalid text is refused. */
-#include "node/fixture.h"
-
-#include "node/core/state.h"
+#include "node/members/signers.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/test.h"
 
 static void start(unsigned member, const char *name, const char *role) {
@@ -206,4 +205,72 @@ NETWORK_TEST(a_change_that_gossip_missed_is_repaired_while_other_tags_keep_chang
         run_busily(SELKIE_S(5));
         assert_true(has_tag_at_first(1, key));
     }
+}
+
+/* ---- Several tags as one ---- */
+
+#define EXPECT_TAGS(member, expected) assert_memory_equal(find(member, 0).tags, expected, sizeof(expected))
+
+static int set_tags(const char *changes) {
+    return selkie_node_set_tags(node_of(0), changes);
+}
+
+/* Returns the change that gives `key` a value of 600 bytes, followed by another change. */
+static const char *long_tag_and(const char *key, const char *other) {
+    static char changes[700];
+    snprintf(changes, sizeof changes, "%s=%0600d%c%s%c", key, 0, '\0', other, '\0');
+    return changes;
+}
+
+/* Rules: P31.71 */
+NETWORK_TEST(other_tags_stay_and_the_last_change_of_a_key_counts) {
+    form_cluster(1, 1);
+    assert_int_equal(set_tags("a=1\0ab=2\0b=3\0"), 0);
+    assert_int_equal(set_tags("a\0b\0b=x=y\0c=1\0c\0d=1\0d=\0unknown\0"), 0);
+    assert_int_equal(set_tags(""), 0);
+    EXPECT_TAGS(0, "ab=2\0b=x=y\0d=\0");
+}
+
+/* Rules: P31.71 */
+NETWORK_TEST(several_tags_or_one_are_a_single_change_that_is_gossiped_before_the_call_returns) {
+    form_cluster(2, 1);
+    network_run(&network, SELKIE_S(5));
+    const uint64_t revision = node_of(0)->tags.revision;
+    uint64_t sent = network.members[0].sent;
+    assert_int_equal(set_tags("a=1\0b=2\0"), 0);
+    assert_true(network.members[0].sent > sent);
+    assert_int_equal(node_of(0)->tags.revision, revision + 1);
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network.members[1].changes[SELKIE_NODE_UPDATED], 1);
+    EXPECT_TAGS(1, "a=1\0b=2\0");
+    sent = network.members[0].sent;
+    assert_int_equal(set("a", NULL), 0);
+    assert_true(network.members[0].sent > sent);
+}
+
+/* Rules: P31.71 */
+NETWORK_TEST(only_the_result_has_to_fit_and_to_be_allowed) {
+    signers_form(1, "tag:a=*,tag:b=*", 0);
+    assert_int_equal(set_tags(long_tag_and("a", "")), 0);
+    assert_int_equal(set_tags(long_tag_and("b", "")), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(set_tags(long_tag_and("b", "a")), 0);
+    assert_int_equal(set_tags("c=1\0b=1\0c\0"), 0);
+    assert_int_equal(set_tags("b=2\0c=1\0"), SELKIE_NODE_E_NOT_ALLOWED);
+    EXPECT_TAGS(0, "b=1\0");
+}
+
+/* Rules: P31.71 */
+NETWORK_TEST(after_an_error_no_tag_has_changed) {
+    static struct memory memory;
+    const struct selkie_allocator allocator = memory_allocator(&memory);
+    network_init(&network, 1, 1);
+    network.options.allocator = &allocator;
+    start(0, "first", "a");
+    assert_int_equal(set_tags("role\0=1\0"), SELKIE_NODE_E_INVALID);
+    assert_int_equal(set_tags("role\0b=\n\0"), SELKIE_NODE_E_INVALID);
+    memory.fail_at = memory.asked + 1;
+    assert_int_equal(set_tags(long_tag_and("b", "role")), SELKIE_NODE_E_NO_MEMORY);
+    assert_int_equal(selkie_node_leave(node_of(0), SELKIE_S(1)), 0);
+    assert_int_equal(set_tags("role\0"), SELKIE_NODE_E_LEAVING);
+    EXPECT_TAGS(0, "role=a\0");
 }

@@ -134,7 +134,7 @@ class Arguments(Case):
         self.assertIs(pickle.loads(pickle.dumps(selkie.Rejected("no"))).code, selkie.ErrorCode.REJECTED)
 
     def test_the_package_has_all_errors_and_changes_of_the_headers(self):
-        node = (HEADERS / "node.h").read_text() + (HEADERS / "node_errors.h").read_text()
+        node = "".join((HEADERS / name).read_text() for name in ("node.h", "node_errors.h", "node_members.h"))
         self.assertEqual(set(re.findall(r"X\((\w+), -\d+,", node)), set(selkie.ErrorCode))
         self.assertEqual(set(re.findall(r'X\(\w+, "([a-z-]+)"\)', node)), set(selkie.ChangeKind))
 
