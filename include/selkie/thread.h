@@ -22,7 +22,7 @@
  * - The node does not survive fork; a child that needs a node starts its own. The fork closes the child's copy of the
  *   socket and of the lock of kv_path. In the child, calls on the parent's node return FORKED, or else no notification,
  *   member, owner or leader, and selkie_thread_stop only closes the other file descriptors. A daemon starts the node
- *   after it has detached.
+ *   after it has detached, and has opened /dev/null in place of its standard streams: libuv aborts if they are closed.
  * - Functions that return int return 0 on success, or a negative enum selkie_node_error. */
 #ifndef SELKIE_THREAD_H
 #define SELKIE_THREAD_H
@@ -187,17 +187,22 @@ SELKIE_API int selkie_thread_fd(const selkie_thread *thread);
 
 /* ---- Members ----------------------------------------------------------------------------------------------------- */
 
-/* An immutable copy of the member list. */
+/* An immutable list of members. */
 struct selkie_members {
-    size_t count;                          /* includes left and failed members */
-    const struct selkie_node_member *list; /* this node is the first */
+    size_t count;                          /* of the members in `list` */
+    const struct selkie_node_member *list; /* valid until selkie_members_free */
 };
 
-/* Returns the member list without blocking. It is at least as recent as the notifications that your program has
- * received; its RTTs are a few seconds old. Free it with selkie_members_free, which is allowed after
- * selkie_thread_stop. */
+/* Returns all members without blocking: first this node, and also those that have left or failed. The list is at least
+ * as recent as the notifications that your program has received; its RTTs are a few seconds old. Free it with
+ * selkie_members_free, which is allowed after selkie_thread_stop. */
 SELKIE_API const struct selkie_members *selkie_thread_members(selkie_thread *thread) SELKIE_CHECK;
 SELKIE_API void selkie_members_free(const struct selkie_members *members);
+
+/* Returns a new list of only the peers (selkie_node_next_peer), so without this node, or NULL if there is no memory. It
+ * has all changes that your program has received, and those that wait in the queue. Free it as above. The node waits
+ * while the list is copied, so in a large cluster do not call this for each change or request. */
+SELKIE_API const struct selkie_members *selkie_thread_peers(selkie_thread *thread) SELKIE_CHECK;
 
 /* Find a member of the list, or return NULL. The generation of `address` is ignored. Of several members with one name,
  * a live member wins, and then the latest generation. */

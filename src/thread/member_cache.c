@@ -23,11 +23,11 @@ static const struct selkie_members empty_list = {0, NULL};
 /* ---- One copy ---- */
 
 /* Allocates a list with space for all members and their strings. */
-static struct members_copy *allocate_copy(const selkie_node *node) {
+static struct members_copy *allocate_copy(const selkie_node *node, member_iterator *next) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
     size_t count = 0, strings = 0;
-    while (selkie_node_next(node, &cursor, &member)) {
+    while (next(node, &cursor, &member, sizeof member)) {
         count++;
         strings += selkie_node_copy_member(NULL, &member, NULL, 0);
     }
@@ -38,15 +38,15 @@ static struct members_copy *allocate_copy(const selkie_node *node) {
     return copy;
 }
 
-static const struct selkie_members *copy_members(const selkie_node *node) {
+const struct selkie_members *member_cache_copy(const selkie_node *node, member_iterator *next) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    struct members_copy *copy = allocate_copy(node);
+    struct members_copy *copy = allocate_copy(node, next);
     if (copy == NULL) {
         return NULL;
     }
     char *strings = (char *)&copy->items[copy->members.count]; /* large enough: the node has not changed */
-    for (struct selkie_node_member *item = copy->items; selkie_node_next(node, &cursor, &member); item++) {
+    for (struct selkie_node_member *item = copy->items; next(node, &cursor, &member, sizeof member); item++) {
         strings += selkie_node_copy_member(item, &member, strings, SIZE_MAX);
     }
     atomic_init(&copy->references, 1);
@@ -130,7 +130,7 @@ uint64_t member_cache_update(struct member_cache *cache, const selkie_node *node
     if (now < cache->next_us) {
         return cache->is_stale ? cache->next_us - now : 0;
     }
-    const struct selkie_members *members = copy_members(node);
+    const struct selkie_members *members = member_cache_copy(node, selkie_node_next_);
     if (members == NULL) {
         cache->next_us = now + NO_MEMORY_US;
         return NO_MEMORY_US;

@@ -17,6 +17,12 @@ struct member_cache {
     const struct selkie_members *newest;
 };
 
+typedef bool member_iterator(const selkie_node *node, struct selkie_cursor *cursor, struct selkie_node_member *member,
+                             size_t struct_size);
+
+/* Makes a copy outside the cache. Returns NULL if there is no memory. */
+const struct selkie_members *member_cache_copy(const selkie_node *node, member_iterator *next);
+
 /* Starts with an empty list. */
 void member_cache_init(struct member_cache *cache);
 void member_cache_free(struct member_cache *cache);

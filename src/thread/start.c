@@ -190,7 +190,8 @@ static int set_tag_option(selkie_node *node, const char *option, const char *tag
     int error = set_tag(node, tag);
     const char *why = error == SELKIE_NODE_E_INVALID ? "expected key=value, in UTF-8 without control characters"
                                                      : thread_strerror(node, error, text);
-    return error == 0 ? 0 : fail_with(message, error, "%s: \"%s\": %s", option, tag, why);
+    /* A long tag is cut, so that the reason fits into the message. */
+    return error == 0 ? 0 : fail_with(message, error, "%s: \"%.200s\": %s", option, tag, why);
 }
 
 static int set_tags(selkie_node *node, const struct selkie_thread_options *options, char *message) {
@@ -208,7 +209,7 @@ static int set_tags(selkie_node *node, const struct selkie_thread_options *optio
 
 static int join_seeds(selkie_node *node, const char *seeds, char *message) {
     int error = selkie_node_join(node, seeds);
-    return error == 0 ? 0 : fail_with(message, error, "seeds: \"%s\": %s", seeds, selkie_node_strerror(error));
+    return error == 0 ? 0 : fail_with(message, error, "seeds: \"%.200s\": %s", seeds, selkie_node_strerror(error));
 }
 
 /* ---- The thread ---- */

@@ -388,3 +388,13 @@ int selkie_thread_fd(const selkie_thread *thread) {
 const struct selkie_members *selkie_thread_members(selkie_thread *thread) {
     return thread_call_is_possible(thread) ? member_cache_get(&thread->member_cache) : member_cache_empty_list();
 }
+
+const struct selkie_members *selkie_thread_peers(selkie_thread *thread) {
+    const selkie_node *node = thread_call_begin(thread);
+    if (node == NULL) {
+        return member_cache_empty_list();
+    }
+    const struct selkie_members *peers = member_cache_copy(node, selkie_node_next_peer_);
+    ticket_lock_release(&thread->lock); /* the node has not changed, so its thread need not wake up */
+    return peers;
+}

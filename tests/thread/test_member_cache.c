@@ -1,7 +1,7 @@
 /* When the node's thread copies the member list. Notifications wait for that copy. */
 #include "thread/member_cache.h"
 
-#include "common/test.h"
+#include "nodes.h"
 
 static uint64_t now_us = SELKIE_S(1);
 static uint64_t step_us; /* by which each reading advances the clock, so a copy takes this long */
@@ -42,4 +42,24 @@ TEST(copies_take_a_tenth_of_the_time) {
 
 TEST(a_pause_during_a_copy_delays_the_next_copy_only_briefly) {
     assert_int_equal(wait_after_copy(SELKIE_S(2)), SELKIE_MS(250));
+}
+
+/* ---- The list of peers, which is not cached ---- */
+
+static _Thread_local bool lacks_memory;
+
+void *__real_malloc(size_t size);
+void *__wrap_malloc(size_t size);
+
+void *__wrap_malloc(size_t size) {
+    return lacks_memory ? NULL : __real_malloc(size);
+}
+
+TEST(the_list_of_peers_is_null_if_there_is_no_memory) {
+    selkie_thread *thread = start(NULL);
+    lacks_memory = true;
+    const struct selkie_members *peers = selkie_thread_peers(thread);
+    lacks_memory = false;
+    assert_null(peers);
+    assert_int_equal(selkie_thread_stop(thread, ENOUGH), 0); /* which needs the lock */
 }

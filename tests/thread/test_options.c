@@ -137,6 +137,25 @@ TEST(starting_returns_an_error_code) {
     selkie_thread_stop(thread, ENOUGH);
 }
 
+static void assert_gives_reason(const struct selkie_thread_options *options, const char *reason) {
+    char message[SELKIE_ERRMSG_SIZE];
+    selkie_thread *thread;
+    assert_int_not_equal(selkie_thread_new(&thread, options, message), 0);
+    assert_non_null(strstr(message, reason));
+}
+
+TEST(the_error_about_a_long_option_keeps_its_reason) {
+    char text[1100];
+    snprintf(text, sizeof text, "settings=%01050d", 0);
+    struct selkie_thread_options options = options_with(NULL);
+    options.tag_list[0] = text;
+    assert_gives_reason(&options, "bytes");
+    options = options_with(text);
+    assert_gives_reason(&options, "a seed is not");
+    options.bind = text;
+    assert_gives_reason(&options, "is not an address");
+}
+
 TEST(nodes_with_the_same_key_file_meet) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = options_with(NULL);

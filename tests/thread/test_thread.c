@@ -62,6 +62,29 @@ TEST(a_tag_that_is_set_reaches_the_others) {
     stop_pair(pair);
 }
 
+static int set_endpoint(selkie_node *node, void *unused) {
+    (void)unused;
+    return selkie_node_set_tags(node, "host=a\0port=80\0");
+}
+
+TEST(each_list_of_peers_is_a_new_copy_with_the_changes_so_far) {
+    struct pair pair = start_pair();
+    assert_int_equal(selkie_thread_call(pair.second, set_endpoint, NULL), 0);
+    await_change(pair.first, SELKIE_NODE_UPDATED);
+    const struct selkie_members *before = selkie_thread_peers(pair.first);
+    selkie_thread_stop(pair.second, ENOUGH);
+    await_change(pair.first, SELKIE_NODE_LEFT);
+    const struct selkie_members *after = selkie_thread_peers(pair.first);
+    selkie_thread_stop(pair.first, ENOUGH);
+
+    assert_int_equal(before->count, 1);
+    assert_string_equal(selkie_node_tag(&before->list[0], "host"), "a");
+    assert_string_equal(selkie_node_tag(&before->list[0], "port"), "80");
+    assert_int_equal(after->count, 0);
+    selkie_members_free(before);
+    selkie_members_free(after);
+}
+
 TEST(a_node_can_join_later_and_find_members) {
     char seed[SELKIE_INET_TEXT_SIZE];
     struct selkie_thread_options options = options_with(NULL);
@@ -470,6 +493,7 @@ static void *use_everything(void *ctx) {
         assert_true(error == 0 || error == SELKIE_NODE_E_BUSY);
         const struct selkie_members *members = selkie_thread_members(crowd->thread);
         assert_true(members->list[0].is_self);
+        selkie_members_free(selkie_thread_peers(crowd->thread));
         selkie_members_free(members);
         selkie_thread_notification_free(selkie_thread_next(crowd->thread));
     }
@@ -518,6 +542,7 @@ static void in_the_child(selkie_thread *thread) {
     char metrics[] = "unchanged";
     struct selkie_node_election election;
     is_correct &= members->count == 0;
+    is_correct &= selkie_thread_peers(thread)->count == 0;
     is_correct &= selkie_thread_metrics(thread, metrics, sizeof metrics) == 0 && metrics[0] == '\0';
     is_correct &= selkie_thread_elections(thread, &election, 1) == 0;
     selkie_members_free(members);
