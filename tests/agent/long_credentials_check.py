@@ -95,6 +95,12 @@ class Check(CertifiedCase):
         for words in (("owner", "--job", "backup"), ("run", "--one", "backup", "true")):
             self.refuse(db.run(*words), "among the members with the right job:backup, all live members are in")
 
+    def test_of_several_tags_the_error_names_the_one_that_was_refused(self):
+        db = self.start("db-1", "tag:*")
+        self.refuse(db.run("tags", "set", "a=1", "port=80", "z=a longer value"), "the tag port: the credential")
+        self.refuse(db.run("tags", "set", "a=1", "large=" + 900 * "x", "z=1"), "the tag large: ")
+        self.assertEqual(db.json("tags"), {})
+
     def test_it_follows_the_replacement_of_an_authority(self):
         ops, new = self.start("ops-1"), Authority(self.folder, "new")
         self.succeed(ops.run("kv", "set", "flag", "on"))

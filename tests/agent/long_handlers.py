@@ -270,6 +270,19 @@ class Handlers(Case):
         until(lambda: "event end" in agent.text(), agent)
         self.assertEqual(read(pathlib.Path(f"{keep}.runs")), "\n\n")
 
+    def test_selkie_tags_set_publishes_all_its_tags_as_one_change(self):
+        seen = self.program("keep").with_name("seen")
+        handler = seen.with_name("record")
+        handler.write_text(f'#!/bin/sh\necho "$SELKIE_MEMBER_TAG_A $SELKIE_MEMBER_TAG_B" >>{seen}\n')
+        handler.chmod(0o755)
+        agent = self.agents.start("--on", f"member-update={handler}")
+        other = self.agents.start("--name", "other", join=agent)
+        until(lambda: other.address in agent.text(), agent)
+        for value in range(10):
+            self.assertEqual(other.run("tags", "set", f"a=v{value}", f"b=v{value}")[0], 0)
+            until(lambda value=value: f" v{value}\n" in read(seen), agent)
+        self.assertEqual(read(seen).splitlines(), [f"v{value} v{value}" for value in range(10)])
+
     def test_invalid_handlers_are_refused(self):
         for text, complaint in (
             ("./program", "EVENT=PROGRAM is expected"),
