@@ -27,6 +27,16 @@ static int start(selkie_thread **thread, const struct selkie_thread_options *giv
     return selkie_thread_new(thread, &options, message);
 }
 
+/* ---- Tags ---- */
+
+static int change_tags(selkie_node *node, void *changes) {
+    return selkie_node_set_tags(node, changes);
+}
+
+static int set_tags(selkie_thread *thread, char *changes) {
+    return selkie_thread_call(thread, change_tags, changes);
+}
+
 /* ---- Sending ---- */
 
 static int send_query(selkie_thread *thread, const char *name, const char *payload, size_t size, const char *names,

@@ -88,7 +88,7 @@ def tag_value(key: str, value: Union[str, int]) -> str:
     return f"{value}"
 
 
-def c_tags(tags: Tags) -> Any:
+def check_tag_keys(tags: Mapping[str, object]) -> None:
     if not isinstance(tags, Mapping):
         raise wrong_type("tags", tags, "a dict")
     for key in tags:
@@ -96,7 +96,18 @@ def c_tags(tags: Tags) -> Any:
             raise wrong_type("the key of a tag", key, "a str")
         if "=" in key or not key:
             raise ValueError(f"{key!r} is not a valid tag key: expected a non-empty string without '='")
+
+
+def c_tags(tags: Tags) -> Any:
+    check_tag_keys(tags)
     return c_texts("tags", [f"{key}={tag_value(key, value)}" for key, value in tags.items()])
+
+
+def c_tag_changes(tags: Mapping[str, Union[str, int, None]]) -> Any:
+    """Encodes the changes for selkie_node_set_tags, where a key without a value removes the tag."""
+    check_tag_keys(tags)
+    changes = [key if value is None else f"{key}={tag_value(key, value)}" for key, value in tags.items()]
+    return c_texts("tags", changes) if changes else b""
 
 
 def c_flag(what: str, flag: bool) -> bool:

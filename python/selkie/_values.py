@@ -32,7 +32,9 @@ def parse_address(text: str) -> bytes:
 
 class Address(bytes):
     """A member's address, with a generation that changes when the member restarts. str() returns the form
-    "10.0.0.5:7946". to_text() adds the generation, and Address(text) reads both forms."""
+    "10.0.0.5:7946". to_text() adds the generation, and Address(text) reads both forms.
+
+    An Address stands for one run of a member, so it is no key for a dict of peers. Use str(address) for that."""
 
     def __new__(cls, content: Any) -> Address:
         binary = parse_address(content) if isinstance(content, str) else memoryview(content)
@@ -81,7 +83,8 @@ def c_address(address: Union[Address, Member]) -> Any:
 
 @dataclasses.dataclass(frozen=True)
 class Member:
-    """A member at one moment. To follow a member over time, use its address as the key."""
+    """A member at one moment. To follow a member over time, use str(member.address) as the key. The name works too, if
+    all members have names, and no other name ever appears at the address of a live member."""
 
     name: str  #: "" if the member has no name, or its name is not known yet
     tags: dict[str, str] = dataclasses.field(hash=False)  #: its tags, whose values are always strings

@@ -4,6 +4,7 @@ switch back to the event loop."""
 from __future__ import annotations
 
 import asyncio
+import collections
 import functools
 import logging
 import queue
@@ -13,11 +14,12 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
-from selkie._notifications import Incoming, Notification
+from selkie._notifications import Change, Incoming, Notification
 
 log = logging.getLogger("selkie")
 
 FINISH_POLL_SECONDS = 0.002  # only a member that leaves waits for handlers, so they never wake the event loop
+ORDER_TIMEOUT_SECONDS = 10  # how far a handler may fall behind before its changes no longer wait for each other
 
 
 def call_in_thread(function: Callable[..., Any], *arguments: Any) -> Any:
@@ -28,6 +30,13 @@ def call_in_thread(function: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(error, Exception) and not isinstance(error, StopIteration):
             raise
         raise RuntimeError(f"the function raised {error!r}") from error
+
+
+def run_job(job: Callable[[], None]) -> None:
+    try:
+        job()
+    except Exception:  # nothing would replace this thread
+        log.exception("the outcome of a handler cannot be reported")
 
 
 class Workers:
@@ -54,12 +63,66 @@ class Workers:
 
     def _work(self) -> None:
         while (job := self._jobs.get()) is not None:
-            try:
-                job()
-            except Exception:  # nothing would replace this thread
-                log.exception("the outcome of a handler cannot be reported")
+            run_job(job)
             del job  # a deferred request is rejected when its last reference is gone
             self._idle.append(None)
+
+
+class ChangeQueue:
+    """Runs the calls of one handler in order, in a thread of its own. A handler may be slow, or wait for a later
+    change. So while the oldest unfinished call is overdue, the others go to the pool. Use it on the event loop."""
+
+    def __init__(self, run: Callable[[HandlerCall], None], submit_to_pool: Callable[[HandlerCall], None]) -> None:
+        self._run = run
+        self._submit_to_pool = submit_to_pool
+        self._thread = Workers(1)
+        self._lock = threading.Lock()  # for _calls
+        # The calls with their deadlines. The first one is running, or is about to run.
+        self._calls: collections.deque[tuple[HandlerCall, float]] = collections.deque()
+        self._timer: Optional[asyncio.TimerHandle] = None
+        self._warned_about: Optional[HandlerCall] = None
+
+    def submit(self, call: HandlerCall) -> None:
+        with self._lock:
+            if not self._calls:
+                self._thread.submit(self._run_all)  # before the call is added, because starting the thread can fail
+            self._calls.append((call, time.monotonic() + ORDER_TIMEOUT_SECONDS))
+        if self._timer is None:
+            self._check_deadline()
+
+    def close(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._thread.close()
+
+    def _run_all(self) -> None:
+        with self._lock:
+            call, _ = self._calls[0]
+        while True:
+            run_job(functools.partial(self._run, call))
+            with self._lock:
+                self._calls.popleft()
+                if not self._calls:
+                    return
+                call, _ = self._calls[0]
+
+    def _check_deadline(self) -> None:
+        self._timer = None
+        with self._lock:
+            if len(self._calls) < 2:
+                return
+            running, deadline = self._calls[0]
+            time_left = deadline - time.monotonic()
+            if time_left > 0:
+                self._timer = asyncio.get_running_loop().call_later(time_left, self._check_deadline)
+                return
+            first, *waiting = self._calls
+            self._calls = collections.deque([first])
+        if running is not self._warned_about:
+            self._warned_about = running
+            log.warning("a handler is over %g s behind, so it gets its changes out of order", ORDER_TIMEOUT_SECONDS)
+        for call, _ in waiting:
+            self._submit_to_pool(call)
 
 
 class ThreadRunner(Runner):
@@ -70,14 +133,31 @@ class ThreadRunner(Runner):
         super().__init__()
         self._running: set[HandlerCall] = set()
         self._workers = workers
+        self._change_queues: dict[int, ChangeQueue] = {}  # by the ID of the function, which need not be hashable
         self._is_closed = False
 
     def _submit(self, call: HandlerCall) -> None:
+        if not isinstance(call.notification, Change) or self._is_closed:
+            self._submit_to_pool(call)
+            return
+        key = id(call.function)
+        if key not in self._change_queues:
+            self._change_queues[key] = ChangeQueue(self._run, self._submit_to_pool)
+        try:
+            self._change_queues[key].submit(call)
+        except RuntimeError as error:
+            self._fail_without_thread(call, error)
+
+    def _submit_to_pool(self, call: HandlerCall) -> None:
         try:
             self._workers.submit(functools.partial(self._run, call))
-        except RuntimeError as error:  # the process cannot start another thread
-            self._forget(call)
-            self._report_failure(call.notification, error)
+        except RuntimeError as error:
+            self._fail_without_thread(call, error)
+
+    def _fail_without_thread(self, call: HandlerCall, error: RuntimeError) -> None:
+        """The process cannot start another thread."""
+        self._forget(call)
+        self._report_failure(call.notification, error)
 
     def _run(self, call: HandlerCall) -> None:
         self._running.add(call)
@@ -118,4 +198,6 @@ class ThreadRunner(Runner):
         for call in self._calls.copy():
             if has_backlog or isinstance(call.notification, Incoming):
                 self._forget(call)
+        for change_queue in self._change_queues.values():
+            change_queue.close()
         return []

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import weakref
 from unittest import mock
@@ -21,6 +22,70 @@ class Case(unittest.TestCase):
         cluster.start()
         self.addCleanup(cluster.stop)
         return cluster
+
+
+class Changes(Case):
+    def setUp(self):
+        self.watcher, self.arrived, self.handled, self.release = self.start(), [], [], threading.Event()
+        self.addCleanup(self.release.set)
+
+    def follow(self, order_timeout, work):
+        """Adds a handler that calls `work` with the step of a peer, and another handler that never waits."""
+        patch = mock.patch("selkie._workers.ORDER_TIMEOUT_SECONDS", order_timeout)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+        @self.watcher.on(selkie.Change)
+        def handle(change):
+            if change.change in ("joined", "updated"):
+                self.thread = threading.current_thread()
+                work(int(change.member.tags["step"]))
+                self.handled.append(int(change.member.tags["step"]))
+
+        self.watcher.on(selkie.Change)(lambda change: self.arrived.append(int(change.member.tags["step"])))
+        self.peer = self.start(self.watcher, tags={"step": 0})
+
+    def block_at_first(self, step):
+        if step == 0:
+            self.release.wait(SECONDS)
+
+    def take_steps(self, steps):
+        for step in steps:
+            self.peer.set_tags({"step": step})
+            wait_until(lambda: step in self.arrived)
+
+    def test_each_handler_gets_its_changes_one_at_a_time_and_in_order(self):
+        self.follow(SECONDS, self.block_at_first)
+        self.take_steps(range(5))
+        self.assertEqual([peer.tags for peer in self.watcher.peers], [{"step": "4"}])
+        self.watcher.stop()  # which keeps so few calls
+        self.release.set()
+        self.thread.join(SECONDS)
+        self.assertEqual((self.handled, self.thread.is_alive()), ([0, 1, 2, 3, 4], False))
+
+    def test_stop_drops_the_calls_that_have_not_begun_if_more_than_32_are_unfinished(self):
+        self.follow(SECONDS, self.block_at_first)
+        self.take_steps(range(33))
+        self.watcher.stop()
+        self.release.set()
+        self.thread.join(SECONDS)
+        self.assertEqual(self.handled, [0])
+
+    def test_later_changes_overtake_an_overdue_call_with_one_warning(self):
+        self.follow(0.5, self.block_at_first)
+        with self.assertLogs("selkie", "WARNING") as logs:
+            for step in range(3):
+                self.take_steps([step])
+                wait_until(lambda: len(self.handled) == step)
+        self.assertEqual(self.handled, [1, 2])
+        self.assertEqual(sum("out of order" in line for line in logs.output), 1)
+
+    def test_the_timeout_counts_from_the_arrival_of_a_change(self):
+        self.follow(1, lambda step: time.sleep(0.8))  # no single call is too slow
+        with self.assertLogs("selkie", "WARNING") as logs:
+            self.take_steps(range(10))
+            wait_until(lambda: sorted(self.handled) == list(range(10)))
+        self.assertIn("out of order", "".join(logs.output))
 
 
 class Blocking(Case):

@@ -15,12 +15,13 @@ from unittest import mock
 import selkie
 from _cases import OPTIONS, Case, address_of, main, until, without_pauses
 from _credentials import Authority
+from _loopback import free_address
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
-RUN_HERE = ("greet", "scheduler", "flags/checkout", "backup", "who", "render")
+RUN_HERE = ("greet", "peers:", "scheduler", "flags/checkout", "backup", "who", "render")
 
 
 class Pages(Case):
@@ -69,8 +70,21 @@ class Pages(Case):
             for count in (1, 2):
                 self.run_block("greet")
                 await until(lambda: self.lines.count("b'hello, alice'") == count)
-        await until(lambda: f"{address_of(self.clusters[1])} joined 2" in self.lines)
+        await until(lambda: f"{address_of(self.clusters[1])} joined" in self.lines)
+        self.assertIn(f" {address_of(self.clusters[0])} {{'role': 'web'}}", self.lines)
         await asyncio.gather(*(cluster.stop() for cluster in self.clusters), *programs)
+
+    async def test_the_dict_of_peers_has_a_key_without_the_generation(self):
+        watcher = await self.start_member()
+        self.run_block("peers:", cluster=watcher)
+        address, seed = free_address(), str(address_of(watcher))
+        options = {"bind": address, "key_file": self.key_file.name}
+        crash = f"import os, selkie; selkie.BlockingCluster({seed!r}, **{options}).start(); os._exit(0)"
+        await asyncio.to_thread(subprocess.run, [sys.executable, "-c", crash], check=True)
+        async with self.create(seed, name="restarted", **options):
+            await until(lambda: [peer.name for peer in watcher.peers] == ["restarted"])
+        await until(lambda: self.lines[-1:] == ["peers: []"])
+        self.assertEqual(set(self.lines), {f"peers: {[address]}", "peers: []"})
 
     async def test_the_leader_runs_the_jobs_with_its_term(self):
         tokens = []

@@ -22,6 +22,32 @@ class Members(Case):
         self.assertEqual(first.members[1].address, second.members[0].address)
         self.assertEqual(first.members[1].status, "alive")
 
+    async def test_set_tags_takes_a_dict_in_which_none_removes_a_tag(self):
+        first, second = await self.start_two()
+        second.set_tags({})
+        with self.fails("TOO_LARGE"):
+            second.set_tags({"small": 1, "large": 1000 * "x"})
+        self.assertRaises(ValueError, second.set_tags, {"a=b": None})
+        second.set_tags({"host": "a", "port": 80, "role": None})
+        change = await next_of(first, selkie.Change, lambda change: change.change == "updated")
+        self.assertEqual(change.member.tags, {"host": "a", "port": "80"})
+        self.assertEqual([(peer.name, peer.tags) for peer in first.peers], [("second", change.member.tags)])
+
+    async def test_plain_handlers_run_in_order_and_async_handlers_begin_in_order(self):
+        first, plain, begun = await self.start(), [], []
+        first.on(selkie.Change)(lambda change: plain.append(int(change.member.tags["step"])))
+
+        @first.on(selkie.Change)
+        async def wait_for_ever(change):
+            begun.append(int(change.member.tags["step"]))
+            await asyncio.Event().wait()
+
+        second = await self.start(first, tags={"step": 0})
+        for step in range(20):
+            second.set_tag("step", step)
+        await until(lambda: 19 in plain and 19 in begun)
+        self.assertEqual((plain, begun), (sorted(plain), sorted(begun)))
+
     async def test_events_reach_all(self):
         first, second = await self.start_two()
         first.send_event("deploy", b"a\0b")
