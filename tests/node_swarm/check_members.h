@@ -21,10 +21,14 @@
 
 #include "basics.h"
 
+/* The documented ten seconds, and a second for a slow clock and for the retry after a failed allocation. */
+#define CHANGE_DELAY_MAX_US SELKIE_S(11)
+
 struct reported_member {
     bool is_listed, is_impaired;
     enum selkie_member_status status;
     uint64_t generation, data_hash;
+    uint64_t nameless_hash;    /* of its data without the name */
     uint64_t differs_since_us; /* from the list; 0: it does not */
 };
 
@@ -45,6 +49,9 @@ struct member_view {
 };
 
 bool members_is_live(enum selkie_member_status status);
+
+/* Returns a hash of the name, tags and services. */
+uint64_t members_hash_data(const struct selkie_node_member *member);
 
 /* Returns a hash of the live members of a process's list, with their data. Suspicions and the order do not count. */
 uint64_t members_hash_list(const struct process *process);

@@ -194,7 +194,7 @@ bool inject_pause(const struct fault *fault) {
 
 /* ---- Operators ---- */
 
-static bool inject_force_leave(const struct fault *fault) {
+bool inject_force_leave(const struct fault *fault) {
     struct process *caller = fault_draw_other_machine(fault)->process;
     const struct selkie_inet victim = network_inet(fault->world, fault->machine->address);
     if (!process_can_call(caller)) {

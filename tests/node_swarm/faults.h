@@ -48,6 +48,7 @@ bool fault_restart_process(const struct fault *fault, const char *how, bool mach
 void fault_impair(const struct fault *fault, uint64_t from, uint64_t to, enum impairment_kind kind, uint32_t amount);
 
 bool inject_failing_allocations(const struct fault *fault);
+bool inject_force_leave(const struct fault *fault);
 bool inject_key_rotation(const struct fault *fault);
 bool inject_pause(const struct fault *fault);
 bool inject_partition(const struct fault *fault);

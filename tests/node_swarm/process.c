@@ -133,6 +133,7 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     process->notifications++;
     if (!is_visitor(&member->address)) {
         members_on_change(process, change, member);
+        peers_on_change(process, change, member);
         rights_on_change(process, member);
         events_on_change(process, change, member);
         kv_ephemeral_on_member_change(process, change, member);

@@ -7,6 +7,7 @@
 #include "check_members.h"
 #include "check_memory.h"
 #include "check_messages.h"
+#include "check_peers.h"
 #include "check_replay.h"
 #include "check_tenure.h"
 #include "node_swarm/credentials/check_revocations.h"
@@ -40,6 +41,7 @@ struct process {
 
     struct leader_view leader;
     struct member_view members;
+    struct peer_view peers;
     struct message_view messages;
     struct tenure_view tenure;
     struct kv_view kv;

@@ -137,6 +137,7 @@ static void restore_checks(struct process *process, const struct vm_snapshot *sn
     const struct vm vm = process->vm;
     const struct kv_ephemeral_view ephemeral = process->kv.ephemeral;
     *process = snapshot->process;
+    process->peers.lacks_name_since_us = 0;
     process->vm = vm;
     process->paused_until_us = world->now_us; /* what was due in the meantime is late */
     kv_key_views_copy(world, process->kv.keys, snapshot->keys);

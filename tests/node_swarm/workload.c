@@ -179,7 +179,7 @@ bool workload_flood_events(struct process *sender) {
 
 /* ---- Tags and services ---- */
 
-enum tag_change { SET_VERSION, SET_WEIGHT, SET_ROLE, SET_HEALTH, SET_DRAINING, SET_OTHER_SERVICE, TAG_CHANGE_COUNT };
+enum tag_change { SET_TAG_PAIR, SET_WEIGHT, SET_ROLE, SET_HEALTH, SET_DRAINING, SET_OTHER_SERVICE, TAG_CHANGE_COUNT };
 
 /* Sets or removes one of a few instances with addresses of their own. */
 static int change_container(selkie_node *node, uint32_t value) {
@@ -196,8 +196,8 @@ static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t 
     char text[12];
     snprintf(text, sizeof text, "%" PRIu32, value);
     switch (change) {
-    case SET_VERSION:
-        return selkie_node_set_tag(node, "version", text);
+    case SET_TAG_PAIR:
+        return peers_set_tag_pair(node, value);
     case SET_WEIGHT:
         return selkie_node_set_tag(node, "weight", text);
     case SET_ROLE:
@@ -212,14 +212,14 @@ static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t 
 }
 
 static void change_tags(struct process *process, enum tag_change change, uint32_t value) {
-    static const char *const names[] = {"version", "weight", "role", "health", "in rotation", "other service"};
+    static const char *const names[] = {"x and y", "weight", "role", "health", "in rotation", "other service"};
     trace(process->world, TOPIC_TAGS, process, "sets %s to %" PRIu32, names[change], value);
     (void)apply_tag_change(process->node, change, value); /* the checks compare with the node's own view */
 }
 
 void workload_change_data(struct process *process) {
     struct draw *draw = &process->world->workload_draw;
-    const enum tag_change change = DRAW_ONE_OF(draw, SET_VERSION, SET_OTHER_SERVICE);
+    const enum tag_change change = DRAW_ONE_OF(draw, SET_TAG_PAIR, SET_OTHER_SERVICE);
     change_tags(process, change, draw_below(draw, 100));
     process_after_call(process);
 }
@@ -289,7 +289,7 @@ void workload_call_everything(struct world *world) {
             (void)send_message(process, message);
         }
         send_event(process, 10);
-        change_tags(process, SET_VERSION, unused_value);
+        change_tags(process, SET_TAG_PAIR, unused_value);
         change_tags(process, SET_OTHER_SERVICE, unused_value);
         process_after_call(process);
     }

@@ -37,6 +37,7 @@ struct snapshot {
 struct machine {
     unsigned index;
     char name[2];
+    unsigned alias; /* not 0: its processes have the member name "n<alias>" instead of the machine's name */
     const struct machine_plan *plan;
     struct process *process; /* NULL: none runs */
     unsigned start_count;

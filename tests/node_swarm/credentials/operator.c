@@ -22,6 +22,10 @@ const char *operator_certified_name(const struct world *world, const struct mach
 }
 
 const char *operator_member_name(const struct machine *machine, char name[NAME_SIZE]) {
+    if (machine->alias != 0) {
+        snprintf(name, NAME_SIZE, "n%u", (unsigned char)machine->alias);
+        return name;
+    }
     snprintf(name, NAME_SIZE, "%s%s", machine->name, machine->has_group_suffix ? &GROUP_NAME[1] : "");
     return name;
 }
