@@ -316,6 +316,11 @@ static void set_config(struct world *world, uint32_t member, const struct selkie
         world_found(world, "config", "m%u could not change its configuration", (unsigned)member);
     }
     own_timeouts_changed(world, member);
+    struct plan changed = *world->plan;
+    changed.config = *config;
+    if (plan_suspicion_us(&changed) > world->longest_changed_suspicion_us) {
+        world->longest_changed_suspicion_us = plan_suspicion_us(&changed);
+    }
 }
 
 static void strike_config(struct world *world) {

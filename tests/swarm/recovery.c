@@ -109,7 +109,11 @@ static bool agrees_alone(struct world *world) {
 static bool stays_agreed(struct world *world) {
     const struct plan *plan = world->plan;
     world_watch_afresh(world);
-    world_run(world, plan_suspicion_us(plan) + 3 * plan->config.probe_period_us + plan_healthy_us(plan));
+    uint64_t suspicion_us = plan_suspicion_us(plan);
+    if (world->longest_changed_suspicion_us > suspicion_us) {
+        suspicion_us = world->longest_changed_suspicion_us; /* a running timer outlasts its configuration */
+    }
+    world_run(world, suspicion_us + 3 * plan->config.probe_period_us + plan_healthy_us(plan));
     return world->watch.downs == 0 && world->watch.defuncts == 0 && selkie_sim_is_agreed(world->sim);
 }
 

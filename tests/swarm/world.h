@@ -21,6 +21,7 @@ struct world {
     struct chaos *chaos; /* while it goes on */
 
     struct own_timeouts own_timeouts;
+    uint64_t longest_changed_suspicion_us; /* by any configuration that the chaos has set */
 
     /* Seen since watch_afresh. */
     struct watch {
