@@ -171,11 +171,32 @@ static void queue_change(selkie_node *node, enum selkie_node_change change, cons
 
 /* ---- Ends ---- */
 
+/* Returns false if a revocation or a change of our credential has made the labels of a peer invalid. Members are
+ * reviewed one by one, so the end of such a peer may not have been reported yet (P41.5). */
+static bool has_valid_labels(const selkie_node *node, uint32_t slot) {
+    const struct member_slot *state = slots_find(node, slot);
+    if (node->trust == NULL) {
+        return true;
+    }
+    if (state->peer_labels->certified_name == NULL) {
+        return trust_accepts_unsigned(node);
+    }
+    const struct certificate certificate = {.authority = state->signer.authority,
+                                            .name = state->peer_labels->certified_name,
+                                            .serial = state->signer.serial};
+    const bool is_in_grace_period = node->now < state->signer.grace_ends_at; /* P41.9 */
+    return is_in_grace_period || trust_recheck(node, &certificate) == CERTIFICATE_VALID;
+}
+
 /* A host that keeps members by name has just deleted this name. If a peer has the name, UPDATED brings that peer back
  * (P31.70). */
 static void repeat_peer_named(selkie_node *node, const char *name) {
     struct selkie_member peer;
     if (node->host.wants_moves || !duplicate_names_find_peer(node, name, &peer)) {
+        return;
+    }
+    if (!has_valid_labels(node, peer.slot)) {
+        find_reported(node, peer.slot)->name_and_tags_hash = 0; /* so that its next valid data is a change */
         return;
     }
     const struct selkie_node_member described = member_describe_peer(node, &peer);

@@ -232,9 +232,8 @@ NETWORK_TEST(updated_follows_an_end_for_the_peer_with_that_name_and_the_highest_
     expect_changes("failed db@2(d) updated db@3(c) ");
 }
 
-/* With credentials, the node forgets all data of an address when a new run appears there. */
-/* Rules: P31.70 */
-NETWORK_TEST(updated_also_follows_for_a_certified_peer_that_is_restarting) {
+/* Starts two peers that have the same certificate. */
+static void form_certified_twins(void) {
     network_init(&network, MEMBERS, 1);
     signer_issue(OBSERVER, "all");
     signer_issue(OLD, "all");
@@ -244,6 +243,27 @@ NETWORK_TEST(updated_also_follows_for_a_certified_peer_that_is_restarting) {
     start_member(OLD, "m1", "a");
     start_member(NEW, "m1", "b");
     changes[0] = '\0';
+}
+
+/* Rules: P31.70, P41.5 */
+NETWORK_TEST(updated_does_not_repeat_data_that_has_just_become_invalid) {
+    form_certified_twins();
+    assert_int_equal(selkie_node_revoke(node_of(OBSERVER), authority_revocation(AUTHORITY, "m1", SERIAL + 1)), 0);
+    network_run(&network, SELKIE_S(1));
+    expect_changes("left m1@1(a) left m1@2(b) ");
+    network_free(&network);
+
+    form_certified_twins();
+    const char *credential = authority_credential(AUTHORITY + 1, "m0", "all", SERIAL);
+    assert_int_equal(selkie_node_set_credential(node_of(OBSERVER), credential), 0);
+    network_run(&network, SELKIE_S(1));
+    expect_changes("failed m1@1(a) forgotten m1@1(a) failed m1@2(b) forgotten m1@2(b) ");
+}
+
+/* With credentials, the node forgets all data of an address when a new run appears there. */
+/* Rules: P31.70 */
+NETWORK_TEST(updated_also_follows_for_a_certified_peer_that_is_restarting) {
+    form_certified_twins();
     restart_without_data(NEW);
     leave_cluster(OLD);
     expect_changes("left m1@1(a) updated m1@2(b) ");
