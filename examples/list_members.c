@@ -17,7 +17,7 @@ int main(int argc, char **argv) {
     enum selkie_node_state state = SELKIE_NODE_STATE_JOINING;
     struct selkie_thread_notification *next;
     while (state == SELKIE_NODE_STATE_JOINING && (next = selkie_thread_wait(cluster, UINT64_MAX)) != NULL) {
-        if (next->kind == SELKIE_THREAD_NOTIFY_LOG)
+        if (next->kind == SELKIE_THREAD_NOTIFY_LOG && next->level != SELKIE_LOG_INFO)
             warnx("%s", next->text);
         if (next->kind == SELKIE_THREAD_NOTIFY_STATE)
             state = next->state;
