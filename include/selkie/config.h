@@ -46,9 +46,10 @@ struct selkie_config {
     struct selkie_periodic periodic_gossip;                   /* send updates between probes, if any are queued */
     uint32_t observe;                                         /* of enum selkie_observe: optional notifications */
 
-    /* Whatever these settings are, each member sends a change of member data eight times, two packets at a time. For
-     * member data, periodic_gossip.members is how often in one period new changes are forwarded immediately. If it is
-     * 1, one packet is sent at a time. */
+    /* Each member sends a change of member data up to eight times, whatever max_transmissions is. It forwards new
+     * changes immediately, up to periodic_gossip.members times in one period. Forwarding and periodic gossip send two
+     * packets at a time, or one if that setting is 1. Without periodic gossip, each probe cycle sends
+     * num_indirect_probes packets. */
 
     /* Lifeguard (Dadgar, Phillips, Currey 2017) avoids false failures: a member that is slow itself waits longer before
      * it accuses others, and a suspicion lasts longer unless others confirm it. 0 turns each part off.

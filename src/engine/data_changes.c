@@ -178,7 +178,8 @@ void data_forward_changes(selkie *engine) {
     }
 }
 
-/* Any packets since the last round have taken the older changes along, and so have done this round's work. */
+/* Packets since the last round have taken the older changes along, so a busy cluster saves this push. A change that was
+ * queued after those packets waits for the next round. */
 void data_push_in_round(selkie *engine) {
     if (state_has_data(engine) && engine->data->sends_this_period == 0) {
         push_changes(engine);

@@ -1,7 +1,7 @@
 /* Incoming queries, and this node's answers to them.
  *
  * An answer is kept until the asker has it or the query times out. It travels in the channel for answers. If the
- * asker is not an active member yet, a short answer is also sent once as a datagram. Sections 31 and 34 of
+ * asker is not an active member yet, a short answer is first sent once as a datagram. Sections 31 and 34 of
  * docs/protocol/ have the formats.
  *
  * A query reaches all members within milliseconds. In a large cluster their answers would overflow the asker's socket
