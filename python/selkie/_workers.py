@@ -194,10 +194,14 @@ class ThreadRunner(Runner):
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = self._is_closed = True
         # The last notifications, such as Lost, still reach their handlers, unless they would have to wait for a thread.
-        has_backlog = len(self._calls) > self._workers.max_threads
-        for call in self._calls.copy():
-            if has_backlog or isinstance(call.notification, Incoming):
-                self._forget(call)
+        # Changes have threads of their own, so their backlog must not cost the other handlers their calls.
+        calls = self._calls.copy()
+        changes = {call for call in calls if isinstance(call.notification, Change)}
+        for group in changes, calls - changes:
+            has_backlog = len(group) > self._workers.max_threads
+            for call in group:
+                if has_backlog or isinstance(call.notification, Incoming):
+                    self._forget(call)
         for change_queue in self._change_queues.values():
             change_queue.close()
         return []

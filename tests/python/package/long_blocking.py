@@ -71,6 +71,19 @@ class Changes(Case):
         self.thread.join(SECONDS)
         self.assertEqual(self.handled, [0])
 
+    def test_a_backlog_of_changes_does_not_make_stop_drop_the_calls_of_other_handlers(self):
+        events = []
+        self.watcher.on_event("last")(events.append)
+        self.follow(SECONDS, self.block_at_first)
+        self.take_steps(range(33))
+        with mock.patch("selkie._workers.Workers.submit") as submit:  # so the call has not begun at the stop
+            self.peer.send_event("last")
+            wait_until(lambda: submit.called)
+            self.watcher.stop()
+        (job,) = submit.call_args_list[0].args
+        job()
+        self.assertEqual(len(events), 1)
+
     def test_later_changes_overtake_an_overdue_call_with_one_warning(self):
         self.follow(0.5, self.block_at_first)
         with self.assertLogs("selkie", "WARNING") as logs:
