@@ -52,7 +52,7 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *   JOINED      it is a new member. Its name and tags are known, unless they take over ten seconds to arrive, or it
  *               fails or leaves before that
  *   RESTARTED   it restarted before any member noticed that it was gone
- *   UPDATED     its name or tags changed, and perhaps its services
+ *   UPDATED     its name or tags changed, and perhaps its services. Or another member with its name has ended
  *   SERVICES    only its service instances or its maintenance changed
  *   NAME_TAKEN  duplicate name: it has this node's name. In this node's first 30 s, members that started earlier are
  *               not reported: they may be a former process of this node
