@@ -123,11 +123,24 @@ static void count_situations(struct process *process, enum selkie_node_change ch
     }
 }
 
+/* Such a JOINED can have the tags of the member that failed at this address (P31.46). */
+static void note_missing_data(struct process *process, enum selkie_node_change change,
+                              const struct selkie_node_member *member) {
+    size_t size;
+    const uint64_t address = bit(network_address(&member->address));
+    if (selkie_member_data(selkie_node_engine(process->node), &member->address, &size) != NULL) {
+        process->peers.joined_without_data &= ~address;
+    } else if (change == SELKIE_NODE_JOINED) {
+        process->peers.joined_without_data |= address;
+    }
+}
+
 void peers_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct peer_view *view = &process->peers;
     const struct peer_entry entry = entry_of(member);
     check_tag_pair(process, member);
     count_situations(process, change, &entry);
+    note_missing_data(process, change, member);
     for (enum recipe recipe = 0; recipe < RECIPE_COUNT; recipe++) {
         if (change == SELKIE_NODE_MOVED) {
             delete_entry(&view->by_address[recipe], network_address(&member->former));
@@ -175,7 +188,9 @@ static void check_list(struct process *process) {
     for (enum recipe recipe = 0; recipe < RECIPE_COUNT; recipe++) {
         const struct peer_set *set = &process->peers.by_address[recipe];
         for (const struct peer_entry *entry = set->entries; entry < set->entries + set->count; entry++) {
-            if (entry->has_tags && (listed & bit(entry->address)) == 0) {
+            const bool has_own_tags =
+                entry->has_tags && (process->peers.joined_without_data & bit(entry->address)) == 0;
+            if (has_own_tags && (listed & bit(entry->address)) == 0) {
                 violate(world, PEERS_LISTED, NO_SUBJECTS, "%s has %s in a set, but does not list it", process->name,
                         network_name(world, entry->address));
             }
@@ -264,12 +279,26 @@ static void check_all_run(struct process *process, const struct peer_set *set) {
     }
 }
 
+static void check_all_listed(struct process *process) {
+    struct selkie_node_member peer;
+    unsigned count = 0;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_peer(process->node, &cursor, &peer);) {
+        if (!is_visitor(&peer.address)) {
+            count++;
+        }
+    }
+    if (count != process->peers.by_address[RECIPE_KIND].count) {
+        report_unsettled(process->world, PEERS_TRUE, NO_SUBJECTS, "%s does not list all its peers", process->name);
+    }
+}
+
 void peers_check_settled(struct world *world) {
     count_check(world, PEERS_TRUE);
     FOR_EACH_PROCESS(world, process) {
         struct selkie_node_member self;
         (void)selkie_node_next(process->node, &(struct selkie_cursor){0}, &self);
         const struct peer_entry truth = entry_of(&self);
+        check_all_listed(process);
         for (enum recipe recipe = 0; recipe < RECIPE_COUNT; recipe++) {
             check_all_run(process, &process->peers.by_address[recipe]);
             check_all_run(process, &process->peers.by_name[recipe]);

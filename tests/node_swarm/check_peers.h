@@ -30,6 +30,7 @@ struct peer_set {
 
 struct peer_view {
     struct peer_set by_address[RECIPE_COUNT], by_name[RECIPE_COUNT];
+    uint64_t joined_without_data; /* a bit for each address whose changes have all come before its data */
     uint64_t lacks_name_since_us; /* 0: the sets by name are complete */
 };
 

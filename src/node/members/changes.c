@@ -78,6 +78,12 @@ static bool append_change(selkie_node *node, enum selkie_node_change change, con
     return true;
 }
 
+/* The data that the history has kept does not count: it may be that of another member at this address. */
+static bool has_member_data(const selkie_node *node, const struct selkie_member *member) {
+    size_t size;
+    return selkie_member_data(node->engine, member->identity, &size) != NULL;
+}
+
 /* A peer ends under the name that the host knows, and keeps that name after a restart until its data arrives (P31.69).
  * It does not keep its tags and services, which were claims of the previous run. */
 static struct selkie_node_member describe_for_host(const selkie_node *node, const struct selkie_member *member) {
@@ -86,16 +92,10 @@ static struct selkie_node_member describe_for_host(const selkie_node *node, cons
     if (labels == NULL || node->host.wants_moves) {
         return described;
     }
-    size_t size;
-    if (member->state == SELKIE_DOWN || selkie_member_data(node->engine, member->identity, &size) == NULL) {
+    if (member->state == SELKIE_DOWN || !has_member_data(node, member)) {
         described.name = labels->name;
     }
     return described;
-}
-
-static bool has_member_data(const selkie_node *node, const struct selkie_member *member) {
-    size_t size;
-    return history_data(node, member, &size) != NULL;
 }
 
 static uint32_t hash_name_and_tags(const struct selkie_node_member *member) {
@@ -351,7 +351,7 @@ static void report_data(selkie_node *node, const struct selkie_member *member) {
     } else if (reported->services_hash != hash_services(&described)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
     } else if (peer_list_find(node, member->slot) != NULL && has_member_data(node, member)) {
-        /* Late data without tags and services causes no change, but the peer has to be listed now. */
+        /* Late data that equals our report causes no change, but the peer has to be listed now. */
         peer_list_find(node, member->slot)->has_data = true;
     }
     if (reported != NULL && reported->is_impaired != described.is_impaired) {

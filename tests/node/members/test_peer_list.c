@@ -185,6 +185,20 @@ NETWORK_TEST(a_member_that_is_reported_without_its_data_is_listed_once_that_has_
     assert_string_equal(list_peers(), "db@1() web@2(b) ");
 }
 
+/* Rules: P31.68, P31.46 */
+NETWORK_TEST(a_new_run_is_not_listed_with_the_data_of_the_member_that_failed_at_its_address) {
+    form_pair();
+    fail_member(OLD);
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "web", "b");
+    network_run(&network, SELKIE_S(10));
+    expect_changes("failed db@1(a) joined db@1(a) ");
+    assert_string_equal(list_peers(), "");
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(90));
+    assert_string_equal(list_peers(), "web@1(b) ");
+}
+
 /* Rules: P31.68 */
 NETWORK_TEST(the_node_keeps_the_list_also_for_a_host_without_changed) {
     network_init(&network, MEMBERS, 1);
