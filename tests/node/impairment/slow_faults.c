@@ -100,12 +100,13 @@ NETWORK_TEST(two_lossy_members_do_not_push_a_healthy_one_out_for_good) {
         {{FAULT_LOSS_BOTH, .members = 4, .percent = 80}, 0},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        enum { MANY_SEEDS = 100 }; /* a rare run has minutes, which would decide a mean of ten */
         double out_s = 0;
-        for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        for (uint64_t seed = 1; seed <= MANY_SEEDS; seed++) {
             struct trial trial = cases[i].trial;
             trial.sick = 2;
             trial.seed = seed;
-            out_s += trial_run(trial).healthy_out_s / SEEDS;
+            out_s += trial_run(trial).healthy_out_s / MANY_SEEDS;
         }
         assert_true(out_s <= cases[i].out_s);
     }
