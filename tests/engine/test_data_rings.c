@@ -152,14 +152,15 @@ ENGINE_TEST(a_packet_has_the_changes_that_are_due_on_its_ring_and_the_newest_fir
     f->config.num_indirect_probes = 1;
     start_among(f, 10, '1');
     assert_int_equal(receive_change(f, "C1", 1, "c"), 2);
-    set_new_data(f, 1);
-    unsigned with_both = 0;
+    /* Our change has to begin on the rings that C1's has used. Otherwise that change could be finished before them. */
+    while (set_new_data(f, 1) != data_item_hash(f->engine, "C1", 1, "c", 1) % RINGS) {
+    }
     for (unsigned i = 0; i < RINGS; i++) {
         assert_int_equal(gossip(f), 1);
         assert_int_equal(sent_fields(f)[1], 'A');
-        with_both += count_lines_with(f, "and 25 bytes"); /* the kind, and two items of 12 bytes */
+        /* The kind takes one byte, and each item 12. */
+        assert_int_equal(count_lines_with(f, i < 2 ? "and 13 bytes" : "and 25 bytes"), 1);
     }
-    assert_int_equal(with_both, RINGS - 2);
     assert_false(data_has_changes(f->engine));
 }
 
@@ -189,6 +190,9 @@ ENGINE_TEST(a_lost_neighbour_costs_only_its_ring_and_a_call_searches_1000_slots)
     }
     struct data_neighbour before[RINGS];
     memcpy(before, f->engine->data->neighbours, sizeof before);
+    for (unsigned ring = 0; ring < RINGS; ring++) {
+        assert_ptr_equal(members_identity(&f->engine->members, before[ring].slot), neighbour_on(f, ring));
+    }
     uint16_t lost;
     memcpy(&lost, neighbour_on(f, 0), sizeof lost);
     apply_state(f, lost, SELKIE_SUSPECT);
