@@ -15,13 +15,17 @@ static void reload_reader(const char *rights, uint64_t serial) {
     catalog_follow_credential(catalog);
 }
 
-TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL, tear_down) {
+static void start_certified_pair(void) {
     set_up_network_of(2);
     certify(READER, "reader");
     certify(SERVER, "server");
     start_named(SERVER, "server");
     start_reader(NULL);
     RUN_UNTIL(view->readiness == CATALOG_READY, 20)
+}
+
+TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL, tear_down) {
+    start_certified_pair();
 
     /* The instance exists only as a record, so the reader misses it. */
     reload_reader("service:web", 2);
@@ -34,4 +38,18 @@ TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL
     assert_false(catalog_has_service_names(catalog));
     RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 20)
     assert_non_null(service("pay"));
+}
+
+/* The digest in member data covers only the keys of the records, so it matches the outdated store. */
+TEST_WITH(readers_wait_for_the_records_that_have_changed_without_store_read, NULL, tear_down) {
+    start_certified_pair();
+    PUBLISH(SERVER, "pay", .id = "p", .is_draining = true);
+    RUN_UNTIL(service("pay") != NULL, 20)
+    reload_reader("service:web", 2);
+    run_ms(3000);
+    PUBLISH(SERVER, "pay", .id = "p");
+
+    reload_reader("all", 3);
+    RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 5)
+    assert_int_equal(service("pay")->instances.items[0]->health, INSTANCE_PASSING);
 }

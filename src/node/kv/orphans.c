@@ -54,6 +54,9 @@ void kv_review(selkie_node *node) {
         kv_file_rewrite(node); /* for its fingerprints */
         hide_unlisted_members(node);
     }
+    if (!kv_is_announced(node)) {
+        kv->sync.has_met_member = false; /* without the right store-read, our store falls behind */
+    }
 
     /* An update that we have refused, or that lost to what is now an orphan, may count now. */
     for (unsigned i = 0; i < kv->links.count; i++) {
