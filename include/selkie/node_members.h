@@ -52,7 +52,8 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *   JOINED      it is a new member. Its name and tags are known, unless they take over ten seconds to arrive, or it
  *               fails or leaves before that
  *   RESTARTED   it restarted before any member noticed that it was gone
- *   UPDATED     its name or tags changed, and perhaps its services. Or another member with its name has ended
+ *   UPDATED     its name or tags changed, and perhaps its services. Or they have arrived late, or another member with
+ *               its name has ended or has got another name
  *   SERVICES    only its service instances or its maintenance changed
  *   NAME_TAKEN  duplicate name: it has this node's name. In this node's first 30 s, members that started earlier are
  *               not reported: they may be a former process of this node
@@ -70,10 +71,10 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  * reported as FAILED and FORGOTTEN. Members that were both alive for over 30 s do not replace each other. With
  * host.wants_moves, MOVED for the new process replaces both changes, if that process joins before the old one fails.
  *
- * To keep a set of peers, store the member if it is alive or suspect, and otherwise delete it. The key is the IP
- * address and port. Without wants_moves, the key can be the name: if a peer has the name of a member that has left,
- * has failed or is forgotten, UPDATED follows for that peer. But such a set keeps a peer's former name if RESTARTED or
- * UPDATED brings another name. */
+ * To keep a set of peers, store the member at JOINED, RESTARTED and UPDATED, and delete it at LEFT and FAILED. The key
+ * is the IP address and port. Without wants_moves, the key can be the name: if a peer has the name of a member that has
+ * left, has failed or is forgotten, UPDATED follows for that peer. But such a set keeps a former name that no peer has,
+ * if RESTARTED or UPDATED brings another name. */
 #define SELKIE_NODE_CHANGES(X)                                                                                         \
     X(JOINED, "joined")                                                                                                \
     X(RESTARTED, "restarted")                                                                                          \

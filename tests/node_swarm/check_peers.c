@@ -141,6 +141,7 @@ void peers_on_change(struct process *process, enum selkie_node_change change, co
     check_tag_pair(process, member);
     count_situations(process, change, &entry);
     note_missing_data(process, change, member);
+    view->changed_since_list |= bit(entry.address);
     for (enum recipe recipe = 0; recipe < RECIPE_COUNT; recipe++) {
         if (change == SELKIE_NODE_MOVED) {
             delete_entry(&view->by_address[recipe], network_address(&member->former));
@@ -174,6 +175,18 @@ static void check_listed_peer(struct process *process, const struct selkie_node_
     }
 }
 
+/* A program may read the list only when it gets a change. */
+static void check_list_follows_changes(struct process *process, uint64_t listed) {
+    struct peer_view *view = &process->peers;
+    const uint64_t unreported = (listed ^ view->listed) & ~view->changed_since_list;
+    if (unreported != 0 && !process->machine->plan->wants_moves) {
+        violate(process->world, PEERS_LISTED, NO_SUBJECTS, "the list of %s has changed without a report",
+                process->name);
+    }
+    view->listed = listed;
+    view->changed_since_list = 0;
+}
+
 static void check_list(struct process *process) {
     struct world *world = process->world;
     struct selkie_node_member peer;
@@ -185,6 +198,7 @@ static void check_list(struct process *process) {
             check_listed_peer(process, &peer);
         }
     }
+    check_list_follows_changes(process, listed);
     for (enum recipe recipe = 0; recipe < RECIPE_COUNT; recipe++) {
         const struct peer_set *set = &process->peers.by_address[recipe];
         for (const struct peer_entry *entry = set->entries; entry < set->entries + set->count; entry++) {
@@ -261,9 +275,7 @@ static void check_has_process(struct process *process, enum recipe recipe, const
                          network_name(world, truth->address));
     }
     struct peer_set *by_name = &process->peers.by_name[recipe];
-    const struct peer_entry *named = find_entry(by_name, truth->name_hash);
-    const bool is_exempt = process->machine->plan->wants_moves || (named != NULL && named->is_former_name);
-    if (!is_exempt && !has_entry(by_name, truth->name_hash, truth, recipe)) {
+    if (!process->machine->plan->wants_moves && !has_entry(by_name, truth->name_hash, truth, recipe)) {
         report_unsettled(world, PEERS_TRUE, NO_SUBJECTS, "a set by name of %s is wrong about %s", process->name,
                          network_name(world, truth->address));
     }

@@ -2,7 +2,8 @@
  * and with each of the two recipes of the manual.
  *
  *   peers-listed      selkie_node_next_peer lists exactly the members of each set by address whose data has arrived,
- *                     with the same generation, status and data. Each has a name.
+ *                     with the same generation, status and data. Each has a name. A member enters or leaves the list
+ *                     only with a change.
  *   peers-by-name     Each set by name has the names of the set by address, and for each name a peer with that name. A
  *                     name may be missing only until the node has caught up after failed allocations.
  *   peers-true        After the faults, all sets have exactly the other running processes, with their current data.
@@ -31,6 +32,8 @@ struct peer_set {
 struct peer_view {
     struct peer_set by_address[RECIPE_COUNT], by_name[RECIPE_COUNT];
     uint64_t joined_without_data; /* a bit for each address whose changes have all come before its data */
+    uint64_t listed;              /* a bit for each address in the list, at the last check */
+    uint64_t changed_since_list;  /* a bit for each address that has had a change since then */
     uint64_t lacks_name_since_us; /* 0: the sets by name are complete */
 };
 

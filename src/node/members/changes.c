@@ -188,8 +188,8 @@ static bool has_valid_labels(const selkie_node *node, uint32_t slot) {
     return is_in_grace_period || trust_recheck(node, &certificate) == CERTIFICATE_VALID;
 }
 
-/* A host that keeps members by name has just deleted this name. If a peer has the name, UPDATED brings that peer back
- * (P31.70). */
+/* A member has just given up this name, so a host that keeps members by name has no entry for it, or a wrong one. If a
+ * peer has the name, UPDATED brings that peer back (P31.70). */
 static void repeat_peer_named(selkie_node *node, const char *name) {
     struct selkie_member peer;
     if (node->host.wants_moves || !duplicate_names_find_peer(node, name, &peer)) {
@@ -290,6 +290,18 @@ static void queue_name_taken(selkie_node *node, const struct selkie_member *memb
     queue_change(node, SELKIE_NODE_NAME_TAKEN, member);
 }
 
+/* Like queue_change, for a change that can bring another name for a peer. */
+static void queue_named_change(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
+    char former_name[SELKIE_DATA_MAX];
+    const struct peer_labels *before = peer_list_find(node, member->slot);
+    snprintf(former_name, sizeof former_name, "%s", before != NULL ? before->name : "");
+    queue_change(node, change, member);
+    const struct peer_labels *after = peer_list_find(node, member->slot);
+    if (former_name[0] != '\0' && after != NULL && strcmp(after->name, former_name) != 0) {
+        repeat_peer_named(node, former_name);
+    }
+}
+
 /* Queues a change by which the host learns the member's name: JOINED, RESTARTED or UPDATED. Failed members that this
  * member replaces under that name are forgotten first. If the name is our own, reports that conflict too. */
 static void queue_and_check_name(selkie_node *node, enum selkie_node_change change,
@@ -297,7 +309,7 @@ static void queue_and_check_name(selkie_node *node, enum selkie_node_change chan
     struct selkie_node_member described = member_describe(node, member);
     const char *own = tags_read(node->tags.data, node->tags.size).name;
     forget_replaced_members(node, member);
-    queue_change(node, change, member);
+    queue_named_change(node, change, member);
     if (own[0] == '\0' || strcmp(described.name, own) != 0) {
         return;
     }
@@ -346,13 +358,16 @@ static void queue_accused(selkie_node *node, const struct selkie_member *member)
 static void report_data(selkie_node *node, const struct selkie_member *member) {
     const struct reported_member *reported = find_reported(node, member->slot);
     const struct selkie_node_member described = describe_for_host(node, member);
-    if (reported == NULL || reported->name_and_tags_hash != hash_name_and_tags(&described)) {
+    struct peer_labels *labels = peer_list_find(node, member->slot);
+    const bool has_new_labels = reported == NULL || reported->name_and_tags_hash != hash_name_and_tags(&described);
+    /* Late data can equal our report. A host that reads the list only at changes needs one anyway (P31.68). */
+    const bool enters_list = labels != NULL && !labels->has_data && has_member_data(node, member);
+    if (has_new_labels || (enters_list && !node->host.wants_moves)) {
         queue_and_check_name(node, SELKIE_NODE_UPDATED, member);
     } else if (reported->services_hash != hash_services(&described)) {
         queue_change(node, SELKIE_NODE_SERVICES, member);
-    } else if (peer_list_find(node, member->slot) != NULL && has_member_data(node, member)) {
-        /* Late data that equals our report causes no change, but the peer has to be listed now. */
-        peer_list_find(node, member->slot)->has_data = true;
+    } else if (enters_list) {
+        labels->has_data = true;
     }
     if (reported != NULL && reported->is_impaired != described.is_impaired) {
         queue_change(node, SELKIE_NODE_IMPAIRMENT, member);

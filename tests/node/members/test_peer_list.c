@@ -170,7 +170,7 @@ NETWORK_TEST(the_list_has_every_change_that_the_program_has_received) {
     expect_changes("left: web@2(b) ");
 }
 
-/* Rules: P31.68 */
+/* Rules: P31.68, P31.47 */
 NETWORK_TEST(a_member_that_is_reported_without_its_data_is_listed_once_that_has_arrived) {
     form_pair();
     network.on_datagram = drop_member_data;
@@ -181,7 +181,9 @@ NETWORK_TEST(a_member_that_is_reported_without_its_data_is_listed_once_that_has_
     assert_string_equal(list_peers(), "");
     network.on_datagram = NULL;
     network_run(&network, SELKIE_S(90));
-    expect_changes("updated web@2(b) "); /* the data of "db" has nothing new */
+    /* The data of "db" has nothing new, but a program that reads the list at each change must not miss it. */
+    assert_non_null(strstr(changes, "updated db@1() "));
+    assert_non_null(strstr(changes, "updated web@2(b) "));
     assert_string_equal(list_peers(), "db@1() web@2(b) ");
 }
 
@@ -246,6 +248,30 @@ NETWORK_TEST(updated_follows_an_end_for_the_peer_with_that_name_and_the_highest_
     expect_changes("failed db@2(d) updated db@3(c) ");
 }
 
+/* Rules: P31.70 */
+NETWORK_TEST(updated_follows_another_name_at_an_address_for_the_peer_that_has_the_former_name) {
+    form_pair();
+    start_member(NEW, "db", "b");
+    start_member(OLD, "web", "c");
+    expect_changes("joined db@2(b) restarted web@1(c) updated db@2(b) ");
+    start_member(OLD, "web", "d");
+    expect_changes("restarted web@1(d) ");
+}
+
+/* Rules: P31.70, P31.46 */
+NETWORK_TEST(a_peer_gets_its_name_back_from_a_new_run_that_joined_with_the_data_of_its_predecessor) {
+    form_pair();
+    start_member(NEW, "db", "b");
+    fail_member(OLD);
+    changes[0] = '\0';
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "web", "c");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(90));
+    expect_changes("joined db@1(a) updated web@1(c) updated db@2(b) ");
+}
+
 /* Starts two peers that have the same certificate. */
 static void form_certified_twins(void) {
     network_init(&network, MEMBERS, 1);
@@ -297,6 +323,21 @@ NETWORK_TEST(the_rules_for_names_do_not_apply_to_a_host_that_wants_moves) {
     restart_without_data(NEWEST);
     network_run(&network, SELKIE_S(40));
     expect_changes("restarted @3() failed @3() ");
+}
+
+/* Rules: P31.68 */
+NETWORK_TEST(a_host_that_wants_moves_gets_no_change_for_late_data_that_has_nothing_new) {
+    network_init(&network, MEMBERS, 1);
+    network.wants_moves = true;
+    start_pair();
+    fail_member(OLD);
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "db", "a");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(90));
+    expect_changes("failed db@1(a) joined db@1(a) ");
+    assert_string_equal(list_peers(), "db@1(a) ");
 }
 
 /* Rules: P31.46 */
