@@ -53,3 +53,27 @@ TEST_WITH(readers_wait_for_the_records_that_have_changed_without_store_read, NUL
     RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 5)
     assert_int_equal(service("pay")->instances.items[0]->health, INSTANCE_PASSING);
 }
+
+TEST_WITH(readers_also_wait_for_changed_records_if_store_read_returns_during_a_cut, NULL, tear_down) {
+    enum { THIRD = 2 }; /* an agent is cut off only if at least two members have failed */
+    set_up_network_of(3);
+    certify(READER, "reader");
+    certify(SERVER, "server");
+    certify(THIRD, "third");
+    start_named(SERVER, "server");
+    start_named(THIRD, "third");
+    start_reader(NULL);
+    PUBLISH(SERVER, "pay", .id = "p", .is_draining = true);
+    RUN_UNTIL(view->readiness == CATALOG_READY && service("pay") != NULL, 20)
+    reload_reader("service:web", 2);
+    run_ms(3000);
+    PUBLISH(SERVER, "pay", .id = "p");
+    network.partition = 1;
+    RUN_UNTIL(view->readiness == CATALOG_CUT_OFF, 60)
+
+    reload_reader("all", 3);
+    run_ms(3000);
+    network.partition = 0;
+    RUN_UNTIL(catalog_unavailable(catalog, "pay") == NULL, 60)
+    assert_int_equal(service("pay")->instances.items[0]->health, INSTANCE_PASSING);
+}
