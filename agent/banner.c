@@ -15,7 +15,7 @@ enum { SEED_TEXT_SIZE = UV_MAXHOSTNAMESIZE + sizeof ":65535" };
 
 /* Print a flag with its value, quoted for the shell if necessary. */
 static void print_flag(FILE *out, const char *name, const char *value) {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_[]";
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_";
     char *text = printable_copy(value);
     bool is_plain = *text != '\0' && text[strspn(text, plain)] == '\0';
     fprintf(out, " --%s %s", name, is_plain ? text : "'");
@@ -41,7 +41,7 @@ static void print_command(FILE *out, const struct agent_options *options, char *
         print_flag(out, "name", "second");
     }
     if (is_local) {
-        print_flag(out, "bind", "127.0.0.1:0");
+        print_flag(out, "bind", address[0] == '[' ? "[::1]:0" : "127.0.0.1:0");
         print_flag(out, "socket", "/tmp/second.sock");
     }
     if (options->key[0] != '\0') {

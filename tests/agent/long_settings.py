@@ -10,6 +10,7 @@ import threading
 import unittest
 
 import _agents
+import _loopback
 from _agents import _selkie, until
 from _credentials import Authority
 
@@ -320,7 +321,14 @@ class Settings(unittest.TestCase):
     def test_the_agent_prints_a_command_that_joins_it(self):
         key = self.agents.folder / "key of 'us'"
         key.write_text(_selkie.run("keygen")[1])
-        first = self.agents.start("--key", key, "--cluster", "a b")
+        self.join_with_printed_command(self.agents.start("--key", key, "--cluster", "a b"))
+
+    def test_the_printed_command_also_joins_an_agent_with_ipv6(self):
+        if not _loopback.has_ipv6():
+            self.skipTest("no IPv6 here")
+        self.join_with_printed_command(self.agents.start(bind="[::1]:0"))
+
+    def join_with_printed_command(self, first):
         command = next(line for line in first.text().splitlines() if line.startswith("    selkie agent"))
         path = self.agents.folder / "second.sock"
         with open(self.agents.folder / "second.log", "w") as log:
