@@ -46,7 +46,7 @@ struct selkie_config {
     struct selkie_periodic periodic_gossip;                   /* send updates between probes, if any are queued */
     uint32_t observe;                                         /* of enum selkie_observe: optional notifications */
 
-    /* Each member sends a change of member data up to eight times, whatever max_transmissions is. It forwards new
+    /* Each member gossips a change of member data up to eight times, whatever max_transmissions is. It forwards new
      * changes immediately, up to periodic_gossip.members times in one period. Forwarding and periodic gossip send two
      * packets at a time, or one if that setting is 1. Without periodic gossip, each probe cycle sends
      * num_indirect_probes packets. */
