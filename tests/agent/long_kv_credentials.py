@@ -201,7 +201,7 @@ class StoreWithCredentials(CertifiedCase):
     def test_a_rebuilt_writer_recovers_its_entries_from_the_file_of_a_reader(self):
         holder, rebuilt = self.rebuild_the_only_writer("--kv-file", self.folder / "kv")
         shutil.copy(self.folder / "kv", self.folder / "kv.copy")
-        for line in _manual.block("docs/troubleshooting.md", "selkie kv merge").splitlines():
+        for line in _manual.block("docs/troubleshooting.md", "selkie kv merge").chain:
             self.succeed(kv(rebuilt, *line.replace("/var/lib/selkie", str(self.folder)).split()[2:]))
         self.check_recovery(holder, rebuilt)
 

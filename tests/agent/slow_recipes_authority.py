@@ -77,7 +77,7 @@ class OnlyOneMachineHasAll(Site):
         self.assert_rejoins("db-1")
         self.rebuild("ops-1", "'store:*,operate'")
         shutil.copy(self.folder / "db-1/kv", self.folder / "ops-1/kv.copy")
-        self.follow(*(f"ssh root@ops-1 {command}" for command in RECOVER.commands))
+        self.follow(*(f"ssh root@ops-1 {command}" for command in RECOVER.chain))
         self.rebuild("web-3", "store-read")
         for host in ("ops-1", "db-1", "web-2", "web-3"):
             agent = self.running[host]

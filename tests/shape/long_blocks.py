@@ -2,6 +2,7 @@
 block by reading it with tests/common/_manual.py. Simple examples belong in tests/network/slow_manual.py."""
 
 import ast
+import re
 
 import _manual
 import _tree
@@ -45,5 +46,11 @@ complaints = [
     f"{block.page}:{block.line}: no test runs this block: {block.splitlines()[0]}"
     for block in everything
     if (block.page, block.line) not in places
+]
+# An interactive zsh takes such a comment for a command, which ends the chain.
+complaints += [
+    f"{block.page}:{block.line}: a comment follows &&, so the next line would run after a failure too"
+    for block in everything
+    if re.search(r"&& +#", block)
 ]
 _tree.finish(complaints, len(everything), "blocks")
