@@ -160,7 +160,10 @@ NETWORK_TEST(a_member_takes_its_tags_back) {
 NETWORK_TEST(lies_do_not_fill_the_memory) {
     enum { INVENTED = 20000, AT_ONCE = 50 };
     static struct memory memory;
-    static const unsigned char data[SELKIE_DATA_MAX] = "event";
+    static const unsigned char event[SELKIE_DATA_MAX] = "event";
+    /* The node keeps a copy of each peer's tags, so one tag fills the data. */
+    unsigned char data[SELKIE_DATA_MAX] = "\1\0tag=";
+    memset(data + sizeof "\1\0tag", 'x', sizeof data - sizeof "\1\0tag" - 2);
     const struct selkie_allocator allocator = memory_allocator(&memory);
     struct selkie_inet invented = network_address("10.1.0.1:7946");
     struct lie lie;
@@ -184,7 +187,7 @@ NETWORK_TEST(lies_do_not_fill_the_memory) {
         selkie_inet_set_port(&invented, (uint16_t)(1024 + i));
         tell_data(0, &invented, 1, data, sizeof data);
         begin_lie(&lie);
-        put_event(&lie, EVENT_KIND_PLAIN, 1 + i, &invented, data, sizeof data);
+        put_event(&lie, EVENT_KIND_PLAIN, 1 + i, &invented, event, sizeof event);
         tell(&lie, 0);
     }
     network_run(&network, SELKIE_MS(2));
@@ -192,6 +195,14 @@ NETWORK_TEST(lies_do_not_fill_the_memory) {
     selkie_get_stats(selkie_node_engine(network.members[0].node), &stats);
     assert_int_equal(selkie_member_count(selkie_node_engine(network.members[0].node)), 16384);
     assert_int_not_equal(stats.members_refused, 0);
+    unsigned with_tag = 0;
+    struct selkie_node_member peer;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_peer(network.members[0].node, &cursor, &peer);) {
+        if (selkie_node_tag(&peer, "tag") != NULL) {
+            with_tag++;
+        }
+    }
+    assert_in_range(with_tag, 16000, 16384);
     print_message("a node holds at most %u kB\n", (unsigned)(memory.bytes / 1000));
     assert_true(memory.bytes < 64000000);
     network_free(&network);
