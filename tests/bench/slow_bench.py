@@ -50,11 +50,11 @@ class Tables(unittest.TestCase):
         self.assertTrue(0 < seconds["join"] < seconds["crash"] < seconds["partition"], seconds)
         self.assertGreater(seconds["heal"], 0)
 
-    def test_changes_in_a_busy_cluster_take_under_a_second_and_the_slowest_a_few(self):
+    def test_changes_in_a_busy_cluster_take_under_a_tenth_of_a_second(self):
         *_, figures, _, _ = self.rows(BUILD / "bench/bench_mass", "-t", 250, 100, separator=" | ")
         median, p99, maximum = (float(figure.removesuffix(" s")) for figure in figures[:3])
-        self.assertTrue(0 < median < p99 < 1, figures)
-        self.assertLess(maximum, 5)
+        self.assertTrue(0 < median <= p99 < 0.1, figures)
+        self.assertLess(maximum, 1)
 
     def test_rotation_is_measured(self):
         rows = self.rows(BUILD / "bench/bench_rotation", "reader", 1, separator=" | ")
