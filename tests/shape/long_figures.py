@@ -21,14 +21,20 @@ ROUNDED = [
     (r"# MiB of memory", COMPARISON, r"selkie \| 10 \| # MiB"),
     (r"an agent \| # MiB \| Serf # MiB", COMPARISON, r"selkie \| 10 \| # MiB.*?Serf \| 10 \| # MiB"),
     (r"Consul # MiB", COMPARISON, r"a median of # MiB resident"),
-    (KILLED, COMPARISON, r"killed process, s \| # \| #"),
-    (KILLED, COMPARISON, r"safe pause \|.*?selkie \| 10 \| # s.*?Serf \| 10 \| # s"),
-    (CRASHED, COMPARISON, r"crashed machine, s \| # \| #"),
-    (CRASHED, COMPARISON, r"safe pause \|.*?selkie \| 10 \| \S+ s \| # s.*?Serf \| 10 \| \S+ s \| # s"),
     (r"DNS after \| # s \| Consul # s", COMPARISON, r"answers after \| # s \| # s"),
     (r"new data after \| # ms \| memberlist # ms", COMPARISON, r"change of data, ms \| # \| #"),
     (r"with updates \| # \| foca #", PERFORMANCE, r"in each Ack \| # / #"),
     (r"with 1,000 members \| # \| foca #", PERFORMANCE, r"in each Ack (?:\|[^|]*){2}\| # / #"),
+]
+# The words in the README, and those of two tables of the comparison. Of their times, selkie's longer one and the
+# shorter one of the others count.
+MEASURED_TWICE = [
+    (KILLED, r"killed process, s \| # \| #", r"safe pause \|.*?selkie \| 10 \| # s.*?Serf \| 10 \| # s"),
+    (
+        CRASHED,
+        r"crashed machine, s \| # \| #",
+        r"safe pause \|.*?selkie \| 10 \| \S+ s \| # s.*?Serf \| 10 \| \S+ s \| # s",
+    ),
 ]
 # The words in the README, and a part of the names of the faults whose worst result they give.
 WORST_LOSSES = [
@@ -72,6 +78,9 @@ for in_readme, page, in_page in COUNTS:
     check(in_readme, find(in_page, page))
 for in_readme, page, in_page in ROUNDED:
     check(in_readme, rounded(find(in_page, page)))
+for in_readme, *in_tables in MEASURED_TWICE:
+    selkie_times, other_times = zip(*(find(in_table, COMPARISON) for in_table in in_tables), strict=True)
+    check(in_readme, rounded([max(selkie_times), min(other_times)]))
 check(r"# KB of flash", rounded(size / 1000 for size in find(r"\| plain build \| #", "docs/firmware.md")))
 
 faults = read_faults()
@@ -90,4 +99,4 @@ for page in COMPARISON, PERFORMANCE:
         is_measured = table.startswith("|") and not table.startswith("| question |")
         if is_measured and not re.fullmatch(r"(?is)\*.*\bversion \d.*\*", caption):
             complaints.append(f"{page}: no version follows the table {table.splitlines()[0]}")
-_tree.finish(complaints, len(COUNTS) + len(ROUNDED) + len(WORST_LOSSES), "figures")
+_tree.finish(complaints, len(COUNTS) + len(ROUNDED) + len(MEASURED_TWICE) + len(WORST_LOSSES), "figures")
