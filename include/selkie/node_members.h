@@ -72,9 +72,9 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  * host.wants_moves, MOVED for the new process replaces both changes, if that process joins before the old one fails.
  *
  * To keep a set of peers, store the member at JOINED, RESTARTED and UPDATED, and delete it at LEFT and FAILED. The key
- * is the IP address and port. Without wants_moves, the key can be the name: if a peer has the name of a member that has
- * left, has failed or is forgotten, UPDATED follows for that peer. But such a set keeps a former name that no peer has,
- * if RESTARTED or UPDATED brings another name. */
+ * is the IP address and port. At MOVED, delete the address `former`. Without wants_moves, the key can be the name: if a
+ * peer has the name of a member that has left, has failed or is forgotten, UPDATED follows for that peer. But such a
+ * set keeps a former name that no peer has, if RESTARTED or UPDATED brings another name. */
 #define SELKIE_NODE_CHANGES(X)                                                                                         \
     X(JOINED, "joined")                                                                                                \
     X(RESTARTED, "restarted")                                                                                          \
