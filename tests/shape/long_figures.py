@@ -1,5 +1,6 @@
 """The README's figures are those of the pages that measure them, rounded. Tables of figures name the version."""
 
+import math
 import re
 
 import _tree
@@ -53,8 +54,8 @@ def find(pattern, page):
 
 
 def rounded(figures):
-    """To whole numbers with at most two significant digits."""
-    return [round(figure, min(0, 2 - len(str(int(figure))))) for figure in figures]
+    """To whole numbers with at most two significant digits. A half rounds up, whereas round(2.5) is 2."""
+    return [round(math.nextafter(figure, math.inf), min(0, 2 - len(str(int(figure))))) for figure in figures]
 
 
 def read_faults():
