@@ -112,8 +112,9 @@ class Wait(unittest.TestCase):
         self.assertEqual(first.run("wait", *chosen), (0, "2 members are alive\n", ""))
         self.assertEqual(first.run("wait", "--tag", "zone=b"), (0, "1 member is alive\n", ""))
         self.assertIn("--name *-2: 1 of 2 members are alive", self.missing(first, "--name", "*-2", "--members", "2"))
-        nobody = ("--tag", "zone=a", "--tag", "disk=ssd", "--service", "db", "--instances", "1")
-        self.assertIn("--tag zone=a: --tag disk=ssd: 0 of 1 instances of db", self.missing(first, *nobody))
+        nobody = ("--name", "db-1", "--tag", "zone=a", "--tag", "disk=ssd", "--service", "db", "--instances", "1")
+        expected = "selkie wait: --name db-1: --tag zone=a: --tag disk=ssd: 0 of 1 instances of db are passing\n"
+        self.assertEqual(self.missing(first, *nobody), expected)
         self.assertEqual(second.run("drain", "db")[0], 0)
         _agents.until(lambda: first.run("wait", "--timeout", "0", *chosen)[0] == 1, first)
         self.assertIn("1 of 2 members are alive with the service db", self.missing(first, *chosen))
