@@ -60,7 +60,7 @@ class Case(unittest.TestCase):
 
     def assert_cost(self, text, used_bytes):
         """The output of `make test` begins with the cost, which the README repeats."""
-        cost = re.match(r"selkie: `make test` needs (about \d+ minutes on two cores, and up to ([\d.]+) GB)", text)
+        cost = re.match(r"selkie: `make test` needs (about \d+ minutes on two fast cores, and up to ([\d.]+) GB)", text)
         self.assertIn(cost.group(1), " ".join((_selkie.SOURCE / "README.md").read_text().split()))
         self.assertLessEqual(used_bytes, float(cost.group(2)) * 1e9)
 

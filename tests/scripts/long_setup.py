@@ -84,7 +84,7 @@ class Archive(unittest.TestCase):
 
     def test_the_cost_and_the_packages_come_before_apt(self):
         before, _, after = self.set_up_tests("make", "ninja-build").partition("apt-get")
-        self.assertRegex(before, r"(?s)minutes on two cores.* GB.*packages.* ninja-build")
+        self.assertRegex(before, r"(?s)minutes on two fast cores.* GB.*packages.* ninja-build")
         self.assertRegex(after, "apt-get install .* ninja-build")
 
     def test_the_first_tests_need_only_cmocka_and_python_beyond_the_demo(self):
