@@ -83,10 +83,18 @@ class Build(unittest.TestCase):
         self.assertNotIn("Building C", (self.tree / "build/default.log").read_text())
         self.assertFalse(self.configures())
         self.assertFalse(self.configures("--no-tests"))
-        (self.tree / "CMakePresets.json").touch()
+        with (self.tree / "CMakePresets.json").open("a") as presets:
+            presets.write("\n")
         self.assertTrue(self.configures())
         (self.tree / "build/default/CMakeCache.txt").unlink()
         self.assertTrue(self.configures())
+
+    def test_it_notices_a_preset_that_changed_during_the_last_build(self):
+        (self.tree / "package").touch()
+        (self.tree / "gate").write_text('#!/bin/sh\necho >>"$(dirname "$0")/CMakePresets.json"\nexec "$@"\n')
+        self.assertTrue(self.configures())
+        self.assertTrue(self.configures())
+        self.assertFalse(self.configures())
 
     def pull_version_with_new_dependency(self):
         (self.tree / "package").unlink()
