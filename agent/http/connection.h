@@ -56,6 +56,7 @@ struct http_connection {
     int64_t credited;       /* bytes that have postponed that deadline */
 };
 
+bool http_connection_has_unread_lines(const struct http_connection *connection);
 void http_connection_mark_active(struct http_connection *connection);
 void http_connection_start_polling(struct http_connection *connection);
 void http_connection_limit_response_time(struct http_connection *connection);

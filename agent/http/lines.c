@@ -49,10 +49,11 @@ static void write_line(struct http_connection *connection, const char *text, con
     line->write.data = line;
     line->connection = connection;
     uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
-    if (connection->lines++ == 0) {
+    if (!http_connection_has_unread_lines(connection)) {
         http_connection_mark_active(connection);
         http_connection_start_polling(connection);
     }
+    connection->lines++;
     connection->written += bytes.len;
     if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
         connection->lines--;

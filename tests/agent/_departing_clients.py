@@ -203,19 +203,22 @@ class Server:
             "consul": ("127.0.0.1", _consul_api.port_of(self.agent)),
         }
 
-    def connect(self, listener):
+    def connect(self, listener, buffer_size=None):
         address = self.addresses[listener]
         client = socket.socket(socket.AF_UNIX if isinstance(address, str) else socket.AF_INET)
         self.case.addCleanup(client.close)
         client.settimeout(DEADLINE)
+        if buffer_size is not None:
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer_size)
+            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # as on a real network
         client.connect(address)
         return client
 
-    def send(self, listener, row, number=0, fields=""):
+    def send(self, listener, row, number=0, fields="", buffer_size=None):
         method, path = row.route.split()
         body = "" if row.body is None else json.dumps(row.body).replace("{n}", str(number))
         body = body.replace("{address}", self.address).replace("{backup}", str(self.backup))
-        client = self.connect(listener)
+        client = self.connect(listener, buffer_size)
         client.sendall(
             f"{method} {path if path[0] == '/' else '/v1/' + path}{row.suffix} HTTP/1.1\r\nHost: localhost\r\n{fields}"
             f"Authorization: Bearer {TOKEN}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()

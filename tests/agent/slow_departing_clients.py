@@ -1,5 +1,8 @@
 """The whole table of _departing_clients.py, and readers that are slow in real time."""
 
+import concurrent.futures
+import contextlib
+import socket
 import time
 import unittest
 
@@ -42,15 +45,55 @@ def read_slowly(client, bytes_per_s):
     return data
 
 
+def read_all_slowly(client, bytes_per_s):
+    data, began = b"", time.monotonic()
+    with contextlib.suppress(ConnectionResetError):
+        while part := client.recv(bytes_per_s // 10):
+            data += part
+            time.sleep(max(0, began + len(data) / bytes_per_s - time.monotonic()))
+    return data
+
+
 class SlowReaders(_departing_clients.Case):
     def test_a_steady_reader_over_tcp_gets_a_whole_listing_and_a_stalled_one_does_not(self):
         server = self.start_running()
         for number in range(600):  # more than the kernel buffers
             _kv.put(server.agent, f"key{number}", 16000 * "v")
-        steady, stalled = (server.send("http", Row("GET /v1/kv")) for _ in range(2))
+        steady = server.send("http", Row("GET /v1/kv"))
+        stalled = server.send("http", Row("GET /v1/kv")), server.send("consul", Row("GET kv/?recurse"))
         self.assertEqual((read_slowly(steady, 64000) + read_all(steady))[-3:], b"]}\n")
-        with self.assertRaises((AssertionError, ConnectionResetError)):
-            self.assertEqual(read_all(stalled)[-3:], b"]}\n")
+        for client in stalled:  # only a reset frees the kernel's buffer
+            self.assertRaises(ConnectionResetError, read_all, client)
+
+    def test_steady_readers_with_small_buffers_get_the_end_of_a_listing_and_of_a_response(self):
+        """Their windows open in steps that TCP_USER_TIMEOUT ignores. The kernel sends the end after the close."""
+        server = self.start_running()
+        for number in range(20):
+            _kv.put(server.agent, f"key{number}", 16000 * "v")
+        requests = ("http", Row("GET /v1/kv")), ("consul", Row("GET kv/?recurse"))
+        clients = [server.send(*each, buffer_size=size) for each in requests for size in (4096, 16384, 32768)]
+        rates = 3 * [8000] + 3 * [16000]  # only responses have a minimum
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            ends = [data.rstrip()[-2:] for data in pool.map(read_all_slowly, clients, rates)]
+        self.assertEqual(ends, 3 * [b"]}"] + 3 * [b"}]"])
+
+    def test_lines_that_only_the_kernel_accepts_do_not_keep_a_stalled_stream_open(self):
+        server = self.start()
+        stalled = server.send("http", Row("GET /v1/events"), buffer_size=4096)
+        server.catch_up("http")
+
+        def send_event(name, payload=""):
+            until(lambda: request(server.agent, "POST", "event", {"name": name, "payload": payload})[0] == 200)
+
+        for _ in range(12):  # more than the client's buffer
+            send_event("filler", 1000 * "x")
+        for _ in range(SLOW_S):
+            send_event("filler")
+            time.sleep(1)
+        send_event("too-late")
+        self.assertIn(b"filler", stalled.recv(2000, socket.MSG_WAITALL))
+        with contextlib.suppress(ConnectionResetError):
+            self.assertFalse(any(b"too-late" in line for line in stalled.makefile("rb")))
 
     def test_a_monitor_may_read_short_lines_slowly(self):
         """The overhead of such lines in a Unix socket is larger than all that was sent."""

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE /* struct ucred, struct in_pktinfo */
 #include "cli/platform/sockets.h"
 
-#include <netinet/tcp.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,12 +18,11 @@ bool socket_peer_uid(int socket, uid_t *uid) {
 #endif
 }
 
-void socket_expose_stalls(int socket, unsigned timeout_ms) {
+void socket_expose_stalls(int socket) {
 #if defined(__linux__) && !defined(SELKIE_PORTABLE)
-    (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+    (void)socket;
 #else
     static const int buffer_size = 65536;
-    (void)timeout_ms;
     (void)setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &buffer_size, sizeof buffer_size);
 #endif
 }

@@ -18,8 +18,9 @@
 bool socket_peer_uid(int socket, uid_t *uid);
 
 /* The kernel buffers megabytes for a TCP client that has stalled or vanished, which hides that from the sender. Linux
- * closes the connection after the timeout. The fallback keeps the buffer small, so that the sender's writes stall. */
-void socket_expose_stalls(int socket, unsigned timeout_ms);
+ * reports them with TIOCOUTQ. The fallback keeps the buffer small, so that the sender's writes stall. TCP_USER_TIMEOUT
+ * is no alternative: it also resets steady readers whose window opens in small steps. */
+void socket_expose_stalls(int socket);
 
 /* Makes recvmsg report the IPv4 address that a datagram was sent to. */
 void socket_enable_destination_v4(int socket);
