@@ -2,15 +2,18 @@
 
 import concurrent.futures
 import contextlib
+import pathlib
 import resource
 import signal
 import socket
+import sys
 import time
 import unittest
 
-import _agents
-import _consul_api
-from _consul_api import ask, metric, port_of
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "agent"))
+import _agents  # noqa: E402
+import _consul_api  # noqa: E402
+from _consul_api import ask, metric, port_of  # noqa: E402
 
 SMALL = b"GET /v1/agent/checks HTTP/1.0\r\nHost: localhost\r\n\r\n"
 LARGE = b"GET /v1/kv/?recurse HTTP/1.0\r\nHost: localhost\r\n\r\n"
