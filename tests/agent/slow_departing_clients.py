@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import contextlib
+import functools
+import math
 import socket
 import time
 import unittest
@@ -37,20 +39,11 @@ class Table(_departing_clients.Case):
         self.for_each_client(self.check_table_while_leaving)
 
 
-def read_slowly(client, bytes_per_s):
+def read_slowly(client, bytes_per_s, duration_s=SLOW_S):
     data, began = b"", time.monotonic()
-    while time.monotonic() < began + SLOW_S:
-        data += client.recv(bytes_per_s // 10)
+    while time.monotonic() < began + duration_s and (part := client.recv(bytes_per_s // 10)):
+        data += part
         time.sleep(max(0, began + len(data) / bytes_per_s - time.monotonic()))
-    return data
-
-
-def read_all_slowly(client, bytes_per_s):
-    data, began = b"", time.monotonic()
-    with contextlib.suppress(ConnectionResetError):
-        while part := client.recv(bytes_per_s // 10):
-            data += part
-            time.sleep(max(0, began + len(data) / bytes_per_s - time.monotonic()))
     return data
 
 
@@ -74,7 +67,8 @@ class SlowReaders(_departing_clients.Case):
         clients = [server.send(*each, buffer_size=size) for each in requests for size in (4096, 16384, 32768)]
         rates = 3 * [8000] + 3 * [16000]  # only responses have a minimum
         with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
-            ends = [data.rstrip()[-2:] for data in pool.map(read_all_slowly, clients, rates)]
+            responses = pool.map(functools.partial(read_slowly, duration_s=math.inf), clients, rates)
+        ends = [response.rstrip()[-2:] for response in responses]
         self.assertEqual(ends, 3 * [b"]}"] + 3 * [b"}]"])
 
     def test_lines_that_only_the_kernel_accepts_do_not_keep_a_stalled_stream_open(self):
