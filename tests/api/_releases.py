@@ -30,6 +30,11 @@ RELEASES = {
     "0.10": Release("90771027", "foca_identity"),
     "0.11": Release("a3f12b3a", "cache overload_thread overload_uv three_members udp_member"),
     "0.12": Release("a126b55b", "list_members"),
+    "0.13": Release(
+        "c40dcb11",
+        "authenticated cache certified feature_flags keyed_node list_members member node overload_thread overload_uv"
+        " peers request threaded three_members tour tutorial udp_agent",
+    ),
 }
 
 
