@@ -1,6 +1,7 @@
 #include "node/members/data_review.h"
 
 #include "node/core/state.h"
+#include "node/members/data_wait.h"
 #include "selkie/data_hooks.h"
 
 #define RETRY_US SELKIE_MS(100) /* after a lack of memory */
@@ -40,7 +41,7 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     const bool counts_as_unsigned = verdict == DATA_UNSIGNED && trust_accepts_unsigned(node);
     size_t size;
     if (verdict != DATA_VALID && !counts_as_unsigned && history_data(node, member, &size) != NULL) {
-        changes_withdraw(node, member); /* first, because the report needs the name in the data */
+        data_wait_withdraw(node, member); /* first, because the report needs the name in the data */
         signed_data_forget(node, member);
     }
     /* The engine has its own copy of the data, and must check that again too. That is unnecessary only if the data was
@@ -48,7 +49,7 @@ static void verify_again(selkie_node *node, const struct selkie_member *member) 
     if ((was_signed || !counts_as_unsigned) && selkie_member_data(node->engine, &identity, &size) != NULL) {
         (void)selkie_check_data(node->engine, &identity); /* which drops refused data, and notifies all modules */
     }
-    changes_review(node, member);
+    data_wait_review(node, member);
 }
 
 /* Starts or continues the grace period of a member whose held data is revoked (P41.9). The member may have a newer

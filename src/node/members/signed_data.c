@@ -214,6 +214,26 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
     return !trust_accepts_unsigned(node) && history_data(node, member, &size) == NULL;
 }
 
+bool signed_data_was_missing(const selkie_node *node, const struct selkie_member *member) {
+    struct selkie_member active = *member;
+    active.state = SELKIE_ALIVE;
+    return signed_data_is_missing(node, &active) || signed_data_is_revoked(node, member->slot);
+}
+
+bool signed_data_still_accepts(const selkie_node *node, uint32_t slot, const char *certified_name) {
+    if (node->trust == NULL) {
+        return true;
+    }
+    if (certified_name == NULL) {
+        return trust_accepts_unsigned(node);
+    }
+    const struct data_signer *signer = &slots_find(node, slot)->signer;
+    const struct certificate certificate = {
+        .authority = signer->authority, .name = certified_name, .serial = signer->serial};
+    const bool is_in_grace_period = node->now < signer->grace_ends_at; /* P41.9 */
+    return is_in_grace_period || trust_recheck(node, &certificate) == CERTIFICATE_VALID;
+}
+
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     return signed_data_is_missing(node, member) &&
@@ -326,7 +346,7 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
     slots_find(node, member->slot)->signer.section_offset = 0;
     history_drop_data(node, member->slot);
     /* A peer that has restarted must still be found under the name that the host knows (P31.70). */
-    if (peer_list_find(node, member->slot) == NULL) {
+    if (!peer_is_known(peer_record_of(node, member->slot))) {
         name_index_remove(node, member->slot);
     }
 }

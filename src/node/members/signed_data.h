@@ -57,6 +57,13 @@ const char *signed_data_certified_name(const selkie_node *node, const struct sel
 /* Returns true if the member needs signed data, and has none that is valid. It is not reported, and owns nothing. */
 bool signed_data_is_missing(const selkie_node *node, const struct selkie_member *member);
 
+/* The same for a member that has just gone down, by the stricter rule for active members. */
+bool signed_data_was_missing(const selkie_node *node, const struct selkie_member *member);
+
+/* Returns true if we would still accept the latest data of the member in this reserved slot, which had this certified
+ * name, or NULL. It does not depend on data_review.c having run, nor on that data still being held. */
+bool signed_data_still_accepts(const selkie_node *node, uint32_t slot, const char *certified_name);
+
 /* Returns true if the member's signed data has been missing for so long that we no longer wait for it. */
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member);
 
