@@ -23,7 +23,7 @@ SELKIE_API const char *selkie_member_status_name(enum selkie_member_status statu
 /* A member of the cluster, as this node sees it. */
 struct selkie_node_member {
     size_t struct_size;
-    const char *name;           /* never NULL; "": it has none, or its name has not arrived yet */
+    const char *name;           /* never NULL; "": it has none, or its name and tags have not arrived yet */
     const char *tags;           /* zero-terminated `key=value` strings, then an empty string: see selkie_node_tag */
     struct selkie_inet address; /* includes the generation, which increases each time the member starts */
     enum selkie_member_status status; /* as this node sees it */
@@ -51,7 +51,7 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *
  *   JOINED      it is a new member. Its name and tags are known, unless they take over ten seconds to arrive, or it
  *               fails or leaves before that
- *   RESTARTED   it restarted before any member noticed that it was gone
+ *   RESTARTED   it restarted before any member noticed that it was gone. Its name and tags are known: see below
  *   UPDATED     its name or tags changed, and perhaps its services. Or they have arrived late, or another member with
  *               its name has ended or has got another name
  *   SERVICES    only its service instances or its maintenance changed
@@ -60,12 +60,18 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *   SUSPECTED   it did not answer a probe
  *   RECOVERED   it refuted the suspicion
  *   LEFT        it left gracefully
- *   FAILED      it did not refute the suspicion in time
+ *   FAILED      it did not refute the suspicion in time, or its name and tags did not arrive after a restart
  *   FORGOTTEN   it is no longer listed. It left or failed long ago, or another member replaced it
  *   MOVED       it failed at its former address, and runs at another one. It may be this node itself
  *   ACCUSED     another member, `accuser`, got no answer from the suspect. Follows SUSPECTED once per accuser, if
  *               selkie_node_options.config asks for it: SELKIE_OBSERVE_MEMBER_ACCUSED
  *   IMPAIRMENT  its `is_impaired` changed, but not by a restart or failure. With wants_moves, also of this node
+ *
+ * Until the name and tags of a restarted peer arrive, its changes are those of its previous run, with the generation,
+ * name and tags of that run. If they have not arrived after ten seconds, as in a crash loop, that run is FAILED, and the
+ * peer joins like a new member. A peer that is merely suspect gets its failed_after_us first, unless it needs signed
+ * data. A host with wants_moves instead gets RESTARTED without a name and tags: after ten seconds, or before the peer's
+ * suspicion or end.
  *
  * A program that restarts at another address, as containers do, replaces the failed member with its name, which is
  * reported as FAILED and FORGOTTEN. Members that were both alive for over 30 s do not replace each other. With

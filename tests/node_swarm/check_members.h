@@ -3,7 +3,8 @@
  *   members-sequence  Each change that host.changed reports is possible after those before it.
  *   members-add-up    The reported changes add up to the list of selkie_node_next: the live members with their
  *                     generation, status, name, tags, services and impairment. Reports may wait ten seconds for a
- *                     member's data, and for as long as allocations fail.
+ *                     member's data, and for as long as allocations fail. A suspect without data may be known by its
+ *                     previous run, and after a crash loop is reported as failed, each run gets the ten seconds.
  *   members-converge  After the faults, all processes list exactly the running ones as alive, with the same data.
  *                     They have also detected the failure of the members that they do not list.
  *   members-mass-change  If all members of a settled cluster fill their data at the same moment, all have each
@@ -28,7 +29,7 @@ struct reported_member {
     bool is_listed, is_impaired;
     enum selkie_member_status status;
     uint64_t generation, data_hash;
-    uint64_t nameless_hash;    /* of its data without the name */
+    bool is_in_crash_loop;     /* its latest change is FAILED, although a run was active then */
     uint64_t differs_since_us; /* from the list; 0: it does not */
 };
 

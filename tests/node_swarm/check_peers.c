@@ -8,6 +8,8 @@
 #include "churn.h"
 #include "world.h"
 
+#define NAME_TAG "name"
+
 /* ---- Sets ---- */
 
 static struct peer_entry entry_of(const struct selkie_node_member *member) {
@@ -79,6 +81,41 @@ static void check_tag_pair(struct process *process, const struct selkie_node_mem
     }
 }
 
+int peers_tag_name(const struct process *process) {
+    char name[NAME_SIZE];
+    return selkie_node_set_tag(process->node, NAME_TAG, operator_member_name(process->machine, name));
+}
+
+/* Only churn can mix up names. In the other runs, all tags can be removed, but the first service stays. */
+static bool has_first_labels(const struct world *world, const struct selkie_node_member *member) {
+    if (world->plan->has_churn) {
+        const char *name = selkie_node_tag(member, NAME_TAG);
+        return name != NULL && strcmp(name, member->name) == 0;
+    }
+    struct selkie_node_instance instance;
+    return selkie_node_next_instance(member, &(struct selkie_cursor){0}, &instance);
+}
+
+static void check_name_with_tags(struct process *process, enum selkie_node_change change,
+                                 const struct selkie_node_member *member) {
+    struct world *world = process->world;
+    const unsigned address = network_address(&member->address);
+    if (guest != NULL || intruder_at(world, address) != NULL || intruder_of_member(world, member) != NULL) {
+        return; /* these have other labels */
+    }
+    count_check(world, PEERS_NAME_WITH_TAGS);
+    if (member->name[0] != '\0' && !has_first_labels(world, member)) {
+        violate(world, PEERS_NAME_WITH_TAGS, NO_SUBJECTS, "%s is told \"%s\" of %s without its tags", process->name,
+                selkie_node_change_name(change), member->name);
+    }
+    const struct peer_entry *peer = find_entry(&process->peers.by_address[RECIPE_KIND], address);
+    const bool had_name = peer != NULL && peer->name_hash != 0;
+    if (member->name[0] == '\0' && had_name && !process->machine->plan->wants_moves) {
+        violate(world, PEERS_NAME_WITH_TAGS, NO_SUBJECTS, "%s is told \"%s\" of %s without its name", process->name,
+                selkie_node_change_name(change), network_name(world, address));
+    }
+}
+
 /* ---- Changes ---- */
 
 static void follow_recipe(struct peer_set *set, uint64_t key, enum recipe recipe, enum selkie_node_change change,
@@ -139,6 +176,7 @@ void peers_on_change(struct process *process, enum selkie_node_change change, co
     struct peer_view *view = &process->peers;
     const struct peer_entry entry = entry_of(member);
     check_tag_pair(process, member);
+    check_name_with_tags(process, change, member);
     count_situations(process, change, &entry);
     note_missing_data(process, change, member);
     view->changed_since_list |= bit(entry.address);

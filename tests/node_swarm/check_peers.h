@@ -7,7 +7,9 @@
  *   peers-by-name     Each set by name has the names of the set by address, and for each name a peer with that name. A
  *                     name may be missing only until the node has caught up after failed allocations.
  *   peers-true        After the faults, all sets have exactly the other running processes, with their current data.
- *   peers-whole-tags  No change shows only one of two tags that were set together. */
+ *   peers-whole-tags  No change shows only one of two tags that were set together.
+ *   peers-name-with-tags  No change has a name without the tag or the service that was set with it. Unless the host
+ *                     wants moves, no change of a peer that has a name lacks it. */
 #ifndef NODE_SWARM_CHECK_PEERS_H
 #define NODE_SWARM_CHECK_PEERS_H
 
@@ -39,6 +41,9 @@ struct peer_view {
 
 /* Gives two tags the same value, in one call. */
 int peers_set_tag_pair(selkie_node *node, uint32_t value);
+
+/* Sets a tag whose value is the name of the process's member. */
+int peers_tag_name(const struct process *process);
 
 void peers_on_change(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
 void peers_check_process(struct process *process);

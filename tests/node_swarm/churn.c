@@ -7,6 +7,7 @@
 
 /* The first machines are observers, whose processes run throughout. The last ones are off at first. */
 enum { MACHINES = 8, OBSERVERS = 2, SPARES = 3, ROUNDS = 3, EVENTS_PER_ROUND = 4 };
+enum { LOOP_RUNS = 12, STARTS_OF_OTHER_EVENTS = 2 * ROUNDS * EVENTS_PER_ROUND };
 
 void churn_adapt_plan(struct plan *plan) {
     plan->machine_count = MACHINES;
@@ -15,6 +16,10 @@ void churn_adapt_plan(struct plan *plan) {
     }
     plan->fault_kinds = 0;
     plan->faults_from_us = plan->faults_until_us = 0;
+    if (plan->credentials.is_on) { /* names move between machines, so all share the certificate of a group */
+        plan->credentials = (struct credentials_plan){
+            .is_on = true, .keeps_key = plan->credentials.starts_with_key, .group = bit(MACHINES) - 1};
+    }
 }
 
 /* ---- Steps ---- */
@@ -83,13 +88,36 @@ static void restart_quickly(struct world *world, struct machine *machine) {
     start_member(world, machine, machine->alias);
 }
 
-/* The second run ends when others may know of it, but do not have its data yet. */
-static void crash_repeatedly(struct world *world, struct machine *machine) {
+/* The run ends when others may know of it, but do not have its data yet. */
+static void run_briefly(struct world *world, struct machine *machine) {
+    const uint64_t latency_us = world->plan->latency_us;
+    const uint64_t handshake_us = world->plan->credentials.is_on ? 2 * latency_us : 0;
     start_member(world, machine, machine->alias);
-    run_for(world, draw_between(&world->fault_draw, 0, 6 * world->plan->latency_us));
+    run_for(world, handshake_us + draw_between(&world->fault_draw, 0, 6 * latency_us));
     crash_member(world, machine);
+}
+
+static void crash_twice(struct world *world, struct machine *machine) {
+    run_briefly(world, machine);
     run_for(world, draw_gap_us(world));
     start_member(world, machine, draw_chance(&world->fault_draw, 50) ? machine->alias : unused_alias(world));
+}
+
+/* It lasts longer than others wait for data. */
+static void crash_in_a_loop(struct world *world, struct machine *machine) {
+    const uint64_t interval_us = SELKIE_MS(DRAW_ONE_OF(&world->fault_draw, 1000, 2000, 4000));
+    const bool refuses_datagrams = draw_chance(&world->fault_draw, 25); /* which makes the others detect it first */
+    if (world->process_count + LOOP_RUNS + STARTS_OF_OTHER_EVENTS > PROCESSES_MAX) {
+        return;
+    }
+    for (unsigned run = 0; run < LOOP_RUNS; run++) {
+        run_briefly(world, machine);
+        machine->refuses_datagrams = refuses_datagrams;
+        run_for(world, interval_us);
+    }
+    if (draw_chance(&world->fault_draw, 50)) {
+        start_member(world, machine, machine->alias);
+    }
 }
 
 static void replace_before_stop(struct world *world, struct machine *machine) {
@@ -160,10 +188,19 @@ static void fail_allocations_of_observer(struct world *world, struct machine *ma
 }
 
 static void run_event(struct world *world) {
-    static void (*const events[])(struct world *, struct machine *) = {
-        stop_member,        restart_quickly,   crash_repeatedly, replace_before_stop,
-        replace_after_stop, reuse_address,     swap_addresses,   force_to_leave,
-        change_tags,        partition_network, lose_packets,     fail_allocations_of_observer};
+    static void (*const events[])(struct world *, struct machine *) = {stop_member,
+                                                                       restart_quickly,
+                                                                       crash_twice,
+                                                                       crash_in_a_loop,
+                                                                       replace_before_stop,
+                                                                       replace_after_stop,
+                                                                       reuse_address,
+                                                                       swap_addresses,
+                                                                       force_to_leave,
+                                                                       change_tags,
+                                                                       partition_network,
+                                                                       lose_packets,
+                                                                       fail_allocations_of_observer};
     struct machine *running = draw_machine(world, true);
     struct machine *spare = draw_machine(world, false);
     if (spare != NULL && (running == NULL || draw_chance(&world->fault_draw, 10))) {

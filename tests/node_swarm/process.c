@@ -363,6 +363,9 @@ static void join_cluster(struct process *process) {
     UNTIL_MEMORY_SUFFICES(process, selkie_node_set_tag(node, "role", "cache"));
     UNTIL_MEMORY_SUFFICES(process,
                           selkie_node_set_tag(node, "owner-id", serving_owner_id(process->world, process->machine)));
+    if (process->world->plan->has_churn) {
+        UNTIL_MEMORY_SUFFICES(process, peers_tag_name(process));
+    }
     if (guest == NULL) {
         UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
     }

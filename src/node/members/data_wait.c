@@ -15,8 +15,31 @@ bool data_wait_hides(const selkie_node *node, const struct selkie_member *member
     return !node->host.wants_moves && peer_is_waiting(peer_record_of(node, member->slot));
 }
 
-void data_wait_begin(selkie_node *node, const struct selkie_member *member) {
-    peer_begin_wait(node, member->slot, node->now);
+static bool stays_previous_run(const selkie_node *node, const struct selkie_member *member) {
+    return data_wait_hides(node, member) && peer_is_known(peer_record_of(node, member->slot));
+}
+
+static bool is_in_crash_loop(const selkie_node *node, const struct selkie_member *member) {
+    return peer_record_of(node, member->slot)->state == PEER_CRASH_LOOP;
+}
+
+/* Returns true if the end of the wait means FAILED for the previous run. A member that lacks the signed data that it
+ * needs is instead withdrawn after 10 s, whatever happens (P41.5). */
+static bool fails_at_timeout(const selkie_node *node, const struct selkie_member *member) {
+    return stays_previous_run(node, member) && !signed_data_is_missing(node, member);
+}
+
+/* Returns true if the wait does not end while the member is suspect. Such a member may only be paused, so it gets the
+ * host's failed_after_us. Or it is dead after a crash loop, and must not join. */
+static bool waits_out_suspicions(const selkie_node *node, const struct selkie_member *member) {
+    return fails_at_timeout(node, member) || is_in_crash_loop(node, member);
+}
+
+static uint64_t end_of_wait_us(const selkie_node *node, const struct selkie_member *member) {
+    return peer_record_of(node, member->slot)->waits_since_us + WAIT_US;
+}
+
+static void arm_timer(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_CHANGES, node->now + WAIT_US);
 }
 
@@ -40,7 +63,7 @@ void data_wait_withdraw(selkie_node *node, const struct selkie_member *member) {
 
 void data_wait_review(selkie_node *node, const struct selkie_member *member) {
     if (peer_is_waiting(peer_record_of(node, member->slot))) {
-        data_wait_begin(node, member);
+        arm_timer(node);
     } else if (signed_data_is_missing(node, member)) {
         data_wait_withdraw(node, member);
     }
@@ -64,24 +87,92 @@ static void stop_waiting(selkie_node *node, const struct selkie_member *member) 
     peer_diff_report_active(node, member);
 }
 
+/* The run that the host knows is dead, and may have been a primary, so it must not stay listed for long. RESTARTED
+ * would have no name, which programs do not expect of a peer. */
+static void fail_previous_run(selkie_node *node, const struct selkie_member *member) {
+    struct selkie_member failed = *member;
+    failed.state = SELKIE_DOWN;
+    failed.accuser = NULL;
+    peer_suspect_previous_run(node, member); /* a crash loop can outrun the probes */
+    peer_names_end(node, SELKIE_NODE_FAILED, &failed);
+    if (stays_previous_run(node, member)) {
+        return; /* there is a gap, so the timer fires again */
+    }
+    const uint64_t restarted_us = history_find(node, member->slot)->known_since;
+    if (node->now - restarted_us >= WAIT_US) {
+        peer_diff_report_active(node, member);
+    } else {
+        peer_begin_crash_loop(node, member->slot, restarted_us);
+        node_lower_deadline(node, DEADLINE_CHANGES, end_of_wait_us(node, member));
+    }
+}
+
+/* ---- Notifications ---- */
+
+void data_wait_begin(selkie_node *node, const struct selkie_member *member) {
+    if (is_in_crash_loop(node, member)) {
+        peer_extend_wait(node, member->slot);
+    } else if (fails_at_timeout(node, member) && node->now >= end_of_wait_us(node, member)) {
+        fail_previous_run(node, member);
+    } else {
+        peer_begin_wait(node, member->slot, node->now);
+    }
+    arm_timer(node);
+}
+
 void data_wait_on_data(selkie_node *node, const struct selkie_member *member) {
     stop_waiting(node, member);
 }
 
-/* A suspicion normally waits for the member's data too. But after a quick restart, the host still uses the member,
- * and has to learn of the suspicion now. A member that lacks the signed data that it needs keeps waiting, because the
- * end of its wait would report it as failed (P41.5). */
+/* After a quick restart, the host still uses the member, and has to learn of the suspicion now. The end of the wait
+ * would report a member without the signed data that it needs as failed, so that member keeps waiting (P41.5). */
 void data_wait_on_suspicion(selkie_node *node, const struct selkie_member *member) {
     const bool is_in_use = peer_record_of(node, member->slot)->status == REPORTED_ALIVE;
-    if (is_in_use && !signed_data_is_missing(node, member)) {
+    if (stays_previous_run(node, member)) {
+        peer_suspect_previous_run(node, member);
+    } else if (is_in_use && !signed_data_is_missing(node, member)) {
         stop_waiting(node, member);
     }
 }
 
-/* The start of the run is reported before its end, unless the run has no valid signed data. */
+/* The new run may have been paused, and can only send its data now. The previous run does not recover. */
+void data_wait_on_refutation(selkie_node *node, const struct selkie_member *member) {
+    if (waits_out_suspicions(node, member)) {
+        peer_extend_wait(node, member->slot);
+        arm_timer(node);
+    }
+}
+
 void data_wait_on_down(selkie_node *node, const struct selkie_member *member) {
-    if (signed_data_was_missing(node, member)) {
-        peer_end_wait(node, member->slot);
+    if (is_in_crash_loop(node, member)) {
+        peer_end_wait(node, member->slot); /* the host knows of its end already */
+        return;
+    }
+    if (stays_previous_run(node, member) || signed_data_was_missing(node, member)) {
+        peer_end_wait(node, member->slot); /* the host never hears of this run */
+    } else {
+        stop_waiting(node, member);
+    }
+    peer_diff_report_down(node, member);
+}
+
+/* ---- The timer ---- */
+
+void data_wait_after_gap(selkie_node *node, const struct selkie_member *member) {
+    if (!stays_previous_run(node, member)) {
+        return; /* it is reported when its wait ends */
+    }
+    if (peer_record_of(node, member->slot)->is_repeat_due) {
+        peer_repeat(node, member);
+    }
+    if (member->state == SELKIE_SUSPECT) {
+        peer_suspect_previous_run(node, member);
+    }
+}
+
+static void on_timeout(selkie_node *node, const struct selkie_member *member) {
+    if (fails_at_timeout(node, member)) {
+        fail_previous_run(node, member);
     } else {
         stop_waiting(node, member);
     }
@@ -92,16 +183,16 @@ void data_wait_end_overdue(selkie_node *node) {
     struct selkie_cursor cursor = {0};
     unsigned count = 0;
     while (selkie_next(node->engine, &cursor, &member)) {
-        const struct peer_record *record = peer_record_of(node, member.slot);
-        if (!peer_is_waiting(record)) {
+        if (!peer_is_waiting(peer_record_of(node, member.slot))) {
             continue;
         }
-        const uint64_t end_us = record->waits_since_us + WAIT_US;
+        const uint64_t end_us = end_of_wait_us(node, &member);
         if (end_us > node->now) {
             node_lower_deadline(node, DEADLINE_CHANGES, end_us);
             continue;
         }
-        if (is_withdrawn(node, &member)) {
+        const bool awaits_verdict = member.state == SELKIE_SUSPECT && waits_out_suspicions(node, &member);
+        if (awaits_verdict || is_withdrawn(node, &member)) {
             continue;
         }
         if (count == REPORTS_PER_WAKE) {
@@ -111,6 +202,6 @@ void data_wait_end_overdue(selkie_node *node) {
             return;
         }
         count++;
-        stop_waiting(node, &member);
+        on_timeout(node, &member);
     }
 }

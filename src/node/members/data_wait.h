@@ -1,5 +1,23 @@
 /* The wait for the data of a member that has joined or restarted. Its name and tags arrive a moment after the member
- * itself, and JOINED or RESTARTED is to have them (P31.46). This file decides what the host hears until then.
+ * itself, and JOINED or RESTARTED is to have them. This file decides what the host hears until then.
+ *
+ * A host that knows a peer relies on its name and its tags together. So after a restart, the peer *stays its previous
+ * run* until the new data arrives: each change has the generation, name and tags of that run (P31.69). Other members
+ * are reported with what we have, which may be nothing (P31.46). So are peers, if the host wants moves, as the agent
+ * does.
+ *
+ *   during the wait   a peer that stays its previous run           any other member
+ *   the data arrives  RESTARTED                                    JOINED or RESTARTED
+ *   it is suspected   SUSPECTED                                    if the host knows it as alive: the same as after
+ *                                                                  10 s, and SUSPECTED. Otherwise nothing
+ *   it refutes that   nothing, and the 10 s begin again            nothing
+ *   it goes down      FAILED or LEFT                               the same as after 10 s, and FAILED or LEFT
+ *   it restarts       nothing, or after 10 s: FAILED               nothing
+ *   10 s have passed  FAILED, but nothing while it is suspect      JOINED or RESTARTED, without its data
+ *
+ * If we report such a FAILED for a member that is still active, its latest run joins like a new member: when its data
+ * arrives, or when it has run for 10 s and is not suspect. Until then it is in the state CRASH_LOOP, and we report
+ * nothing about it.
  *
  * With credentials, a member that lacks valid signed data is *withdrawn*: it is kept from the host until such data
  * arrives (P41.5). */
@@ -8,13 +26,17 @@
 
 #include "selkie/node.h"
 
-/* Postpones the report of a member until its data arrives, and arms DEADLINE_CHANGES. */
+/* Call this for each member that becomes active or restarts. Postpones its report, and arms DEADLINE_CHANGES. */
 void data_wait_begin(selkie_node *node, const struct selkie_member *member);
 
 /* These handle the engine's notifications about a member whose data we wait for. */
 void data_wait_on_data(selkie_node *node, const struct selkie_member *member);
 void data_wait_on_suspicion(selkie_node *node, const struct selkie_member *member);
+void data_wait_on_refutation(selkie_node *node, const struct selkie_member *member);
 void data_wait_on_down(selkie_node *node, const struct selkie_member *member);
+
+/* Makes up for the changes of such a member that have fallen into a gap. */
+void data_wait_after_gap(selkie_node *node, const struct selkie_member *member);
 
 /* Reports the members whose data has not arrived in time, and sets the deadline for those that still wait. */
 void data_wait_end_overdue(selkie_node *node);

@@ -35,7 +35,7 @@ void peer_diff_report_data(selkie_node *node, const struct selkie_member *member
     if (!peer_is_known(record)) {
         return; /* its JOINED fell into a gap, and will have this data */
     }
-    const struct selkie_node_member described = peer_describe_change(node, member);
+    const struct selkie_node_member described = member_describe(node, member);
     const bool is_update = record->is_repeat_due || !has_name_and_tags(record->labels, &described);
     /* Late data can equal our report. A host that reads the list only at changes needs one anyway (P31.68). */
     const bool enters_list = record->state == PEER_UNLISTED && peer_has_data(node, member);
@@ -73,6 +73,9 @@ void peer_diff_report_active(selkie_node *node, const struct selkie_member *memb
 }
 
 void peer_diff_report_down(selkie_node *node, const struct selkie_member *member) {
+    if (signed_data_was_missing(node, member) && !peer_is_live_for_host(peer_record_of(node, member->slot))) {
+        return;
+    }
     if (member->flags & SELKIE_LEFT || signed_data_is_revoked(node, member->slot)) {
         peer_names_end(node, SELKIE_NODE_LEFT, member);
     } else {

@@ -16,7 +16,8 @@ void peer_diff_report_data(selkie_node *node, const struct selkie_member *member
  * data, and the caller reports that next. */
 void peer_diff_report_active(selkie_node *node, const struct selkie_member *member);
 
-/* Reports a member that is down as left or as failed. A revoked member counts as having left (P41.9). */
+/* Reports a member that is down as left or as failed. A revoked member counts as having left (P41.9). A member
+ * without valid signed data is only reported if the host knows its address as active. */
 void peer_diff_report_down(selkie_node *node, const struct selkie_member *member);
 
 #endif

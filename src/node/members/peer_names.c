@@ -28,7 +28,7 @@ static void repeat_peer_named(selkie_node *node, const char *name) {
 
 void peer_names_end(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
     struct name_copy name;
-    copy_name(&name, peer_describe_change(node, member).name);
+    copy_name(&name, peer_describe_end(node, member).name);
     if (peer_end(node, change, member)) {
         repeat_peer_named(node, name.text);
     }
@@ -36,7 +36,7 @@ void peer_names_end(selkie_node *node, enum selkie_node_change change, const str
 
 void peer_names_forget(selkie_node *node, const struct selkie_member *member) {
     struct name_copy name;
-    copy_name(&name, peer_describe_change(node, member).name);
+    copy_name(&name, peer_describe_end(node, member).name);
     if (peer_forget(node, member)) {
         repeat_peer_named(node, name.text);
     }

@@ -1,14 +1,15 @@
 /* What the host knows of each other member. A *peer* is a member that the host
  * knows as live: it has got JOINED, and no LEFT or FAILED since (P31.68).
  *
- *                wait              join                wait
- *     NONE  ----------->  JOINING ------>  LISTED  ----------->  RESTARTING
- *       ^                                   |   ^                   |   |
- *       |                                   |   '-- end of wait ----'   |
- *       '--------------- end ---------------'---------------------------'
+ *            begin_wait            join           begin_wait
+ *     NONE ------------> JOINING -------> LISTED ------------> RESTARTING
+ *      ^                                   |  ^                  |  |  |
+ *      |                                   |  '---- end_wait ----'  |  | end, begin_crash_loop
+ *      +------------------ end ------------+------------------------'  v
+ *      '------------------ end_wait ------------------------------ CRASH_LOOP
  *
- * A member that is reported without its data becomes UNLISTED instead of LISTED, until an update brings that data. In
- * between, a wait makes it UNLISTED_RESTARTING.
+ * A member that joins without its data becomes UNLISTED instead of LISTED, until an update brings that data. Meanwhile,
+ * begin_wait makes it UNLISTED_RESTARTING. Every wait ends with end_wait, also before a join.
  *
  * Only the functions of peer_transitions.h change a record. */
 #ifndef SELKIE_NODE_MEMBERS_PEER_STATE_H
@@ -23,6 +24,7 @@ enum peer_state {
     PEER_RESTARTING,          /* a listed peer with a new run, for whose data we wait */
     PEER_UNLISTED,            /* a peer that was reported without its data (P31.46) */
     PEER_UNLISTED_RESTARTING, /* the same with a new run, for whose data we wait */
+    PEER_CRASH_LOOP,          /* no peer: it kept restarting, and was reported as failed. We still wait for its data */
 };
 
 /* The status that the host was last told, in this run or, according to the snapshot, in the previous one. */
@@ -44,7 +46,7 @@ struct peer_record {
     uint64_t generation;
     struct peer_labels *labels; /* NULL unless it is a peer */
     bool is_impaired;
-    bool is_repeat_due; /* peer_repeat could not report it yet */
+    bool is_repeat_due; /* peer_repeat could not report it, and no change has brought its labels since */
 };
 
 static inline bool peer_is_listed(const struct peer_record *record) {

@@ -10,18 +10,11 @@ bool peer_has_data(const selkie_node *node, const struct selkie_member *member) 
     return selkie_member_data(node->engine, member->identity, &size) != NULL;
 }
 
-/* A peer ends under the name that the host knows, and keeps that name after a restart until its data arrives (P31.69).
- * It does not keep its tags and services, which were claims of the previous run. */
-struct selkie_node_member peer_describe_change(const selkie_node *node, const struct selkie_member *member) {
-    struct selkie_node_member described = member_describe(node, member);
-    const struct peer_record *record = peer_record_of(node, member->slot);
-    if (!peer_is_known(record) || node->host.wants_moves) {
-        return described;
+struct selkie_node_member peer_describe_end(const selkie_node *node, const struct selkie_member *member) {
+    if (peer_is_known(peer_record_of(node, member->slot)) && !node->host.wants_moves) {
+        return member_describe_reported_run(node, member);
     }
-    if (member->state == SELKIE_DOWN || !peer_has_data(node, member)) {
-        described.name = record->labels->name;
-    }
-    return described;
+    return member_describe(node, member);
 }
 
 /* ---- Changing a record ---- */
@@ -89,6 +82,10 @@ static void note_report(struct peer_record *record, enum selkie_node_change chan
         record->status = status_for_host(member);
         record->generation = selkie_inet_generation(&member->address);
         record->is_impaired = member->is_impaired != 0;
+        record->is_repeat_due = false;
+        break;
+    case SELKIE_NODE_UPDATED:
+        record->is_repeat_due = false;
         break;
     case SELKIE_NODE_SUSPECTED:
     case SELKIE_NODE_RECOVERED:
@@ -105,7 +102,6 @@ static void note_report(struct peer_record *record, enum selkie_node_change chan
     default:
         break;
     }
-    record->is_repeat_due = false;
 }
 
 /* Queues a change, and notes that the host knows it. Returns false, and leaves a gap, if there is no memory. */
@@ -122,7 +118,7 @@ static bool report(selkie_node *node, struct peer_record *record, enum selkie_no
 /* Reports a change after which the member is a peer, with the labels of that change. */
 static void report_with_labels(selkie_node *node, struct peer_record *record, enum selkie_node_change change,
                                const struct selkie_member *member) {
-    const struct selkie_node_member described = peer_describe_change(node, member);
+    const struct selkie_node_member described = member_describe(node, member);
     struct peer_labels *labels = copy_labels(node, &described);
     if (labels == NULL) {
         change_queue_note_gap(node);
@@ -150,6 +146,19 @@ void peer_begin_wait(selkie_node *node, uint32_t slot, uint64_t since_us) {
     } else {
         record->state = PEER_JOINING;
     }
+}
+
+void peer_extend_wait(selkie_node *node, uint32_t slot) {
+    struct peer_record *record = record_at(node, slot);
+    SELKIE_ASSERT(peer_is_waiting(record));
+    record->waits_since_us = node->now;
+}
+
+void peer_begin_crash_loop(selkie_node *node, uint32_t slot, uint64_t since_us) {
+    struct peer_record *record = record_at(node, slot);
+    SELKIE_ASSERT(record->state == PEER_NONE && record->status == REPORTED_DOWN);
+    record->state = PEER_CRASH_LOOP;
+    record->waits_since_us = since_us;
 }
 
 void peer_end_wait(selkie_node *node, uint32_t slot) {
@@ -200,25 +209,35 @@ void peer_update(selkie_node *node, enum selkie_node_change change, const struct
     if (peer_is_known(record) && !peer_is_waiting(record)) {
         report_with_labels(node, record, change, member);
     } else { /* NAME_TAKEN does not wait for the data if the host wants moves */
-        const struct selkie_node_member described = peer_describe_change(node, member);
+        const struct selkie_node_member described = member_describe(node, member);
         (void)report(node, record, change, &described);
     }
+}
+
+/* After a revocation or a change of our credential, members are reviewed one by one. So a peer's labels can be invalid
+ * before its end has been reported, and must then not be shown as those of a live member again (P41.5). */
+static bool may_show_labels(const selkie_node *node, uint32_t slot) {
+    return signed_data_still_accepts(node, slot, record_at(node, slot)->labels->certified_name);
+}
+
+void peer_suspect_previous_run(selkie_node *node, const struct selkie_member *member) {
+    struct peer_record *record = record_at(node, member->slot);
+    if (record->status == REPORTED_SUSPECT || node->changes.has_gaps || !may_show_labels(node, member->slot)) {
+        return;
+    }
+    struct selkie_member suspect = *member;
+    suspect.state = SELKIE_SUSPECT;
+    const struct selkie_node_member described = member_describe_reported_run(node, &suspect);
+    (void)report(node, record, SELKIE_NODE_SUSPECTED, &described);
 }
 
 void peer_repeat(selkie_node *node, const struct selkie_member *peer) {
     struct peer_record *record = record_at(node, peer->slot);
     record->is_repeat_due = true;
-    /* After a revocation or a change of our credential, members are reviewed one by one. So this peer's end may be
-     * about to be reported too (P41.5). */
-    if (!signed_data_still_accepts(node, peer->slot, record->labels->certified_name)) {
-        return;
+    if (!node->changes.has_gaps && may_show_labels(node, peer->slot)) {
+        const struct selkie_node_member described = member_describe_peer(node, peer);
+        (void)report(node, record, SELKIE_NODE_UPDATED, &described);
     }
-    if (node->changes.has_gaps) {
-        change_queue_note_gap(node);
-        return;
-    }
-    const struct selkie_node_member described = member_describe_peer(node, peer);
-    (void)report(node, record, SELKIE_NODE_UPDATED, &described);
 }
 
 bool peer_end(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
@@ -226,7 +245,7 @@ bool peer_end(selkie_node *node, enum selkie_node_change change, const struct se
     if (record == NULL) {
         return false;
     }
-    const struct selkie_node_member described = peer_describe_change(node, member);
+    const struct selkie_node_member described = peer_describe_end(node, member);
     if (!report(node, record, change, &described)) {
         return false;
     }
@@ -240,7 +259,7 @@ bool peer_forget(selkie_node *node, const struct selkie_member *member) {
         return false;
     }
     struct peer_record *record = record_at(node, member->slot);
-    const struct selkie_node_member described = peer_describe_change(node, member);
+    const struct selkie_node_member described = peer_describe_end(node, member);
     const enum selkie_node_change end = member_has_left(node, member) ? SELKIE_NODE_LEFT : SELKIE_NODE_FAILED;
     if (peer_is_live_for_host(record) && !report(node, record, end, &described)) {
         return false;

@@ -10,15 +10,22 @@
  * another member at this address. */
 bool peer_has_data(const selkie_node *node, const struct selkie_member *member);
 
-/* Describes a member for a change. */
-struct selkie_node_member peer_describe_change(const selkie_node *node, const struct selkie_member *member);
+/* Describes a member for LEFT, FAILED and FORGOTTEN. A peer ends as the run that the host knows, unless the host wants
+ * moves (P31.69). */
+struct selkie_node_member peer_describe_end(const selkie_node *node, const struct selkie_member *member);
 
 /* ---- Transitions that report nothing ---- */
 
 /* NONE -> JOINING, LISTED -> RESTARTING. A wait that is under way keeps its start. */
 void peer_begin_wait(selkie_node *node, uint32_t slot, uint64_t since_us);
 
-/* JOINING -> NONE, RESTARTING -> LISTED. The caller then reports what has changed. */
+/* Counts the wait that is under way from now. */
+void peer_extend_wait(selkie_node *node, uint32_t slot);
+
+/* NONE -> CRASH_LOOP, right after peer_end. */
+void peer_begin_crash_loop(selkie_node *node, uint32_t slot, uint64_t since_us);
+
+/* JOINING or CRASH_LOOP -> NONE, RESTARTING -> LISTED. The caller then reports what has changed. */
 void peer_end_wait(selkie_node *node, uint32_t slot);
 
 /* UNLISTED -> LISTED, for late data that equals what we have reported. */
@@ -37,6 +44,9 @@ void peer_join(selkie_node *node, const struct selkie_member *member);
 
 /* Reports any other change of a live member. A peer is LISTED afterwards if we have its data, and otherwise not. */
 void peer_update(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member);
+
+/* Reports SUSPECTED for the run that the host knows, unless the host knows that already. The peer stays RESTARTING. */
+void peer_suspect_previous_run(selkie_node *node, const struct selkie_member *member);
 
 /* Reports a peer as UPDATED, although it has not changed (P31.70). If that is not possible now, sets is_repeat_due. */
 void peer_repeat(selkie_node *node, const struct selkie_member *peer);

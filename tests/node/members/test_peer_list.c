@@ -95,12 +95,35 @@ static void inject_gossip(struct selkie_inet identity, enum selkie_state said) {
     assert_int_equal(call_end(node, selkie_apply_many(node->engine, &member, 1, false)), 0);
 }
 
+/* Returns the identity that the observer's engine has for a member. */
+static struct selkie_inet latest_run(unsigned member) {
+    struct selkie_member known;
+    assert_true(selkie_find(node_of(OBSERVER)->engine, &network.members[member].address, &known));
+    return node_identity_of(&known);
+}
+
 /* The observer learns of a new run, which has crashed before it could send its data. */
 static void restart_without_data(unsigned member) {
-    struct selkie_inet identity = *node_self(node_of(member));
-    network_crash(&network, member);
+    struct selkie_inet identity = latest_run(member);
+    if (node_of(member) != NULL) {
+        network_crash(&network, member);
+    }
     selkie_inet_set_generation(&identity, selkie_inet_generation(&identity) + 1);
     inject_gossip(identity, SELKIE_ALIVE);
+}
+
+static void restart_repeatedly(unsigned member, unsigned runs, uint64_t interval_us) {
+    for (unsigned run = 0; run < runs; run++) {
+        restart_without_data(member);
+        network_run(&network, interval_us);
+    }
+}
+
+/* A suspicion in this pair outlasts the wait for data. */
+static void form_pair_with_long_timeout(void) {
+    network_init(&network, MEMBERS, 1);
+    network.options.failed_after_us = SELKIE_S(30);
+    start_pair();
 }
 
 /* ---- The list ---- */
@@ -177,11 +200,10 @@ NETWORK_TEST(a_member_that_is_reported_without_its_data_is_listed_once_that_has_
     start_member(OLD, "db", NULL);
     start_member(NEW, "web", "b");
     network_run(&network, SELKIE_S(10));
-    expect_changes("restarted db@1() joined @2() ");
+    expect_changes("failed db@1(a) joined @1() joined @2() ");
     assert_string_equal(list_peers(), "");
     network.on_datagram = NULL;
     network_run(&network, SELKIE_S(90));
-    /* The data of "db" has nothing new, but a program that reads the list at each change must not miss it. */
     assert_non_null(strstr(changes, "updated db@1() "));
     assert_non_null(strstr(changes, "updated web@2(b) "));
     assert_string_equal(list_peers(), "db@1() web@2(b) ");
@@ -201,6 +223,19 @@ NETWORK_TEST(a_new_run_is_not_listed_with_the_data_of_the_member_that_failed_at_
     assert_string_equal(list_peers(), "web@1(b) ");
 }
 
+/* A program that reads the list at each change must not miss it.
+ * Rules: P31.68 */
+NETWORK_TEST(late_data_that_has_nothing_new_is_reported_when_the_peer_enters_the_list) {
+    form_pair();
+    fail_member(OLD);
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "db", "a");
+    network_run(&network, SELKIE_S(10));
+    network.on_datagram = NULL;
+    network_run(&network, SELKIE_S(90));
+    expect_changes("failed db@1(a) joined db@1(a) updated db@1(a) ");
+}
+
 /* Rules: P31.68 */
 NETWORK_TEST(the_node_keeps_the_list_also_for_a_host_without_changed) {
     network_init(&network, MEMBERS, 1);
@@ -209,6 +244,125 @@ NETWORK_TEST(the_node_keeps_the_list_also_for_a_host_without_changed) {
     start_member(NEW, "db", "b");
     fail_member(OLD);
     assert_string_equal(list_peers(), "db@2(b) ");
+}
+
+/* ---- Restarts without data ---- */
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_peer_without_new_data_is_suspected_and_fails_as_its_previous_run) {
+    form_pair_with_long_timeout();
+    const struct member *observer = &network.members[OBSERVER];
+    const struct selkie_inet previous_run = first_peer().address;
+    restart_without_data(OLD);
+    network_run(&network, SELKIE_S(29)); /* it is only suspect, so it keeps its 30 s */
+    expect_changes("");
+    assert_int_equal(observer->changes[SELKIE_NODE_SUSPECTED], 1);
+    assert_memory_equal(&observer->last.address, &previous_run, sizeof previous_run);
+    assert_int_equal(first_peer().status, SELKIE_MEMBER_SUSPECT);
+    network_run(&network, SELKIE_S(60));
+    expect_changes("failed db@1(a) ");
+    assert_memory_equal(&observer->last.address, &previous_run, sizeof previous_run);
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_new_run_that_is_first_heard_of_as_left_ends_the_previous_run) {
+    form_pair();
+    struct selkie_inet identity = *node_self(node_of(OLD));
+    network_crash(&network, OLD);
+    selkie_inet_set_generation(&identity, selkie_inet_generation(&identity) + 1);
+    const struct selkie_member left = {.struct_size = sizeof left,
+                                       .identity = &identity,
+                                       .incarnation = UINT16_MAX,
+                                       .state = SELKIE_DOWN,
+                                       .flags = SELKIE_LEFT};
+    selkie_node *node = call_begin(node_of(OBSERVER));
+    assert_int_equal(call_end(node, selkie_apply_many(node->engine, &left, 1, false)), 0);
+    expect_changes("left db@1(a) ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_peer_in_a_crash_loop_fails_once_after_ten_seconds_and_joins_when_it_runs_again) {
+    form_pair_with_long_timeout();
+    restart_repeatedly(OLD, 99, SELKIE_MS(100)); /* too fast for any probe */
+    expect_changes("");
+    assert_string_equal(list_peers(), "db@1(a) ");
+    restart_repeatedly(OLD, 2, SELKIE_MS(100));
+    expect_changes("failed db@1(a) ");
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_SUSPECTED], 1);
+    assert_string_equal(list_peers(), "");
+    restart_repeatedly(OLD, 10, SELKIE_S(4));
+    expect_changes("");
+    start_member(OLD, "db", "b");
+    expect_changes("joined db@1(b) ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_crash_loop_whose_runs_are_suspected_fails_at_the_first_restart_after_ten_seconds) {
+    form_pair_with_long_timeout();
+    for (unsigned run = 0; run < 2; run++) {
+        restart_without_data(OLD);
+        inject_gossip(latest_run(OLD), SELKIE_SUSPECT);
+        network_run(&network, SELKIE_S(7));
+    }
+    expect_changes("");
+    restart_without_data(OLD);
+    expect_changes("failed db@1(a) ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_crash_loop_that_ends_for_good_has_no_second_failure) {
+    form_pair_with_long_timeout();
+    restart_repeatedly(OLD, 12, SELKIE_S(1));
+    inject_gossip(latest_run(OLD), SELKIE_SUSPECT);
+    network_run(&network, SELKIE_S(300));
+    struct selkie_node_member member;
+    assert_true(selkie_node_find(node_of(OBSERVER), &network.members[OLD].address, &member));
+    assert_int_equal(member.status, SELKIE_MEMBER_FAILED);
+    expect_changes("failed db@1(a) ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_run_that_outlasts_a_crash_loop_joins_after_ten_seconds_even_without_data) {
+    form_pair();
+    restart_repeatedly(OLD, 12, SELKIE_S(1));
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "db", "b");
+    network_run(&network, SELKIE_S(6));
+    expect_changes("failed db@1(a) ");
+    network_run(&network, SELKIE_S(2));
+    expect_changes("joined @1() ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(a_new_run_that_was_paused_gets_ten_more_seconds_for_its_data) {
+    form_pair_with_long_timeout();
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "db", "b");
+    network.members[OLD].paused_until = network.now + SELKIE_S(15);
+    network_run(&network, SELKIE_S(24));
+    expect_changes("");
+    assert_int_equal(first_peer().status, SELKIE_MEMBER_SUSPECT); /* the previous run does not recover */
+    network_run(&network, SELKIE_S(4));
+    expect_changes("failed db@1(a) joined @1() ");
+}
+
+/* Rules: P31.69, P31.70, P31.51 */
+NETWORK_TEST(the_changes_of_a_previous_run_come_when_there_is_memory_again) {
+    form_pair_with_long_timeout();
+    start_member(NEW, "db", "b");
+    leave_cluster(OLD);
+    changes[0] = '\0';
+    restart_without_data(NEW);
+    const struct selkie_inet old = latest_run(OLD);
+    selkie_node *node = call_begin(node_of(OBSERVER));
+    change_queue_note_gap(node);
+    assert_int_equal(call_end(node, selkie_forget(node->engine, &old)), 0);
+    inject_gossip(latest_run(NEW), SELKIE_SUSPECT);
+    expect_changes("forgotten db@1(a) ");
+    assert_int_equal(first_peer().status, SELKIE_MEMBER_ALIVE);
+    network_run(&network, SELKIE_MS(1100));
+    expect_changes("updated db@2(b) ");
+    assert_int_equal(first_peer().status, SELKIE_MEMBER_SUSPECT);
 }
 
 /* ---- Names ---- */
@@ -220,14 +374,6 @@ NETWORK_TEST(another_name_at_the_address_of_a_peer_is_a_restart_and_no_failure) 
     network_run(&network, SELKIE_S(30));
     expect_changes("restarted web@1(b) ");
     assert_string_equal(list_peers(), "web@1(b) ");
-}
-
-/* Rules: P31.69 */
-NETWORK_TEST(a_peer_without_new_data_has_the_name_of_its_previous_run_and_no_tags) {
-    form_pair();
-    restart_without_data(OLD);
-    network_run(&network, SELKIE_S(40));
-    expect_changes("restarted db@1() failed db@1() ");
 }
 
 /* Rules: P31.70 */
@@ -307,6 +453,18 @@ NETWORK_TEST(updated_also_follows_for_a_certified_peer_that_is_restarting) {
     restart_without_data(NEW);
     leave_cluster(OLD);
     expect_changes("left m1@1(a) updated m1@2(b) ");
+}
+
+/* Rules: P31.69, P41.5 */
+NETWORK_TEST(a_certified_peer_without_new_data_is_suspected_and_withdrawn_as_its_previous_run) {
+    form_certified_twins();
+    leave_cluster(OLD);
+    changes[0] = '\0';
+    restart_without_data(NEW);
+    network_run(&network, SELKIE_S(4));
+    assert_int_equal(first_peer().status, SELKIE_MEMBER_SUSPECT);
+    restart_repeatedly(NEW, 7, SELKIE_S(1));
+    expect_changes("failed m1@2(b) forgotten @2() ");
 }
 
 /* Rules: P31.69, P31.70 */

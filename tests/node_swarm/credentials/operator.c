@@ -22,11 +22,12 @@ const char *operator_certified_name(const struct world *world, const struct mach
 }
 
 const char *operator_member_name(const struct machine *machine, char name[NAME_SIZE]) {
+    const char *suffix = machine->has_group_suffix ? &GROUP_NAME[1] : "";
     if (machine->alias != 0) {
-        snprintf(name, NAME_SIZE, "n%u", (unsigned char)machine->alias);
+        snprintf(name, NAME_SIZE, "n%u%s", (unsigned char)machine->alias, suffix);
         return name;
     }
-    snprintf(name, NAME_SIZE, "%s%s", machine->name, machine->has_group_suffix ? &GROUP_NAME[1] : "");
+    snprintf(name, NAME_SIZE, "%s%s", machine->name, suffix);
     return name;
 }
 
@@ -63,7 +64,8 @@ void operator_init(struct world *world) {
         machine->has_group_suffix = is_in_group(world, machine) && !plan->renames_group;
         machine->trust.has_key = !plan->is_on || plan->starts_with_key;
         if (!machine->trust.has_key) {
-            machine->key_count = 0;
+            machine->trust.has_key = plan->keeps_key;
+            machine->key_count = plan->keeps_key ? 1 : 0;
             machine->trust.authorities = bit(1) | bit(state->latest_authority);
             install(world, machine, (plan->of_second & bit(machine->index)) != 0 ? 2 : 1, 1);
         }

@@ -7,7 +7,7 @@
 
 #include "node_swarm/basics.h"
 
-enum { CREDENTIAL_TEXT_SIZE = 4 * SELKIE_CREDENTIAL_SIZE, NAME_SIZE = 8, AUTHORITIES_MAX = 20 /* in a run */ };
+enum { CREDENTIAL_TEXT_SIZE = 4 * SELKIE_CREDENTIAL_SIZE, NAME_SIZE = 12, AUTHORITIES_MAX = 20 /* in a run */ };
 
 struct fault;
 

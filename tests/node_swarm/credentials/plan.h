@@ -30,6 +30,7 @@ struct intrusion_plan {
 struct credentials_plan {
     bool is_on;
     bool starts_with_key;     /* and migrates */
+    bool keeps_key;           /* beside the credentials, as in the middle of a migration. Only with --churn */
     uint64_t group;           /* the set of machines that share the certificate *.web */
     uint64_t of_second;       /* the set of machines whose first credential is from a second authority */
     uint64_t listed;          /* the set of machines whose rights are a list instead of `all` */
