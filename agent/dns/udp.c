@@ -32,8 +32,13 @@ struct datagram {
 
 /* ---- The destination address of a query ---- */
 
+/* A socket that is bound to one address must not name the source of a response: FreeBSD would refuse to send it, and
+ * macOS would open the socket to all addresses. So only a wildcard socket asks for the destination address. */
 static void enable_destination_address(int socket, const struct selkie_inet *at) {
     static const int yes = 1;
+    if (!selkie_inet_is_unspecified(at)) {
+        return;
+    }
     if (selkie_inet_is_v4(at)) {
         socket_enable_destination_v4(socket);
     } else {
@@ -86,7 +91,8 @@ static bool respond(struct dns_udp *udp, struct datagram *datagram) {
     struct iovec response = {(void *)reply->bytes, reply->size};
     struct msghdr message = datagram->message;
     message.msg_name = &datagram->from; /* the datagram may have been copied */
-    message.msg_control = datagram->control;
+    /* macOS and FreeBSD refuse an empty control buffer. */
+    message.msg_control = message.msg_controllen > 0 ? datagram->control : NULL;
     message.msg_iov = &response;
     if (reply->size > 0) {
         (void)sendmsg(udp->socket, &message, MSG_DONTWAIT);
