@@ -1,6 +1,7 @@
 #include "agent/http/tcp_socket.h"
 
 #include "agent/base/address_text.h"
+#include "cli/platform/sockets.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -69,7 +70,7 @@ int tcp_socket_open(const char *text, unsigned port, struct selkie_inet *bound, 
         return -1;
     }
     int file = listen_at(bound);
-    if (file < 0 && errno == EAFNOSUPPORT && text[0] == ':' && text[1] != ':') { /* all addresses, without IPv6 */
+    if (file < 0 && socket_lacks_family(errno) && text[0] == ':' && text[1] != ':') { /* all addresses, without IPv6 */
         char ipv4[TEXT_SIZE];
         snprintf(ipv4, sizeof ipv4, "0.0.0.0%s", text);
         (void)address_text_read(ipv4, port, bound, error);

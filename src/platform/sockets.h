@@ -8,7 +8,8 @@
 #include "platform/errors.h"
 #include "selkie/inet.h"
 
-/* Returns a socket that does not block and that child processes do not inherit, or -1. */
+/* Returns a socket that does not block and that child processes do not inherit, or -1. EAFNOSUPPORT: the system lacks
+ * the family. */
 static inline int socket_open(int family);
 
 /* Leaves errno as it is. */

@@ -8,6 +8,8 @@ import subprocess
 import unittest
 
 import _agents
+import _dns
+import _other_systems
 from _agents import _selkie, until
 
 
@@ -65,6 +67,29 @@ class Cluster(unittest.TestCase):
         until(lambda: first.members().get(second.address) == "alive", first)
         until(lambda: "none of the keys" in first.text(), first)
         self.assertNotIn(stranger.address, first.members())
+
+
+class OnFreeBsd(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.environment = _other_systems.environment(self.agents.folder)
+
+    def test_dns_answers_at_one_address_and_at_all_addresses(self):
+        agent = self.agents.start("--name", "a", "--dns", "127.0.0.1:0,0.0.0.0:0", environment=self.environment)
+        one, wildcard = agent.json("info")["dns"]
+        for address in one, wildcard.replace("0.0.0.0", "127.0.0.5"):
+            self.assertEqual(_dns.ask(address, "a.node.selkie"), ("NOERROR", 1))
+
+    def test_in_a_jail_without_ipv6_an_agent_listens_on_all_ipv4_addresses(self):
+        key = self.agents.folder / "cluster.key"
+        key.touch(0o600)
+        key.write_text(_selkie.run("keygen")[1])
+        flags = "--key", key, "--advertise", "127.0.0.1", "--http", ":0", "--dns", ":0"
+        info = self.agents.start(*flags, bind=":0", environment=self.environment).json("info")
+        for address in info["http"], *info["dns"]:
+            self.assertRegex(address, r"^0\.0\.0\.0:")
+        code, _, err = _selkie.run("validate", *flags, env=os.environ | self.environment)
+        self.assertEqual(code, 0, err)
 
 
 class Refusals(unittest.TestCase):

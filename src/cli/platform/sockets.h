@@ -2,6 +2,7 @@
 #ifndef SELKIE_CLI_PLATFORM_SOCKETS_H
 #define SELKIE_CLI_PLATFORM_SOCKETS_H
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <sys/socket.h>
@@ -14,12 +15,18 @@
 #define PLATFORM_RUN_DIRECTORY "/var/run"
 #endif
 
+/* Returns true if this errno of `socket` means that the system lacks the address family, such as IPv6. A FreeBSD jail
+ * reports that as EPROTONOSUPPORT. */
+static inline bool socket_lacks_family(int error) {
+    return error == EAFNOSUPPORT || error == EPROTONOSUPPORT;
+}
+
 /* Gets the user at the other end of a Unix socket. */
 bool socket_peer_uid(int socket, uid_t *uid);
 
 /* The kernel buffers megabytes for a TCP client that has stalled or vanished, which hides that from the sender. Linux
- * reports them with TIOCOUTQ. The fallback keeps the buffer small, so that the sender's writes stall. TCP_USER_TIMEOUT
- * is no alternative: it also resets steady readers whose window opens in small steps. */
+ * reports them with TIOCOUTQ. Elsewhere, and under gVisor, this keeps the buffer small, so that the sender's writes
+ * stall. TCP_USER_TIMEOUT is no alternative: it also resets steady readers whose window opens in small steps. */
 void socket_expose_stalls(int socket);
 
 /* Makes recvmsg report the IPv4 address that a datagram was sent to. */

@@ -18,6 +18,9 @@ static inline void socket_close(int socket) {
 /* macOS has no SOCK_CLOEXEC. */
 static inline int socket_open(int family) {
     const int opened = socket(family, SOCK_DGRAM, 0);
+    if (opened < 0 && errno == EPROTONOSUPPORT) { /* how a FreeBSD jail reports that it lacks the family */
+        errno = EAFNOSUPPORT;
+    }
     if (opened >= 0 && (fcntl(opened, F_SETFD, FD_CLOEXEC) != 0 || fcntl(opened, F_SETFL, O_NONBLOCK) != 0)) {
         socket_close(opened);
         return -1;
