@@ -42,6 +42,9 @@ static inline void code_keep_loaded(void);
 /* Waits until a loop has events, without running it. A negative timeout never ends. */
 static inline void loop_wait(uv_loop_t *loop, int timeout_ms);
 
+/* Closes the descriptor of a parent's loop in the child of a fork, if the child has inherited it. */
+static inline void loop_close_in_child(const uv_loop_t *loop);
+
 /* Writes to stderr only if that cannot block. Windows cannot tell, so there the text goes to a debugger. */
 static inline void stderr_try_write(const char *text);
 

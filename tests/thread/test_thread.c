@@ -533,6 +533,13 @@ TEST(nodes_can_start_and_stop_a_thousand_times) {
 
 /* ---- Processes and signals ---- */
 
+/* On macOS and FreeBSD, a child does not inherit the loop's kqueue, so that number may belong to another file. */
+#ifdef SELKIE_PORTABLE
+static const bool child_inherits_loop = false;
+#else
+static const bool child_inherits_loop = true;
+#endif
+
 /* The port of the node is free for another program when the parent ends, because the fork closes the child's copy. */
 static void in_the_child(selkie_thread *thread) {
     bool is_correct = selkie_thread_set_tag(thread, "a", "b") == SELKIE_NODE_E_FORKED &&
@@ -548,8 +555,11 @@ static void in_the_child(selkie_thread *thread) {
     selkie_members_free(members);
     is_correct &= selkie_thread_wait(thread, UINT64_MAX) == NULL && fcntl(thread->socket, F_GETFD) == -1;
     int reused = dup2(STDIN_FILENO, thread->socket);
+    const int loop_file = uv_backend_fd(&thread->loop);
     selkie_thread_stop(thread, ENOUGH);
     is_correct &= fcntl(reused, F_GETFD) != -1;
+    const bool is_loop_file_closed = fcntl(loop_file, F_GETFD) == -1;
+    is_correct &= is_loop_file_closed == child_inherits_loop;
     _exit(is_correct ? 0 : 1);
 }
 

@@ -77,7 +77,17 @@ static inline void code_keep_loaded(void) {
 static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
     (void)wakeup_wait(uv_backend_fd(loop), timeout_ms);
 }
+
+static inline void loop_close_in_child(const uv_loop_t *loop) {
+    close(uv_backend_fd(loop));
+}
 #else
+/* A child does not inherit a kqueue. Its number may belong to another file by now, such as a pipe that libuv's own fork
+ * handler has opened. */
+static inline void loop_close_in_child(const uv_loop_t *loop) {
+    (void)loop;
+}
+
 _Static_assert(sizeof(fd_set) * 8 == FD_SETSIZE, "an array of sets is one larger set");
 
 /* The descriptor is a kqueue, which the poll of macOS does not support. It may be too high for one fd_set; macOS

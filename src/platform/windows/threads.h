@@ -69,6 +69,10 @@ static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
     }
 }
 
+static inline void loop_close_in_child(const uv_loop_t *loop) {
+    (void)loop;
+}
+
 static inline void stderr_try_write(const char *text) {
     OutputDebugStringA(text);
 }
