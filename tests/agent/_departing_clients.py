@@ -183,7 +183,7 @@ def peek(client):
 class Server:
     """An agent with each kind of listener."""
 
-    def __init__(self, case, agents, name, *flags):
+    def __init__(self, case, agents, name, *flags, **options):
         self.case = case
         token = agents.folder / "token"
         token.write_text(TOKEN)
@@ -195,7 +195,8 @@ class Server:
         (agents.folder / "consul.d").mkdir(exist_ok=True)
         flags += ("--consul-config-dir", agents.folder / "consul.d")
         self.address = _loopback.member_address()
-        self.agent = agents.start("--name", "one", *_consul_api.EVERYTHING, *flags, name=name, bind=self.address)
+        flags = ("--name", "one", *_consul_api.EVERYTHING, *flags)
+        self.agent = agents.start(*flags, name=name, bind=self.address, **options)
         self.addresses = {
             "control": str(self.agent.socket),
             "client": str(paths[0]),
@@ -274,8 +275,8 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
 
-    def start(self, *flags):
-        return Server(self, self.agents, f"agent{len(self.agents.all)}", *flags)
+    def start(self, *flags, **options):
+        return Server(self, self.agents, f"agent{len(self.agents.all)}", *flags, **options)
 
     def start_running(self):
         server = self.start("--election", "db quorum=1", "--election", "cron quorum=1 supervised")

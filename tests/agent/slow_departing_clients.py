@@ -2,18 +2,22 @@
 
 import concurrent.futures
 import contextlib
+import ctypes
 import functools
 import math
 import socket
+import struct
 import time
 import unittest
 
 import _departing_clients
 import _kv
+import _other_systems
 from _agents import request, until
 from _departing_clients import Row, close, half_close, read_all, reset, stall
 
 SLOW_S = 14  # a reader that shows no progress is disconnected after 10 s
+SO_ATTACH_FILTER, SO_DETACH_FILTER = 26, 27
 
 
 class Table(_departing_clients.Case):
@@ -47,6 +51,15 @@ def read_slowly(client, bytes_per_s, duration_s=SLOW_S):
     return data
 
 
+@contextlib.contextmanager
+def outage(client):
+    """Meanwhile the client's kernel drops all packets of this connection, as a network that is down does."""
+    drop = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))  # in BPF: return 0
+    client.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(drop)))
+    yield
+    client.setsockopt(socket.SOL_SOCKET, SO_DETACH_FILTER, 0)
+
+
 class SlowReaders(_departing_clients.Case):
     def test_a_steady_reader_over_tcp_gets_a_whole_listing_and_a_stalled_one_does_not(self):
         server = self.start_running()
@@ -57,6 +70,13 @@ class SlowReaders(_departing_clients.Case):
         self.assertEqual((read_slowly(steady, 64000) + read_all(steady))[-3:], b"]}\n")
         for client in stalled:  # only a reset frees the kernel's buffer
             self.assertRaises(ConnectionResetError, read_all, client)
+
+    def test_a_steady_reader_gets_a_whole_listing_under_gvisor(self):
+        server = self.start(environment=_other_systems.environment(self.agents.folder))
+        for number in range(600):  # more than the kernel buffers by default
+            _kv.put(server.agent, f"key{number}", 16000 * "v")
+        steady = server.send("http", Row("GET /v1/kv"))
+        self.assertEqual((read_slowly(steady, 64000) + read_all(steady))[-3:], b"]}\n")
 
     def test_steady_readers_with_small_buffers_get_the_end_of_a_listing_and_of_a_response(self):
         """Their windows open in steps that TCP_USER_TIMEOUT ignores. The kernel sends the end after the close."""
@@ -88,6 +108,16 @@ class SlowReaders(_departing_clients.Case):
         self.assertIn(b"filler", stalled.recv(2000, socket.MSG_WAITALL))
         with contextlib.suppress(ConnectionResetError):
             self.assertFalse(any(b"too-late" in line for line in stalled.makefile("rb")))
+
+    def test_a_watcher_gets_its_change_and_the_end_of_its_watch_after_an_outage(self):
+        server = self.start_running()
+        watcher = server.send("http", Row("GET /v1/kv/watch", "?prefix=flags/"))
+        lines = self.enterContext(watcher.makefile("rb"))
+        self.assertTrue(any(b'"synced"' in line for line in lines))
+        with outage(watcher):
+            _kv.put(server.agent, "flags/checkout")
+            time.sleep(SLOW_S)
+        self.assertIn(b'"flags/checkout"', lines.read())
 
     def test_a_monitor_may_read_short_lines_slowly(self):
         """The overhead of such lines in a Unix socket is larger than all that was sent."""
