@@ -1,5 +1,5 @@
 """The program of docs/firmware.md runs when it is built as firmware with CMake, with Meson, and with tcc. Package
-managers get only static libraries if they ask for that."""
+managers get only static libraries if they ask for that, and programs on macOS get a run path."""
 
 import pathlib
 import shutil
@@ -47,6 +47,11 @@ cpu_family = 'arm'
 cpu = 'cortex-m4'
 endian = 'little'
 """
+FOR_MACOS = (
+    "-DCMAKE_SYSTEM_NAME=Darwin -DCMAKE_SYSTEM_VERSION=24.0.0 -DCMAKE_C_COMPILER=clang -DCMAKE_OSX_SYSROOT= "
+    "-DCMAKE_TRY_COMPILE_TARGET_TYPE=STATIC_LIBRARY -DCMAKE_INSTALL_NAME_TOOL=/bin/true "
+    "-DSELKIE_BUILD_TESTS=OFF -DSELKIE_BUILD_COMMAND=OFF -DSELKIE_BUILD_EXAMPLES=OFF -DSELKIE_BUILD_NODE=OFF"
+)
 OWN_PANIC = """
 #include <stdlib.h>
 void selkie_panic(const char *what) { exit(0); }
@@ -135,6 +140,16 @@ class OtherBuilds(unittest.TestCase):
     def test_firmware_cannot_ask_for_a_node(self):
         error = self.configure_firmware("-DSELKIE_BUILD_NODE=ON", succeeds=False)
         self.assertIn("SELKIE_BUILD_NODE needs an operating system", error)
+
+    def test_on_macos_pkg_config_gives_programs_a_run_path(self):
+        """Its loader has no default directories. Nothing is built here: CMake only generates the files."""
+        self.need("clang", "pkg-config")
+        version = self.work / "sw_vers"  # CMake asks this program for the version of macOS
+        version.write_text("#!/bin/sh\necho 15.0\n")
+        version.chmod(0o755)
+        self.shell(f"PATH=$PWD:$PATH cmake -GNinja -S '{_selkie.SOURCE}' -B build {FOR_MACOS}")
+        libdir = self.shell("pkg-config --variable=libdir build/selkie.pc")
+        self.assertIn(f"-Wl,-rpath,{libdir}", self.shell("pkg-config --libs build/selkie.pc").split())
 
     def test_meson_builds_a_subproject(self):
         self.need("meson")
