@@ -4,6 +4,11 @@ add_executable(selftest_program EXCLUDE_FROM_ALL selftest.c)
 target_compile_definitions(selftest_program PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(selftest_program PRIVATE selkie::selkie-thread)
 add_custom_target(selftest COMMAND selftest_program USES_TERMINAL)
+if(NOT WIN32) # scripts/selftest then installs the libraries
+    get_property(libraries GLOBAL PROPERTY selkie_libraries)
+    list(TRANSFORM libraries APPEND _shared OUTPUT_VARIABLE shared_libraries)
+    add_dependencies(selftest ${libraries} ${shared_libraries})
+endif()
 if(SELKIE_BUILD_AGENT)
     add_custom_command(TARGET selftest POST_BUILD
         COMMAND selkie_program demo

@@ -14,6 +14,7 @@ class SelfTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("selkie's libraries work on this system", done.stdout)
         self.assertIn("selkie's agent works on this system", done.stdout)
+        self.assertIn("ok     the README's program starts", done.stdout)
 
 
 if __name__ == "__main__":
