@@ -25,7 +25,9 @@ extern "C" {
     X(KEY_IN_USE, -10, "the node encrypts with this key: use another first")                                           \
     X(TOO_LARGE, -11, "name, tags and services take more than 1,000 bytes together")                                   \
     X(UNKNOWN_MEMBER, -12, "no other member has this address")                                                         \
-    X(EVENT_TOO_LARGE, -13, "an event takes more than 1,024 bytes with its name, or an answer more than 64 KiB")       \
+    X(EVENT_TOO_LARGE, -13,                                                                                            \
+      "an event takes more than 1,024 bytes with its name, a query more than 1,000 (both limits are lower with a "     \
+      "credential), or an answer more than 64 KiB")                                                                    \
     X(BUSY, -14, "too many events or messages are waiting: try again in a moment")                                     \
     X(UNKNOWN_QUERY, -15, "this query has timed out, or was already answered")                                         \
     X(UNKNOWN_SERVICE, -16, "this node has no such service or instance: pass the address as it was set")               \

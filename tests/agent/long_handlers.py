@@ -495,7 +495,7 @@ class Queries(Case):
             ((), 2, "NAME [PAYLOAD] is expected"),
             (("",), 1, '"name" is expected'),
             (("a\nb",), 1, "without control characters"),
-            (("a", 1025 * "x"), 1, "more than 1,024 bytes"),
+            (("a", 1019 * "x"), 1, "a query more than 1,000"),  # an event may be that large
             (("a", "--timeout", "2h"), 2, "--timeout"),
             (("a", "--tag", "no=such"), 1, "no member matches"),
         ):
