@@ -131,8 +131,9 @@ static void print_elections(const json_t *response) {
     table_end(&table, stdout);
 }
 
-/* An operator who cannot explain a vacancy might restart the voters with a shorter lease, which is not safe. The agent
- * does not report how many voters are alive. */
+/* Returns the hint that the voters may be waiting for a lease to end, or "". Without the hint, an operator who sees no
+ * reason for the missing leader might restart the voters with a shorter lease, which can cause two leaders. The hint
+ * says "if", because the agent does not report how many voters are alive. */
 static const char *lease_hint(const json_t *election) {
     const uint64_t quorum = json_count_of(election, "quorum");
     const bool has_no_lease = quorum == 0 && strcmp(json_text_of(election, "state"), "observer") != 0;
