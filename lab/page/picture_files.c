@@ -46,7 +46,7 @@ static bool refuse_name(const struct picture_file *file, const struct page_chart
         size_t size = strlen(names);
         snprintf(names + size, sizeof names - size, "%s%s", i > 0 ? ", " : "", charts->list[i].name);
     }
-    return error_set(error, "--svg: unknown chart \"%.*s\": of %s there are %s",
+    return error_set(error, "--svg: unknown chart \"%.*s\": the charts of %s are %s",
                      (int)(file->chart_length < 40 ? file->chart_length : 40), file->chart,
                      charts == &run_charts ? "one run" : "many runs", names);
 }

@@ -23,11 +23,11 @@ static void expect_refused(const char *flags, const char *message) {
 
 TEST(an_unknown_chart_is_refused_with_those_that_exist) {
     expect_refused("--svg infromed=x.svg",
-                   "--svg: unknown chart \"infromed\": of one run there are detection, informed, spread");
+                   "--svg: unknown chart \"infromed\": the charts of one run are detection, informed, spread");
     expect_refused("--svg inform=x.svg", "unknown chart \"inform\"");
     expect_refused("--svg informedx=x.svg", "unknown chart \"informedx\"");
-    expect_refused("--svg timeline=x.svg --seeds 1..3", "of many runs there are sweep, detection, informed, load");
-    expect_refused("--svg sweep=x.svg", "of one run there are");
+    expect_refused("--svg timeline=x.svg --seeds 1..3", "the charts of many runs are sweep, detection, informed, load");
+    expect_refused("--svg sweep=x.svg", "the charts of one run are");
 }
 
 TEST(a_chart_needs_a_name_and_a_file) {
