@@ -2,6 +2,8 @@
 #include "lab/chart/number.h"
 #include "written.h"
 
+#include "common/skip.h"
+
 #define SPACE "\xc2\xa0"
 
 #include <locale.h>
@@ -95,10 +97,20 @@ TEST(coordinates_have_two_decimals_at_most) {
     assert_coordinate(-3.25, "-3.25");
 }
 
-/* Where the machine has no such locale this shows nothing, and does no harm. */
+/* musl accepts any name, but keeps its decimal point. */
+static bool set_locale_with_decimal_comma(void) {
+    static const char *const names[] = {"de_DE.UTF-8", "de_DE.utf8", "fr_FR.UTF-8", "fr_FR.utf8"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (setlocale(LC_ALL, names[i]) != NULL && localeconv()->decimal_point[0] == ',') {
+            return true;
+        }
+    }
+    return false;
+}
+
 TEST(the_locale_changes_nothing) {
-    static const char *const commas[] = {"de_DE.UTF-8", "de_DE.utf8", "fr_FR.UTF-8", "fr_FR.utf8"};
-    for (size_t i = 0; i < sizeof commas / sizeof commas[0] && setlocale(LC_ALL, commas[i]) == NULL; i++) {
+    if (!set_locale_with_decimal_comma()) {
+        skip_because("there is no locale with a decimal comma");
     }
     assert_number(1.5, CHART_NUMBER, "1.50");
     assert_coordinate(1.5, "1.5");
