@@ -553,21 +553,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="SelkieStoreRefusesRecords", job="stuck"}', value: 1}
 
-  - name: limits or versions differ for an hour, also while agents restart; a shorter rollout is fine
+  - name: limits differ for an hour, also while agents restart; a shorter rollout is fine
     interval: 1m
     input_series:
       - {series: 'selkie_kv_other_limit_links{job="stuck", instance="a"}', values: 1x30 0x40}
       - {series: 'selkie_kv_other_limit_links{job="stuck", instance="b"}', values: 0x29 1x41}
-      - {series: 'selkie_kv_outdated_members{job="stuck", instance="a"}', values: 3x30 stale}
-      - {series: 'selkie_kv_outdated_members{job="stuck", instance="b"}', values: _x20 1x50}
       - {series: 'selkie_kv_other_limit_links{job="rollout", instance="c"}', values: 0x15 1x55}
-      - {series: 'selkie_kv_outdated_members{job="rollout", instance="c"}', values: 0x15 1x55}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="SelkieStoreLimitsDiffer", job="stuck"}', value: 1}
-          - {labels: '{alertname="SelkieStoreMixedVersions", job="stuck"}', value: 1}
 
   - name: a revoked agent, a failing file and orphans fire, but not during a quick repair
     interval: 1m

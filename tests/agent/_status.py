@@ -46,7 +46,6 @@ WITHOUT_FINDING = {
     "SelkieAgentDown": "the command exits with status 4",
     "SelkieMembersDisagree": "it compares agents, as the web UI does with its polls",
     "SelkieServiceFlaps": "it counts outages, each of which is a finding while it lasts",
-    "SelkieStoreMixedVersions": "only agents of version 0.4 report it",
     "SelkieTwoLeaders": "it compares agents",
 }
 
