@@ -9,7 +9,7 @@ import _tree
 
 # The page, the beginning of the blocks, and why no test runs them as they are written.
 NOT_RUN = [
-    ("docs/getting-started.md", "   member web-1", "a diagram"),
+    ("docs/getting-started.md", "   member host1", "a diagram"),
     ("docs/platforms.md", "scripts/setup static", "installs on the machine; tests/static runs scripts/static"),
     ("docs/docker.md", "skopeo copy", "needs a registry; tests/static/slow_image.py copies the image to a directory"),
     ("docs/from-serf.md", "serf agent", "Serf's command, with a placeholder for its key"),
