@@ -75,9 +75,9 @@ struct selkie_node_election_options {
      *
      * No voter may begin with a shorter lease while a longer one may still run. Such a voter can cause two leaders, as
      * when the leader is cut off: after a restart with a lower value, after a crash soon after the value was lowered,
-     * or as a new voter that passes 0. Version 0.11 counts as 3 s. So to shorten the lease, call
-     * selkie_node_join_election again on all running voters, and wait for the old lease plus 4 s before you restart or
-     * add a voter. Or stop all voters and their work first. Raising the value is always safe. */
+     * or as a new voter that passes 0. So to shorten the lease, call selkie_node_join_election again on all running
+     * voters, and wait for the old lease plus 4 s before you restart or add a voter. Or stop all voters and their work
+     * first. Raising the value is always safe. */
     uint64_t lease_us;
 };
 
