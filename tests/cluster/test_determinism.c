@@ -64,7 +64,6 @@ TEST(the_trace_tells_what_happens_line_by_line) {
         "     0.004000  m1 < m0  feed after 2000 us\n",
         "     0.004000  m1.0001  member-up m0.0001 alive 0\n",
         "     0.004000  m1.0001  active\n",
-        "     0.004000  m1.0001 > m0.0001  sync\n",
     };
     FILE *trace = tmpfile();
     assert_non_null(trace);

@@ -192,3 +192,26 @@ ENGINE_TEST(the_share_that_ends_a_join_causes_one_data_request_and_our_data_wait
     assert_int_equal(count_lines(f, "> member-data"), 1);
     assert_int_equal(count_lines_with(f, "and 16 bytes"), 1); /* our change */
 }
+
+static void hear_matching_sync(struct fixture *f) {
+    struct fields sync;
+    sync.size = text_to_packet("sync from C1@0 ()", "A1", sync.bytes);
+    put(&sync, view_digest(f->engine), 8);
+    assert_int_equal(hear_bytes(f, sync.bytes, sync.size), SELKIE_OK);
+}
+
+/* Rules: P18.18 */
+ENGINE_TEST(only_the_sync_that_ends_a_join_causes_a_data_request) {
+    struct fixture *f = *state;
+    with_data(f);
+    assert_int_equal(selkie_set_data(f->engine, "blue", 4), SELKIE_OK);
+    hear(f, "feed from B1@0 (C1@0 alive)");
+    hear_matching_sync(f);
+    assert_int_equal(count_lines(f, "> member-data from A1@0 to C1"), 1);
+    assert_int_equal(sent_fields(f)[0], DATA_REQUEST);
+    /* The others store no data and never respond, so we keep catching up. */
+    fire(f, TIMER_PERIODIC_GOSSIP);
+    forget(f);
+    hear_matching_sync(f);
+    expect_nothing(f);
+}

@@ -199,26 +199,6 @@ static void expect_ask(struct model *model) {
     ask(model, record->is.id);
 }
 
-static void ask_next(struct model *model) {
-    struct repair *repair = &model->repair;
-    if (repair->has_partner) {
-        repair->has_partner = false;
-        ask(model, repair->partner);
-    } else {
-        expect_ask(model);
-    }
-    repair->pause_us = 2 * repair->pause_us < SELKIE_S(10) ? 2 * repair->pause_us : SELKIE_S(10);
-}
-
-/* A newcomer asks at once, in place of its timer. */
-void ask_after_feed(struct model *model) {
-    if (repairs(model) && !model->repair.agreed && model->repair.fruitless == 0) {
-        ask_next(model);
-        model->repair.timer = 0;
-        wait_to_ask(model);
-    }
-}
-
 void repair_due(struct model *model, const struct timer *timer) {
     struct repair *repair = &model->repair;
     bool due = timer->token == model->token && timer->serial == repair->timer;
@@ -229,8 +209,14 @@ void repair_due(struct model *model, const struct timer *timer) {
     if (model->connection != SELKIE_CONNECTED || repair->settled) {
         return;
     }
+    if (due && repair->has_partner) {
+        repair->has_partner = false;
+        ask(model, repair->partner);
+    } else if (due) {
+        expect_ask(model);
+    }
     if (due) {
-        ask_next(model);
+        repair->pause_us = 2 * repair->pause_us < SELKIE_S(10) ? 2 * repair->pause_us : SELKIE_S(10);
     }
     wait_to_ask(model);
 }

@@ -99,9 +99,8 @@ TEST(lost_packets_delay_tags_little) {
     check_start(50, 5, SELKIE_MS(2400), 2500000);
 }
 
-/* The time of a start is part of a member's identity, so each seed has other rings. One address stays free. */
-static void form_one_by_one(unsigned members, uint64_t seed) {
-    init_with_key(members + 1, seed);
+/* The time of a start is part of a member's identity, so each seed has other rings. */
+static void start_one_by_one(unsigned members, uint64_t seed) {
     network.delay_us = 200; /* up to twice that, so packets overtake each other */
     for (unsigned member = 0; member < members; member++) {
         network_run(&network, SELKIE_MS(20 + seed));
@@ -111,19 +110,98 @@ static void form_one_by_one(unsigned members, uint64_t seed) {
     network_run(&network, SELKIE_S(20));
 }
 
+/* One address stays free. */
+static void form_one_by_one(unsigned members, uint64_t seed) {
+    init_with_key(members + 1, seed);
+    start_one_by_one(members, seed);
+}
+
 /* Rules: P17.7, P18.18 */
-TEST(a_join_costs_only_round_trips) {
+TEST(a_join_costs_one_short_wait_and_round_trips) {
     enum { MEMBERS = 10, JOINS = 30 };
     for (uint64_t seed = 1; seed <= JOINS; seed++) {
         form_one_by_one(MEMBERS, seed);
         start_one(MEMBERS);
-        network_run(&network, SELKIE_MS(10));
+        network_run(&network, SELKIE_MS(35));
         for (unsigned member = 0; member < MEMBERS; member++) {
             assert_true(knows(MEMBERS, member));
         }
         network_free(&network);
     }
 }
+
+/* Both members have just become Connected, so either can be the first to send its repair request.
+ * Rules: P17.7, P18.18 */
+TEST(the_second_member_waits_for_no_gossip_round) {
+    enum { JOINS = 30 };
+    for (uint64_t seed = 1; seed <= JOINS; seed++) {
+        form_one_by_one(1, seed);
+        start_one(1);
+        network_run(&network, SELKIE_MS(35));
+        assert_true(knows(1, 0));
+        network_free(&network);
+    }
+}
+
+/* ---- Newcomers that are each other's seeds ---- */
+
+enum { RUNNING = 6, NEWCOMERS_MAX = 6 };
+static unsigned joined_newcomers;
+
+static void expect_running_members_when_joined(void *ctx, enum selkie_node_state state) {
+    const struct member *newcomer = ctx;
+    if (state != SELKIE_NODE_STATE_JOINED) {
+        return;
+    }
+    for (unsigned member = 0; member < RUNNING; member++) {
+        assert_true(knows(member_number(&newcomer->address), member));
+    }
+    joined_newcomers++;
+}
+
+static void watch_state(struct member *member, struct selkie_host *host) {
+    (void)member;
+    host->state_changed = expect_running_members_when_joined;
+}
+
+/* The running members are in another zone of the LAN, so the newcomers answer each other first. */
+static bool delay_between_zones(struct network *where, struct datagram *datagram) {
+    const bool is_from_running = member_number(&datagram->from) < RUNNING;
+    const bool is_to_running = member_number(&datagram->to) < RUNNING;
+    (void)where;
+    if (is_from_running != is_to_running) {
+        datagram->at += SELKIE_MS(1);
+    }
+    return true;
+}
+
+static void start_newcomers(unsigned count, uint64_t seed) {
+    static const char seeds[] = "10.0.0.1,10.0.0.7,10.0.0.8,10.0.0.9,10.0.0.10,10.0.0.11,10.0.0.12";
+    init_with_key(RUNNING + NEWCOMERS_MAX, seed);
+    start_one_by_one(RUNNING, seed);
+    network.on_datagram = delay_between_zones;
+    network.on_host = watch_state;
+    network.options.name = NULL;
+    joined_newcomers = 0;
+    for (unsigned member = RUNNING; member < RUNNING + count; member++) {
+        network_start(&network, member, seeds);
+        network_run(&network, 500);
+    }
+    network_run(&network, SELKIE_S(4)); /* beyond the join timeout */
+    assert_int_equal(joined_newcomers, count);
+    network_free(&network);
+}
+
+/* Programs rely on this: their first message to all goes to the members that they know when they have joined.
+ * Rules: P17.7, P37.2 */
+TEST(newcomers_that_start_together_know_the_running_cluster_when_they_have_joined) {
+    enum { STARTS = 50 };
+    for (unsigned seed = 1; seed <= STARTS; seed++) {
+        start_newcomers(2 + seed % (NEWCOMERS_MAX - 1), seed);
+    }
+}
+
+/* ---- Traffic ---- */
 
 static uint64_t count_packets(void) {
     uint64_t packets = 0;
