@@ -60,9 +60,8 @@ static void request_part(selkie *engine, const void *to, uint32_t depth, uint32_
     packet_send_body(engine, SELKIE_MEMBER_DATA, to, write_data_request, &part);
 }
 
-/* Returns the lowest depth at which the filter of an average part, with one byte for each item, fits into a packet
- * (P18.22). Each step of depth halves the number of items in a part. */
-static uint32_t depth_for_filter_size(const selkie *engine) {
+/* Each step of depth halves the number of items in a part. */
+uint32_t data_depth_for_filter(const selkie *engine) {
     size_t space = data_packet_space(engine);
     size_t filter_space = space > DATA_REQUEST_FIELDS ? space - DATA_REQUEST_FIELDS : 1; /* after the header */
     uint32_t depth = 0;
@@ -78,7 +77,7 @@ static uint32_t depth_for_filter_size(const selkie *engine) {
  * requests only that many, and the next call continues after them. */
 void data_send_request(selkie *engine, const void *to) {
     struct data *data = engine->data;
-    uint32_t depth = depth_for_filter_size(engine);
+    uint32_t depth = data_depth_for_filter(engine);
     /* A response to the previous round could not hold all missing items. So we split the items into several parts, each
      * of which gets its own response (P18.22). */
     if (data->was_truncated && depth < DATA_PARALLEL_DEPTH) {

@@ -488,7 +488,9 @@ static void take_share(struct model *model, const struct id *source, struct selk
     }
     confirm(model, source);
     repair->understood = true;
-    repair->learned |= news > 0;
+    if (news > 0 && repair->agreed) { /* a newcomer tells nobody what it has learned */
+        repair->learned = true;
+    }
     if (news > 0) {
         repair->fruitless = 0;
     }

@@ -201,6 +201,48 @@ TEST(newcomers_that_start_together_know_the_running_cluster_when_they_have_joine
     }
 }
 
+/* ---- Restarts ---- */
+
+static bool is_starting_seen;
+
+static void watch_health(struct member *member, enum selkie_node_change change) {
+    const char *health = selkie_node_tag(&member->last, "health");
+    (void)change;
+    if (!member->last.is_self && health != NULL && strcmp(health, "starting") == 0) {
+        is_starting_seen = true;
+    }
+}
+
+/* Restarts a member like an agent, whose first health check ends after the join, but before the first gossip round. */
+static void restart_with_health_check(unsigned member) {
+    network_crash(&network, member);
+    network_date(&network, member);
+    network.members[member].snapshot_size = 0;
+    start_one(member);
+    assert_int_equal(selkie_node_set_tag(node_of(member), "health", "starting"), 0);
+    network_run(&network, SELKIE_MS(50));
+    assert_int_equal(selkie_node_set_tag(node_of(member), "health", "passing"), 0);
+}
+
+/* The data of these members takes several packets, so the restarted member requests it in parts. A digest that happens
+ * to arrive meanwhile can still reveal its first data.
+ * Rules: P18.12, P18.23 */
+NETWORK_TEST(the_first_data_of_a_restarted_member_usually_waits_for_its_gossip_round) {
+    enum { MEMBERS = 30, RESTARTS = 20 };
+    unsigned seen = 0;
+    form_one_by_one(MEMBERS, 1);
+    network.on_change = watch_health;
+    for (unsigned member = 1; member <= RESTARTS; member++) {
+        is_starting_seen = false;
+        restart_with_health_check(member);
+        network_run(&network, SELKIE_S(15));
+        if (is_starting_seen) {
+            seen++;
+        }
+    }
+    assert_in_range(seen, 0, RESTARTS / 4);
+}
+
 /* ---- Traffic ---- */
 
 static uint64_t count_packets(void) {
