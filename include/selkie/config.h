@@ -92,7 +92,7 @@ struct selkie_config {
      *   confirmed_most_percent   no suspicion expires early while more than this percentage of the members are suspect
      *                            or have just failed, because the network may be at fault; 0 to 100
      *   neighbour_probes         this many probes in a row go to a fixed neighbour, and then one to another member.
-     *                            0: off
+     *                            With early expiry, that neighbour also gets new updates first. 0: off
      *   refusal_checks           this many members check a new suspect immediately: see selkie_unreachable. 0: off */
     uint64_t confirmed_down_after_us;
     uint8_t confirmed_most_percent;

@@ -1,6 +1,7 @@
 /* Our neighbour is the Alive member whose identity hash follows ours (P6.19). All members compute the same hashes, so
  * they form a ring in which every member is the neighbour of another. Each member probes its neighbour regularly. A
- * crash is thus noticed soon, even if the random probe order happens to skip the member for a while.
+ * crash is thus noticed soon, even if the random probe order happens to skip the member for a while. The neighbour is
+ * also one of the receivers of early gossip, so a new update misses no member (P15.5).
  *
  * The *data rings* order the same members in other ways, and carry the changes of member data (P18.13). If each member
  * sends a change to its neighbour on each ring, each member also receives it once on each ring. */

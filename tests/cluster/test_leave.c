@@ -17,6 +17,19 @@ TEST(a_leave_is_seen_as_such_by_all_long_before_a_suspicion_could_run_out) {
     finish(sim);
 }
 
+/* With only random receivers, about three of the 50 members would wait for a gossip round of 200 ms.
+ * Rules: P15.5 */
+TEST(all_hear_of_a_leave_before_the_next_gossip_round) {
+    struct watch watch;
+    selkie_sim *sim = watch_lan(&watch, 50);
+    for (uint32_t member = 0; member < 5; member++) {
+        selkie_sim_run(sim, SELKIE_S(5)); /* until the previous update is no longer gossiped */
+        selkie_sim_leave(sim, member);
+        check_between(sim, selkie_sim_until_all_see(sim, member, SELKIE_SIM_SEES_DOWN, SELKIE_S(3)), 1, SELKIE_MS(50));
+    }
+    finish(sim);
+}
+
 TEST(a_leave_reaches_all_although_a_fifth_of_the_packets_is_lost) {
     struct watch watch;
     selkie_sim *sim = watch_talkative(&watch, 20);

@@ -1,8 +1,10 @@
 /* Tests of suspicions that end early, because the suspect plainly crashed. */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/test.h"
 
+#include "engine/state.h"
 #include "fixture.h"
 
 /* A suspicion lasts 8 s with three confirmations, or 5 s if it ends early. */
@@ -332,4 +334,26 @@ ENGINE_TEST(news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip) {
     assert_int_equal(count_lines(f, "> gossip"), 2);
     fire(f, TIMER_PERIODIC_GOSSIP);
     assert_int_equal(count_lines(f, "> gossip"), 4);
+}
+
+/* All but one member get the Gossip, so a random choice would often omit the neighbour, or repeat it.
+ * Rules: P15.5 */
+ENGINE_TEST(early_gossip_goes_to_the_neighbour_and_to_different_other_members) {
+    struct fixture *f = *state;
+    f->config.periodic_gossip = (struct selkie_periodic){.every_us = SELKIE_MS(200), .members = 7};
+    f->config.neighbour_probes = 1;
+    setup_cluster(f);
+    const char *neighbour = members_identity(&f->engine->members, neighbour_find(f->engine));
+    for (char former = 'J'; former <= 'Z'; former++) {
+        char text[40];
+        fire(f, TIMER_PERIODIC_GOSSIP);
+        forget(f);
+        snprintf(text, sizeof text, "%c1@0 down", former);
+        learn_and_tell(f, text);
+        assert_int_equal(count_lines(f, "> gossip"), 7);
+        for (char member = 'B'; member <= 'I'; member++) {
+            snprintf(text, sizeof text, "> gossip from A1@0 to %c1", member);
+            assert_in_range(count_lines(f, text), member == neighbour[0] ? 1 : 0, 1);
+        }
+    }
 }

@@ -77,5 +77,11 @@ void gossip_news(struct model *model) {
         return;
     }
     model->news_gossiped = true;
-    expect_fan_out(model, gossip->members, &(struct fan_out){.message = SELKIE_GOSSIP});
+    const struct record *next = model->config.neighbour_probes > 0 ? neighbour(model) : NULL;
+    if (!next) {
+        expect_fan_out(model, gossip->members, &(struct fan_out){.message = SELKIE_GOSSIP});
+        return;
+    }
+    expect_send(model, SELKIE_GOSSIP, &next->is.id, NULL, 0);
+    expect_fan_out(model, gossip->members - 1, &(struct fan_out){.message = SELKIE_GOSSIP, .except = &next->is.id});
 }
