@@ -336,6 +336,21 @@ ENGINE_TEST(news_is_gossiped_at_once_in_the_place_of_the_next_periodic_gossip) {
     assert_int_equal(count_lines(f, "> gossip"), 4);
 }
 
+/* Begins a gossip round, and queues an update that changes no active member. */
+static void cause_early_gossip(struct fixture *f, char former) {
+    char update[20];
+    fire(f, TIMER_PERIODIC_GOSSIP);
+    forget(f);
+    snprintf(update, sizeof update, "%c1@0 down", former);
+    learn_and_tell(f, update);
+}
+
+static unsigned count_gossip_to(const struct fixture *f, char member) {
+    char line[40];
+    snprintf(line, sizeof line, "> gossip from A1@0 to %c1", member);
+    return count_lines(f, line);
+}
+
 /* All but one member get the Gossip, so a random choice would often omit the neighbour, or repeat it.
  * Rules: P15.5 */
 ENGINE_TEST(early_gossip_goes_to_the_neighbour_and_to_different_other_members) {
@@ -345,15 +360,26 @@ ENGINE_TEST(early_gossip_goes_to_the_neighbour_and_to_different_other_members) {
     setup_cluster(f);
     const char *neighbour = members_identity(&f->engine->members, neighbour_find(f->engine));
     for (char former = 'J'; former <= 'Z'; former++) {
-        char text[40];
-        fire(f, TIMER_PERIODIC_GOSSIP);
-        forget(f);
-        snprintf(text, sizeof text, "%c1@0 down", former);
-        learn_and_tell(f, text);
+        cause_early_gossip(f, former);
         assert_int_equal(count_lines(f, "> gossip"), 7);
         for (char member = 'B'; member <= 'I'; member++) {
-            snprintf(text, sizeof text, "> gossip from A1@0 to %c1", member);
-            assert_in_range(count_lines(f, text), member == neighbour[0] ? 1 : 0, 1);
+            assert_in_range(count_gossip_to(f, member), 0, 1);
         }
+        assert_int_equal(count_gossip_to(f, neighbour[0]), 1);
     }
+}
+
+/* Rules: P15.5 */
+ENGINE_TEST(without_neighbour_probes_early_gossip_goes_to_random_members) {
+    struct fixture *f = *state;
+    f->config.periodic_gossip = (struct selkie_periodic){.every_us = SELKIE_MS(200), .members = 1};
+    setup_cluster(f);
+    const char *neighbour = members_identity(&f->engine->members, neighbour_find(f->engine));
+    unsigned to_neighbour = 0;
+    for (char former = 'J'; former <= 'Z'; former++) {
+        cause_early_gossip(f, former);
+        assert_int_equal(count_lines(f, "> gossip"), 1);
+        to_neighbour += count_gossip_to(f, neighbour[0]);
+    }
+    assert_in_range(to_neighbour, 0, 'Z' - 'J'); /* not every time */
 }
