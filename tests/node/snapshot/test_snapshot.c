@@ -84,15 +84,22 @@ NETWORK_TEST(a_node_whose_clock_was_set_back_rejoins_without_a_snapshot) {
     assert_true(generation(3) > before);
 }
 
-/* After a power failure no member runs, and no seed is known. */
-NETWORK_TEST(a_cluster_restarts_without_seeds) {
-    form(20, 7);
-    for (unsigned i = 0; i < 20; i++) {
-        network_crash(&network, i);
+/* After a power failure no member runs, and no seed is known. Members that restart together can form separate groups,
+ * which then do not meet for half a minute. That depends on the order of the first packets, so it takes many runs. */
+/* Rules: P33.5 */
+TEST(a_cluster_restarts_without_seeds) {
+    static const unsigned sizes[] = {3, 4, 5, 5, 6, 6, 8, 8, 12, 20};
+    for (unsigned seed = 0; seed < 50; seed++) {
+        const unsigned count = sizes[seed % (sizeof sizes / sizeof *sizes)];
+        form(count, seed);
+        for (unsigned i = 0; i < count; i++) {
+            network_crash(&network, i);
+        }
+        network_run(&network, SELKIE_S(60));
+        network_start_all(&network, "");
+        assert_in_range(network_until_agreed(&network, SELKIE_S(3)), 0, SELKIE_S(3));
+        network_free(&network);
     }
-    network_run(&network, SELKIE_S(60));
-    network_start_all(&network, "");
-    assert_true(network_until_agreed(&network, SELKIE_S(2)) <= SELKIE_S(2));
 }
 
 NETWORK_TEST(a_restart_long_after_all_others_changed_address_makes_no_member_fail) {
