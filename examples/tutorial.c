@@ -150,10 +150,25 @@ static int make(struct app *app, struct selkie_inet *self) {
     return error != 0 ? error : selkie_new(&app->engine, &options);
 }
 
-/* An invalid packet has no effect. Log at most one per second, so that a remote sender cannot flood the log. */
+/* The machine of a killed process refuses packets, so members notice the failure within a second or two. */
+static void report_refusals(struct app *app) {
+    struct selkie_inet address;
+    struct selkie_member member;
+    while (selkie_inet_next_icmp_error(app->udp, &address)) {
+        if (selkie_find(app->engine, &address, &member)) {
+            selkie_unreachable(app->engine, member.identity);
+        }
+    }
+}
+
+/* An invalid packet needs no reaction. Log at most one per second, so that a remote sender cannot flood the log. */
 static void receive_packet(struct app *app) {
     unsigned char bytes[2048]; /* more than max_packet_size */
-    int result = selkie_handle_data(app->engine, bytes, selkie_inet_receive(app->udp, bytes, sizeof bytes, NULL));
+    size_t size = selkie_inet_receive(app->udp, bytes, sizeof bytes, NULL);
+    if (size == 0) {
+        return; /* poll also wakes up for a refusal */
+    }
+    int result = selkie_handle_data(app->engine, bytes, size);
     if (selkie_error_class(result) == SELKIE_CLASS_PEER && selkie_clock_us() >= app->next_warning_us) {
         fprintf(stderr, "a bad packet: %s\n", selkie_strerror(result));
         app->next_warning_us = selkie_clock_us() + SELKIE_S(1);
@@ -183,6 +198,7 @@ static void run(struct app *app) {
             selkie_paused(app->engine, asleep_us);
         }
         if (ready[0].revents) {
+            report_refusals(app);
             receive_packet(app);
         }
         if (ready[1].revents) {
@@ -221,9 +237,10 @@ int main(int argc, char **argv) {
         perror(argv[1]);
         return 1;
     }
+    selkie_inet_enable_icmp_errors(app.udp); /* only Linux has them */
     int error = make(&app, &self);
     if (error == 0 && argc == 3) {
-        error = selkie_join(app.engine, &seed, 1); /* with several seeds, they are tried in turn */
+        error = selkie_join(app.engine, &seed, 1); /* it also takes an array of seeds */
     }
     if (error != 0) {
         fprintf(stderr, "%s\n", selkie_strerror(error));

@@ -4,6 +4,7 @@ import os
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -67,6 +68,17 @@ class Tutorial(unittest.TestCase):
                 self.until_printed(listener, f"{c}: run {run}")
             speaker.kill()
             speaker.wait()
+
+    @unittest.skipUnless(sys.platform == "linux", "only Linux reports refused packets")
+    def test_a_killed_process_is_noticed_sooner_than_a_crashed_machine(self):
+        a, b = free_address(), free_address()
+        survivor, victim = self.start(a), self.start(b, a)
+        self.until_printed(survivor, b + " is here")
+        victim.kill()
+        begin = time.monotonic()
+        self.until_printed(survivor, b + " failed")
+        self.assertLess(time.monotonic() - begin, 5)  # without refusals, the suspicion alone lasts that long
+        self.assertNotIn("a bad packet", "".join(self.lines_of(survivor)))  # a refusal is not an empty packet
 
     def test_a_seed_that_starts_late_is_joined_by_those_who_know_each_other(self):
         seed, a, b = free_address(), free_address(), free_address()
