@@ -207,7 +207,7 @@ static const struct {
     const char *says; /* a part of it */
     bool refuting;    /* only where members refute being Down */
 } cases[] = {
-    {DROPS_ACKS, nothing, SELKIE_SIM_CHECK_ANSWER, "which it holds for active, and sent no ack", false},
+    {DROPS_ACKS, nothing, SELKIE_SIM_CHECK_ANSWER, "which it considers active, and sent no ack", false},
     {DROPS_FEEDS, member_2_joins_through_1, SELKIE_SIM_CHECK_ANSWER, "and sent no feed", false},
     {DROPS_INDIRECT_PINGS, all_but_member_1_are_cut_off_from_each_other, SELKIE_SIM_CHECK_ANSWER,
      "and sent no indirect-ping", false},

@@ -170,7 +170,7 @@ static const char expected[] =
     "  m1    A\\D  connected, 1 active of 2, m1.0001 incarnation 1\n"
     "  m2    AA\\  undead, 2 active of 2, m2.0001 incarnation 0\n"
     "  ANSWER: an engine did not answer a request of an active member\n"
-    "  at     1.004000 s, m1 about m0: m1 got ping #1 of m0, which it holds for active, and sent no ack\n"
+    "  at     1.004000 s, m1 about m0: m1 got ping #1 of m0, which it considers active, and sent no ack\n"
     "  and 3 more after it\n"
     "  what led to it (the latest events of its members, and of all):\n"
     "     0.000000  start m0\n"

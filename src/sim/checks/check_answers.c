@@ -7,7 +7,7 @@
 
 /* The expected answers to the packet that is being handled. There is one at a time. */
 struct answers {
-    struct sim_identity own; /* the member's identity before */
+    struct sim_identity identity_before; /* the member's, before the call */
     uint32_t sent;
 };
 
@@ -37,7 +37,7 @@ static bool is_answer(int message) {
 static void call_begins(void *own, struct host *host) {
     struct answers *answers = own;
     answers->sent = 0;
-    memcpy(answers->own.bytes, selkie_identity(host->engine), host->sim->type.size);
+    memcpy(answers->identity_before.bytes, selkie_identity(host->engine), host->sim->type.size);
 }
 
 static void packet_sent(void *own, struct host *host, const void *identity, const struct parsed_packet *packet) {
@@ -58,15 +58,16 @@ static void packet_sent(void *own, struct host *host, const void *identity, cons
 static bool owes_answer(const struct host *host, const struct answers *answers) {
     const selkie_sim *sim = host->sim;
     const struct selkie_header *header = &sim->call.parsed.header;
-    const void *own = selkie_identity(host->engine);
+    const void *self = selkie_identity(host->engine);
     struct selkie_member held;
-    if (answer_to(header->message) == SELKIE_MESSAGE_COUNT || !same_identity(sim, own, answers->own.bytes) ||
+    if (answer_to(header->message) == SELKIE_MESSAGE_COUNT ||
+        !same_identity(sim, self, answers->identity_before.bytes) ||
         selkie_connection(host->engine) != SELKIE_CONNECTED) {
         return false;
     }
-    bool is_for_it = header->message == SELKIE_ANNOUNCE ? same_address(sim, header->destination, own)
-                                                        : same_identity(sim, header->destination, own);
-    bool is_about_it = header->peer != NULL && same_identity(sim, header->peer, own);
+    bool is_for_it = header->message == SELKIE_ANNOUNCE ? same_address(sim, header->destination, self)
+                                                        : same_identity(sim, header->destination, self);
+    bool is_about_it = header->peer != NULL && same_identity(sim, header->peer, self);
     return is_for_it && !is_about_it && holds_active(host, header->source, &held);
 }
 
@@ -76,7 +77,7 @@ static void call_ended(void *own, struct host *host, int error) {
     if (call->kind == CALL_PACKET && error == SELKIE_OK && answers->sent == 0 && owes_answer(host, answers)) {
         int message = call->parsed.header.message;
         check_failed(host->sim, SELKIE_SIM_CHECK_ANSWER, host->number, call->packet->from,
-                     "m%" PRIu32 " got %s #%u of m%" PRIu32 ", which it holds for active, and sent no %s", host->number,
+                     "m%" PRIu32 " got %s #%u of m%" PRIu32 ", which it considers active, and sent no %s", host->number,
                      selkie_message_name(message), call->parsed.header.probe_number, call->packet->from,
                      selkie_message_name(answer_to(message)));
     }
