@@ -43,13 +43,8 @@ struct selkie_config {
     bool notify_down_members;                 /* notify members that we consider down, so that they can rejoin */
     struct selkie_periodic periodic_announce; /* request members that gossip missed */
     struct selkie_periodic periodic_announce_to_down_members; /* check whether down members are back */
-    struct selkie_periodic periodic_gossip;                   /* send updates between probes, if any are queued */
+    struct selkie_periodic periodic_gossip;                   /* send queued updates, and pace member data */
     uint32_t observe;                                         /* of enum selkie_observe: optional notifications */
-
-    /* Each member gossips a change of member data up to eight times, whatever max_transmissions is. It forwards new
-     * changes immediately, up to periodic_gossip.members times in one period. Forwarding and periodic gossip send two
-     * packets at a time, or one if that setting is 1. Without periodic gossip, each probe cycle sends
-     * num_indirect_probes packets. */
 
     /* Lifeguard (Dadgar, Phillips, Currey 2017) avoids false failures: a member that is slow itself waits longer before
      * it accuses others, and a suspicion lasts longer unless others confirm it. 0 turns each part off.
