@@ -15,8 +15,8 @@ LEAD_POINTS = 2
 COUNTS = [
     (r"# simulated members\]", PERFORMANCE, r"was tested has # simulated members"),
     (r"# real agents", PERFORMANCE, r"cluster of real agents has \[#"),
-    (r"Under # faults", COMPARISON, r"of the # faults"),
-    (r"with Consul in #, and worse in #", COMPARISON, WINS),
+    (r"injected # kinds of fault", COMPARISON, r"of the # faults"),
+    (r"with Consul under # of them, and more under #", COMPARISON, WINS),
 ]
 ROUNDED = [
     (r"# MiB of memory", COMPARISON, r"selkie \| 10 \| # MiB"),
