@@ -99,6 +99,13 @@ TEST_WITH(failed_after_has_limits, set_up, NULL) {
     expect(SELKIE_NODE_E_INVALID, complaint);
 }
 
+TEST_WITH(forget_after_is_at_most_a_day, set_up, NULL) {
+    options.forget_after_us = SELKIE_S(86400);
+    expect(0, NULL);
+    options.forget_after_us = SELKIE_S(86400) + 1;
+    expect(SELKIE_NODE_E_INVALID, "forget_after_us: expected up to a day");
+}
+
 TEST_WITH(failed_after_configures_the_engine, set_up, NULL) {
     static struct selkie_config config;
     selkie_node *node;
