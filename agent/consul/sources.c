@@ -8,6 +8,9 @@ enum { MEETING_MS = 10000 };
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
 static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
     const struct agent_context *context = consul->context;
+    if (catalog_is_searching(consul->catalog) && catalog_expects_members(consul->catalog)) {
+        return true; /* the store may have met a worker on this machine, which knows no more than this agent */
+    }
     if (status->has_met_member) {
         return false;
     }

@@ -65,6 +65,7 @@ void start_others(void) {
 void set_up_network_of(unsigned count) {
     network_init(&network, count, 1);
     network.options.kv_size = 1 << 20;
+    network.options.runs_jobs = true; /* as agents do */
     network.wants_moves = true;
     network.on_host = on_host;
 }

@@ -68,6 +68,12 @@ bool tags_accept_messages(const void *data, size_t size);
 /* Returns true if the member with this data can own jobs. */
 bool tags_run_jobs(const void *data, size_t size);
 
+/* Returns true if the data says that the member runs no jobs. Unlike !tags_run_jobs, it is false without flags. */
+bool tags_are_of_program(const void *data, size_t size);
+
+/* Returns true if this node has the option runs_jobs. */
+bool tags_is_agent(const selkie_node *node);
+
 /* Publishes the initial data: the name, and no tags. Returns 0 or NO_MEMORY. */
 int tags_init(selkie_node *node, const char *name, bool runs_jobs);
 
