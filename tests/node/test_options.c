@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/services.h"
 
 static uint64_t now(void *ctx) {
     (void)ctx;
@@ -104,6 +105,40 @@ TEST_WITH(forget_after_is_at_most_a_day, set_up, NULL) {
     expect(0, NULL);
     options.forget_after_us = SELKIE_S(86400) + 1;
     expect(SELKIE_NODE_E_INVALID, "forget_after_us: expected up to a day");
+}
+
+static selkie_node *start_disposable(size_t struct_size) {
+    selkie_node *node;
+    options.struct_size = struct_size;
+    options.forget_after_us = SELKIE_S(10);
+    assert_int_equal(selkie_node_new(&node, &options), 0);
+    return node;
+}
+
+static size_t measure_space_for_tags(selkie_node *node) {
+    char value[SELKIE_DATA_MAX] = "";
+    size_t length = 0;
+    while (selkie_node_set_tag(node, "filler", value) == 0) {
+        value[length++] = 'x';
+    }
+    return length;
+}
+
+static void ignore_message(void *ctx, const struct selkie_node_message *message) {
+    (void)ctx, (void)message;
+}
+
+TEST_WITH(forget_after_takes_up_to_nine_bytes_unless_the_program_does_not_know_it, set_up, NULL) {
+    for (int accepts_messages = 0; accepts_messages <= 1; accepts_messages++) {
+        host.message = accepts_messages ? ignore_message : NULL; /* without it, tags may displace the byte of flags */
+        selkie_node *older = start_disposable(offsetof(struct selkie_node_options, forget_after_us));
+        selkie_node *node = start_disposable(sizeof options);
+        assert_int_equal(measure_space_for_tags(older) - measure_space_for_tags(node), accepts_messages ? 8 : 9);
+        assert_int_equal(selkie_node_forget_after(older, &options.address), 0);
+        assert_int_equal(selkie_node_forget_after(node, &options.address), SELKIE_S(10));
+        selkie_node_free(older);
+        selkie_node_free(node);
+    }
 }
 
 TEST_WITH(failed_after_configures_the_engine, set_up, NULL) {

@@ -32,6 +32,13 @@ class Arguments(Case):
                 with self.subTest(name=name), self.assertRaises(error):
                     selkie.Cluster(**{name: value})
 
+    def test_forget_after_names_its_limit(self):
+        for style in selkie.Cluster, selkie.BlockingCluster:
+            style(forget_after=86400)
+            self.assertRaisesRegex(TypeError, "forget_after", style, forget_after="10s")
+            for seconds in 0, -1, 86400.5, float("inf"), float("nan"):
+                self.assertRaisesRegex(ValueError, "forget_after .* at most 86400", style, forget_after=seconds)
+
     async def test_wrong_types_in_calls_are_refused(self):
         cluster = await self.start()
         for call in (
