@@ -1,0 +1,91 @@
+"""Programs beside agents. catalog/long_workers has the cuts and reboots of such a site."""
+
+import itertools
+import pathlib
+import subprocess
+import sys
+import unittest
+
+import selkie
+from _cases import SECONDS, main
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "agent"))
+
+import _agents  # noqa: E402
+import _consul_api  # noqa: E402
+import _loopback  # noqa: E402
+import _selkie  # noqa: E402
+from _agents import until  # noqa: E402
+from _credentials import write_secret  # noqa: E402
+from _status import until_healthy  # noqa: E402
+
+WORKER = """
+import asyncio, sys, selkie
+style, seed, key, bind = sys.argv[1:]
+options = dict(key_file=key, bind=bind, name=style, forget_after=1, join_timeout=60)
+
+async def work():
+    async with selkie.Cluster(seed, **options):
+        await asyncio.Event().wait()
+
+if style == "asyncio":
+    asyncio.run(work())
+with selkie.BlockingCluster(seed, **options):
+    sys.stdin.read()
+"""
+
+
+def statuses(agent):
+    return {member["name"]: member["status"] for member in agent.json("members")["members"] if not member["self"]}
+
+
+@unittest.skipUnless(_selkie.SELKIE.exists(), "this build has no agent")
+class Agents(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.key = write_secret(self.agents.folder / "key", _selkie.run("keygen")[1])
+        self.numbers = itertools.count()
+
+    def copy_key(self):
+        """A rotation rewrites the file of each member."""
+        return write_secret(self.agents.folder / f"key{next(self.numbers)}", self.key.read_text())
+
+    def start_agent(self, *flags, **options):
+        return self.agents.start("--profile", "local", "--key", self.copy_key(), *flags, **options)
+
+    def start_worker(self, agent, style):
+        arguments = style, agent.address, self.key, _loopback.member_address()
+        process = self.enterContext(subprocess.Popen([sys.executable, "-c", WORKER, *arguments], stdin=subprocess.PIPE))
+        self.addCleanup(process.kill)
+        until(lambda: statuses(agent).get(style) == "alive", agent)
+        return process
+
+    def start_program(self, seeds=None, **options):
+        options |= {"key_file": self.copy_key(), "bind": _loopback.member_address(), "join_timeout": SECONDS}
+        return self.enterContext(selkie.BlockingCluster(seeds, **options))
+
+    def test_killed_and_stopped_workers_are_no_problem_and_block_no_key_rotation(self):
+        agent = self.start_agent()
+        self.start_program(agent.address, name="stays")  # the time runs only while a member answers
+        self.start_worker(agent, "asyncio").kill()
+        self.start_worker(agent, "blocking").terminate()
+        until(lambda: statuses(agent)["asyncio"] == "left", agent)
+        until(lambda: agent.json("keys")[0].get("forgotten_count") == 2, agent)
+        until_healthy(agent)
+        new = write_secret(self.agents.folder / "new", _selkie.run("keygen")[1])
+        fingerprint = agent.json("keys", "install", new)[0]["keys"][1]
+        self.assertEqual(agent.run("keys", "use", fingerprint)[0], 0)
+
+    def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
+        worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
+        late_seed = _loopback.member_address()
+        seeds = f"{late_seed},{worker.members[0].address}"
+        agent = self.start_agent("--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING, "--join", seeds)
+        self.assertEqual(agent.run("wait", "--synced")[0], 0)
+        self.assertEqual(_consul_api.ask(agent, "kv/password").status, 503)
+        self.start_agent(bind=late_seed)
+        until(lambda: _consul_api.ask(agent, "kv/password").status == 404, agent)
+
+
+if __name__ == "__main__":
+    main()
