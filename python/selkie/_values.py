@@ -92,7 +92,9 @@ class Member:
     status: Status  #: whether it is alive
     is_self: bool  #: it is the local member
     round_trip: float = dataclasses.field(compare=False)  #: the RTT of probes in seconds, or 0 if not measured yet
-    instances: tuple[Instance, ...] = ()  #: the instances of the services that it offers
+    #: the instances of the services that it offers. An agent's instance is missing if it has a host name, no port, or
+    #: `_` or `.` in its name, or if it does not fit into member data
+    instances: tuple[Instance, ...] = ()
     maintenance: Optional[str] = None  #: the reason for its maintenance, which may be "", or None if there is none
     certified_name: Optional[str] = None  #: the name in its certificate, such as "db-1" or "*.web", or None without one
     is_impaired: bool = False  #: it says that it loses packets or keeps pausing, and comes last for keys and elections
