@@ -1,8 +1,10 @@
 """Members, events, queries, messages and services."""
 
 import asyncio
+import enum
 import itertools
 import socket
+import sys
 
 import selkie
 from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
@@ -21,6 +23,12 @@ class Members(Case):
         await next_of(first, selkie.Change, lambda notification: "port" not in notification.member.tags)
         self.assertEqual(first.members[1].address, second.members[0].address)
         self.assertEqual(first.members[1].status, "alive")
+
+    async def test_an_enum_in_a_tag_needs_its_value(self):
+        role = enum.Enum("Role", {"CACHE": "cache"}, type=str).CACHE
+        cluster = await self.start(tags={"value": role.value, "enum": role})
+        formatted = "Role.CACHE" if sys.version_info >= (3, 11) else "cache"
+        self.assertEqual(cluster.members[0].tags, {"value": "cache", "enum": formatted})
 
     async def test_set_tags_takes_a_dict_in_which_none_removes_a_tag(self):
         first, second = await self.start_two()
