@@ -45,7 +45,9 @@ TEST(packet_loss_rarely_wakes_a_reader) {
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         unsigned wakeups = 0;
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
-            wakeups += rotation_run((struct rotation_case){sizes[i], ROTATION_LOSS, 20, 120000}, seed).wakeups;
+            const struct rotation_case scenario = {
+                .members = sizes[i], .fault = ROTATION_LOSS, .loss_percent = 20, .fault_ms = 120000};
+            wakeups += rotation_run(scenario, seed).wakeups;
         }
         assert_in_range(wakeups, 0, 4);
     }
@@ -53,8 +55,9 @@ TEST(packet_loss_rarely_wakes_a_reader) {
 
 static void assert_answer_stays(enum rotation_fault fault, unsigned loss_percent, unsigned fault_ms) {
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
-        const struct rotation_result result =
-            rotation_run((struct rotation_case){10, fault, loss_percent, fault_ms}, seed);
+        const struct rotation_case scenario = {
+            .members = 10, .fault = fault, .loss_percent = loss_percent, .fault_ms = fault_ms};
+        const struct rotation_result result = rotation_run(scenario, seed);
         assert_in_range(result.most_missing, 0, 1);
         assert_in_range(result.longest_missing_ms, 0, 3000);
     }
@@ -69,7 +72,8 @@ TEST(a_reader_that_is_cut_off_for_four_probe_periods_lacks_no_instance) {
     static const unsigned durations_ms[] = {4000, 5000, 15000};
     for (size_t i = 0; i < sizeof durations_ms / sizeof *durations_ms; i++) {
         for (unsigned seed = 1; seed <= SEEDS; seed++) {
-            const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 100, durations_ms[i]};
+            const struct rotation_case scenario = {
+                .members = 10, .fault = ROTATION_READER_LOSS, .loss_percent = 100, .fault_ms = durations_ms[i]};
             assert_int_equal(rotation_run(scenario, seed).most_missing, 0);
         }
     }
@@ -83,7 +87,8 @@ TEST(a_reader_that_was_paused_lacks_at_most_one_instance_for_three_seconds) {
 /* If the reader misses a refutation while its probes happen to be answered, nothing warns it, and no timer limits how
  * long that lasts. It exceeds three seconds in about one run of 400. */
 TEST(a_reader_that_loses_most_packets_lacks_at_most_one_instance_and_rarely_for_long) {
-    const struct rotation_case scenario = {10, ROTATION_READER_LOSS, 60, 60000};
+    const struct rotation_case scenario = {
+        .members = 10, .fault = ROTATION_READER_LOSS, .loss_percent = 60, .fault_ms = 60000};
     unsigned long_runs = 0;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         const struct rotation_result result = rotation_run(scenario, seed);
