@@ -2,7 +2,7 @@
  * call the node from its callback.
  *
  * A change is *reported* once it is queued. A *gap* is a change that was dropped for lack of memory. Later changes are
- * then held back, so that none arrives out of order, until changes_run has made up for the gap (P31.51). */
+ * then dropped too, so that none arrives out of order, until changes_run reports what has changed in sum (P31.51). */
 #ifndef SELKIE_NODE_MEMBERS_CHANGE_QUEUE_H
 #define SELKIE_NODE_MEMBERS_CHANGE_QUEUE_H
 

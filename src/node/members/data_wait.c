@@ -5,8 +5,8 @@
 #include "node/members/peer_names.h"
 #include "node/members/peer_transitions.h"
 
-/* Without new data, a member that has returned is reported with the health of its previous run. So the wait has to
- * outlast a pause that does not count as a failure. */
+/* 10 s. A machine may stall while it boots, and an early start would show its services as healthy as before its
+ * failure. So the wait outlasts a pause that does not count as a failure. */
 #define WAIT_US SIGNED_DATA_WAIT_US
 
 enum { REPORTS_PER_WAKE = 128 }; /* after a join, the wait can end for thousands of members at once */
@@ -15,7 +15,7 @@ bool data_wait_hides(const selkie_node *node, const struct selkie_member *member
     return !node->host.wants_moves && peer_is_waiting(peer_record_of(node, member->slot));
 }
 
-static bool stays_previous_run(const selkie_node *node, const struct selkie_member *member) {
+static bool host_sees_previous_run(const selkie_node *node, const struct selkie_member *member) {
     return data_wait_hides(node, member) && peer_is_known(peer_record_of(node, member->slot));
 }
 
@@ -26,11 +26,11 @@ static bool is_in_crash_loop(const selkie_node *node, const struct selkie_member
 /* Returns true if the end of the wait means FAILED for the previous run. A member that lacks the signed data that it
  * needs is instead withdrawn after 10 s, whatever happens (P41.5). */
 static bool fails_at_timeout(const selkie_node *node, const struct selkie_member *member) {
-    return stays_previous_run(node, member) && !signed_data_is_missing(node, member);
+    return host_sees_previous_run(node, member) && !signed_data_is_missing(node, member);
 }
 
 /* Returns true if the wait does not end while the member is suspect. Such a member may only be paused, so it gets the
- * host's failed_after_us. Or it is dead after a crash loop, and must not join. */
+ * host's failed_after_us. In a crash loop, a suspect run is probably dead, and must not join. */
 static bool waits_out_suspicions(const selkie_node *node, const struct selkie_member *member) {
     return fails_at_timeout(node, member) || is_in_crash_loop(node, member);
 }
@@ -78,7 +78,7 @@ static bool is_withdrawn(const selkie_node *node, const struct selkie_member *me
 /* ---- The end of a wait ---- */
 
 /* Reports the member with the data that we have, or withdraws it if it lacks the signed data that it needs. */
-static void stop_waiting(selkie_node *node, const struct selkie_member *member) {
+static void end_wait_and_report(selkie_node *node, const struct selkie_member *member) {
     if (signed_data_is_missing(node, member)) {
         data_wait_withdraw(node, member);
         return;
@@ -87,15 +87,15 @@ static void stop_waiting(selkie_node *node, const struct selkie_member *member) 
     peer_diff_report_active(node, member);
 }
 
-/* The run that the host knows is dead, and may have been a primary, so it must not stay listed for long. RESTARTED
- * would have no name, which programs do not expect of a peer. */
+/* The run that the host knows is dead, and the host may still send work to it. RESTARTED would have no name, which
+ * programs do not expect of a peer, so this reports FAILED. */
 static void fail_previous_run(selkie_node *node, const struct selkie_member *member) {
     struct selkie_member failed = *member;
     failed.state = SELKIE_DOWN;
     failed.accuser = NULL;
     peer_suspect_previous_run(node, member); /* a crash loop can outrun the probes */
     peer_names_end(node, SELKIE_NODE_FAILED, &failed);
-    if (stays_previous_run(node, member)) {
+    if (host_sees_previous_run(node, member)) {
         return; /* there is a gap, so the timer fires again */
     }
     const uint64_t restarted_us = history_find(node, member->slot)->known_since;
@@ -121,17 +121,16 @@ void data_wait_begin(selkie_node *node, const struct selkie_member *member) {
 }
 
 void data_wait_on_data(selkie_node *node, const struct selkie_member *member) {
-    stop_waiting(node, member);
+    end_wait_and_report(node, member);
 }
 
-/* After a quick restart, the host still uses the member, and has to learn of the suspicion now. The end of the wait
- * would report a member without the signed data that it needs as failed, so that member keeps waiting (P41.5). */
+/* After a quick restart, the host still uses the member, and has to learn of the suspicion now. */
 void data_wait_on_suspicion(selkie_node *node, const struct selkie_member *member) {
     const bool is_in_use = peer_record_of(node, member->slot)->status == REPORTED_ALIVE;
-    if (stays_previous_run(node, member)) {
+    if (host_sees_previous_run(node, member)) {
         peer_suspect_previous_run(node, member);
-    } else if (is_in_use && !signed_data_is_missing(node, member)) {
-        stop_waiting(node, member);
+    } else if (is_in_use && !signed_data_is_missing(node, member)) { /* otherwise it would be withdrawn too early */
+        end_wait_and_report(node, member);
     }
 }
 
@@ -148,10 +147,10 @@ void data_wait_on_down(selkie_node *node, const struct selkie_member *member) {
         peer_end_wait(node, member->slot); /* the host knows of its end already */
         return;
     }
-    if (stays_previous_run(node, member) || signed_data_was_missing(node, member)) {
-        peer_end_wait(node, member->slot); /* the host never hears of this run */
+    if (host_sees_previous_run(node, member) || signed_data_was_missing(node, member)) {
+        peer_end_wait(node, member->slot); /* this run gets no JOINED or RESTARTED */
     } else {
-        stop_waiting(node, member);
+        end_wait_and_report(node, member);
     }
     peer_diff_report_down(node, member);
 }
@@ -159,7 +158,7 @@ void data_wait_on_down(selkie_node *node, const struct selkie_member *member) {
 /* ---- The timer ---- */
 
 void data_wait_after_gap(selkie_node *node, const struct selkie_member *member) {
-    if (!stays_previous_run(node, member)) {
+    if (!host_sees_previous_run(node, member)) {
         return; /* it is reported when its wait ends */
     }
     if (peer_record_of(node, member->slot)->is_repeat_due) {
@@ -174,7 +173,7 @@ static void on_timeout(selkie_node *node, const struct selkie_member *member) {
     if (fails_at_timeout(node, member)) {
         fail_previous_run(node, member);
     } else {
-        stop_waiting(node, member);
+        end_wait_and_report(node, member);
     }
 }
 

@@ -1,23 +1,26 @@
 /* The wait for the data of a member that has joined or restarted. Its name and tags arrive a moment after the member
  * itself, and JOINED or RESTARTED is to have them. This file decides what the host hears until then.
  *
- * A host that knows a peer relies on its name and its tags together. So after a restart, the peer *stays its previous
- * run* until the new data arrives: each change has the generation, name and tags of that run (P31.69). Other members
- * are reported with what we have, which may be nothing (P31.46). So are peers, if the host wants moves, as the agent
- * does.
+ * A host relies on a peer's name and tags together. So until the data of a restarted peer arrives, the host *sees the
+ * previous run*: each change has the generation, name and tags of the run that the host knows (P31.69).
  *
- *   during the wait   a peer that stays its previous run           any other member
- *   the data arrives  RESTARTED                                    JOINED or RESTARTED
- *   it is suspected   SUSPECTED                                    if the host knows it as alive: the same as after
- *                                                                  10 s, and SUSPECTED. Otherwise nothing
- *   it refutes that   nothing, and the 10 s begin again            nothing
- *   it goes down      FAILED or LEFT                               the same as after 10 s, and FAILED or LEFT
- *   it restarts       nothing, or after 10 s: FAILED               nothing
- *   10 s have passed  FAILED, but nothing while it is suspect      JOINED or RESTARTED, without its data
+ * That does not hold for a member that is no peer, nor for any member if the host wants moves, as the agent does. Such
+ * a member may get an *early start*: JOINED or RESTARTED for the new run, without its data (P31.46). The change then
+ * has no name and tags, or those of the member that last went down at this address.
  *
- * If we report such a FAILED for a member that is still active, its latest run joins like a new member: when its data
- * arrives, or when it has run for 10 s and is not suspect. Until then it is in the state CRASH_LOOP, and we report
- * nothing about it.
+ *   during the wait   the host sees the previous run          otherwise
+ *   the data arrives  RESTARTED                               JOINED or RESTARTED
+ *   it is suspected   SUSPECTED                               early start and SUSPECTED, if the host knows it as alive
+ *   it refutes that   nothing, and the 10 s begin again       nothing
+ *   it goes down      FAILED or LEFT                          early start, and FAILED or LEFT
+ *   10 s have passed  SUSPECTED and FAILED, unless the new    early start
+ *                     run is suspect: then the wait goes on
+ *   it restarts       nothing, and the 10 s go on. If they    nothing, and the 10 s go on
+ *                     have passed: SUSPECTED and FAILED
+ *
+ * SUSPECTED is not repeated. After the FAILED of the last two rows, the member is still active. Its latest run joins
+ * like a new member: when its data arrives, or when it has run for 10 s and is not suspect. Until then it is in the
+ * state CRASH_LOOP, and we report nothing about it.
  *
  * With credentials, a member that lacks valid signed data is *withdrawn*: it is kept from the host until such data
  * arrives (P41.5). */
@@ -45,8 +48,8 @@ void data_wait_end_overdue(selkie_node *node);
  * that has not joined, perhaps with the name of a former member at that address. */
 bool data_wait_hides(const selkie_node *node, const struct selkie_member *member);
 
-/* Withdraws a member that lacks valid signed data. If the host knows the member, reports it as failed, unless it
- * already is, and then as forgotten. The member's slot must be reserved. */
+/* Withdraws a member that lacks valid signed data. If the host knows the member, reports FORGOTTEN, and before it
+ * FAILED if the host knows the member as live. The member's slot must be reserved. */
 void data_wait_withdraw(selkie_node *node, const struct selkie_member *member);
 
 /* Call this when our credential has changed, and with it perhaps whether the member needs signed data. Withdraws the

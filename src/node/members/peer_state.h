@@ -1,15 +1,15 @@
 /* What the host knows of each other member. A *peer* is a member that the host
  * knows as live: it has got JOINED, and no LEFT or FAILED since (P31.68).
  *
- *            begin_wait            join           begin_wait
- *     NONE ------------> JOINING -------> LISTED ------------> RESTARTING
- *      ^                                   |  ^                  |  |  |
- *      |                                   |  '---- end_wait ----'  |  | end, begin_crash_loop
- *      +------------------ end ------------+------------------------'  v
- *      '------------------ end_wait ------------------------------ CRASH_LOOP
+ *            begin_wait           end_wait, join            begin_wait
+ *     NONE ------------> JOINING ----------------> LISTED ------------> RESTARTING
+ *      ^ ^                                          |  ^                  |    |
+ *      | '------------------- end ------------------'  '---- end_wait ----'    | end, begin_crash_loop
+ *      |                                                                       v
+ *      '--------------------------------- end_wait ----------------------- CRASH_LOOP
  *
  * A member that joins without its data becomes UNLISTED instead of LISTED, until an update brings that data. Meanwhile,
- * begin_wait makes it UNLISTED_RESTARTING. Every wait ends with end_wait, also before a join.
+ * its restarts lead to UNLISTED_RESTARTING and back. A restart is reported by an update, after end_wait.
  *
  * Only the functions of peer_transitions.h change a record. */
 #ifndef SELKIE_NODE_MEMBERS_PEER_STATE_H

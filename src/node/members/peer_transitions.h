@@ -11,7 +11,7 @@
 bool peer_has_data(const selkie_node *node, const struct selkie_member *member);
 
 /* Describes a member for LEFT, FAILED and FORGOTTEN. A peer ends as the run that the host knows, unless the host wants
- * moves (P31.69). */
+ * moves (P31.69). It is no peer afterwards, so a later FORGOTTEN describes the latest run. */
 struct selkie_node_member peer_describe_end(const selkie_node *node, const struct selkie_member *member);
 
 /* ---- Transitions that report nothing ---- */
@@ -37,12 +37,13 @@ void peer_restore(selkie_node *node, uint32_t slot, enum reported_status status)
 /* Any state -> NONE, for a slot that the engine has released. */
 void peer_clear(selkie_node *node, uint32_t slot);
 
-/* ---- Transitions that report a change. During a gap, only peer_forget does anything ---- */
+/* ---- Transitions that report a change. During a gap, only peer_forget reports one ---- */
 
 /* NONE -> LISTED or UNLISTED. Reports JOINED. */
 void peer_join(selkie_node *node, const struct selkie_member *member);
 
-/* Reports any other change of a live member. A peer is LISTED afterwards if we have its data, and otherwise not. */
+/* Reports any other change of a live member. A peer that is not waiting becomes LISTED if we have its data, and
+ * otherwise UNLISTED. */
 void peer_update(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member);
 
 /* Reports SUSPECTED for the run that the host knows, unless the host knows that already. The peer stays RESTARTING. */
@@ -55,7 +56,7 @@ void peer_repeat(selkie_node *node, const struct selkie_member *peer);
 bool peer_end(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member);
 
 /* Any state -> NONE. Reports FORGOTTEN, and before it the member's end, if the host still knows the member as live
- * (P31.49). Returns false if the host does not know the member, or still knows it as live. */
+ * (P31.49). Does nothing, and returns false, if the host does not know the member, or if its end cannot be queued. */
 bool peer_forget(selkie_node *node, const struct selkie_member *member);
 
 /* Any state -> NONE, for `failed`. Reports MOVED: `live` is that member at a new address. */
