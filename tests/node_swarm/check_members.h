@@ -14,6 +14,8 @@
  *   members-own-timeouts  Whatever the settings of others, a process considers a member failed only after it was
  *                     suspect there for the process's own failed_after_us, or for half a second if the member's machine
  *                     then refuses a datagram of the process. A member that left or was revoked is down at once.
+ *                     The host hears FAILED for a member that is still active only if it does not want moves, and ten
+ *                     seconds after a restart.
  *   members-calm      In a settled cluster with credentials, no member goes down: not by the operator's procedures,
  *                     the renewal of sessions, an intruder that is alone, or anything that an outsider replays or
  *                     forges. With three members and up to 40 ms of latency, none is even suspected. */
@@ -44,7 +46,9 @@ struct held_member {
 struct member_view {
     struct reported_member reported[ADDRESSES_MAX]; /* built from host.changed alone */
     struct held_member held[ADDRESSES_MAX];
-    uint64_t failures; /* of members, in the engine */
+    uint64_t
+        restarted_us[ADDRESSES_MAX]; /* since when the engine has a later run than the host knows; 0: it has none */
+    uint64_t failures;               /* of members, in the engine */
     bool is_self_impaired;
     uint64_t impairments; /* the node's counter at the latest sample */
 };

@@ -1,5 +1,6 @@
 #include "node/members/data_wait.h"
 
+#include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/members/peer_diff.h"
 #include "node/members/peer_names.h"
@@ -8,6 +9,9 @@
 /* 10 s. A machine may stall while it boots, and an early start would show its services as healthy as before its
  * failure. So the wait outlasts a pause that does not count as a failure. */
 #define WAIT_US SIGNED_DATA_WAIT_US
+
+/* A run that starts after the wait has ended may be the healthy one, and its data is only a moment behind. */
+#define LAST_RUN_WAIT_US SELKIE_S(2)
 
 enum { REPORTS_PER_WAKE = 128 }; /* after a join, the wait can end for thousands of members at once */
 
@@ -29,18 +33,29 @@ static bool fails_at_timeout(const selkie_node *node, const struct selkie_member
     return host_sees_previous_run(node, member) && !signed_data_is_missing(node, member);
 }
 
-/* Returns true if the wait does not end while the member is suspect. Such a member may only be paused, so it gets the
- * host's failed_after_us. In a crash loop, a suspect run is probably dead, and must not join. */
+/* Returns true if a suspicion prolongs the wait. A suspect may only be paused, so the failure detector decides about
+ * it. In a crash loop, a suspect run is probably dead, and must not join. */
 static bool waits_out_suspicions(const selkie_node *node, const struct selkie_member *member) {
     return fails_at_timeout(node, member) || is_in_crash_loop(node, member);
 }
 
-static uint64_t end_of_wait_us(const selkie_node *node, const struct selkie_member *member) {
-    return peer_record_of(node, member->slot)->waits_since_us + WAIT_US;
+/* Returns when we learned of the member's latest run. */
+static uint64_t restarted_us(const selkie_node *node, const struct selkie_member *member) {
+    return history_find(node, member->slot)->known_since;
 }
 
-static void arm_timer(selkie_node *node) {
-    node_lower_deadline(node, DEADLINE_CHANGES, node->now + WAIT_US);
+/* After a single restart, the data may be late because we are cut off. That is no reason to report a failure sooner
+ * than for any other silent member. */
+static uint64_t end_of_wait_us(const selkie_node *node, const struct selkie_member *member) {
+    const uint64_t since_us = peer_record_of(node, member->slot)->waits_since_us;
+    if (fails_at_timeout(node, member) && restarted_us(node, member) <= since_us) {
+        return since_us + max_u64(WAIT_US, node_failed_after(node));
+    }
+    return since_us + WAIT_US;
+}
+
+static void arm_timer(selkie_node *node, const struct selkie_member *member) {
+    node_lower_deadline(node, DEADLINE_CHANGES, end_of_wait_us(node, member));
 }
 
 /* ---- Members without valid signed data ---- */
@@ -63,7 +78,7 @@ void data_wait_withdraw(selkie_node *node, const struct selkie_member *member) {
 
 void data_wait_review(selkie_node *node, const struct selkie_member *member) {
     if (peer_is_waiting(peer_record_of(node, member->slot))) {
-        arm_timer(node);
+        node_lower_deadline(node, DEADLINE_CHANGES, node->now + WAIT_US);
     } else if (signed_data_is_missing(node, member)) {
         data_wait_withdraw(node, member);
     }
@@ -98,12 +113,11 @@ static void fail_previous_run(selkie_node *node, const struct selkie_member *mem
     if (host_sees_previous_run(node, member)) {
         return; /* there is a gap, so the timer fires again */
     }
-    const uint64_t restarted_us = history_find(node, member->slot)->known_since;
-    if (node->now - restarted_us >= WAIT_US) {
+    if (node->now - restarted_us(node, member) >= WAIT_US) {
         peer_diff_report_active(node, member);
     } else {
-        peer_begin_crash_loop(node, member->slot, restarted_us);
-        node_lower_deadline(node, DEADLINE_CHANGES, end_of_wait_us(node, member));
+        peer_begin_crash_loop(node, member->slot, restarted_us(node, member));
+        arm_timer(node, member);
     }
 }
 
@@ -111,13 +125,15 @@ static void fail_previous_run(selkie_node *node, const struct selkie_member *mem
 
 void data_wait_begin(selkie_node *node, const struct selkie_member *member) {
     if (is_in_crash_loop(node, member)) {
-        peer_extend_wait(node, member->slot);
+        peer_extend_wait(node, member->slot, node->now);
     } else if (fails_at_timeout(node, member) && node->now >= end_of_wait_us(node, member)) {
-        fail_previous_run(node, member);
+        peer_extend_wait(node, member->slot, node->now + LAST_RUN_WAIT_US - WAIT_US);
     } else {
         peer_begin_wait(node, member->slot, node->now);
     }
-    arm_timer(node);
+    if (peer_is_waiting(peer_record_of(node, member->slot))) { /* otherwise there was no memory */
+        arm_timer(node, member);
+    }
 }
 
 void data_wait_on_data(selkie_node *node, const struct selkie_member *member) {
@@ -137,8 +153,8 @@ void data_wait_on_suspicion(selkie_node *node, const struct selkie_member *membe
 /* The new run may have been paused, and can only send its data now. The previous run does not recover. */
 void data_wait_on_refutation(selkie_node *node, const struct selkie_member *member) {
     if (waits_out_suspicions(node, member)) {
-        peer_extend_wait(node, member->slot);
-        arm_timer(node);
+        peer_extend_wait(node, member->slot, node->now);
+        arm_timer(node, member);
     }
 }
 
@@ -169,6 +185,12 @@ void data_wait_after_gap(selkie_node *node, const struct selkie_member *member) 
     }
 }
 
+/* A run that has started at the end of the wait shows a crash loop, whose runs may all become suspect in time. */
+static bool awaits_failure_detector(const selkie_node *node, const struct selkie_member *member) {
+    return member->state == SELKIE_SUSPECT && waits_out_suspicions(node, member) &&
+           restarted_us(node, member) + LAST_RUN_WAIT_US < end_of_wait_us(node, member);
+}
+
 static void on_timeout(selkie_node *node, const struct selkie_member *member) {
     if (fails_at_timeout(node, member)) {
         fail_previous_run(node, member);
@@ -190,8 +212,7 @@ void data_wait_end_overdue(selkie_node *node) {
             node_lower_deadline(node, DEADLINE_CHANGES, end_us);
             continue;
         }
-        const bool awaits_verdict = member.state == SELKIE_SUSPECT && waits_out_suspicions(node, &member);
-        if (awaits_verdict || is_withdrawn(node, &member)) {
+        if (awaits_failure_detector(node, &member) || is_withdrawn(node, &member)) {
             continue;
         }
         if (count == REPORTS_PER_WAKE) {

@@ -11,16 +11,17 @@
  *   during the wait   the host sees the previous run          otherwise
  *   the data arrives  RESTARTED                               JOINED or RESTARTED
  *   it is suspected   SUSPECTED                               early start and SUSPECTED, if the host knows it as alive
- *   it refutes that   nothing, and the 10 s begin again       nothing
+ *   it refutes that   nothing, and the wait begins again      nothing
  *   it goes down      FAILED or LEFT                          early start, and FAILED or LEFT
- *   10 s have passed  SUSPECTED and FAILED, unless the new    early start
- *                     run is suspect: then the wait goes on
- *   it restarts       nothing, and the 10 s go on. If they    nothing, and the 10 s go on
- *                     have passed: SUSPECTED and FAILED
+ *   it restarts       nothing, and the wait goes on           nothing, and the wait goes on
+ *   the wait ends     SUSPECTED, if not yet, and FAILED       early start
  *
- * SUSPECTED is not repeated. After the FAILED of the last two rows, the member is still active. Its latest run joins
- * like a new member: when its data arrives, or when it has run for 10 s and is not suspect. Until then it is in the
- * state CRASH_LOOP, and we report nothing about it.
+ * The wait lasts 10 s. If the host sees the previous run, a peer that does not keep restarting gets more time: the
+ * host's failed_after_us, and for as long as it is suspect. If it restarts after the 10 s, it gets 2 s more.
+ *
+ * After the FAILED of the last row, the member is still active. Its latest run joins like a new member: when its data
+ * arrives, or when it has run for 10 s and is not suspect. Until then it is in the state CRASH_LOOP, and we report
+ * nothing about it.
  *
  * With credentials, a member that lacks valid signed data is *withdrawn*: it is kept from the host until such data
  * arrives (P41.5). */

@@ -148,10 +148,10 @@ void peer_begin_wait(selkie_node *node, uint32_t slot, uint64_t since_us) {
     }
 }
 
-void peer_extend_wait(selkie_node *node, uint32_t slot) {
+void peer_extend_wait(selkie_node *node, uint32_t slot, uint64_t since_us) {
     struct peer_record *record = record_at(node, slot);
     SELKIE_ASSERT(peer_is_waiting(record));
-    record->waits_since_us = node->now;
+    record->waits_since_us = since_us;
 }
 
 void peer_begin_crash_loop(selkie_node *node, uint32_t slot, uint64_t since_us) {

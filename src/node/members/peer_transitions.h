@@ -19,8 +19,8 @@ struct selkie_node_member peer_describe_end(const selkie_node *node, const struc
 /* NONE -> JOINING, LISTED -> RESTARTING. A wait that is under way keeps its start. */
 void peer_begin_wait(selkie_node *node, uint32_t slot, uint64_t since_us);
 
-/* Counts the wait that is under way from now. */
-void peer_extend_wait(selkie_node *node, uint32_t slot);
+/* Counts the wait that is under way from a later time. */
+void peer_extend_wait(selkie_node *node, uint32_t slot, uint64_t since_us);
 
 /* NONE -> CRASH_LOOP, right after peer_end. */
 void peer_begin_crash_loop(selkie_node *node, uint32_t slot, uint64_t since_us);

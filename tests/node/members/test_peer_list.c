@@ -254,7 +254,9 @@ NETWORK_TEST(a_peer_without_new_data_is_suspected_and_fails_as_its_previous_run)
     const struct member *observer = &network.members[OBSERVER];
     const struct selkie_inet previous_run = first_peer().address;
     restart_without_data(OLD);
-    network_run(&network, SELKIE_S(29)); /* it is only suspect, so it keeps its 30 s */
+    network_run(&network, SELKIE_S(5));
+    inject_gossip(latest_run(OLD), SELKIE_SUSPECT);
+    network_run(&network, SELKIE_S(25) + SELKIE_MS(100)); /* it is only suspect, so it keeps its 30 s from then */
     expect_changes("");
     assert_int_equal(observer->changes[SELKIE_NODE_SUSPECTED], 1);
     assert_memory_equal(&observer->last.address, &previous_run, sizeof previous_run);
@@ -297,16 +299,37 @@ NETWORK_TEST(a_peer_in_a_crash_loop_fails_once_after_ten_seconds_and_joins_when_
 }
 
 /* Rules: P31.69 */
-NETWORK_TEST(a_crash_loop_whose_runs_are_suspected_fails_at_the_first_restart_after_ten_seconds) {
+NETWORK_TEST(a_crash_loop_whose_runs_are_suspected_fails_soon_after_the_first_restart_after_ten_seconds) {
     form_pair_with_long_timeout();
-    for (unsigned run = 0; run < 2; run++) {
+    for (unsigned run = 0; run < 3; run++) {
         restart_without_data(OLD);
         inject_gossip(latest_run(OLD), SELKIE_SUSPECT);
-        network_run(&network, SELKIE_S(7));
+        network_run(&network, run < 2 ? SELKIE_S(7) : SELKIE_MS(1900));
     }
     expect_changes("");
-    restart_without_data(OLD);
+    network_run(&network, SELKIE_MS(200));
     expect_changes("failed db@1(a) ");
+}
+
+/* A host that forces failed members to leave would expel the healthy run.
+ * Rules: P31.69 */
+NETWORK_TEST(a_healthy_run_within_the_failure_timeout_of_a_dead_one_is_no_failure) {
+    form_pair_with_long_timeout();
+    restart_without_data(OLD);
+    network_run(&network, SELKIE_S(20));
+    start_member(OLD, "db", "b");
+    expect_changes("restarted db@1(b) ");
+}
+
+/* Rules: P31.69 */
+NETWORK_TEST(after_one_restart_the_data_may_be_late_for_the_failure_timeout) {
+    form_pair_with_long_timeout();
+    network.on_datagram = drop_member_data;
+    start_member(OLD, "db", "b");
+    network_run(&network, SELKIE_S(26));
+    expect_changes("");
+    network_run(&network, SELKIE_S(2));
+    expect_changes("failed db@1(a) joined @1() ");
 }
 
 /* Rules: P31.69 */
@@ -334,12 +357,12 @@ NETWORK_TEST(a_run_that_outlasts_a_crash_loop_joins_after_ten_seconds_even_witho
 }
 
 /* Rules: P31.69 */
-NETWORK_TEST(a_new_run_that_was_paused_gets_ten_more_seconds_for_its_data) {
+NETWORK_TEST(the_wait_for_a_new_run_that_was_paused_begins_again) {
     form_pair_with_long_timeout();
     network.on_datagram = drop_member_data;
     start_member(OLD, "db", "b");
     network.members[OLD].paused_until = network.now + SELKIE_S(15);
-    network_run(&network, SELKIE_S(24));
+    network_run(&network, SELKIE_S(44));
     expect_changes("");
     assert_int_equal(first_peer().status, SELKIE_MEMBER_SUSPECT); /* the previous run does not recover */
     network_run(&network, SELKIE_S(4));
