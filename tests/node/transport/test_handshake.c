@@ -77,7 +77,7 @@ static struct remote new_peer(uint64_t session, uint16_t port) {
 /* Sends a payload with the peer's next counter, in form 02 if there is a receiver. Returns the kind of the response. */
 static int send_for(const struct selkie_inet *receiver, struct remote *peer, const void *payload, size_t size) {
     const struct nonce nonce = {.session = peer->session, .counter = peer->counter++};
-    unsigned char datagram[DATAGRAM_MAX];
+    unsigned char datagram[2 * DATAGRAM_MAX]; /* a peer may exceed the limit */
     keys_seal(&node->keys, datagram, &nonce, receiver, payload, size);
     response = (struct response){.kind = NOTHING};
     selkie_node_receive(node, &peer->address, datagram, size + SEALED_OVERHEAD);
@@ -93,8 +93,7 @@ static int send_who_with_counter(struct remote peer, uint64_t counter) {
     return send_who(&peer);
 }
 
-/* If the handshake is an answer and names a missed datagram, a Who follows it. */
-static int send_handshake(struct remote *peer, struct handshake handshake) {
+static int send_handshake_with_who(struct remote *peer, struct handshake handshake, size_t who_size) {
     unsigned char payload[HANDSHAKE_SIZE + sizeof who];
     struct selkie_writer writer = {payload, sizeof payload, false};
     selkie_put_u8(&writer, PAYLOAD_HANDSHAKE);
@@ -102,8 +101,14 @@ static int send_handshake(struct remote *peer, struct handshake handshake) {
     selkie_put_u64(&writer, handshake.challenge);
     selkie_put_u64(&writer, handshake.answer);
     selkie_put_u64(&writer, handshake.missed);
-    selkie_put(&writer, who, (handshake.flags & ANSWER) != 0 && handshake.missed != 0 ? sizeof who : 0);
+    selkie_put(&writer, who, who_size);
     return send_for(NULL, peer, payload, sizeof payload - writer.left);
+}
+
+/* If the handshake is an answer and names a missed datagram, a Who follows it. */
+static int send_handshake(struct remote *peer, struct handshake handshake) {
+    const bool has_who = (handshake.flags & ANSWER) != 0 && handshake.missed != 0;
+    return send_handshake_with_who(peer, handshake, has_who ? sizeof who : 0);
 }
 
 /* Draws a challenge, and returns the right answer to it. */
@@ -166,6 +171,9 @@ WITH_NODE(a_challenge_is_no_larger_than_its_cause) {
         assert_int_equal(send_for(node_self(node), &peer, ask, size), PAYLOAD_HANDSHAKE);
         assert_int_equal(response.size, size);
     }
+    /* A larger payload must not make the node send the bytes that follow the challenge in memory. */
+    assert_int_equal(send_for(node_self(node), &peer, who, HANDSHAKE_SIZE + 1), PAYLOAD_HANDSHAKE);
+    assert_int_equal(response.size, HANDSHAKE_SIZE);
 }
 
 /* Rules: P31.18 */
@@ -390,6 +398,25 @@ WITH_NODE(short_payloads_are_padded_to_the_size_of_a_challenge) {
         assert_int_equal(response.size, HANDSHAKE_SIZE);
         assert_memory_equal(response.payload + 1, zeros, sizeof zeros);
     }
+}
+
+/* Rules: P31.1, P31.7 */
+WITH_NODE(a_payload_counts_only_if_it_is_not_empty_and_fits_the_buffer) {
+    enum { PADS_REPLY = 1, BUFFER_SIZE = sizeof((struct opened *)0)->buffer };
+    static const unsigned char padded_who[BUFFER_SIZE + 1] = {PAYLOAD_WHO, PADS_REPLY};
+    struct remote stranger = new_peer(8, 2), peer = known_peer(7, 1);
+    assert_int_equal(send_for(NULL, &stranger, padded_who, 0), NOTHING); /* any payload would draw a challenge */
+    assert_int_equal(send_for(NULL, &peer, padded_who, BUFFER_SIZE + 1), NOTHING);
+    assert_int_equal(send_for(NULL, &peer, padded_who, BUFFER_SIZE), PAYLOAD_ME);
+    assert_int_equal(response.size, node->max_payload_size);
+}
+
+/* Rules: P31.20 */
+WITH_NODE(an_answer_without_a_payload_does_not_use_up_the_missed_counter) {
+    struct remote peer = new_peer(7, 1);
+    const struct handshake answer = draw_challenge(&peer);
+    assert_int_equal(send_handshake_with_who(&peer, answer, 0), NOTHING);
+    assert_int_equal(send_handshake(&peer, answer), PAYLOAD_ME);
 }
 
 /* Rules: P31.12 */

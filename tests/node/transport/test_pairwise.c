@@ -54,6 +54,81 @@ WITH_MEMBERS(garbage_draws_no_reply) {
     assert_int_equal(network.members[B].sent, 0);
 }
 
+/* Gives B a recorded datagram at every size but its own, cut or padded with zeros. That needs no key. */
+static void expect_refusal_at_other_sizes(struct datagram recorded) {
+    assert_true(recorded.size > 0);
+    memset(recorded.bytes + recorded.size, 0, sizeof recorded.bytes - recorded.size);
+    is_forging = true; /* so that the replies are not recorded */
+    for (size_t size = 0; size <= sizeof recorded.bytes; size++) {
+        const uint64_t sent_before = network.members[B].sent_bytes;
+        if (size != recorded.size) {
+            assert_false(yields_payload(recorded.bytes, size));
+        }
+        assert_true(network.members[B].sent_bytes - sent_before <= size);
+    }
+    is_forging = false;
+}
+
+/* Rules: P31.5, P40.12 */
+WITH_MEMBERS(a_datagram_of_a_wrong_size_is_refused_without_a_larger_reply) {
+    assert_int_equal(ping(A, B), 1);
+    expect_refusal_at_other_sizes(seen[A][GATED_HELLO].last);
+    expect_refusal_at_other_sizes(seen[A][IN_SESSION].last);
+
+    /* After a restart, B answers the datagrams of its former session with Resets. */
+    network.options.keys = key;
+    network.options.key_count = 1;
+    start_member(B);
+    expect_refusal_at_other_sizes(seen[A][IN_SESSION].last);
+
+    /* Without a credential, A uses the shared key. */
+    start_as(A, "");
+    assert_int_equal(ping(A, B), 1);
+    expect_refusal_at_other_sizes(seen[A][WITH_KEY].last);
+}
+
+WITH_MEMBERS(a_datagram_above_the_largest_size_is_not_decrypted) {
+    static const unsigned char datagram[DATAGRAM_MAX + 1] = {SEALED_GATED};
+    assert_false(yields_payload(datagram, DATAGRAM_MAX));
+    assert_int_equal(node_of(B)->stats.ignored_invalid, 0);
+    assert_false(yields_payload(datagram, DATAGRAM_MAX + 1));
+    assert_int_equal(network_logged(&network, B, "it is too large"), 1);
+}
+
+WITH_MEMBERS(a_plaintext_datagram_needs_the_whole_prefix_and_a_payload) {
+    unsigned char datagram[SELKIE_CLUSTER_PREFIX + 1] = {0};
+    start_as(B, "");
+    memcpy(datagram, node_of(B)->cluster, SELKIE_CLUSTER_PREFIX);
+    for (size_t size = 0; size <= sizeof datagram; size++) {
+        assert_int_equal(yields_payload(datagram, size), size == sizeof datagram);
+    }
+}
+
+/* A encrypts too few bytes for the digest of its revocations, then only the digest, and then a payload of one byte. */
+static void expect_payload_only_after_the_digest(void) {
+    static const unsigned char zeros[PAIRWISE_DIGEST_SIZE + 1];
+    struct pairwise_session *session = session_of(A, B);
+    for (size_t size = 0; size <= sizeof zeros; size++) {
+        unsigned char datagram[PAIRWISE_OVERHEAD + 1] = {SEALED_PAIRWISE};
+        struct selkie_writer writer = {datagram + 1, PAIRWISE_HEAD - 1, false};
+        selkie_put_u64(&writer, session->remote_id);
+        selkie_put_u64(&writer, ++session->counter);
+        crypto_aead_xchacha20poly1305_ietf_encrypt(datagram + PAIRWISE_HEAD, NULL, zeros, size, NULL, 0, NULL,
+                                                   datagram + 1, session->slot->keys.send);
+        assert_int_equal(yields_payload(datagram, PAIRWISE_HEAD + size + NOISE_TAG_SIZE), size == sizeof zeros);
+    }
+}
+
+WITH_MEMBERS(an_authentic_datagram_without_a_payload_reaches_no_handler) {
+    assert_int_equal(ping(A, B), 1);
+    expect_payload_only_after_the_digest();
+
+    /* Other code reads the datagram after a rollback to the shared key. */
+    assert_int_equal(selkie_node_add_key(node_of(B), key), 0);
+    assert_int_equal(selkie_node_set_credential(node_of(B), NULL), 0);
+    expect_payload_only_after_the_digest();
+}
+
 /* Rules: P40.11, P40.12 */
 WITH_MEMBERS(a_restored_sender_repeats_no_nonce_and_loses_no_payload) {
     assert_int_equal(ping(A, B) + ping(A, B), 2);

@@ -313,3 +313,72 @@ WITH_MEMBERS(members_discover_each_other_under_the_gate_key) {
     assert_true(seen[A][GATED_DISCOVER].count > 0 && seen[A][WITH_KEY].count == 0);
     assert_int_equal(network.members[A].answers, 0);
 }
+
+/* ---- Sizes. A revoked member still has the gate key, and can send all of these messages ---- */
+
+static bool gated_yields_payload(uint8_t kind, size_t size) {
+    unsigned char message[GATED_MAX + 1] = {kind}, datagram[DATAGRAM_MAX];
+    gate_seal(node_of(A), trust_own(node_of(A))->authority, datagram, message, size);
+    return yields_payload(datagram, size + SEALED_OVERHEAD);
+}
+
+WITH_MEMBERS(a_gated_message_that_is_too_short_or_too_long_is_invalid) {
+    const struct selkie_node_stats *stats = &node_of(B)->stats;
+    for (uint8_t kind = GATED_HELLO; kind <= GATED_REVOKED; kind++) {
+        const uint64_t before = stats->ignored_invalid;
+        assert_false(gated_yields_payload(kind, GATED_PAIR_SIZE - 1));
+        assert_false(gated_yields_payload(kind, GATED_MAX + 1));
+        assert_int_equal(stats->ignored_invalid, before + 2);
+    }
+}
+
+/* Rules: P40.10 */
+WITH_MEMBERS(a_discover_needs_its_padding) {
+    assert_false(gated_yields_payload(GATED_DISCOVER, GATED_MAX - 1));
+    assert_true(gated_yields_payload(GATED_DISCOVER, GATED_MAX));
+}
+
+/* The gate decrypts into a larger buffer, which would hide a read past the end. So this calls the responder itself.
+ * Rules: P40.7 */
+WITH_MEMBERS(a_hello_that_is_cut_anywhere_is_invalid_or_needs_a_cookie) {
+    unsigned char introduction[INTRODUCTION_MAX];
+    start_as(B, authority_credential(0, "b", long_rights(), 1)); /* its Reply is larger than the Hello */
+    dropped_kind = GATED_HELLO;
+    assert_int_equal(ping(A, B), 0);
+    const struct seen hello = seen[A][GATED_HELLO];
+    const size_t unpadded_size = GATED_HEAD + NOISE_FIRST_OVERHEAD + introduction_write(node_of(A), 0, introduction);
+    struct gated cut = {.from = *address_of(A), .authority = trust_own(node_of(A))->authority};
+    for (cut.size = GATED_PAIR_SIZE; cut.size <= hello.size; cut.size++) {
+        const uint64_t invalid_before = node_of(B)->stats.ignored_invalid;
+        cut.bytes = guarded_copy(hello.message, cut.size);
+        pairwise_responder_receive_hello(node_of(B), &cut);
+        assert_int_equal(node_of(B)->stats.ignored_invalid - invalid_before, cut.size < unpadded_size);
+    }
+    assert_int_equal(seen[B][GATED_RETRY].count, hello.size - unpadded_size + 1);
+}
+
+WITH_MEMBERS(a_revocation_that_is_cut_anywhere_is_refused) {
+    const unsigned char whole[8 + sizeof "a" + SIGNATURE_SIZE] = {[8] = 'a'};
+    struct revocation revocation;
+    for (size_t size = 0; size <= sizeof whole; size++) {
+        struct selkie_reader reader = {guarded_copy(whole, size), size, false};
+        assert_int_equal(revocation_read(&reader, &revocation), size == sizeof whole);
+    }
+}
+
+static bool is_certificate_readable(size_t name_length, size_t rights_length) {
+    char name[CERTIFIED_NAME_MAX + 2] = {0}, rights[RIGHTS_MAX + 2] = {0};
+    unsigned char bytes[CERTIFICATE_MAX + 1] = {0};
+    struct certificate certificate = *trust_own(node_of(A));
+    certificate.name = memset(name, 'n', name_length);
+    certificate.rights = memset(rights, 'r', rights_length);
+    certificate_put_fields(&(struct selkie_writer){bytes, sizeof bytes, false}, &certificate);
+    return certificate_read(&(struct selkie_reader){bytes, sizeof bytes, false}, &certificate);
+}
+
+/* A session keeps its peer's certificate, and a Hello our own, in buffers that are sized by CERTIFICATE_MAX. */
+WITH_MEMBERS(a_certificate_with_too_long_a_name_or_rights_is_refused) {
+    assert_true(is_certificate_readable(CERTIFIED_NAME_MAX, RIGHTS_MAX));
+    assert_false(is_certificate_readable(CERTIFIED_NAME_MAX + 1, RIGHTS_MAX));
+    assert_false(is_certificate_readable(CERTIFIED_NAME_MAX, RIGHTS_MAX + 1));
+}
