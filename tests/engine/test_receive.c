@@ -1,22 +1,27 @@
 /* Tests of receiving: what is refused, in which order it is looked at, and what a packet that is taken does, step by
  * step. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/test.h"
 
+#include "data_packets.h"
 #include "fixture.h"
 #include "seed.h"
 #include "text.h"
 
 static struct seed seed;
 
-enum { HEADER = 8, MEMBER = 5 }; /* bytes of a gossip's header and of a member */
-
 /* ---- what is refused leaves no trace ---- */
 
+/* The engine reads a copy that ends with its allocation, so that a sanitizer sees a read past the end. */
 static void expect_refused(struct fixture *f, const void *bytes, size_t size, int error) {
     unsigned char *before = remember(f);
-    assert_int_equal(selkie_handle_data(f->engine, bytes, size), error);
+    unsigned char *memory = malloc(1 + size); /* malloc(0) may have a byte that can be read */
+    assert_non_null(memory);
+    memcpy(memory + 1, bytes, size);
+    assert_int_equal(selkie_handle_data(f->engine, memory + 1, size), error);
+    free(memory);
     expect_unchanged(f, before);
     expect_nothing(f);
 }
@@ -51,6 +56,19 @@ ENGINE_TEST(size_is_looked_at_before_anything_else_and_1400_bytes_are_always_tak
     restart_in_place(f, 8);
     expect_refused(f, bytes, 1400, SELKIE_E_VERSION);
     expect_refused(f, bytes, 1401, SELKIE_E_DATA_TOO_BIG);
+}
+
+/* Rules: P26.3 */
+ENGINE_TEST(a_cluster_prefix_that_is_cut_anywhere_is_that_of_another_cluster) {
+    struct fixture *f = *state;
+    unsigned char prefix[SELKIE_CLUSTER_PREFIX];
+    f->options.cluster = "staging";
+    restart_in_place(f, 8);
+    size_t size = selkie_cluster_prefix("staging", prefix);
+    for (size_t cut = 0; cut < size; cut++) {
+        expect_refused(f, prefix, cut, SELKIE_OK);
+    }
+    assert_int_equal(counted(f, packets_of_other_clusters), size);
 }
 
 /* Rules: P11.2, P23.2 */
@@ -139,6 +157,41 @@ ENGINE_TEST(updates_that_are_cut_anywhere_take_the_whole_packet_with_them) {
     }
     bytes[HEADER + 1] = 3; /* one more than there are */
     expect_refused(f, bytes, size, SELKIE_E_DECODE);
+}
+
+/* The engine decodes updates in groups, which are limited both in their number and in the bytes of their identities.
+ * Rules: P11.6 */
+ENGINE_TEST(updates_of_several_groups_are_all_applied) {
+    struct fixture *f = *state;
+    static const char updates[] = "C1@0 alive, D1@0 alive, E1@0 alive, F1@0 alive, G1@0 alive, H1@0 alive, "
+                                  "I1@0 alive, J1@0 alive, K1@0 alive, L1@0 alive";
+    char packet[TEXT_MAX] = "", members[TEXT_MAX] = "";
+    assert_true(MEMBERS_BATCH < 10);
+    text_add(packet, "gossip from B1@0 (%s)", updates);
+    text_add(members, "B1@0 alive, %s", updates);
+    assert_int_equal(hear(f, packet), SELKIE_OK);
+    expect_members(f, members);
+}
+
+/* Rules: P11.6 */
+ENGINE_TEST(updates_with_the_longest_identities_are_decoded_within_bounds) {
+    struct fixture *f = *state;
+    static const unsigned char us[SELKIE_IDENTITY_MAX] = "A1", sender[SELKIE_IDENTITY_MAX] = "B1";
+    const struct selkie_header header = {
+        .struct_size = sizeof header, .message = SELKIE_GOSSIP, .source = sender, .destination = us};
+    const struct selkie_member update = {.struct_size = sizeof update, .identity = sender};
+    unsigned char bytes[TEXT_PACKET_MAX];
+    struct selkie_writer writer = {bytes, sizeof bytes, false};
+    f->type.size = SELKIE_IDENTITY_MAX;
+    f->options.identity = us;
+    selkie_codec_packed(&f->codec, SELKIE_IDENTITY_MAX);
+    restart_in_place(f, 8);
+    assert_true(f->codec.encode_header(&f->codec, &writer, &header));
+    assert_true(selkie_put(&writer, "\0\4", COUNT)); /* one more than there are, so the packet has no effect */
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(f->codec.encode_member(&f->codec, &writer, &update));
+    }
+    expect_refused(f, bytes, sizeof bytes - writer.left, SELKIE_E_DECODE);
 }
 
 /* Rules: P11.6, P23.2 */
@@ -501,6 +554,43 @@ ENGINE_TEST(an_engine_without_a_handler_refuses_every_broadcast) {
     expect(f, "> ack 1 from A1@0 to B1 ()", "= CUSTOM_BROADCAST");
     assert_int_equal(broadcast(f, "x"), SELKIE_E_CUSTOM_BROADCAST);
     assert_int_equal(selkie_broadcasts_backlog(f->engine), 0);
+}
+
+/* ---- the limits of member data ---- */
+
+/* Rules: P18.6 */
+ENGINE_TEST(an_item_or_a_filter_above_its_limit_is_malformed) {
+    struct fixture *f = *state;
+    char data[SELKIE_DATA_MAX + 2] = "";
+    struct fields request = {.bytes = {DATA_REQUEST}, .size = ASK + REPAIR_FILTER_MAX};
+    with_data(f);
+    know(f, "B1@0 alive");
+    memset(data, 'x', SELKIE_DATA_MAX);
+    assert_int_equal(receive_changed_data(f, "B1", 1, data), SELKIE_OK);
+    assert_int_equal(hear_fields(f, "B1", &request), SELKIE_OK);
+    data[SELKIE_DATA_MAX] = 'x';
+    request.size++;
+    assert_int_equal(receive_changed_data(f, "B1", 2, data), SELKIE_E_MALFORMED_PACKET);
+    assert_int_equal(hear_fields(f, "B1", &request), SELKIE_E_MALFORMED_PACKET);
+}
+
+/* A large packet can hold more outdated items than the list of corrections.
+ * Rules: P18.15 */
+ENGINE_TEST(a_packet_draws_at_most_16_corrections) {
+    struct fixture *f = *state;
+    struct fields changes = {.bytes = {DATA_CHANGES}, .size = 1};
+    char size_of_reply[TEXT_MAX] = "";
+    f->config.max_packet_size = 1600;
+    with_data(f);
+    know(f, "B1@0 alive, C1@0 alive");
+    assert_int_equal(receive_changed_data(f, "C1", 2, "x"), SELKIE_OK);
+    forget(f);
+    for (unsigned i = 0; i <= DATA_SENT_MAX; i++) {
+        put_item(&changes, "C1", 1, "");
+    }
+    assert_int_equal(hear_fields(f, "B1", &changes), SELKIE_OK);
+    text_add(size_of_reply, "and %d bytes", 1 + 16 * (ITEM + 1));
+    assert_int_equal(count_lines_with(f, size_of_reply), 1);
 }
 
 /* ---- anything at all ---- */
