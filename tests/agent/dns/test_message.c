@@ -77,6 +77,16 @@ TEST(damaged_messages_are_named) {
     }
 }
 
+TEST(a_query_that_is_cut_anywhere_is_refused) {
+    uint8_t bytes[DIG_QUESTION_SIZE];
+    struct dns_question question;
+    size_t size = dig_ask(bytes, "ab.c", A, 1232);
+    for (size_t cut = 0; cut < size; cut++) {
+        const bool has_header = cut >= DNS_QUESTION_AT;
+        assert_int_equal(read_message(&question, bytes, cut), has_header ? DNS_FORMAT_ERROR : DNS_SILENCE);
+    }
+}
+
 TEST(a_second_edns_record_is_refused) {
     uint8_t bytes[DIG_QUESTION_SIZE + 11];
     struct dns_question question;
@@ -114,6 +124,16 @@ TEST(errors_have_an_opt_record_if_the_query_has_one) {
         size_t size = dns_end(&answer, cases[i].code);
         assert_int_equal(response[11], 1);
         assert_memory_equal(response + size - 11, "\0\0\x29", 3);
+    }
+}
+
+TEST(labels_have_at_most_63_bytes) {
+    uint8_t bytes[DIG_QUESTION_SIZE];
+    struct dns_question question;
+    for (size_t length = 63; length <= 64; length++) {
+        char label[65] = "";
+        size_t size = dig_ask(bytes, memset(label, 'a', length), A, 0);
+        assert_int_equal(read_message(&question, bytes, size), length == 63 ? DNS_NO_ERROR : DNS_FORMAT_ERROR);
     }
 }
 

@@ -1,4 +1,5 @@
-/* How many waiting queries one turn of the loop answers. Gossip runs between the turns. */
+/* How many waiting queries one turn of the loop answers, and how much of each it reads. Gossip runs between the
+ * turns. */
 #define _POSIX_C_SOURCE 200809L
 #include "common/test.h"
 
@@ -17,7 +18,8 @@ static const struct dns_reply *count_query(void *context, const struct dns_clien
                                            size_t size) {
     static const struct dns_reply silence;
     struct server *server = context;
-    (void)client, (void)bytes, (void)size;
+    (void)client, (void)bytes;
+    assert_in_range(size, 1, DNS_QUESTION_MAX);
     if (server->answer_ms > 0) {
         uv_sleep(server->answer_ms);
     }
@@ -25,13 +27,16 @@ static const struct dns_reply *count_query(void *context, const struct dns_clien
     return &silence;
 }
 
+/* The first query is too long for the server's buffer. */
 static void send_queries(const struct dns_udp *udp) {
+    static const char query[DNS_QUESTION_MAX + 1];
     struct sockaddr_in to;
     socklen_t size = sizeof to;
     const int client = socket(AF_INET, SOCK_DGRAM, 0);
     assert_int_equal(getsockname(udp->socket, (struct sockaddr *)&to, &size), 0);
     for (unsigned i = 0; i < QUERIES; i++) {
-        assert_int_equal(sendto(client, "?", 1, 0, (const struct sockaddr *)&to, size), 1);
+        const size_t query_size = i == 0 ? sizeof query : 1;
+        assert_int_equal(sendto(client, query, query_size, 0, (const struct sockaddr *)&to, size), query_size);
     }
     close(client);
 }
