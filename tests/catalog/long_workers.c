@@ -256,8 +256,9 @@ static void reboot(struct layout layout) {
     set_up_site(layout);
     reboot_reader(20);
     RUN_UNTIL(view->readiness == CATALOG_READY, 3)
-    reboot_reader(0); /* the others still list its workers as alive */
-    RUN_UNTIL(view->readiness == CATALOG_READY, 3)
+    run_ms(25000);
+    reboot_reader(6); /* its workers may still be suspect, and then it cannot get their data */
+    RUN_UNTIL(view->readiness == CATALOG_READY, 14)
 }
 
 TEST(a_rebooted_agent_waits_for_no_worker) {
