@@ -254,7 +254,7 @@ SITE_TEST(a_worker_that_moves_before_its_agent_is_still_local) {
 
 static void reboot(struct layout layout) {
     set_up_site(layout);
-    reboot_reader(20);
+    reboot_reader(60); /* longer than any suspicion of its workers */
     RUN_UNTIL(view->readiness == CATALOG_READY, 3)
     run_ms(25000);
     reboot_reader(6); /* its workers may still be suspect, and then it cannot get their data */
