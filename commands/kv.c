@@ -66,7 +66,9 @@ static const struct setting kv_flags[] = {
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
     {"wait", NULL, "set, delete, import, endorse: wait until the write is on all live members, and in the files of two",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
-    {"disks", "N", "with --wait: fail unless the write is in the files of this many members",
+    {"disks", "N",
+     "with --wait: fail unless the write is in the files of this many members. It counts members, not machines, so "
+     "give only one member of a machine a file",
      KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
     {"timeout", "TIME", "with --wait: fail after this time instead of 5 s",
      KV_FLAG(timeout_us, SETTING_DURATION, SELKIE_MS(1), SELKIE_S(KV_CONFIRM_TIMEOUT_MAX_S), FLAG_WAIT)},
