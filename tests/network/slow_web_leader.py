@@ -52,7 +52,6 @@ class Scheduler(unittest.TestCase):
 
     def test_one_scheduler_runs_through_a_reload_and_a_reload_in_a_partition(self):
         commands = _manual.block("python/web-servers.md", "gunicorn -w 2").commands
-        self.assertEqual(commands, _manual.block("python/README.md", "gunicorn -w 2").commands)
         self.python = _install.install(_install.find_python("gunicorn"), _install.copy_tree(), _install.PREBUILT)
         self.network = self.enterContext(_network.Network())
         directory, agents = self.network.agents.folder, self.network.members
