@@ -8,7 +8,9 @@ from typing import Any
 
 import selkie
 
-cluster = selkie.Cluster(os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", tags={"role": "asgi"})
+cluster = selkie.Cluster(
+    os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", forget_after=10, tags={"role": "asgi"}
+)
 
 
 @cluster.on_request("pid")

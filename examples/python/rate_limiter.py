@@ -11,7 +11,9 @@ from aiohttp import web
 import selkie
 
 LIMIT, WINDOW_SECONDS = 5, 60
-cluster = selkie.Cluster(os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", tags={"role": "limiter"})
+cluster = selkie.Cluster(
+    os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", forget_after=10, tags={"role": "limiter"}
+)
 hits: dict[bytes, int] = {}  # of the users that this worker owns
 
 

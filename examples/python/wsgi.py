@@ -8,7 +8,9 @@ from typing import Any
 
 import selkie
 
-cluster = selkie.BlockingCluster(os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", tags={"role": "wsgi"})
+cluster = selkie.BlockingCluster(
+    os.environ["SEEDS"], key_file=os.environ["KEY_FILE"], bind=":0", forget_after=10, tags={"role": "wsgi"}
+)
 
 
 @cluster.on_request("pid")
