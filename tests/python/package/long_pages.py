@@ -22,6 +22,7 @@ PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for pa
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
 RUN_HERE = ("greet", "peers:", "scheduler", "flags/checkout", "backup", "who", "render")
+RUN_IN_A_NETWORK = ("wsgi.credential",)  # by network/slow_workers.py
 
 
 class Pages(Case):
@@ -60,7 +61,7 @@ class Pages(Case):
             if path:
                 self.assertIn(code, (SOURCE / path).read_text())
             else:
-                self.assertTrue(any(f'"{word}"' in code for word in RUN_HERE), code)
+                self.assertTrue(any(f'"{word}"' in code for word in RUN_HERE + RUN_IN_A_NETWORK), code)
         for path in SOURCE.glob("examples/python/*.py"):
             self.assertRegex(tests, rf"\b{path.stem}(\.py|:app)")
 
