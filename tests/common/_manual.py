@@ -84,3 +84,9 @@ def file(page, path):
 def section(page, heading):
     """The blocks between this heading and the next."""
     return select(page, lambda block: block.section == heading, f"under {heading!r}")
+
+
+def key_passes():
+    """The lines of the key file in each pass of docs/key-rotation.md, such as ["old", "new"]."""
+    rows = re.findall(r"^\| \d \|([^|]*\|[^|]*)\|", (SOURCE / "docs/key-rotation.md").read_text(), re.M)
+    return [re.findall(r"(old|new) key", row) for row in rows]

@@ -1,23 +1,15 @@
 """The three passes of docs/key-rotation.md replace a leaked key without an outage."""
 
 import itertools
-import pathlib
-import re
 import signal
 import time
 import unittest
 
+import _manual
 import _network
 from _agents import _selkie, until
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "key-rotation.md"
 PAUSE = 12  # seconds in the middle of each pass, in which members with the wrong keys would fail
-
-
-def documented_passes():
-    """The lines of the key file in each pass, such as ["old", "new"]."""
-    rows = re.findall(r"^\| \d \|([^|]*\|[^|]*)\|", PAGE.read_text(), re.M)
-    return [re.findall(r"(old|new) key", row) for row in rows]
 
 
 class KeyReplacement(unittest.TestCase):
@@ -57,7 +49,7 @@ class KeyReplacement(unittest.TestCase):
                 reader.until_prints(value, "kv", "get", "key")
 
     def test_no_trusted_member_fails_and_the_old_key_is_locked_out(self):
-        passes = documented_passes()
+        passes = _manual.key_passes()
         self.assertEqual(len(passes), 3)
         addresses = {member.address for member in self.trusted}
         reports = _network.Reports(self.trusted)

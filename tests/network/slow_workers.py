@@ -1,9 +1,12 @@
 """The web applications of python/web-servers.md, with an agent and two workers on each of three machines."""
 
+import contextlib
 import http.client
 import itertools
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -11,8 +14,13 @@ import threading
 import time
 import unittest
 
+import _failures
+import _manual
 import _network
-from _agents import until
+import _web_machine
+from _agents import _selkie, until
+
+import _workstation  # noqa: I100  _network adds its directory to the path
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "python"))
 import _install
@@ -40,6 +48,16 @@ def get(number, path):
         return None, repr(error)
     finally:
         connection.close()
+
+
+def count_owners(number):
+    """Returns how many workers answer the requests of a machine for new keys."""
+    responses = {get(number, user) for user in itertools.islice(users, 60)}
+    return sum(status == 200 for status, _ in responses)
+
+
+def remove_line(option, statement):
+    return re.sub(rf".*\b{option}=.*\n", "", statement)
 
 
 class Load(threading.Thread):
@@ -185,6 +203,244 @@ class Recipes(Case):
 
     def test_asgi_under_uvicorn(self):
         self.check("uvicorn --workers 2 --host 0.0.0.0 --port 8080 --no-access-log asgi:app", can_reload=False)
+
+
+class Site(unittest.TestCase):
+    """An operator follows the manual. Each step begins with a healthy site. Four outages would cause a warning
+    about flapping members, so the firewall has a site of its own."""
+
+    PAGE = (_selkie.SOURCE / "python/web-servers.md").read_text()
+    ALL_SERVERS, UNAVAILABLE = (200, 3), (503, None)
+    HEALTHY_WITHIN_S = 20  # after a boot
+    CATALOG_WITHIN_S = 15  # It takes a moment, as without workers. An agent that waits for dead workers takes 30 s.
+
+    def setUp(self):
+        self.network = self.enterContext(_network.Network())
+        _network.run("ip", "address", "add", "10.0.0.254/24", "dev", self.network.prefix)
+        self.log = self.network.agents.folder / "servers.log"
+        self.log.touch()
+        self.addCleanup(lambda: print(self.log.read_text()))
+        self.workstation = _workstation.Workstation(self.network.agents.folder)
+        self.machines = [_web_machine.Machine(self, number, python) for number in (1, 2, 3)]
+        self.first, _, self.last = self.machines
+        _failures.explanations.append(self.print_status)
+        self.addCleanup(_failures.explanations.remove, self.print_status)
+
+    def print_status(self):
+        print("---- selkie status", self.attempt("selkie status")[1], sep="\n")
+
+    def attempt(self, command):
+        """Runs a command on the first machine, and returns its exit status and its output."""
+        return self.workstation.attempt(f"ssh root@host1 'cd /var/lib/selkie && {command.strip()}'")
+
+    def succeed(self, command):
+        status, output = self.attempt(command)
+        self.assertEqual(status, 0, f"{command}: {output}")
+        return output
+
+    def has_paused(self):
+        """On an overloaded machine, a member that keeps pausing is a problem for a minute."""
+        return any(_selkie.PAUSE in machine.agent.log.read_text() for machine in self.machines)
+
+    def await_health(self):
+        for machine in self.machines:
+            until(lambda: machine.read_servers() == self.ALL_SERVERS, machine.agent)
+        # After a cut, the last machine can have a warning for 90 s, and the others learn of its end even later.
+        for machine in reversed(self.machines):
+            machine.agent.until_prints("^Healthy", "status")
+
+    def await_workers(self):
+        for number, machine in enumerate(self.machines, 1):
+            until(lambda: len(machine.workers()) == 6, machine.agent)
+            until(lambda: count_owners(number) == 6)
+
+    @contextlib.contextmanager
+    def no_failed_request(self):
+        with Load(1, 2, 3) as load:
+            yield
+        # A worker that gunicorn replaces may close a connection that it has just accepted. That has no status.
+        self.assertEqual([result for result in load.errors() if result[0] is not None], [])
+
+    def reload(self, *machines):
+        """One machine after the other, so that old and new workers have to work together."""
+        for machine in machines or self.machines:
+            old = machine.own_workers()
+            machine.server.send_signal(signal.SIGHUP)
+            until(lambda: len(machine.own_workers()) == 2 and not machine.own_workers() & old, machine.agent)
+
+    # ---- Faults ----
+
+    def survive_a_crash(self):
+        dead = self.last.own_workers()
+        self.last.crash()
+        until(lambda: self.first.agent.members()[f"{self.last.address}:7946"] == "failed", self.first.agent)
+        began = time.monotonic()
+        self.last.boot()
+        until(lambda: self.last.read_servers() == self.ALL_SERVERS, self.last.agent)
+        catalog_s = time.monotonic() - began
+        # The status is also healthy while the failure of a dead worker has not been noticed.
+        until(lambda: not any(dead & machine.workers() for machine in self.machines))
+        self.await_health()
+        health_s = time.monotonic() - began
+        print(f"after a boot: catalog in {catalog_s:.1f} s, healthy in {health_s:.1f} s", flush=True)
+        self.assertLess(catalog_s, self.CATALOG_WITHIN_S)
+        if not self.has_paused():
+            self.assertLess(health_s, self.HEALTHY_WITHIN_S)
+        self.await_workers()
+
+    def assert_stays_unavailable(self, seconds):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            self.assertEqual(self.last.read_servers(), self.UNAVAILABLE)
+            time.sleep(0.5)
+        self.assertEqual(self.last.agent.run("wait", "--ready", "--timeout", "1s")[0], 1)
+
+    def cut_udp(self):
+        self.network.filter(*(f'{side} "{self.last.host}" ip protocol udp drop' for side in ("iifname", "oifname")))
+
+    def end_cut(self):
+        began = time.monotonic()
+        self.network.filter()
+        self.await_workers()
+        self.await_health()
+        print(f"healthy {time.monotonic() - began:.1f} s after the cut has ended", flush=True)
+
+    def survive_a_cut(self):
+        began = time.monotonic()
+        self.cut_udp()
+        until(lambda: self.last.read_servers() == self.UNAVAILABLE, self.last.agent)
+        print(f"status 503 after {time.monotonic() - began:.1f} s of a cut", flush=True)
+        self.reload(self.last)
+        self.assert_stays_unavailable(15)  # until the old workers are forgotten
+        self.end_cut()
+
+    # ---- Recipes ----
+
+    def query(self):
+        self.assertEqual(self.attempt("selkie query uptime")[0], 1)
+        command = _manual.block("python/web-servers.md", "selkie query")
+        self.assertEqual(self.succeed(command).count("load average"), 3)
+
+    def count_agents(self):
+        self.succeed("selkie wait --ready --members 9")
+        self.succeed("selkie wait --ready --members 3 --tag kind=agent")
+        self.assertEqual(self.attempt("selkie wait --members 4 --tag kind=agent --timeout 0")[0], 1)
+
+    def assert_only_key(self, key):
+        keyrings = [member["keys"] for member in self.first.agent.json("keys") if "away_s" not in member]
+        self.assertEqual(keyrings, [keyrings[0][:1]] * 9)
+        for machine in self.machines:
+            self.assertEqual([machine.agent_key.read_text(), machine.worker_key.read_text()], [key, key])
+
+    def rotate_key_after_a_reload(self):
+        generate, install, show, use, remove = _manual.block("docs/key-rotation.md", "selkie keygen").commands
+        with self.no_failed_request():
+            self.reload()
+            time.sleep(int(re.search(r"wait (\d+) seconds", self.PAGE)[1]))
+            for command in (generate, install, show):
+                self.succeed(command)
+            old, new = self.first.agent.json("keys")[0]["keys"]
+            self.succeed(use.replace("5d1f", new))
+            self.succeed(remove.replace("9c44", old))
+            self.assert_only_key((self.first.folder / "new.key").read_text())
+
+    def replace_read_only_key(self):
+        for machine in self.machines:
+            machine.make_worker_key_read_only()
+        keys = {"old": self.first.agent_key.read_text(), "new": self.succeed("selkie keygen | tee new.key")}
+        self.assertIn("read-only", self.attempt("selkie keys install new.key")[1])
+        with self.no_failed_request():
+            for lines in _manual.key_passes():
+                for machine in self.machines:
+                    for file in (machine.agent_key, machine.worker_key):
+                        file.write_text("".join(keys[line] for line in lines))
+                    self.assertEqual(machine.agent.run("reload")[0], 0)
+                    self.reload(machine)
+            self.await_workers()
+            self.assert_only_key(keys["new"])
+
+    def follow(self, *commands):
+        """Runs commands of docs/credentials.md. A person is slower than gossip, so a check may be repeated."""
+        for command in commands:
+            command = command.replace("ops-1", "host1")
+            if "credentials --check" in command:
+                until(lambda: self.first.agent.run("credentials", "--check")[0] == 0, self.first.agent)
+            self.workstation.run(command)
+
+    def deploy(self, statement):
+        """Replaces the example's statement that creates the member."""
+        code = re.sub(r"(?ms)^cluster = .*?^\)\n", statement, _web_machine.EXAMPLE.read_text())
+        for machine in self.machines:
+            machine.deploy(code)
+        self.reload()
+
+    def distribute_credential(self, command):
+        self.follow(command)
+        for machine in self.machines:
+            shutil.copy(self.workstation.folder / "wsgi.credential", machine.folder / "app")
+
+    def migrate_to_credentials(self):
+        blocks = _manual.section("docs/credentials.md", "Migrate from a shared key")
+        preparation, trust, install, remove_key = map(_workstation.split_commands, blocks)
+        check, define_issue, *_, endorse = install
+        statement = re.search(r"(?ms)^import socket\n.*?^\)\n", self.PAGE)[0]
+        rights = "service:web,store:*," + re.search(r"`(tag:kind=agent.*?)`", self.PAGE)[1]
+        self.follow(*preparation, "hosts='host1 host2 host3'")
+        with self.no_failed_request():
+            self.deploy(remove_line("credential_file", statement))
+
+            self.follow(*trust)
+            self.distribute_credential(re.search(r"`(selkie authority public.*?)`", self.PAGE)[1])
+            self.deploy(statement)
+
+            self.follow(check, define_issue, f"for host in $hosts; do issue $host '{rights}'; done", endorse)
+            self.distribute_credential(_manual.block("python/web-servers.md", "selkie credential new"))
+            self.reload()
+
+            self.follow(*remove_key)
+            self.deploy(remove_line("key_file", statement))
+            self.await_workers()
+        self.first.agent.until_prints("migration is complete", "credentials", "--check")
+
+    def revoke(self):
+        self.follow("selkie credential new retired --allow none >retired.credential")
+        command = _manual.block("docs/credentials.md", "selkie revoke web-1")
+        status, output = self.workstation.attempt(command.replace("web-1", "retired").replace("ops-1", "host1"))
+        self.assertEqual((status, output.count("has applied the revocation, but cannot store it")), (1, 6), output)
+
+    def report_a_killed_agent(self):
+        self.last.kill_agent()
+        until(lambda: [member["name"] for member in self.first.members("failed")] == [self.last.name])
+        self.assertRegex(self.attempt("selkie status")[1], f"{self.last.name}.* failed")
+
+    def test_it_works_like_a_site_without_workers(self):
+        for machine in self.machines:
+            machine.boot()
+        steps = (
+            self.await_workers,
+            self.query,
+            self.count_agents,
+            self.rotate_key_after_a_reload,  # its pause also lets the agents write their snapshots
+            self.survive_a_crash,
+            self.survive_a_cut,
+            self.replace_read_only_key,
+            self.migrate_to_credentials,
+            self.query,
+            self.revoke,
+        )
+        for step in steps:
+            step()
+            self.await_health()
+        self.report_a_killed_agent()
+        self.assertNotRegex(self.log.read_text(), TRACEBACK)
+
+    def test_a_new_machine_behind_a_firewall_serves_no_catalog(self):
+        self.cut_udp()
+        for machine in self.machines:
+            machine.boot()
+        until(lambda: len(self.last.workers()) == 2, self.last.agent)
+        self.assert_stays_unavailable(30)  # longer than an agent takes to join, and its store to become synced
+        self.end_cut()
 
 
 if __name__ == "__main__":
