@@ -7,7 +7,7 @@
 #define REALLY_GONE_US MINUTES(61)
 #define AFTER_SKIP_US SELKIE_S(10)
 
-enum { USUAL_WORKERS_MAX = 36, MANY_WORKERS_EVERY = 10 /* seeds */ };
+enum { USUAL_VISITORS_MAX = 36, MANY_VISITORS_EVERY = 10 /* seeds */ };
 enum { DEPLOYS = 6, UNREACHABLE_QUORUM = 100 };
 
 /* ---- Settings ---- */
@@ -19,14 +19,14 @@ const char *aged_member_name(const struct world *world, unsigned number) {
 const struct disposal *aged_disposal(const struct world *world, unsigned number) {
     const struct aged *aged = &world->guest->aged;
     if (number >= ADDRESSES_MAX) {
-        return &aged->workers[number - ADDRESSES_MAX];
+        return &aged->visitors[number - ADDRESSES_MAX];
     }
     return &aged->machines[world->network.machine_at[number]->index];
 }
 
-/* Workers with instances are expensive. The usual number still exceeds a small max_members. One more visitor signs. */
+/* Visitors with instances are expensive. The usual number still exceeds a small max_members. One more visitor signs. */
 void aged_adapt_plan(struct plan *plan) {
-    const unsigned limit = plan->seed % MANY_WORKERS_EVERY == 0 ? WORKERS_MAX - 1 : USUAL_WORKERS_MAX;
+    const unsigned limit = plan->seed % MANY_VISITORS_EVERY == 0 ? PAST_VISITORS_MAX - 1 : USUAL_VISITORS_MAX;
     plan->ageing.past.visitors = (unsigned)smaller(plan->ageing.past.visitors, limit);
 
     /* Here, each member draws its own time. */
@@ -37,7 +37,7 @@ void aged_adapt_plan(struct plan *plan) {
 /* Newcomers draw too. */
 void aged_init(struct world *world) {
     struct draw *draw = &world->guest->draw;
-    world->guest->aged.has_lasting_workers = draw_chance(draw, 60);
+    world->guest->aged.has_lasting_visitors = draw_chance(draw, 60);
     const unsigned percent = DRAW_ONE_OF(draw, 0, 40, 40, 100);
     for (unsigned i = 0; i < MACHINES_MAX; i++) {
         const uint64_t duration_us = SELKIE_S(DRAW_ONE_OF(draw, 1, 5, 5, 20, 20, 120));
@@ -59,11 +59,11 @@ void aged_on_start(struct process *process) {
     set_forget_after(process->world, process->node, &process->world->guest->aged.machines[process->machine->index]);
 }
 
-/* ---- Workers ---- */
+/* ---- Visitors ---- */
 
 static struct disposal draw_disposal(struct world *world) {
     struct draw *draw = &world->guest->draw;
-    if (!world->guest->aged.has_lasting_workers) {
+    if (!world->guest->aged.has_lasting_visitors) {
         return (struct disposal){.forget_after_us = SELKIE_S(DRAW_ONE_OF(draw, 1, 5, 20))};
     }
     const uint64_t duration_us = SELKIE_S(DRAW_ONE_OF(draw, 0, 0, 0, 5, 120, 86400));
@@ -102,9 +102,9 @@ static void publish_instances(const struct visitor *visitor) {
     own_table_free(&table);
 }
 
-void aged_start_worker(struct visitor *visitor) {
+void aged_start_visitor(struct visitor *visitor) {
     struct world *world = visitor->world;
-    struct disposal *disposal = &world->guest->aged.workers[visitor->number];
+    struct disposal *disposal = &world->guest->aged.visitors[visitor->number];
     *disposal = draw_disposal(world);
     trace(world, TOPIC_MEMBERS, NULL, "%s has forget-after %.0f s%s", visitor->name, seconds(disposal->forget_after_us),
           disposal->is_voter ? ", and votes" : "");
@@ -115,11 +115,11 @@ void aged_start_worker(struct visitor *visitor) {
     publish_instances(visitor);
 }
 
-/* It may crash together with workers, so it must not outlast them. */
+/* It may crash together with visitors, so it must not outlast them. */
 void aged_start_signer(struct visitor *visitor) {
     struct aged *aged = &visitor->world->guest->aged;
-    struct disposal *disposal = &aged->workers[visitor->number];
-    disposal->forget_after_us = aged->has_lasting_workers ? 0 : SELKIE_S(20);
+    struct disposal *disposal = &aged->visitors[visitor->number];
+    disposal->forget_after_us = aged->has_lasting_visitors ? 0 : SELKIE_S(20);
     set_forget_after(visitor->world, visitor->node, disposal);
 }
 
@@ -128,7 +128,7 @@ static void run_for(struct world *world, uint64_t duration_us) {
 }
 
 void aged_end_past(struct world *world) {
-    if (world->guest->aged.has_lasting_workers) {
+    if (world->guest->aged.has_lasting_visitors) {
         world_skip_until(world, world->now_us + REALLY_GONE_US);
         run_for(world, AFTER_SKIP_US);
     }

@@ -359,14 +359,14 @@ static void check_dead_leave(struct process *reader) {
     }
 }
 
-/* The workers left, were forgotten, or failed over an hour before the faults began. */
-static void check_workers_are_gone(struct process *reader) {
+/* The visitors left, were forgotten, or failed over an hour before the faults began. */
+static void check_visitors_are_gone(struct process *reader) {
     const struct catalog_members members = catalog_view(reader->guest->catalog)->members;
     for (size_t i = 0; i < members.count && reader->world->guest->aged.is_past_over; i++) {
         const struct catalog_member *member = members.items[i];
         if (is_visitor(&member->address) && member->instances.count > 0 &&
             (!member->is_failed || member->may_be_partitioned)) {
-            violate(reader->world, DEAD_LEAVE, NO_SUBJECTS, "%s may offer the worker %s", reader->name, member->name);
+            violate(reader->world, DEAD_LEAVE, NO_SUBJECTS, "%s may offer the visitor %s", reader->name, member->name);
         }
     }
 }
@@ -659,7 +659,7 @@ void absence_check_process(struct process *process) {
     check_strict_service(process);
     check_replaced_instances(process);
     check_dead_leave(process);
-    check_workers_are_gone(process);
+    check_visitors_are_gone(process);
     if (world->phase != PHASE_GUEST || process->is_leaving) {
         return;
     }

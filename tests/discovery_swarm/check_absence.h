@@ -8,7 +8,7 @@
  *                            does it keep an instance in Consul's format that it has seen replaced (takeovers.h).
  *   dead-leave               A member that has been dead for 30 s is not offered, while the agent reaches a passing
  *                            instance of that service and has had no trouble of its own for a minute. Nor is a
- *                            worker of the past.
+ *                            visitor of the past.
  *   nothing-returns          Once a healthy member that keeps running has seen a drain, a deregistration or a leave, no
  *                            agent that starts later and reaches only such members offers that instance.
  *   cut-empties-nothing      Two or more members are cut off at once. For 14 minutes, no agent with a store that had a

@@ -12,7 +12,7 @@
 #define CATALOG_LAG_US SELKIE_S(3) /* it waits 2 s for newly signed data */
 
 enum { DRIFT_DIVISOR = 30 };
-enum { SAMPLES_PER_WORKER = 10 }; /* there are many former workers, and they hardly change */
+enum { SAMPLES_PER_VISITOR = 10 }; /* there are many former visitors, and they hardly change */
 
 /* A member as the engine and the node show it. */
 struct subject {
@@ -25,14 +25,14 @@ struct subject {
 
 static bool next_subject(const struct process *process, struct selkie_cursor *cursor, struct subject *subject) {
     struct selkie_member member = {.struct_size = sizeof member};
-    const bool skips_former_workers = process->guest->forgetting.sample_count % SAMPLES_PER_WORKER != 0;
+    const bool skips_former_visitors = process->guest->forgetting.sample_count % SAMPLES_PER_VISITOR != 0;
     do {
         if (!selkie_next(selkie_node_engine(process->node), cursor, &member)) {
             return false;
         }
         memcpy(&subject->address, member.identity, sizeof subject->address);
         subject->is_active = member.state != SELKIE_DOWN;
-    } while (skips_former_workers && !subject->is_active && is_visitor(&subject->address));
+    } while (skips_former_visitors && !subject->is_active && is_visitor(&subject->address));
     subject->number = member_number(&subject->address);
     subject->is_marked_as_left = !subject->is_active && (member.flags & SELKIE_LEFT) != 0;
     subject->is_revoked = inside_is_revoked(process->node, member.slot);
@@ -119,7 +119,7 @@ static void note_subject(struct process *process, const struct subject *subject)
 
 /* ---- Who is forgotten ---- */
 
-/* Without data, the node may still have the member's own time from its snapshot. The samples miss some workers, so the
+/* Without data, the node may still have the member's own time from its snapshot. The samples miss some visitors, so the
  * node may have seen a longer time, or the only one. Returns 0 if the member must not be forgotten. */
 static uint64_t find_shortest_time(const struct process *process, const struct subject *subject) {
     const uint64_t own_us = setting_of(process->world, subject->number);
@@ -165,7 +165,7 @@ void forgetting_check_last_moment(struct process *process) {
         return; /* the run is not aged, its past is not over, or the process has only just started */
     }
     note_contact(process);
-    process->guest->forgetting.sample_count = SAMPLES_PER_WORKER; /* so that this includes the former workers */
+    process->guest->forgetting.sample_count = SAMPLES_PER_VISITOR; /* so that this includes the former visitors */
     for (struct selkie_cursor cursor = {0}; next_subject(process, &cursor, &subject);) {
         check_if_newly_forgotten(process, &subject);
     }
@@ -258,7 +258,7 @@ void forgetting_check_process(struct process *process) {
         }
     }
     check_catalog(process);
-    if (view->sample_count % SAMPLES_PER_WORKER == 0) {
+    if (view->sample_count % SAMPLES_PER_VISITOR == 0) {
         view->earlier_longest_us = view->longest_us;
     }
 }

@@ -1,5 +1,5 @@
 /* The invariants of the setting forget-after. A member is *forgotten* if the node lists it as left, although the
- * engine's record says that it has failed. They apply to machines and to workers, in all phases of an aged run.
+ * engine's record says that it has failed. They apply to machines and to visitors, in all phases of an aged run.
  *
  *   only-disposable-forgotten  A forgotten member has the setting, and is no voter. If its data has never arrived, some
  *                              member has the setting, and the longest time that the agent has seen applies.

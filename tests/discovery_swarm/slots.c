@@ -86,9 +86,9 @@ struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned var
     return spec;
 }
 
-struct instance_spec slot_describe_job(const char *worker, unsigned owner, bool has_record) {
+struct instance_spec slot_describe_job(const char *visitor, unsigned owner, bool has_record) {
     char words[100];
-    snprintf(words, sizeof words, "job-%s:%u%s", worker, slot_port(SLOT_COUNT - 1, owner, 0),
+    snprintf(words, sizeof words, "job-%s:%u%s", visitor, slot_port(SLOT_COUNT - 1, owner, 0),
              has_record ? " id=job meta=queue=builds" : "");
     return read_spec(words);
 }

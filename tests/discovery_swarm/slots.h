@@ -9,8 +9,8 @@
 enum service { WEB, DB, API, TWINS, EXPORTER, BACKUP, BILLING, PAY, BULK, SERVICE_COUNT };
 enum { SLOT_COUNT = 16, VARIANT_COUNT = 3, ENDPOINT_COUNT = 2 * SLOT_COUNT + 1 };
 
-/* The *owner* of a port is a machine or, from MACHINES_MAX on, a worker of an aged run. */
-enum { WORKERS_MAX = 128, OWNERS_MAX = MACHINES_MAX + WORKERS_MAX };
+/* The *owner* of a port is a machine or, from MACHINES_MAX on, a visitor of an aged run. */
+enum { PAST_VISITORS_MAX = 128, OWNERS_MAX = MACHINES_MAX + PAST_VISITORS_MAX };
 
 struct slot {
     const char *id; /* NULL: member data can describe the instance, if it has space */
@@ -34,8 +34,8 @@ const char *slot_role(unsigned slot);
 /* The caller frees the description. */
 struct instance_spec slot_describe(unsigned slot, unsigned machine, unsigned variant);
 
-/* Describes the service that only this worker has. It uses the port of the last slot. */
-struct instance_spec slot_describe_job(const char *worker, unsigned owner, bool has_record);
+/* Describes the service that only this visitor has. It uses the port of the last slot. */
+struct instance_spec slot_describe_job(const char *visitor, unsigned owner, bool has_record);
 
 /* `id` may be a default ID. */
 unsigned slot_find(const char *id, uint16_t port);
