@@ -231,7 +231,7 @@ static void check_list(struct process *process) {
     uint64_t listed = 0;
     count_check(world, PEERS_LISTED);
     for (struct selkie_cursor cursor = {0}; selkie_node_next_peer(process->node, &cursor, &peer);) {
-        if (!is_visitor(&peer.address)) {
+        if (is_numbered(&peer.address)) {
             listed |= bit(network_address(&peer.address));
             check_listed_peer(process, &peer);
         }
@@ -333,7 +333,7 @@ static void check_all_listed(struct process *process) {
     struct selkie_node_member peer;
     unsigned count = 0;
     for (struct selkie_cursor cursor = {0}; selkie_node_next_peer(process->node, &cursor, &peer);) {
-        if (!is_visitor(&peer.address)) {
+        if (is_numbered(&peer.address)) {
             count++;
         }
     }

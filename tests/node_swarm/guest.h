@@ -7,7 +7,7 @@
 
 struct visitor;
 
-enum { GUEST_COUNTERS_MAX = 48 };
+enum { GUEST_COUNTERS_MAX = 64 };
 
 /* A line of the summary. */
 struct guest_counter {
@@ -40,6 +40,10 @@ struct guest {
     void (*on_change)(struct process *process, enum selkie_node_change change, const struct selkie_node_member *member);
     bool (*on_entry)(struct process *process, const struct selkie_kv_entry *entry); /* true: the key is the guest's */
     void (*stop)(struct process *process);
+
+    /* The guest may run further members on the machines, at ports of its own. It carries their datagrams, and only its
+     * own checks are told of them. */
+    void (*send)(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
 
     /* With --aged; each may be NULL. Each twin is a run of its own, and `on_change` also reports visitors. */
     void (*start_visitor)(struct visitor *visitor); /* before it joins */

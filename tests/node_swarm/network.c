@@ -7,7 +7,7 @@
 
 #include "world.h"
 
-enum { PORT = 7946, SOCKET_BUFFER_DATAGRAMS = 200 };
+enum { PORT = 7946 };
 
 /* ---- Addresses ---- */
 
@@ -125,6 +125,10 @@ static uint64_t draw_arrival(struct world *world, unsigned from, unsigned to) {
         delay_us += draw_between(draw, 0, impairment(world, from, to, LINK_DELAY));
     }
     return world->now_us + delay_us;
+}
+
+uint64_t network_draw_passage(struct world *world, unsigned from, unsigned to, size_t size) {
+    return is_dropped(world, from, to, size) ? NEVER : draw_arrival(world, from, to);
 }
 
 /* ---- Arrival ---- */

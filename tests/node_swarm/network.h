@@ -7,6 +7,7 @@
 #define LINK_DELAY_MAX_US SELKIE_S(4)
 
 enum { DATAGRAM_SIZE_MAX = 1400, HOSTILE_INDEX = MACHINES_MAX /* of all hostile machines */ };
+enum { SOCKET_BUFFER_DATAGRAMS = 200, FIRST_GUEST_PORT = 32768 };
 
 struct datagram {
     unsigned from, to;            /* addresses */
@@ -48,6 +49,11 @@ struct selkie_inet network_inet(const struct world *world, unsigned address);
 unsigned network_address(const struct selkie_inet *inet);
 const char *network_name(const struct world *world, unsigned address);
 
+/* Returns true for the address of a member that the guest runs beside the process of a machine. */
+static inline bool network_has_guest_port(const struct selkie_inet *inet) {
+    return selkie_inet_port(inet) >= FIRST_GUEST_PORT;
+}
+
 /* Returns the source of a datagram: the numbered address, or the second address of the machine that has it. */
 struct selkie_inet network_source(const struct world *world, unsigned address, bool is_second);
 
@@ -64,6 +70,9 @@ bool network_is_silent_until(const struct world *world, unsigned from, unsigned 
 
 /* Returns true if the links between two addresses have neither dropped nor delayed datagrams since `since_us`. */
 bool network_was_reliable_since(const struct world *world, unsigned one, unsigned other, uint64_t since_us);
+
+/* Returns when a datagram that is sent now arrives, or NEVER if the link drops it. */
+uint64_t network_draw_passage(struct world *world, unsigned from, unsigned to, size_t size);
 
 void network_send(struct process *sender, const struct selkie_inet *to, const void *bytes, size_t size);
 

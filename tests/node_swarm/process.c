@@ -49,6 +49,10 @@ static int send_datagram(void *ctx, const struct selkie_inet *to, const void *by
         visitors_receive(process, to, bytes, size);
         return 0;
     }
+    if (guest != NULL && network_has_guest_port(to)) {
+        guest->send(process, to, bytes, size);
+        return 0;
+    }
     const bool is_gated = size > 0 && *(const unsigned char *)bytes == SEALED_GATED; /* P40.2: it has no payload */
     process->gated_to_intruders += is_gated && intruder_at(process->world, network_address(to)) != NULL;
     network_send(process, to, bytes, size);
@@ -131,7 +135,7 @@ static void write_log(void *ctx, enum selkie_log_level level, const char *line) 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
     struct process *process = ctx;
     process->notifications++;
-    if (!is_visitor(&member->address)) {
+    if (is_numbered(&member->address)) {
         members_on_change(process, change, member);
         peers_on_change(process, change, member);
         rights_on_change(process, member);

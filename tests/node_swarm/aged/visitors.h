@@ -7,7 +7,7 @@
 #ifndef NODE_SWARM_AGED_VISITORS_H
 #define NODE_SWARM_AGED_VISITORS_H
 
-#include "node_swarm/basics.h"
+#include "node_swarm/network.h"
 
 enum { VISITORS_MAX = 512 };
 
@@ -27,6 +27,11 @@ struct visitors {
 
 static inline bool is_visitor(const struct selkie_inet *address) {
     return address->ip[13] != 0;
+}
+
+/* Returns true for the address of a machine's process, or of a hostile one. */
+static inline bool is_numbered(const struct selkie_inet *address) {
+    return !is_visitor(address) && !network_has_guest_port(address);
 }
 
 /* Returns the number of the visitor at this address. */
