@@ -13,11 +13,18 @@ enum { DEPLOYS = 6, UNREACHABLE_QUORUM = 100 };
 /* ---- Settings ---- */
 
 const char *aged_member_name(const struct world *world, unsigned number) {
+    if (number >= FIRST_WORKER) {
+        return world->guest->workers.items[number - FIRST_WORKER].name;
+    }
     return number < ADDRESSES_MAX ? network_name(world, number) : world->visitors.items[number - ADDRESSES_MAX].name;
 }
 
 const struct disposal *aged_disposal(const struct world *world, unsigned number) {
+    static const struct disposal of_workers = {.forget_after_us = WORKER_FORGET_AFTER_US};
     const struct aged *aged = &world->guest->aged;
+    if (number >= FIRST_WORKER) {
+        return &of_workers;
+    }
     if (number >= ADDRESSES_MAX) {
         return &aged->visitors[number - ADDRESSES_MAX];
     }
@@ -133,6 +140,9 @@ void aged_end_past(struct world *world) {
         run_for(world, AFTER_SKIP_US);
     }
     world->guest->aged.is_past_over = true;
+    FOR_EACH_PROCESS(world, process) {
+        workers_start(process);
+    }
 }
 
 /* ---- Drills ---- */

@@ -13,9 +13,10 @@
 #include "node_swarm/network.h"
 #include "node_swarm/plan.h"
 #include "slots.h"
+#include "workers.h"
 
-/* Members are numbered: first the addresses of machines, and then the visitors. */
-enum { MEMBERS_MAX = ADDRESSES_MAX + PAST_VISITORS_MAX };
+/* Members are numbered: first the addresses of machines, then the visitors, and then the workers. */
+enum { FIRST_WORKER = ADDRESSES_MAX + PAST_VISITORS_MAX, MEMBERS_MAX = FIRST_WORKER + WORKERS_MAX };
 
 /* The settings of a machine or a visitor. */
 struct disposal {
@@ -31,6 +32,9 @@ struct aged {
 };
 
 static inline unsigned member_number(const struct selkie_inet *address) {
+    if (is_worker(address)) {
+        return FIRST_WORKER + workers_number(address);
+    }
     return is_visitor(address) ? ADDRESSES_MAX + visitors_number(address) : network_address(address);
 }
 

@@ -10,12 +10,12 @@
 #define SUSPECT_AT_LATEST_US SELKIE_MS(4500) /* with the exception probe-order */
 #define FAILED_AT_LATEST_US SELKIE_S(10) /* plus failed-after. That exception ends then, however slow the probes are */
 #define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
+#define PER_LOST_WORKER_US SELKIE_S(3)   /* each may be the neighbour that has to be found dead first (P6.19) */
 #define CALM_US SELKIE_S(20)
 #define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
 #define DOUBT_US SELKIE_S(10)         /* after that, the agent does not trust its suspicions */
 #define DEAD_US SELKIE_S(30)
 #define UNTROUBLED_US SELKIE_S(60)
-#define CUT_US MINUTES(14)
 #define RESTARTED_US SELKIE_S(35)
 #define DETECTED_US SELKIE_S(15) /* until a dead member has failed everywhere, with the longest failed-after */
 #define TRUSTED_US HOURS(24)
@@ -213,16 +213,18 @@ static bool has_probed_slowly_since(struct world *world, uint64_t since_us) {
 }
 
 static bool does_probe_order_excuse(const struct process *reader, const struct selkie_inet *address,
-                                    uint64_t crashed_us) {
+                                    const struct site *crashed) {
     struct world *world = reader->world;
-    if (world->now_us >= crashed_us + FAILED_AT_LATEST_US + failed_after_us(reader)) {
+    const uint64_t crashed_us = crashed->stopped_us;
+    const uint64_t probed_from_us = crashed_us + crashed->lost_workers * PER_LOST_WORKER_US;
+    if (world->now_us >= probed_from_us + FAILED_AT_LATEST_US + failed_after_us(reader)) {
         return false;
     }
     if (reader->guest->unanswered_us + DOUBT_US > crashed_us && !is_pair(world)) {
         return true; /* probes that are slow, or go to the crashed member, look like a cut */
     }
     const uint64_t unresponsive_after_us = larger(failed_after_us(reader), FAILED_AFTER_US) / 5;
-    const bool is_overdue = world->now_us >= crashed_us + SUSPECT_AT_LATEST_US + unresponsive_after_us &&
+    const bool is_overdue = world->now_us >= probed_from_us + SUSPECT_AT_LATEST_US + unresponsive_after_us &&
                             !has_probed_slowly_since(world, crashed_us);
     return !is_overdue && is_probe_late(reader, address);
 }
@@ -241,7 +243,7 @@ static void check_crashed_are_out(struct process *reader) {
         if (member == NULL || member->is_failed || member->is_unresponsive) {
             continue;
         }
-        if (does_probe_order_excuse(reader, &address, crashed_us)) {
+        if (does_probe_order_excuse(reader, &address, &world->guest->sites[dead->index])) {
             count(world, EXCUSE_PROBE_ORDER);
         } else {
             violate(world, CRASHED_ARE_OUT, NO_SUBJECTS, "%s has %s in rotation %.2f s after its crash", reader->name,
@@ -462,7 +464,7 @@ static void check_cut_member(struct process *reader, const struct machine *owner
 static void check_cut(struct process *reader) {
     const struct world *world = reader->world;
     const struct episode *episode = &world->guest->episode;
-    if (episode->cut_us == NEVER || world->now_us > episode->cut_us + CUT_US || !has_store(reader)) {
+    if (episode->cut_us == NEVER || world->now_us > episode->cut_us + ABSENCE_CUT_US || !has_store(reader)) {
         return;
     }
     const uint64_t far = episode->sides[(episode->sides[0] >> reader->machine->index) & 1];

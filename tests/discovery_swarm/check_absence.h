@@ -25,6 +25,7 @@
 
 #define ABSENCE_SPREAD_US SELKIE_S(3)  /* until a change has reached the members with a working path */
 #define ABSENCE_STORED_US SELKIE_S(15) /* until it is also in their files, which are written every 10 s */
+#define ABSENCE_CUT_US MINUTES(14)     /* after 15 minutes, an agent takes the members behind a cut to be gone */
 
 void absence_check_process(struct process *process);
 

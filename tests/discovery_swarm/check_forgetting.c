@@ -147,6 +147,10 @@ static void check_forgotten(struct process *process, const struct subject *subje
         violate(world, NEVER_FORGOTTEN_EARLY, NO_SUBJECTS, "%s has forgotten %s after %.1f s of contact, not %.0f s",
                 process->name, name, seconds(age_us), seconds(time_us));
     }
+    if (is_worker(&subject->address)) {
+        count(world, SAW_FORGOTTEN_WORKER);
+        return;
+    }
     count(world, has_data(subject) ? SAW_FORGOTTEN : SAW_FORGOTTEN_WITHOUT_DATA);
     site_of(process)->has_forgotten[subject->number] = true;
 }

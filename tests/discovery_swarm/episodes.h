@@ -4,6 +4,7 @@
  *   an absence  Machines are off for up to two days. Others withdraw instances, leave and fail meanwhile.
  *
  * Some of these runs end with a failover behind a cut, or with a shutdown of all machines, of which only some return.
+ * With workers, there is one episode, often a cut that leaves one machine alone. Some other runs have only a reboot.
  *
  * The operator writes down what happens, and check_absence.h states what has to hold. */
 #ifndef DISCOVERY_SWARM_EPISODES_H

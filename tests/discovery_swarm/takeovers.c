@@ -47,7 +47,7 @@ void takeovers_follow(struct process *reader, const struct catalog_change *chang
     if (has_begun_or_changed(change) && !member->is_failed) {
         note_successor(reader, member);
     }
-    if (is_visitor(&member->address)) {
+    if (!is_numbered(&member->address)) {
         return;
     }
     const unsigned address = network_address(&member->address);
