@@ -1,6 +1,6 @@
-/* A *worker* is a disposable program without instances, as python/web-servers.md puts them beside an agent. It is a real
- * node at a port that nobody had before, and shares the address, the power, the links, the wall clock and the keys of
- * its machine. With credentials, it has its own certificate from the authority of its machine.
+/* A *worker* is a disposable program without instances, as python/web-servers.md puts them beside an agent. It is a
+ * real node at a port that nobody had before, and shares the address, the power, the links, the wall clock and the keys
+ * of its machine. With credentials, it has its own certificate from the authority of its machine.
  *
  * The oracle does not know of workers, so the invariants say that they do no harm. */
 #ifndef DISCOVERY_SWARM_WORKERS_H
