@@ -1,6 +1,7 @@
 /* Readiness on a site of three machines, each with an agent and with workers: disposable programs without instances. */
 #include "reader.h"
 
+#include "selkie/codec.h"
 #include "selkie/services.h"
 
 enum { AGENTS = 3, LAST = AGENTS - 1, WORKERS_MAX = 12, LOCAL_WORKER = AGENTS };
@@ -21,6 +22,10 @@ static bool is_on_readers_machine(const struct selkie_inet *address) {
 static bool passes_cut(struct network *unused, struct datagram *datagram) {
     (void)unused;
     return !is_cut || is_on_readers_machine(&datagram->from) == is_on_readers_machine(&datagram->to);
+}
+
+static bool passes_cut_without_data(struct network *own, struct datagram *datagram) {
+    return passes_cut(own, datagram) && datagram->bytes[SELKIE_CLUSTER_PREFIX] != SELKIE_MEMBER_DATA;
 }
 
 /* As in the recipe for web servers, it has a new port, no name and no snapshot. */
@@ -162,6 +167,20 @@ TEST(a_cut_keeps_the_others_although_workers_take_the_probes) {
         assert_true(are_both_services_served());
         (void)tear_down(NULL);
     }
+}
+
+/* A script joins and leaves before its data has arrived, so the agent cannot tell that it was a worker. */
+SITE_TEST(a_short_lived_local_program_does_not_end_a_cut) {
+    set_up_site((struct layout){.local = 1});
+    leave(LOCAL_WORKER);
+    is_cut = true;
+    RUN_UNTIL(view->readiness == CATALOG_CUT_OFF, 60)
+    network.on_datagram = passes_cut_without_data;
+    start_program(LOCAL_WORKER, SELKIE_S(10));
+    run_ms(100);
+    leave(LOCAL_WORKER);
+    run_ms(40000);
+    assert_int_equal(view->readiness, CATALOG_CUT_OFF);
 }
 
 SITE_TEST(workers_on_other_machines_show_that_the_agent_is_not_cut_off) {
@@ -321,6 +340,23 @@ SITE_TEST(a_new_agent_behind_a_closed_port_joins_only_when_the_port_opens) {
     is_cut = false;
     RUN_UNTIL(view->readiness == CATALOG_READY, 60)
     assert_true(is_live("web") && is_live("db"));
+}
+
+/* In such a reload, the catalog has no live member for a moment: the new worker's data has not arrived. */
+TEST(a_reload_of_local_workers_is_no_join) {
+    for (unsigned gap_ms = 10; gap_ms < 300; gap_ms += 70) {
+        set_up_other_machines((struct layout){.local = 2});
+        is_cut = true;
+        boot(READER, NULL);
+        run_ms(5000);
+        leave(LOCAL_WORKER);
+        start_program(LOCAL_WORKER, SELKIE_S(10));
+        run_ms(gap_ms);
+        leave(LOCAL_WORKER + 1);
+        run_ms(30000);
+        assert_true(catalog_is_searching(catalog));
+        (void)tear_down(NULL);
+    }
 }
 
 SITE_TEST(a_single_machine_joins_its_workers) {
