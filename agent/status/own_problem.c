@@ -45,14 +45,14 @@ static uint64_t choose_pause_ms(const selkie_node *node) {
 }
 
 /* A code that only one sample has, as just after a start or a pause, is not worth a message to all members. */
-static void publish_code(struct own_problem *problem, selkie_node *node, uint8_t code, uint64_t now_ms) {
+static void publish_code(struct own_problem *problem, struct agent *agent, uint8_t code, uint64_t now_ms) {
+    selkie_node *node = agent->member.node;
     const bool is_steady = code == problem->sampled_code;
     problem->sampled_code = code;
     if (is_steady) {
         problem->steady_code = code;
     }
-    const bool is_alone = selkie_active_count(selkie_node_engine(node)) == 0;
-    if (code != 0 && is_alone) {
+    if (code != 0 && catalog_is_alone(agent->catalog)) {
         /* The others would get the code only after the outage, which is usually its cause. */
         problem->next_change_ms = max_u64(problem->next_change_ms, now_ms + PAUSE_AFTER_OUTAGE_MS);
     }
@@ -78,5 +78,5 @@ void own_problem_sample(struct own_problem *problem, struct agent *agent, struct
         status_report_revocations(agent, findings);
         status_check_disks(agent); /* for the next sample */
     }
-    publish_code(problem, agent->member.node, findings_local_code(findings), now_ms);
+    publish_code(problem, agent, findings_local_code(findings), now_ms);
 }

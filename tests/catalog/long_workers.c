@@ -138,6 +138,7 @@ static void for_each_layout(void (*history)(struct layout layout)) {
 
 static void cut_off(struct layout layout) {
     set_up_site(layout);
+    assert_false(catalog_is_alone(catalog));
     is_cut = true;
     for (unsigned s = 0; s < 120; s++) {
         run_ms(1000);
@@ -145,6 +146,7 @@ static void cut_off(struct layout layout) {
     }
     assert_int_equal(view->readiness, CATALOG_CUT_OFF);
     assert_true(catalog_is_isolated(catalog) && catalog_may_be_isolated(catalog));
+    assert_true(catalog_is_alone(catalog));
     if (layout.local > 0) {
         leave(LOCAL_WORKER); /* unlike the leave of another machine, a reload does not show that the cut is over */
         assert_int_equal(view->readiness, CATALOG_CUT_OFF);
@@ -188,7 +190,7 @@ SITE_TEST(workers_on_other_machines_show_that_the_agent_is_not_cut_off) {
     network_crash(&network, 1);
     network_crash(&network, LAST);
     expect_ready_for(60);
-    assert_false(catalog_may_be_isolated(catalog));
+    assert_false(catalog_may_be_isolated(catalog) || catalog_is_alone(catalog));
 }
 
 SITE_TEST(failed_workers_are_no_second_failure) {
@@ -237,6 +239,7 @@ static void expect_company_in_a_cut(void) {
     is_cut = true;
     expect_ready_for(60);
     assert_true(member_at(1)->is_failed && member_at(LAST)->is_failed);
+    assert_false(catalog_is_alone(catalog));
 }
 
 SITE_TEST(a_local_program_without_the_option_is_company_in_a_cut) {
