@@ -211,7 +211,7 @@ class Site(unittest.TestCase):
 
     PAGE = (_selkie.SOURCE / "python/web-servers.md").read_text()
     ALL_SERVERS, UNAVAILABLE = (200, 3), (503, None)
-    HEALTHY_WITHIN_S = 20  # after a boot
+    HEALTHY_WITHIN_S = 20  # after a boot, and after the members have met again
     CATALOG_WITHIN_S = 15  # It takes a moment, as without workers. An agent that waits for dead workers takes 30 s.
 
     def setUp(self):
@@ -245,8 +245,7 @@ class Site(unittest.TestCase):
     def await_health(self):
         for machine in self.machines:
             until(lambda: machine.read_servers() == self.ALL_SERVERS, machine.agent)
-        # After a cut, the last machine can have a warning for 90 s, and the others learn of its end even later.
-        for machine in reversed(self.machines):
+        for machine in self.machines:
             machine.agent.until_prints("^Healthy", "status")
 
     def await_workers(self):
@@ -301,9 +300,16 @@ class Site(unittest.TestCase):
     def end_cut(self):
         began = time.monotonic()
         self.network.filter()
-        self.await_workers()
+        until(lambda: self.last.read_servers() == self.ALL_SERVERS, self.last.agent)
+        until(lambda: all(len(machine.workers()) == 6 for machine in self.machines))
+        reunited = time.monotonic()
+        # This warning could end by itself before the deadline.
+        self.assertNotIn("catalog-incomplete", [member.get("problem") for member in self.first.members("alive")])
         self.await_health()
         print(f"healthy {time.monotonic() - began:.1f} s after the cut has ended", flush=True)
+        if not self.has_paused():
+            self.assertLess(time.monotonic() - reunited, self.HEALTHY_WITHIN_S)
+        self.await_workers()
 
     def survive_a_cut(self):
         began = time.monotonic()
@@ -440,6 +446,7 @@ class Site(unittest.TestCase):
             machine.boot()
         until(lambda: len(self.last.workers()) == 2, self.last.agent)
         self.assert_stays_unavailable(30)  # longer than an agent takes to join, and its store to become synced
+        self.assertIn("no seed has answered", self.last.agent.run("services")[2])
         self.end_cut()
 
 
