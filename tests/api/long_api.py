@@ -225,8 +225,8 @@ class Examples(Api):
         a, b = free_address(), free_address()
         first = self.start(program, a)
         second = self.start(program, b, a)
-        self.until_printed(first, f"^joined {b}")
-        self.until_printed(second, f"^joined {a}")
+        for member, other in (first, b), (second, a):
+            self.until_printed(member, f"^(joined {other}|{other} joined)")  # the order depends on the release
 
     def drive_uv_node(self, program):
         a, b = free_address(), free_address()
@@ -247,6 +247,12 @@ class Examples(Api):
     def drive_member(self, program):
         first, _, address = self.start_pair(program)
         self.until_printed(first, f"^{address} joined")
+
+    def drive_peers(self, program):
+        first, second, address = self.start_pair(program)
+        self.until_printed(first, f"^peer {address}, role cache")
+        second.kill()
+        self.until_printed(first, f"^disconnect {address}")
 
     def drive_list_members(self, program):
         key = self.file_of(program, "key")
