@@ -338,17 +338,34 @@ class Site(unittest.TestCase):
         for machine in self.machines:
             self.assertEqual([machine.agent_key.read_text(), machine.worker_key.read_text()], [key, key])
 
-    def rotate_key_after_a_reload(self):
+    def rotate_key_when_workers_are_forgotten(self):
         generate, install, show, use, remove = _manual.block("docs/key-rotation.md", "selkie keygen").commands
+        time.sleep(int(re.search(r"wait (\d+) seconds", self.PAGE)[1]))
+        for command in (generate, install, show):
+            self.succeed(command)
+        old, new = self.first.agent.json("keys")[0]["keys"]
+        self.succeed(use.replace("5d1f", new))
+        self.succeed(remove.replace("9c44", old))
+        key_file = self.first.folder / "new.key"
+        key = key_file.read_text()
+        key_file.unlink()
+        return key
+
+    def rotate_key_after_a_reload(self):
         with self.no_failed_request():
             self.reload()
-            time.sleep(int(re.search(r"wait (\d+) seconds", self.PAGE)[1]))
-            for command in (generate, install, show):
-                self.succeed(command)
-            old, new = self.first.agent.json("keys")[0]["keys"]
-            self.succeed(use.replace("5d1f", new))
-            self.succeed(remove.replace("9c44", old))
-            self.assert_only_key((self.first.folder / "new.key").read_text())
+            self.assert_only_key(self.rotate_key_when_workers_are_forgotten())
+
+    def rotate_key_while_a_web_server_is_stopped(self):
+        self.last.server.terminate()
+        self.last.server.wait()
+        self.last.server = None
+        key = self.rotate_key_when_workers_are_forgotten()
+        self.assertNotEqual(self.last.worker_key.read_text(), key)
+        self.last.worker_key.write_text(self.last.agent_key.read_text())
+        self.last.start_server()
+        self.await_workers()
+        self.assert_only_key(key)
 
     def replace_read_only_key(self):
         for machine in self.machines:
@@ -427,6 +444,7 @@ class Site(unittest.TestCase):
             self.query,
             self.count_agents,
             self.rotate_key_after_a_reload,  # its pause also lets the agents write their snapshots
+            self.rotate_key_while_a_web_server_is_stopped,
             self.survive_a_crash,
             self.survive_a_cut,
             self.replace_read_only_key,
