@@ -54,7 +54,7 @@ class Readme(unittest.TestCase):
         # DNS falls back to failing instances, so its answer alone does not show that the web servers run.
         first.until("selkie services", lambda output: output.count(" passing ") == 2)
         # The text shows an RTT for host3. A person is never faster than the first probe, but this test can be.
-        first.until("selkie members", r"(?m)^host3 .*\d ms ")
+        first.until("selkie members", r"(?m)^host3 .*\d m?s +[\d.]+ ms ")  # SINCE can be in ms too
 
         _network.run("ip", "link", "set", third.namespace, "down")
         return_time = time.monotonic() + UNPLUGGED_S
