@@ -84,7 +84,10 @@ def c_address(address: Union[Address, Member]) -> Any:
 @dataclasses.dataclass(frozen=True)
 class Member:
     """A member at one moment. To follow a member over time, use str(member.address) as the key. The name works too, if
-    all members have names, and no other name ever appears at the address of a live member."""
+    all members have names, and no other name ever appears at the address of a live member.
+
+    `instances` lacks an agent's instance that has a host name, no port, or `_` or `.` in its name, or that does not fit
+    into member data."""
 
     name: str  #: "" if the member has no name, or its name is not known yet
     tags: dict[str, str] = dataclasses.field(hash=False)  #: its tags, whose values are always strings
@@ -92,9 +95,7 @@ class Member:
     status: Status  #: whether it is alive
     is_self: bool  #: it is the local member
     round_trip: float = dataclasses.field(compare=False)  #: the RTT of probes in seconds, or 0 if not measured yet
-    #: the instances of the services that it offers. An agent's instance is missing if it has a host name, no port, or
-    #: `_` or `.` in its name, or if it does not fit into member data
-    instances: tuple[Instance, ...] = ()
+    instances: tuple[Instance, ...] = ()  #: the instances of the services that it offers
     maintenance: Optional[str] = None  #: the reason for its maintenance, which may be "", or None if there is none
     certified_name: Optional[str] = None  #: the name in its certificate, such as "db-1" or "*.web", or None without one
     is_impaired: bool = False  #: it says that it loses packets or keeps pausing, and comes last for keys and elections
