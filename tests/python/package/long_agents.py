@@ -1,5 +1,6 @@
 """Programs beside agents. catalog/long_workers has the cuts and reboots of such a site."""
 
+import contextlib
 import itertools
 import pathlib
 import subprocess
@@ -42,7 +43,9 @@ def statuses(agent):
 @unittest.skipUnless(_selkie.SELKIE.exists(), "this build has no agent")
 class Agents(unittest.TestCase):
     def setUp(self):
-        self.agents = self.enterContext(_agents.Agents())
+        self.stack = contextlib.ExitStack()  # Python 3.9 lacks enterContext
+        self.addCleanup(self.stack.close)
+        self.agents = self.stack.enter_context(_agents.Agents())
         self.key = write_secret(self.agents.folder / "key", _selkie.run("keygen")[1])
         self.numbers = itertools.count()
 
@@ -55,21 +58,22 @@ class Agents(unittest.TestCase):
 
     def start_worker(self, agent, style):
         arguments = style, agent.address, self.key, _loopback.member_address()
-        process = self.enterContext(subprocess.Popen([sys.executable, "-c", WORKER, *arguments], stdin=subprocess.PIPE))
-        self.addCleanup(process.kill)
+        process = subprocess.Popen([sys.executable, "-c", WORKER, *arguments], stdin=subprocess.PIPE)
+        self.stack.enter_context(process)
+        self.stack.callback(process.kill)
         until(lambda: statuses(agent).get(style) == "alive", agent)
         return process
 
     def start_program(self, seeds=None, **options):
         options |= {"key_file": self.copy_key(), "bind": _loopback.member_address(), "join_timeout": SECONDS}
-        return self.enterContext(selkie.BlockingCluster(seeds, **options))
+        return self.stack.enter_context(selkie.BlockingCluster(seeds, **options))
 
     def test_killed_and_stopped_workers_are_no_problem_and_block_no_key_rotation(self):
         agent = self.start_agent()
         self.start_program(agent.address, name="stays")  # the time runs only while a member answers
         self.start_worker(agent, "asyncio").kill()
         self.start_worker(agent, "blocking").terminate()
-        until(lambda: statuses(agent)["asyncio"] == "left", agent)
+        until(lambda: statuses(agent)["asyncio"] == statuses(agent)["blocking"] == "left", agent)
         until(lambda: agent.json("keys")[0].get("forgotten_count") == 2, agent)
         until_healthy(agent)
         new = write_secret(self.agents.folder / "new", _selkie.run("keygen")[1])
