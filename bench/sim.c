@@ -67,7 +67,7 @@ static void print_step(struct faults *faults, const char *step, uint64_t duratio
     struct selkie_sim_counters counters;
     require(duration_us != SELKIE_SIM_NEVER, "the members do not agree");
     selkie_sim_get_counters(faults->sim, &counters);
-    printf("| %s | %.1f | %.1f | %" PRIu64 " | %.0f | %.0f |\n", step, (double)duration_us / 1e6,
+    printf("| %s | %.2f | %.1f | %" PRIu64 " | %.0f | %.0f |\n", step, (double)duration_us / 1e6,
            (double)(counters.bytes - faults->bytes) / selkie_sim_size(faults->sim) / 1e3, faults->false_failures,
            cpu_ns() / 1e9, peak_bytes() / 1e6);
     fflush(stdout);
