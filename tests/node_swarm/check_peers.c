@@ -160,14 +160,16 @@ static void count_situations(struct process *process, enum selkie_node_change ch
     }
 }
 
-/* Such a JOINED can have the tags of the member that failed at this address (P31.46). */
+/* Such a JOINED can have the tags of the member that failed at this address (P31.46). For a host that wants moves, so can
+ * RESTARTED, if there was no memory to report that failure. */
 static void note_missing_data(struct process *process, enum selkie_node_change change,
                               const struct selkie_node_member *member) {
     size_t size;
     const uint64_t address = bit(network_address(&member->address));
     if (selkie_member_data(selkie_node_engine(process->node), &member->address, &size) != NULL) {
         process->peers.joined_without_data &= ~address;
-    } else if (change == SELKIE_NODE_JOINED) {
+    } else if (change == SELKIE_NODE_JOINED ||
+               (change == SELKIE_NODE_RESTARTED && process->machine->plan->wants_moves)) {
         process->peers.joined_without_data |= address;
     }
 }
