@@ -537,9 +537,22 @@ static uint64_t gap_between_failures(const struct process *agent, unsigned machi
     return gap_us;
 }
 
+/* The same for the latest failure before the episode, which can begin less than 30 s after the faults. */
+static uint64_t gap_to_earlier_failure(const struct process *agent, unsigned machine) {
+    const uint64_t earlier_us = site_of(agent)->saw_earlier_failure_us;
+    const uint64_t failure_us = history_of(agent->world, agent->machine->index)->saw_failure_us[machine];
+    const bool is_of_another =
+        earlier_us != 0 && site_of(agent)->failed_earlier != agent->world->machines[machine].address;
+    return is_of_another && failure_us != NEVER ? failure_us - earlier_us : NEVER;
+}
+
 /* Each agent times failures itself, with its own failed-after, so two agents can differ even without a restart. */
 static bool were_failures_close_only_for(const struct process *keeper, const struct process *other, unsigned machine) {
     const uint64_t together_us = SELKIE_S(30), sampling_us = SELKIE_MS(500);
+    if (gap_to_earlier_failure(keeper, machine) < together_us + sampling_us &&
+        gap_to_earlier_failure(other, machine) > together_us - sampling_us) {
+        return true;
+    }
     const uint64_t other_gap_us = gap_between_failures(other, machine);
     return gap_between_failures(keeper, machine) < together_us + sampling_us && other_gap_us != NEVER &&
            other_gap_us > together_us - sampling_us;
