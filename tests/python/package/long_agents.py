@@ -78,7 +78,7 @@ class Agents(unittest.TestCase):
         until_healthy(agent)
         new = write_secret(self.agents.folder / "new", _selkie.run("keygen")[1])
         fingerprint = agent.json("keys", "install", new)[0]["keys"][1]
-        self.assertEqual(agent.run("keys", "use", fingerprint)[0], 0)
+        until(lambda: agent.run("keys", "use", fingerprint)[0] == 0, agent)  # each member forgets at its own time
 
     def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
         worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
