@@ -147,42 +147,56 @@ TEST(the_second_member_waits_for_no_gossip_round) {
 
 enum { RUNNING = 6, NEWCOMERS_MAX = 6 };
 static unsigned joined_newcomers;
+static unsigned early_newcomers; /* of these: had not met all running members when they joined */
+static uint64_t zone_delay_us;
 
-static void expect_running_members_when_joined(void *ctx, enum selkie_node_state state) {
+static bool knows_running_members(unsigned newcomer) {
+    for (unsigned member = 0; member < RUNNING; member++) {
+        if (!knows(newcomer, member)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void count_join(void *ctx, enum selkie_node_state state) {
     const struct member *newcomer = ctx;
     if (state != SELKIE_NODE_STATE_JOINED) {
         return;
     }
-    for (unsigned member = 0; member < RUNNING; member++) {
-        assert_true(knows(member_number(&newcomer->address), member));
-    }
     joined_newcomers++;
+    if (!knows_running_members(member_number(&newcomer->address))) {
+        early_newcomers++;
+    }
 }
 
 static void watch_state(struct member *member, struct selkie_host *host) {
     (void)member;
-    host->state_changed = expect_running_members_when_joined;
+    host->state_changed = count_join;
 }
 
-/* The running members are in another zone of the LAN, so the newcomers answer each other first. */
+/* The running members are in another zone, so the newcomers answer each other first. */
 static bool delay_between_zones(struct network *where, struct datagram *datagram) {
     const bool is_from_running = member_number(&datagram->from) < RUNNING;
     const bool is_to_running = member_number(&datagram->to) < RUNNING;
     (void)where;
     if (is_from_running != is_to_running) {
-        datagram->at += SELKIE_MS(1);
+        datagram->at += zone_delay_us;
     }
     return true;
 }
 
-static void start_newcomers(unsigned count, uint64_t seed) {
+/* Returns how many of the newcomers have joined before they knew the running members. */
+static unsigned start_newcomers(unsigned count, uint64_t round_trip_us, uint64_t seed) {
     static const char seeds[] = "10.0.0.1,10.0.0.7,10.0.0.8,10.0.0.9,10.0.0.10,10.0.0.11,10.0.0.12";
     init_with_key(RUNNING + NEWCOMERS_MAX, seed);
     start_one_by_one(RUNNING, seed);
+    zone_delay_us = round_trip_us / 2;
     network.on_datagram = delay_between_zones;
     network.on_host = watch_state;
     network.options.name = NULL;
     joined_newcomers = 0;
+    early_newcomers = 0;
     for (unsigned member = RUNNING; member < RUNNING + count; member++) {
         network_start(&network, member, seeds);
         network_run(&network, 500);
@@ -190,6 +204,7 @@ static void start_newcomers(unsigned count, uint64_t seed) {
     network_run(&network, SELKIE_S(4)); /* beyond the join timeout */
     assert_int_equal(joined_newcomers, count);
     network_free(&network);
+    return early_newcomers;
 }
 
 /* Programs rely on this: their first message to all goes to the members that they know when they have joined.
@@ -197,8 +212,20 @@ static void start_newcomers(unsigned count, uint64_t seed) {
 TEST(newcomers_that_start_together_know_the_running_cluster_when_they_have_joined) {
     enum { STARTS = 50 };
     for (unsigned seed = 1; seed <= STARTS; seed++) {
-        start_newcomers(2 + seed % (NEWCOMERS_MAX - 1), seed);
+        assert_int_equal(start_newcomers(2 + seed % (NEWCOMERS_MAX - 1), SELKIE_MS(2), seed), 0);
     }
+}
+
+/* Nothing guarantees this, but programs must not miss a distant cluster more often than with earlier releases.
+ * Rules: P18.18 */
+TEST(most_of_three_newcomers_wait_for_a_distant_cluster) {
+    enum { STARTS = 50, NEWCOMERS = 3 };
+    unsigned early = 0;
+    for (unsigned seed = 1; seed <= STARTS; seed++) {
+        early += start_newcomers(NEWCOMERS, SELKIE_MS(20), seed);
+    }
+    print_message("%u of %u newcomers joined before they knew the cluster\n", early, STARTS * NEWCOMERS);
+    assert_in_range(early, 0, STARTS * NEWCOMERS / 3);
 }
 
 /* ---- Restarts ---- */
