@@ -293,7 +293,7 @@ static bool suggests_partition(const struct member_tally *tally, struct member_g
 static void report_failures(const struct member_tally *tally, struct findings *findings) {
     const struct member_group failed = tally->failed, outage = find_outage(failed);
     const uint64_t latest_us = failed.items[0].since_us;
-    if (failed.count >= 2 && failed.count + 1 == tally->present_count && catalog_is_isolated(tally->catalog)) {
+    if (failed.count >= 2 && catalog_is_alone(tally->catalog) && catalog_is_isolated(tally->catalog)) {
         findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
                      "All %zu other members (%s) are unreachable: this agent is probably cut off from the network.",
                      failed.count, join_names(tally, failed).text);
