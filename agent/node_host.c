@@ -101,9 +101,8 @@ static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) 
 
 static void on_state_changed(void *ctx, enum selkie_node_state state) {
     struct agent *agent = agent_of(ctx);
-    if (!agent->context.has_joined && state == SELKIE_NODE_STATE_JOINED) {
+    if (state == SELKIE_NODE_STATE_JOINED) {
         agent->context.has_joined = true;
-        agent->context.joined_ms = uv_now(&agent->loop);
     }
 }
 

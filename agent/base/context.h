@@ -12,7 +12,6 @@ struct agent_context {
     const struct log *log;
     const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
     uint64_t start_ms;             /* in loop time */
-    uint64_t joined_ms;            /* in loop time: when it first joined */
     bool remembers_members;        /* the snapshot had other members */
     bool has_joined;               /* at any time since the start */
     bool is_leaving, has_left;

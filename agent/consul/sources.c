@@ -7,15 +7,17 @@ enum { MEETING_MS = 10000 };
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
 static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
-    const struct agent_context *context = consul->context;
-    if (catalog_is_searching(consul->catalog) && catalog_expects_members(consul->catalog)) {
-        return true; /* the store may have met a worker on this machine, which knows no more than this agent */
-    }
-    if (status->has_met_member) {
+    const struct catalog *catalog = consul->catalog;
+    if (!catalog_expects_members(catalog)) {
         return false;
     }
-    const bool has_waited_enough = context->has_joined && uv_now(context->loop) - context->joined_ms >= MEETING_MS;
-    return !has_waited_enough && catalog_expects_members(consul->catalog);
+    if (catalog_is_searching(catalog)) {
+        return true;
+    }
+    if (status->has_met_member && !catalog_has_store_met_worker(catalog)) {
+        return false;
+    }
+    return !catalog_has_been_joined_for(catalog, MEETING_MS);
 }
 
 bool consul_store_awaits_cluster(const struct consul *consul) {

@@ -367,6 +367,23 @@ SITE_TEST(a_single_machine_joins_its_workers) {
     is_cut = true;
     boot(READER, NULL);
     assert_int_equal(selkie_node_join(node_of(READER), "10.0.0.1"), 0); /* it is its own only seed */
-    RUN_UNTIL(view->readiness == CATALOG_READY && view->members.count == 3, 5)
+    RUN_UNTIL(view->readiness == CATALOG_READY && view->members.count == 3, 12)
     assert_false(catalog_is_searching(catalog));
+    run_ms(25000);
+    reboot_reader(60);
+    assert_int_equal(selkie_node_join(node_of(READER), "10.0.0.1"), 0);
+    RUN_UNTIL(view->readiness == CATALOG_READY, 5) /* with a snapshot, it waits for no cluster */
+}
+
+SITE_TEST(local_workers_do_not_end_the_wait_of_the_only_seed) {
+    set_up_other_machines((struct layout){.local = 2});
+    is_cut = true;
+    boot(READER, NULL);
+    assert_int_equal(selkie_node_join(node_of(READER), "10.0.0.1"), 0);
+    run_ms(4000);
+    assert_int_equal(view->members.count, 3);
+    assert_int_not_equal(view->readiness, CATALOG_READY);
+    is_cut = false;
+    RUN_UNTIL(view->readiness == CATALOG_READY, 20)
+    assert_true(is_live("web") && is_live("db"));
 }

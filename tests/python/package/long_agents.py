@@ -3,8 +3,10 @@
 import contextlib
 import itertools
 import pathlib
+import signal
 import subprocess
 import sys
+import time
 import unittest
 
 import selkie
@@ -81,24 +83,32 @@ class Agents(unittest.TestCase):
         until(lambda: agent.run("keys", "use", fingerprint)[0] == 0, agent)  # each member forgets at its own time
 
     def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
+        seed = self.start_agent()
+        self.assertEqual(seed.run("kv", "set", "password", "secret")[0], 0)
+        self.assertEqual(seed.run("wait", "--synced")[0], 0)
         worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
-        late_seed = _loopback.member_address()
-        seeds = f"{late_seed},{worker.members[0].address}"
+        seeds = f"{seed.address},{worker.members[0].address}"
+        seed.signal(signal.SIGSTOP)
         agent = self.start_agent("--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING, "--join", seeds)
         self.assertEqual(agent.run("wait", "--synced")[0], 0)
-        self.assertEqual(_consul_api.ask(agent, "kv/password").status, 503)
-        self.start_agent(bind=late_seed)
-        until(lambda: _consul_api.ask(agent, "kv/password").status == 404, agent)
+        # The read waits for the join, and the entries arrive a moment later. After status 404, a script would write
+        # its default.
+        read = _consul_api.send(agent, "kv/password")
+        time.sleep(1)
+        seed.signal(signal.SIGCONT)
+        self.assertIn(_consul_api.receive(read).status, (200, 503))
+        until(lambda: _consul_api.ask(agent, "kv/password").status == 200, agent)
 
-    def test_a_program_sees_only_the_instances_in_member_data(self):
+    def test_an_agent_that_reaches_only_its_many_workers_reports_a_partition(self):
         agent = self.start_agent()
-        fillers = [f"{number:x<63}:80" for number in range(10, 30)]
-        for service in "web:80", "named:db.example.com:80", "portless:none", "a_b:80", "a.b:80", *fillers:
-            self.assertEqual(_agents.request(agent, "POST", "register", {"service": service})[0], 200)
-        program = self.start_program(agent.address, kv=True)  # the store has all instances, but that does not help
-        seen = {instance.service for instance in program.members[1].instances}
-        self.assertEqual({name for name in seen if len(name) < 63}, {"web"})
-        self.assertIn(len(seen), range(2, len(fillers)))
+        others = [self.start_agent("--name", name, join=agent) for name in ("host2", "host3")]
+        for _ in range(4):  # so the two agents are less than a third of the members
+            self.start_program(agent.address, forget_after=10)
+        self.assertEqual(agent.run("wait", "--ready", "--members", "7")[0], 0)
+        for other in others:
+            other.signal(signal.SIGKILL)
+            other.exit_code()
+        agent.until_prints("All 2 other members .* are unreachable", "status")
 
 
 if __name__ == "__main__":
