@@ -68,10 +68,10 @@ SELKIE_API const char *selkie_node_tag(const struct selkie_node_member *member, 
  *   IMPAIRMENT  its `is_impaired` changed, but not by a restart or failure. With wants_moves, also of this node
  *
  * Until the name and tags of a restarted peer arrive, its changes are those of its previous run, with the generation,
- * name and tags of that run. That run is FAILED if the peer keeps restarting for ten seconds without them, or if they
- * are missing for that long and for failed_after_us. The peer then joins like a new member. It may be running, so check
- * it with selkie_node_find before you force it to leave. With credentials, the ten seconds alone count. A host with
- * wants_moves instead gets RESTARTED without a name and tags: after ten seconds, or before a suspicion or an end.
+ * name and tags of that run. That run is FAILED once they have been missing for ten seconds and for failed_after_us.
+ * With credentials, or if the peer has restarted again, the ten seconds alone count. The peer then joins like a new
+ * member. It may be running, so check it with selkie_node_find before you force it to leave. A host with wants_moves
+ * instead gets RESTARTED without a name and tags: after ten seconds, or before a suspicion or an end.
  *
  * A program that restarts at another address, as containers do, replaces the failed member with its name, which is
  * reported as FAILED and FORGOTTEN. Members that were both alive for over 30 s do not replace each other. With
