@@ -42,7 +42,7 @@ class ChangeKind(TextEnum):
     SUSPECTED = "suspected"  #: it did not answer a probe
     RECOVERED = "recovered"  #: it refuted the suspicion
     LEFT = "left"  #: it left gracefully
-    FAILED = "failed"  #: it did not refute the suspicion in time
+    FAILED = "failed"  #: it did not refute the suspicion in time, or its tags did not arrive after a restart
     FORGOTTEN = "forgotten"  #: it is no longer listed: it left or failed long ago, or was replaced
     MOVED = "moved"  #: not reported to Python programs, which get FAILED, FORGOTTEN and UPDATED
     SERVICES = "services"  #: only its service instances or its maintenance changed
