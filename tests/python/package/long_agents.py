@@ -110,6 +110,16 @@ class Agents(unittest.TestCase):
             other.exit_code()
         agent.until_prints("All 2 other members .* are unreachable", "status")
 
+    def test_a_program_sees_only_the_instances_in_member_data(self):
+        agent = self.start_agent()
+        fillers = [f"{number:x<63}:80" for number in range(10, 30)]
+        for service in "web:80", "named:db.example.com:80", "portless:none", "a_b:80", "a.b:80", *fillers:
+            self.assertEqual(_agents.request(agent, "POST", "register", {"service": service})[0], 200)
+        program = self.start_program(agent.address, kv=True)  # the store has all instances, but that does not help
+        seen = {instance.service for instance in program.members[1].instances}
+        self.assertEqual({name for name in seen if len(name) < 63}, {"web"})
+        self.assertIn(len(seen), range(2, len(fillers)))
+
 
 if __name__ == "__main__":
     main()
