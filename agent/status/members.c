@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "selkie/credential.h"
+#include "selkie/services.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -290,10 +291,21 @@ static bool suggests_partition(const struct member_tally *tally, struct member_g
     return outage.count >= 3 || (outage.count == 2 && 3 * outage.count >= tally->present_count);
 }
 
+/* One failed member says nothing about this agent, and neither do failed workers. */
+static bool have_all_others_failed(const struct member_tally *tally) {
+    size_t count = 0;
+    for (size_t i = 0; i < tally->failed.count; i++) {
+        if (!selkie_node_is_worker(tally->node, &tally->failed.items[i].address)) {
+            count++;
+        }
+    }
+    return count >= 2 && catalog_is_alone(tally->catalog) && catalog_is_isolated(tally->catalog);
+}
+
 static void report_failures(const struct member_tally *tally, struct findings *findings) {
     const struct member_group failed = tally->failed, outage = find_outage(failed);
     const uint64_t latest_us = failed.items[0].since_us;
-    if (failed.count >= 2 && catalog_is_alone(tally->catalog) && catalog_is_isolated(tally->catalog)) {
+    if (have_all_others_failed(tally)) {
         findings_add(findings, FINDING_PARTITION, SEVERITY_CRITICAL,
                      "All %zu other members (%s) are unreachable: this agent is probably cut off from the network.",
                      failed.count, join_names(tally, failed).text);
