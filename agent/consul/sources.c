@@ -8,16 +8,15 @@ enum { MEETING_MS = 10000 };
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
 static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
     const struct catalog *catalog = consul->catalog;
-    if (!catalog_expects_members(catalog)) {
+    if (catalog_has_been_joined_for(catalog, MEETING_MS)) {
         return false;
     }
-    if (catalog_is_searching(catalog)) {
+    if (catalog_has_store_met_worker(catalog)) {
         return true;
     }
-    if (status->has_met_member && !catalog_has_store_met_worker(catalog)) {
-        return false;
-    }
-    return !catalog_has_been_joined_for(catalog, MEETING_MS);
+    /* While the agent is searching, the member that its store has met is a worker whose data has not arrived. */
+    const bool has_met_cluster = status->has_met_member && !catalog_is_searching(catalog);
+    return !has_met_cluster && catalog_expects_members(catalog);
 }
 
 bool consul_store_awaits_cluster(const struct consul *consul) {

@@ -20,12 +20,13 @@ import _loopback  # noqa: E402
 import _selkie  # noqa: E402
 from _agents import until  # noqa: E402
 from _credentials import write_secret  # noqa: E402
-from _status import until_healthy  # noqa: E402
+from _status import problems, until_healthy  # noqa: E402
 
+CONSUL_API = ("--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING)
 WORKER = """
 import asyncio, sys, selkie
-style, seed, key, bind = sys.argv[1:]
-options = dict(key_file=key, bind=bind, name=style, forget_after=1, join_timeout=60)
+style, seed, key, bind, forget_after = sys.argv[1:]
+options = dict(key_file=key, bind=bind, name=style, forget_after=int(forget_after), join_timeout=60)
 
 async def work():
     async with selkie.Cluster(seed, **options):
@@ -58,8 +59,8 @@ class Agents(unittest.TestCase):
     def start_agent(self, *flags, **options):
         return self.agents.start("--profile", "local", "--key", self.copy_key(), *flags, **options)
 
-    def start_worker(self, agent, style):
-        arguments = style, agent.address, self.key, _loopback.member_address()
+    def start_worker(self, agent, style, forget_after=1):
+        arguments = style, agent.address, self.key, _loopback.member_address(), str(forget_after)
         process = subprocess.Popen([sys.executable, "-c", WORKER, *arguments], stdin=subprocess.PIPE)
         self.stack.enter_context(process)
         self.stack.callback(process.kill)
@@ -82,33 +83,55 @@ class Agents(unittest.TestCase):
         fingerprint = agent.json("keys", "install", new)[0]["keys"][1]
         until(lambda: agent.run("keys", "use", fingerprint)[0] == 0, agent)  # each member forgets at its own time
 
-    def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
-        seed = self.start_agent()
-        self.assertEqual(seed.run("kv", "set", "password", "secret")[0], 0)
-        self.assertEqual(seed.run("wait", "--synced")[0], 0)
-        worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
-        seeds = f"{seed.address},{worker.members[0].address}"
-        seed.signal(signal.SIGSTOP)
-        agent = self.start_agent("--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING, "--join", seeds)
+    def store_password(self, agent):
+        self.assertEqual(agent.run("kv", "set", "password", "secret")[0], 0)
         self.assertEqual(agent.run("wait", "--synced")[0], 0)
-        # The read waits for the join, and the entries arrive a moment later. After status 404, a script would write
-        # its default.
+
+    def assert_read_waits_for(self, other, agent):
+        """The entries of the paused agent arrive just after the join. At status 404, a script writes its default."""
+        self.assertEqual(agent.run("wait", "--synced")[0], 0)
         read = _consul_api.send(agent, "kv/password")
         time.sleep(1)
-        seed.signal(signal.SIGCONT)
+        other.signal(signal.SIGCONT)
         self.assertIn(_consul_api.receive(read).status, (200, 503))
         until(lambda: _consul_api.ask(agent, "kv/password").status == 200, agent)
 
-    def test_an_agent_that_reaches_only_its_many_workers_reports_a_partition(self):
+    def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
+        seed = self.start_agent()
+        self.store_password(seed)
+        worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
+        seeds = f"{seed.address},{worker.members[0].address}"
+        seed.signal(signal.SIGSTOP)
+        self.assert_read_waits_for(seed, self.start_agent(*CONSUL_API, "--join", seeds))
+
+    def test_the_only_seed_waits_for_the_store_of_a_member_of_its_snapshot(self):
+        address = _loopback.member_address()
+        flags = (*CONSUL_API, "--name", "seed", "--join", address, "--snapshot", self.agents.folder / "snapshot")
+        seed = self.start_agent(*flags, bind=address)
+        other = self.start_agent("--name", "other", join=seed)
+        self.assertEqual(seed.run("wait", "--members", "2")[0], 0)
+        self.store_password(other)
+        seed.signal(signal.SIGTERM)
+        seed.exit_code()
+        other.signal(signal.SIGSTOP)
+        seed = self.start_agent(*flags, bind=address)
+        self.start_program(address, forget_after=10, kv=True)
+        self.assert_read_waits_for(other, seed)
+
+    def test_beside_many_workers_two_failed_agents_are_a_partition_and_one_is_not(self):
         agent = self.start_agent()
         others = [self.start_agent("--name", name, join=agent) for name in ("host2", "host3")]
-        for _ in range(4):  # so the two agents are less than a third of the members
+        for _ in range(4):  # so two agents are less than a third of the members
             self.start_program(agent.address, forget_after=10)
         self.assertEqual(agent.run("wait", "--ready", "--members", "7")[0], 0)
         for other in others:
             other.signal(signal.SIGKILL)
-            other.exit_code()
         agent.until_prints("All 2 other members .* are unreachable", "status")
+
+        self.assertEqual(agent.run("force-leave", "host3")[0], 0)
+        self.start_worker(agent, "blocking", forget_after=600).kill()
+        until(lambda: statuses(agent)["blocking"] == "failed", agent)
+        self.assertNotIn("partition", problems(agent))
 
     def test_a_program_sees_only_the_instances_in_member_data(self):
         agent = self.start_agent()
