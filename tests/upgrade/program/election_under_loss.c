@@ -3,7 +3,11 @@
 
 #include <stdio.h>
 
-enum { MEMBERS = 16, VOTERS = 3, QUORUM = 2, ELECTIONS = 30, NOBODY = VOTERS };
+enum { MEMBERS = 16, VOTERS = 3, QUORUM = 2, NOBODY = VOTERS };
+
+/* With 40 % loss, one election has a standard deviation of 2 s. With this many, the limit of 1 s is over four standard
+ * deviations of the difference of the two means. */
+enum { ELECTIONS = 150 };
 
 #define STEP_US SELKIE_MS(50)
 
