@@ -193,6 +193,26 @@ CLUSTER_TEST(saved_records_stand_in_for_those_that_do_not_arrive) {
     expect_no_denial("web", 30);
 }
 
+/* The snapshot has the member's new digest, which the records of the previous file do not match. */
+CLUSTER_TEST(an_agent_that_stops_while_it_awaits_a_member_saves_the_new_records_of_others) {
+    PUBLISH(6, "web", .id = "a", .is_draining = true);
+    PUBLISH(7, "db", .id = "a");
+    run_ms(15000);
+    char *saved = kill_reader();
+    network_crash(&network, 7);
+    network_run(&network, SELKIE_S(15));
+    start_reader(saved);
+    free(saved);
+    PUBLISH(6, "web", .id = "a");
+    run_ms(10000); /* until the snapshot is written */
+    assert_false(view->has_all_remembered);
+    network_crash(&network, 6);
+    catalog_leave(catalog);
+    restart_reader();
+    RUN_UNTIL(view->readiness == CATALOG_READY, 35)
+    assert_true(is_kept("web") && is_kept("db"));
+}
+
 CLUSTER_TEST(members_that_restarted_in_an_earlier_cut_know_of_later_changes) {
     OFFER(7, "web");
     run_ms(15000);
