@@ -118,6 +118,14 @@ class Agents(unittest.TestCase):
         self.start_program(address, forget_after=10, kv=True)
         self.assert_read_waits_for(other, seed)
 
+    def test_a_single_machine_serves_its_store_although_its_worker_has_left_early(self):
+        address = _loopback.member_address()
+        agent = self.start_agent(*CONSUL_API, "--join", address, bind=address)
+        options = {"key_file": self.copy_key(), "bind": _loopback.member_address(), "join_timeout": SECONDS}
+        with selkie.BlockingCluster(address, forget_after=10, kv=True, **options):
+            self.store_password(agent)
+        until(lambda: _consul_api.ask(agent, "kv/password").status == 200, agent)
+
     def test_beside_many_workers_two_failed_agents_are_a_partition_and_one_is_not(self):
         agent = self.start_agent()
         others = [self.start_agent("--name", name, join=agent) for name in ("host2", "host3")]
