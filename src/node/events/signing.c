@@ -120,8 +120,7 @@ enum selkie_verdict event_verify(selkie_node *node, struct event_header *head, c
         return SELKIE_KNOWN;
     }
     if (is_key_query_without_key(node, head->kind, name)) {
-        problem_report(node, PROBLEM_NOT_ALLOWED, NULL, "this member has no shared key to rotate");
-        return SELKIE_KNOWN;
+        return SELKIE_KNOWN; /* no problem to report: the sender has the right, and still has a shared key itself */
     }
     return SELKIE_NEW;
 }

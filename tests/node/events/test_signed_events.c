@@ -195,6 +195,18 @@ NETWORK_TEST(what_is_not_allowed_is_refused_whoever_relays_it) {
     assert_true(network_logged(&network, 0, "m4 lacks the right event:reboot") > 0);
 }
 
+/* During a move to credentials, the sender still has the shared key. Rules: P42.9 */
+NETWORK_TEST(a_strict_member_ignores_a_permitted_key_query_and_accuses_nobody) {
+    form("none");
+    const struct crafted query = craft(1, 1, EVENT_KIND_QUERY, "selkie:keys", 1, 0);
+    struct selkie_node_stats stats;
+    relay(RELAY, 0, &query);
+    network_run(&network, SELKIE_S(1));
+    selkie_node_get_stats(node_of(0), &stats);
+    assert_int_equal(node_of(0)->events.log.count, 0);
+    assert_int_equal(stats.refused_not_allowed, 0);
+}
+
 /* Rules: P42.8 */
 NETWORK_TEST(a_changed_or_unsigned_copy_neither_counts_nor_displaces_the_event) {
     form("none");
