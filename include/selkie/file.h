@@ -17,7 +17,8 @@ extern "C" {
  * failed, new contents that a power failure may undo. Several threads and processes may replace one file at once.
  *
  * On Linux and Windows, the access rights include the ACL. If Linux refuses it, because the user namespace lacks one of
- * its users, only the owner, the group and the others keep their rights.
+ * its users, only the owner, the group and the others keep their rights. On a file system whose mount options set the
+ * rights of all files, such as an SMB share, a new file has those rights.
  *
  * The new contents first go to the temporary file PATH.selkie.new, which is then renamed. Some files cannot be
  * replaced atomically, for example one that is mounted into a container by itself, or has several names (hard links).

@@ -41,7 +41,7 @@ static _Thread_local struct {
 } disk;
 
 static unsigned dies_at; /* the step at which the process is killed; 0: never */
-static int rename_error, directory_sync_error, acl_error;
+static int rename_error, directory_sync_error, acl_error, chmod_error;
 static void (*in_next_sync)(void);
 static unsigned sync_us;                     /* how long fsync takes */
 static _Thread_local size_t room = SIZE_MAX; /* on the disk, for all that is written */
@@ -148,6 +148,14 @@ int fsetxattr(int file, const char *name, const void *value, size_t size, int fl
     return (int)syscall(SYS_fsetxattr, file, name, value, size, flags);
 }
 
+int fchmod(int file, mode_t mode) {
+    if (chmod_error != 0) {
+        errno = chmod_error;
+        return -1;
+    }
+    return (int)syscall(SYS_fchmod, file, mode);
+}
+
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
 
 /* ---- Files ---- */
@@ -198,7 +206,7 @@ static int begin(void **state) {
     snprintf(path, sizeof path, "%s/file", folder);
     memset(&disk, 0, sizeof disk);
     dies_at = 0;
-    rename_error = directory_sync_error = acl_error = 0;
+    rename_error = directory_sync_error = acl_error = chmod_error = 0;
     in_next_sync = NULL;
     sync_us = 0;
     room = SIZE_MAX;
@@ -317,6 +325,30 @@ TEST_WITH(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end) {
     assert_int_equal(selkie_file_replace(path, "short", 5, &is_in_place), 0);
     must_have(path, "short");
     assert_int_equal(count_files(false), 1);
+}
+
+/* As on an SMB share. */
+TEST_WITH(a_file_is_created_and_replaced_where_chmod_is_refused, begin, end) {
+    chmod_error = EPERM;
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(replace(path, NULL), 0);
+    must_have(path, new_text);
+    assert_int_equal(selkie_file_save(path, "short", 5, NULL), 0);
+    must_have(path, "short");
+    assert_int_equal(count_files(false), 1);
+}
+
+/* Whoever has left it can still read it through another name. */
+TEST_WITH(the_contents_never_enter_a_temporary_file_that_was_there_before, begin, end) {
+    char leftover[140], other[120];
+    snprintf(leftover, sizeof leftover, "%s.selkie.new", path);
+    snprintf(other, sizeof other, "%s/other", folder);
+    put(other, "foreign");
+    assert_int_equal(link(other, leftover), 0);
+    assert_int_equal(replace(path, NULL), 0);
+    must_have(path, new_text);
+    must_have(other, "foreign");
+    assert_int_equal(count_files(false), 2);
 }
 
 TEST_WITH(a_full_disk_leaves_the_old_contents, begin, end) {
