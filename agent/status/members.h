@@ -4,6 +4,7 @@
 
 #include "agent/catalog/catalog.h"
 #include "agent/events/accusers.h"
+#include "agent/settings/seed_commands.h"
 #include "agent/status/departures.h"
 #include "agent/status/findings.h"
 #include "agent/status/phrases.h"
@@ -16,11 +17,12 @@ struct member_group {
     size_t count, capacity;
 };
 
-/* Set the first three fields, and leave the rest zero. */
+/* Set the first four fields, and leave the rest zero. */
 struct member_tally {
     const selkie_node *node;
     const struct catalog *catalog;
     const struct accused_list *accused;
+    const struct seed_commands *seed_commands;
 
     struct selkie_cursor cursor;
     size_t present_count; /* the members that have not left */

@@ -14,6 +14,7 @@ import _agents
 import _clock
 import _consul_api
 import _jobs
+import _loopback
 import _manual
 import _prometheus
 from _agents import _selkie, until
@@ -122,6 +123,13 @@ class Status(unittest.TestCase):
     def stop(self, agent):
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
+
+    def test_a_lone_agent_says_that_its_seed_leads_to_itself(self):
+        """As on a renamed clone, whose /etc/hosts still has the name of the original."""
+        own = _loopback.free_address()
+        agent = self.agents.start("--join", own, bind=own)
+        expected = f"Healthy: this agent is the only member, and its seed {own} leads to this agent itself.\n"
+        _agents.until(lambda: agent.run("status") == (0, expected, ""), agent)
 
     def test_the_exit_status_says_whether_there_is_a_problem(self):
         self.assertEqual(_selkie.run("status", "--socket", self.agents.folder / "none")[0], 4)
