@@ -66,6 +66,40 @@ NETWORK_TEST(a_member_whose_move_is_lost_in_the_network_reconnects) {
     assert_true(network_until_agreed(&network, SELKIE_S(30)) <= SELKIE_S(30));
 }
 
+/* A new router: all members lose their addresses, and get new ones in turn. So nobody hears the old identities leave.
+ * Rules: P31.59 */
+NETWORK_TEST(no_former_address_fails_after_all_members_have_moved) {
+    enum { MACHINES = 3 };
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        struct selkie_inet former[MACHINES];
+        network_init(&network, MACHINES, seed);
+        network_start_all(&network, "10.0.0.1");
+        network_run(&network, SELKIE_S(5));
+        network.loss_percent = 100;
+        network_run(&network, SELKIE_S(3));
+        for (unsigned i = 0; i < MACHINES; i++) {
+            struct member *member = &network.members[i];
+            former[i] = member->address;
+            member->address.ip[13] = 9;
+            assert_int_equal(selkie_node_move(member->node, &member->address), 0);
+            network_run(&network, SELKIE_S(1));
+        }
+        network.loss_percent = 0;
+        for (unsigned i = 0; i < MACHINES; i++) {
+            assert_int_equal(selkie_node_join(node_of(i), "10.9.0.1"), 0);
+        }
+        network_run(&network, SELKIE_S(60));
+        assert_true(network_until_agreed(&network, 0) == 0);
+        for (unsigned i = 0; i < MACHINES; i++) {
+            for (unsigned k = 0; k < MACHINES; k++) {
+                struct selkie_node_member found;
+                assert_false(selkie_node_find(node_of(i), &former[k], &found) && found.status != SELKIE_MEMBER_LEFT);
+            }
+        }
+        network_free(&network);
+    }
+}
+
 NETWORK_TEST(two_nodes_swap_their_addresses) {
     for (uint64_t seed = 0; seed < 50; seed++) {
         network_init(&network, MEMBERS, seed);
