@@ -80,7 +80,8 @@ static bool check_views(const json_t *alive, json_t *views, uint64_t required, s
     return error_set(error, "%zu members are alive, but do not agree yet: %s %s", json_array_size(alive), name, reason);
 }
 
-bool agreement_check(const struct client_options *options, const json_t *alive, uint64_t required, struct error *error) {
+bool agreement_check(const struct client_options *options, const json_t *alive, uint64_t required,
+                     struct error *error) {
     struct error of_query; /* a query that is repeated with success must leave no error behind */
     json_t *views = get_views(options, alive, &of_query);
     if (views == NULL) {

@@ -1,5 +1,6 @@
 /* `selkie join`: the agent joins other members, and the command waits until it did. */
 #include "agent/base/address_text.h"
+#include "commands/agreement.h"
 #include "commands/commands.h"
 #include "commands/member_list.h"
 #include "selkie/schedule.h"
@@ -10,7 +11,7 @@
 #include <uv.h>
 
 #define POLL_US UINT64_C(100000)
-#define NAMES_US UINT64_C(3000000) /* members of other programs may have no name */
+#define NAMES_US UINT64_C(3000000)
 #define GOES_ON "The agent keeps trying until it reloads its settings (SIGHUP)"
 
 struct join_options {
@@ -95,27 +96,34 @@ static void set_join_error(const struct progress *progress, struct error *error)
     }
 }
 
-static bool is_nameless(const json_t *member) {
-    const char *status = json_text_of(member, "status");
-    return *json_text_of(member, "name") == '\0' && (strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0);
-}
-
-static bool knows_names(const struct join_options *options) {
-    struct error error;
-    int code;
-    json_t *members = member_list_get(&options->common, &code, &error), *member;
-    bool knows = true;
+static bool has_nameless_member(const json_t *members) {
+    const json_t *member;
     size_t i;
     json_array_foreach(members, i, member) {
-        knows = knows && !is_nameless(member);
+        const bool is_live = member_has_status(member, "alive") || member_has_status(member, "suspect");
+        if (is_live && !member_has_name(member)) {
+            return true;
+        }
     }
+    return false;
+}
+
+/* A program need not have a name. If the other members agree with this agent, no further name will arrive. */
+static bool knows_names(const struct join_options *options) {
+    struct error ignored;
+    int code;
+    json_t *members = member_list_get(&options->common, &code, &ignored);
+    json_t *alive = member_list_select_alive(members);
+    const bool knows = !has_nameless_member(members) || agreement_check(&options->common, alive, UINT64_MAX, &ignored);
+    json_decref(alive);
     json_decref(members);
     return knows;
 }
 
 /* Names and tags arrive shortly after their members. Scripts that continue with `selkie query --tag` need them. */
 static void wait_for_names(const struct join_options *options) {
-    for (uint64_t waited_us = 0; waited_us < NAMES_US && !knows_names(options); waited_us += POLL_US) {
+    const uint64_t deadline_us = selkie_clock_us() + NAMES_US;
+    while (!knows_names(options) && selkie_clock_us() < deadline_us) {
         uv_sleep(POLL_US / 1000);
     }
 }

@@ -2,6 +2,7 @@
 #include "agent/base/rights.h"
 #include "cli/table.h"
 #include "commands/commands.h"
+#include "commands/member_list.h"
 #include "commands/owner_request.h"
 #include "selkie/owners.h"
 
@@ -29,7 +30,7 @@ static void print_owners(const json_t *owners) {
     const json_t *member;
     table_begin(&table, 2, 2);
     json_array_foreach(owners, i, member) {
-        table_add(&table, json_text_of(member, "name"));
+        table_add(&table, member_name_or_dash(member));
         table_add(&table, json_text_of(member, "address"));
     }
     table_end(&table, stdout);

@@ -28,7 +28,7 @@ static const struct setting rtt_settings[] = {{"from", "MEMBER",
  *
  * Members answer the query `selkie:rtt`: src/node/queries/builtin/inspect.h says how. */
 
-enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* this many IPv6 addresses fit into a query */
+enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* this many IPv6 addresses fit into the payload */
 
 struct answer {
     const json_t *origin;
@@ -104,9 +104,18 @@ static bool query_batch(const struct client_options *options, const json_t *orig
  * *code to the exit status. */
 static bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
                            int *code, struct error *error) {
-    for (size_t i = 0; i < count; i += MEMBERS_ASKED) {
-        size_t some = min_size(count - i, MEMBERS_ASKED);
-        if (!query_batch(options, origin, members + i, some, code, error)) {
+    size_t batch_max = MEMBERS_ASKED;
+    for (size_t done = 0; done < count;) {
+        const size_t batch_size = min_size(count - done, batch_max);
+        bool was_too_large = false;
+        struct client_options of_batch = *options;
+        of_batch.was_too_large = &was_too_large;
+        if (query_batch(&of_batch, origin, members + done, batch_size, code, error)) {
+            done += batch_size;
+        } else if (was_too_large && batch_size > 1) {
+            batch_max = batch_size / 2;
+            error->text[0] = '\0';
+        } else {
             return false;
         }
     }
@@ -140,7 +149,10 @@ static bool is_wanted(const json_t *member, const struct arguments *arguments) {
 /* The member that measures; NULL: there is none with this name or address. */
 static json_t *find_origin(const json_t *members, const char *from) {
     size_t i;
-    json_t *member, *found = NULL;
+    json_t *member, *found = member_list_find_live_agent(members, from);
+    if (found != NULL) {
+        return found;
+    }
     json_array_foreach(members, i, member) {
         bool is_it = *from != '\0' ? member_is(member, from) : json_flag_of(member, "self");
         bool is_better = found == NULL || strcmp(json_text_of(member, "status"), "alive") == 0;
@@ -170,7 +182,7 @@ static void print_table(json_t **members, size_t count) {
     table_begin(&table, 3, 3);
     for (size_t i = 0; i < count; i++) {
         table_add(&table, member_rtt(members[i], rtt));
-        table_add(&table, json_text_of(members[i], "name"));
+        table_add(&table, member_name_or_dash(members[i]));
         table_add(&table, json_text_of(members[i], "address"));
     }
     table_end(&table, stdout);

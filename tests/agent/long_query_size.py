@@ -1,0 +1,28 @@
+"""Commands that query other members, where the names or addresses do not fit into one query."""
+
+import unittest
+
+import _agents
+
+
+class QuerySize(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        agents = cls.enterClassContext(_agents.Agents())
+        cls.names = [f"{number:0200}" for number in range(16)]
+        failing = ("--service", "web:1 check=tcp")  # nothing listens there
+        cls.first = agents.start("--max-datagram-size", "500", "--name", cls.names[0])
+        for number, name in enumerate(cls.names[1:]):
+            agents.start("--max-datagram-size", "500", "--name", name, *(failing if number < 3 else ()), join=cls.first)
+        _agents.until(lambda: cls.first.run("wait", "--members", "16")[0] == 0, cls.first)
+
+    def test_a_member_tells_its_round_trip_times_to_all_others(self):
+        times = self.first.json("rtt", "--from", self.names[-1])
+        self.assertEqual(sorted(time["name"] for time in times), self.names[:-1])
+
+    def test_services_has_the_reasons_of_other_members(self):
+        self.first.until_prints(r"(?s)(connection refused.*){3}", "services")
+
+
+if __name__ == "__main__":
+    unittest.main()
