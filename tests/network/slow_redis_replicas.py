@@ -1,5 +1,7 @@
 """With the recipe of contrib/redis, a replica that lacks data does not become the primary."""
 
+import re
+import shutil
 import time
 
 import _network
@@ -118,6 +120,23 @@ class Replicas(_redis.Case):
             machine.boot()
         self.assertIs(self.until_healthy(), primary)
         self.assert_kept(began)
+
+    def test_a_redis_without_an_append_only_file_keeps_its_data_through_the_setup(self):
+        for machine in self.machines:
+            machine.crash()
+            shutil.rmtree(machine.folder / "appendonlydir", ignore_errors=True)
+            (machine.folder / "dump.rdb").unlink(missing_ok=True)
+        single = self.machines[0]
+        single.start_redis("--appendonly", "no", "--replicaof", "no", "one", "--min-replicas-to-write", "0")
+        until(lambda: single.ask("set", "old", "data") == "OK\n")
+        single.ask("save")
+        setup = (_redis.ROOT / "contrib/redis/README.md").read_text()
+        for command in re.findall(r"first run `redis-cli ([^`]*)`", setup):
+            single.ask(*command.split())
+        until(lambda: single.redis.terminate() or single.redis.poll() is not None)  # as the drop-in repeats SIGTERM
+        for machine in self.machines:
+            machine.boot()
+        self.assertEqual(self.until_healthy().ask("get", "old"), "data\n")
 
 
 if __name__ == "__main__":
