@@ -28,6 +28,7 @@ controls {};
 trust-anchors { . static-ds 1 13 2 "%s"; };
 zone "." { type hint; file "hints"; };
 """
+REBIND_PROTECTION = "    private-address: 10.0.0.0/8\n"  # unbound removes such addresses from its answers
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
 
 
@@ -99,7 +100,7 @@ class Resolvers(unittest.TestCase):
 
     def start_unbound(self, environment=""):
         recipe = _manual.file("docs/dns.md", "/etc/unbound/unbound.conf.d/selkie.conf")
-        (self.host.home / "unbound.conf").write_text(UNBOUND + recipe)
+        (self.host.home / "unbound.conf").write_text(UNBOUND + REBIND_PROTECTION + recipe)
         self.host.start(f"{environment} exec unbound -d -c unbound.conf")
 
     @needs("unbound")
