@@ -325,6 +325,61 @@ TEST(unread_requests_go_to_the_next_owner_without_delaying_the_stop) {
     selkie_thread_stop(pair.first, ENOUGH);
 }
 
+struct blocked_call {
+    pthread_t id;
+    selkie_thread *thread;
+    struct selkie_inet to;
+    int error;
+};
+
+static void *block_in_a_request(void *argument) {
+    struct blocked_call *call = argument;
+    const struct selkie_node_message request = message_with("slow", "");
+    call->error = selkie_thread_request_sync(call->thread, &call->to, &request, DEADLINE, NULL);
+    return NULL;
+}
+
+/* A binding has read jobs and not yet run them. It stops as "From another language" in docs/programs.md says. */
+TEST(a_binding_that_stops_leaves_its_unhandled_jobs_to_the_next_owner) {
+    enum { JOBS = 5 };
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const int key = key_of_second(pair);
+    struct selkie_node_message job = message_with("job", "");
+    for (job.number = 0; job.number < JOBS; job.number++) {
+        assert_int_equal(selkie_thread_send_to_owner(pair.first, &key, sizeof key, NULL, &job), 0);
+        assert_int_equal(await(pair.second, SELKIE_THREAD_NOTIFY_MESSAGE)->message->number, job.number);
+    }
+    uint64_t id;
+    assert_int_equal(selkie_thread_request_owner(pair.first, &key, sizeof key, NULL, &job, DEADLINE, &id), 0);
+    assert_non_null(await(pair.second, SELKIE_THREAD_NOTIFY_REQUEST));
+
+    /* One of its threads waits for a notification, and another for a response that never comes. */
+    pthread_t reader;
+    struct blocked_call call = {.thread = pair.second, .to = inet_of(pair.first)};
+    assert_int_equal(pthread_create(&reader, NULL, serve, pair.second), 0);
+    assert_int_equal(pthread_create(&call.id, NULL, block_in_a_request, &call), 0);
+    struct selkie_thread_notification *unanswered = await(pair.first, SELKIE_THREAD_NOTIFY_REQUEST);
+
+    assert_int_equal(selkie_thread_leave(pair.second, SELKIE_S(1)), 0);
+    assert_int_equal(selkie_thread_interrupt(pair.second), 0);
+    pthread_join(reader, NULL);
+    pthread_join(call.id, NULL);
+    assert_int_equal(call.error, SELKIE_NODE_E_LEAVING);
+    assert_int_equal(selkie_thread_stop(pair.second, ENOUGH), SELKIE_NODE_E_UNDELIVERED);
+
+    /* Freeing the jobs would have acknowledged them. */
+    for (unsigned jobs = 0; jobs < JOBS + 1;) {
+        struct selkie_thread_notification *next = selkie_thread_wait(pair.first, DEADLINE);
+        assert_non_null(next);
+        if (next->kind == SELKIE_THREAD_NOTIFY_MESSAGE || next->kind == SELKIE_THREAD_NOTIFY_REQUEST) {
+            jobs++;
+        }
+        selkie_thread_notification_acknowledge(next);
+    }
+    selkie_thread_notification_free(unanswered);
+    selkie_thread_stop(pair.first, ENOUGH);
+}
+
 TEST(stopping_tells_that_a_message_was_not_delivered) {
     struct pair pair = start_joined_pair(options_with(NULL));
     const struct selkie_node_message message = message_with("never read", "");
