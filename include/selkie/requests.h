@@ -72,7 +72,8 @@ SELKIE_API void selkie_node_cancel(selkie_node *node, uint64_t id);
  *   0            success
  *   REJECTED     the handler failed, and the payload is its error message
  *   NO_REQUESTS  the program has no handler for this request
- *   LEAVING      the program is stopping, and has not begun the request. The next owner gets it
+ *   LEAVING      the program is stopping, and has not begun the request. The next owner gets it only when the key has
+ *                moved, as it does when this node leaves
  *
  * Returns 0, also if the requester no longer waits. UNKNOWN_REQUEST. INVALID, MESSAGE_TOO_LARGE: the request stays
  * open. BUSY, NO_MEMORY: the request is closed, and its response was dropped. */
