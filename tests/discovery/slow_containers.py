@@ -161,7 +161,7 @@ class Containers(unittest.TestCase):
 
         with self.no_request_fails():
             _agents.until(lambda: all(s["stot"] != "0" for s in self.servers_in_use()))
-            self.follow(machine, _manual.block("docs/maintenance.md", "selkie drain --all").chain, reboot)
+            self.follow(machine, _manual.block("docs/maintenance.md", "selkie wait --members 3 &&\n").chain, reboot)
             machine.agent.until_prints("kernel update", "services")
             other.agent.until_prints("kernel update", "services")
             self.assertEqual(self.haproxy_uses(), instances_of(other))

@@ -14,8 +14,9 @@ class PlannedWork(_site.Case):
 
     def reboot(self):
         """All machines but those of haproxy and the application, which the site has only once."""
+        recipe = _manual.block("docs/maintenance.md", "selkie wait --members 3 &&\n").chain
         for machine in (*self.webs, *self.machines):
-            machine.run(*_manual.block("docs/maintenance.md", "selkie drain --all").chain)
+            machine.run(*(line.replace("--members 3", f"--members {len(self.site)}") for line in recipe))
             machine.run(*_manual.block("docs/maintenance.md", "selkie undrain --all").commands)
 
     def fingerprints(self, machine):

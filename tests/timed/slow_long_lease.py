@@ -177,7 +177,9 @@ class Outages(Case):
 class RollingRestart(Case):
     def restart(self, site, name):
         """Meanwhile, the other agents must always know a server."""
-        restart, wait = _manual.block("docs/maintenance.md", "systemctl restart").split(" && ")
+        (recipe,) = _manual.section("docs/maintenance.md", "Restart only the agent")
+        check, restart, wait = recipe.split(" && ")
+        self.assertEqual(site.agents[name].run(*check.split()[1:])[0], 0)
         self.assertEqual(restart, "systemctl restart selkie")
         stop(site.agents[name])
         site.start(name)
