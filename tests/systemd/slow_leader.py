@@ -4,6 +4,7 @@ import unittest
 
 import _debian
 import _leaders
+import _manual
 
 
 def setUpModule():
@@ -37,6 +38,20 @@ class Supervisor(unittest.TestCase):
 class Handler(Supervisor):
     use_recipe = staticmethod(_leaders.use_handler)
     units = ("selkie",)
+
+
+class Removal(unittest.TestCase):
+    use_recipe, setUp = staticmethod(_leaders.use_supervisor), Supervisor.setUp
+
+    def test_a_removed_leader_hands_over_and_does_not_vote_after_a_reboot(self):
+        (recipe,) = _manual.section("docs/leader.md", "Adding, removing and replacing voters")
+        removed = self.voters.leader()
+        removed.succeed(recipe)
+        removed.reboot()
+        removed.until("selkie leader --all", "observer")
+        removed.succeed("! systemctl is-active scheduler")
+        self.machines.remove(removed)
+        self.voters.check()
 
 
 if __name__ == "__main__":
