@@ -189,6 +189,25 @@ class Examples(unittest.TestCase):
                 cluster.spawn(line).communicate(timeout=DEADLINE)
                 self.assertEqual(path.read_text(), "precious\n")
 
+    def test_no_example_drains_the_last_instance(self):
+        cluster = Cluster(self.enterContext(Agents()))
+        cluster.start_usual_members()
+        cluster.type("selkie drain --all", host="web-2")
+        for page in "status", "drain":
+            with self.subTest(page):
+                line = self.examples[page][0].replace("selkie wait", "selkie wait --timeout 5s")
+                output = cluster.spawn(line).communicate(timeout=DEADLINE)[0]
+                self.assertIn("1 of 2 members are alive with the service web", output)
+                cluster.type("selkie wait --service web --name web-1")
+
+    def test_a_file_that_conflicts_with_conf_d_replaces_no_settings(self):
+        cluster = Cluster(self.enterContext(Agents()))
+        current = write_secret(cluster.folder / "etc/selkie/agent.conf", "tag rack=a\n")
+        write_secret(current.parent / "conf.d/web.conf", "service web:80 check-path=/old\n")
+        write_secret(cluster.folder / "new.conf", "service web:80 check-path=/new\n")
+        cluster.spawn(*self.examples["validate"]).communicate(timeout=DEADLINE)
+        self.assertEqual(current.read_text(), "tag rack=a\n")
+
     def test_agent(self):
         cluster = Cluster(self.enterContext(Agents()))
         keygen, *starts = self.examples["agent"]
