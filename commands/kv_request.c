@@ -176,7 +176,8 @@ bool kv_request_entries(const struct kv_options *options, const char *prefix, kv
 
 bool kv_prefix_check_deletable(const struct kv_options *options, const char *prefix, struct error *error) {
     if (*prefix == '\0') { /* often an unset shell variable */
-        return options->force || error_set(error, "the prefix is empty, so it matches all keys: add --force to go on");
+        return options->force ||
+               error_set(error, "the prefix is empty, so it matches all keys: add --force only if that is intended");
     }
     return kv_prefix_check(prefix, error) && kv_key_check_writable(prefix, error);
 }

@@ -46,7 +46,7 @@ class OneMember(unittest.TestCase):
 
     def test_mistakes_are_reported(self):
         for name, status, complaint in (
-            ("plain", 1, "add `election plain quorum=N supervised`"),
+            ("plain", 1, "only a voter with the option `supervised`"),
             ("nosuch", 1, 'no member votes in an election "nosuch"'),
             ("no such", 2, "is not the name of an election"),
         ):
