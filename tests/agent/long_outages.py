@@ -57,7 +57,7 @@ class LostInstances(Case):
         until(lambda: lost(late) == causes, late)
         second.run("register", "api:7001")
         err = second.run("deregister", "worker:9000")[2]
-        self.assertRegex(err, "lost instance of m0: .*`selkie deregister worker`")
+        self.assertRegex(err, "lost instance of m0, .*/docs/monitoring.md#lost-instances")
         self.assertEqual(second.run("deregister", "worker")[0], 0)
         until(lambda: list(lost(late)) == ["killed:1"] and counts(late, "api") == (1, 0), late)
         self.assertEqual(counts(late, "worker"), ())
