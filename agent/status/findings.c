@@ -29,7 +29,9 @@ static const struct {
     [FINDING_SENDS_FAIL] = {"sends-fail", "Check this machine's firewall, routes and network link."},
     [FINDING_PEERS_REFUSED] = {"peers-refused", SEE "a-peer-is-refused"},
     [FINDING_FOREIGN_PACKETS] = {"foreign-packets", "Compare `selkie info` and the key files on both machines."},
-    [FINDING_PLAINTEXT_PACKETS] = {"plaintext-packets", "Give that agent the cluster's key, or a credential."},
+    [FINDING_PLAINTEXT_PACKETS] =
+        {"plaintext-packets",
+         "If that agent belongs to this cluster, give it the key or a credential. Otherwise stop it."},
     [FINDING_OTHER_CLUSTER] = {"other-cluster", "Compare the cluster names in `selkie info` on both machines."},
     [FINDING_DUPLICATE_ADDRESS] = {"duplicate-address", SEE "two-machines-have-one-address"},
     [FINDING_JOIN_FAILS] = {"join-fails", "Check `advertise` and the firewall. " SEE "an-agent-does-not-join"},
