@@ -103,7 +103,7 @@ class InBrowser(unittest.TestCase):
         start("cache-2", "--tag", "zone=a", join=first)
         until(lambda: len(first.members()) == 5, first)
         browser.open(f"http://:{TOKEN}@{first.json('info')['http']}/")
-        browser.wait_for_text("Healthy: all 5 members are alive. They agree on the member list.")
+        browser.wait_for_text("Healthy: all 5 members are alive. The live members agree on the member list.")
         browser.wait_for_text(MARKUP, f"zone={MARKUP}", first.json("info")["version"], selector="#table")
         browser.wait_for_text("web: 2 of 2", selector="#services")
         first.run("kv", "set", "password", "hunter2 " * 230)

@@ -37,7 +37,7 @@ class Partition(unittest.TestCase):
         larger, smaller = (self.enterContext(_browser.Browser(part[0].namespace)) for part in reversed(parts))
         for browser in (larger, smaller):
             browser.open("http://127.0.0.1:9746/")
-            browser.wait_for_text("Healthy: all 9 members are alive. They agree on the member list.")
+            browser.wait_for_text("Healthy: all 9 members are alive. The live members agree on the member list.")
 
         network.divide(*parts)
         larger.wait_for_text("All 3 members with zone=c failed together", "possible network partition")
@@ -56,7 +56,7 @@ class Partition(unittest.TestCase):
 
         network.filter()
         for browser in (larger, smaller):
-            browser.wait_for_text("Healthy: all 9 members are alive. They agree on the member list.")
+            browser.wait_for_text("Healthy: all 9 members are alive. The live members agree on the member list.")
             browser.wait_for_text("9\nalive", "0\nfailed", selector="#counts")
             self.assertEqual(browser.errors, [])
         larger.check_widths("healed")
@@ -250,7 +250,7 @@ class Large(unittest.TestCase):
         self.addCleanup(mock.shutdown)
         browser = self.enterContext(_browser.Browser())
         browser.open(f"http://127.0.0.1:{mock.server_port}/")
-        browser.wait_for_text(f"Healthy: all {members} members are alive. They agree on the member list.")
+        browser.wait_for_text(f"Healthy: all {members} members are alive. The live members agree on the member list.")
         return mock, browser
 
     def test_a_third_of_1000_members_fails(self):
@@ -291,7 +291,7 @@ class Large(unittest.TestCase):
         browser.wait_for_text("All 33 members with zone=b see a different member list", selector="#convergence")
         browser.check_widths("disagreement")
         mock.other_view = None
-        browser.wait_for_text("Healthy: all 100 members are alive. They agree on the member list.")
+        browser.wait_for_text("Healthy: all 100 members are alive. The live members agree on the member list.")
         self.assertEqual(browser.errors, [])
 
 

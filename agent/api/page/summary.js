@@ -30,7 +30,7 @@ function diagnoseAll(present) {
   if (network) return [network, ...findings.filter(({kind}) => kind !== 'healthy').map(showFinding)];
   const shown = findings.map(showFinding);
   const allAgree = present.length > 1 && present.every(({address}) => views.has(address) && agrees(address));
-  if (has('healthy') && allAgree) shown[0].sentence.push(' They agree on the member list.');
+  if (has('healthy') && allAgree) shown[0].sentence.push(' The live members agree on the member list.');
   return shown;
 }
 
