@@ -1,6 +1,8 @@
 """The units and recipes of the manual on several machines: each works, and does so again after a stop and a reboot."""
 
+import json
 import re
+import time
 import unittest
 
 import _debian
@@ -16,6 +18,7 @@ trap 'selkie services | grep "api.*$(hostname)" >>/srv/api; exit 0' TERM
 nginx -c /etc/api.conf & wait
 """
 API_SETTINGS = "daemon off; pid /run/api.pid; events {} http { server { listen 7000; } }\n"
+PROXY_SETTINGS = "frontend proxy\n  mode http\n  timeout client 5s\n  bind :81\n"
 
 
 def setUpModule():
@@ -153,6 +156,57 @@ class Recipes(unittest.TestCase):
         self.exercise("api", lambda machine: machine.succeed("selkie wait --service api --instances 2"))
         states = [line.split()[1] for line in (self.network.shared / "api").read_text().splitlines()]
         self.assertEqual(states, 4 * ["draining"])
+
+    def stop_gracefully(self, machine, unit, port):
+        """The port stays open for the drain's 2 seconds, and nothing is killed. A busy machine only adds time."""
+        began = time.monotonic()
+        machine.succeed(f"systemctl stop --no-block {unit}")
+        machine.succeed(f"while ss -Hltn sport = :{port} | grep -q .; do sleep 0.05; done")
+        open_s = time.monotonic() - began
+        machine.run(f"systemctl stop {unit}")  # waits for the end of that stop
+        self.assertEqual(machine.succeed(f"systemctl show -P Result {unit}"), "success\n")
+        self.assertGreaterEqual(open_s, 2, f"{unit} has stopped before its drain")
+
+    def test_packaged_units_under_a_wrapper_are_drained_before_they_stop(self):
+        """nginx has a PIDFile and an ExecStop, and haproxy tells systemd that it is the main process."""
+        first, _, last = self.boot(3)
+        voters = _leaders.Voters(self, self.network, self.machines, _leaders.use_supervisor)
+        nginx = _manual.file("docs/processes.md", "/etc/systemd/system/nginx.service.d/selkie.conf")
+        haproxy = re.sub(r"shop:80 (.*) -- .*", r"proxy:81 \1 -- haproxy -Ws -f $CONFIG", nginx)
+        for machine in self.machines:
+            machine.write("/etc/haproxy/haproxy.cfg", PROXY_SETTINGS)
+            machine.write(nginx.path.replace("nginx", "haproxy"), haproxy.replace("SIGQUIT", "SIGTERM"))
+            machine.install(nginx)
+            machine.succeed("systemctl enable --now nginx haproxy")
+        first.succeed("selkie kv set --wait flag on")
+
+        def check(machine):
+            for service in "shop", "proxy":
+                for other in self.machines:
+                    machine.until(f"dig @127.0.0.1 -p 8600 +short {service}.service.selkie", other.address)
+            machine.until(f"dig @127.0.0.1 -p 8600 +short {voters.election}.leader.selkie", voters.leader().address)
+            self.assertEqual(machine.succeed("selkie kv get flag"), "on")
+
+        for unit, port in ("nginx", 80), ("haproxy", 81):
+            check(first)
+            last.succeed(f"systemctl reload {unit}")  # after which systemd reads a PIDFile again
+            self.stop_gracefully(last, unit, port)
+            self.assertEqual(json.loads(first.succeed("selkie services --json"))["lost"], [])
+            last.succeed(f"systemctl start {unit}")
+
+        # A machine that is cut off drains for longer than the packaged unit's TimeoutStopSec.
+        check(last)
+        last.succeed("ip route add blackhole 10.0.0.0/31 && ip route add blackhole 10.0.0.2")
+        self.stop_gracefully(last, "nginx", 80)
+        last.succeed("ip route flush type blackhole && systemctl start nginx")
+
+        for machine in self.machines:
+            check(machine)
+            machine.reboot()
+        for machine in self.machines:
+            check(machine)
+            self.assertEqual(json.loads(machine.succeed("selkie services --json"))["lost"], [])
+        voters.check()
 
     def test_a_client_socket(self):
         for machine in self.boot():
