@@ -4,6 +4,7 @@ fails and names the cause. In both cases every machine can rejoin."""
 import contextlib
 import unittest
 
+import _dns
 from _agents import until
 from _credential_site import CHANGE_RIGHTS, CHECK, HOSTS, ISSUE, NEW_AUTHORITY, PASSES, REMOVE_AUTHORITY, REVOKE
 from _credential_site import REVOKE_GROUP, ROLL_BACK, TRUST, Site
@@ -55,6 +56,34 @@ class OneMachineIsOff(Site):
         self.assertIn("cannot connect to web-2", self.paste(PASSES[1])[1])
         self.finish_with(REMOVE_AUTHORITY)
         self.catch_up("web-2", split_commands(NEW_AUTHORITY)[-1], REMOVE_AUTHORITY)
+
+
+class AServiceHasAHostName(Site):
+    def configure(self, host, settings):
+        with open(self.folder / host / "agent.conf", "a") as file:
+            file.write(settings)
+        self.workstation.run(f"ssh root@{host} selkie reload")
+
+    def assert_site_works(self):
+        balancer = self.running["lb"]
+        address = balancer.json("info")["dns"][0]
+        until(lambda: _dns.ask(address, "web.service.selkie", _dns.SRV) == ("NOERROR", 1), balancer)
+        until(lambda: _dns.ask(address, "db.leader.selkie") == ("NOERROR", 1), balancer)
+        for agent in self.running.values():
+            until(lambda agent=agent: agent.run("kv", "get", "flag")[1] == "on", agent)
+
+    def test_the_load_balancer_resolves_it_after_the_migration_and_a_restart_of_all_machines(self):
+        self.configure("lb", "dns 127.0.0.1:0\n")
+        self.configure("web-1", "service web:web.example.com:443\n")
+        for host in ("db-1", "db-2", "db-3"):
+            self.configure(host, "election db quorum=2\n")
+        self.assert_site_works()
+        self.migrate()
+        self.assert_site_works()
+        self.shut_down(*HOSTS)
+        self.boot(*HOSTS)
+        self.until_agreed()
+        self.assert_site_works()
 
 
 class OneReloadIsRefused(Site):
