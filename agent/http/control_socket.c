@@ -166,8 +166,7 @@ int control_socket_open(const char *path, struct error *error) {
         return file;
     }
     if (errno == EADDRINUSE && is_socket(path)) {
-        error_set(error, "another agent uses the socket %s: stop that agent, or choose another path with --socket PATH",
-                  path);
+        error_set(error, "another agent uses the socket %s: a second agent needs its own --socket PATH", path);
     } else {
         error_set(error, "cannot open the socket %s: %s: choose another path with --socket", path, strerror(errno));
     }
@@ -251,7 +250,8 @@ static const char *group_of(const char *path) {
 #define UNIT_ADVICE "see `systemctl status selkie`, and start the agent with `systemctl start selkie`"
 #define SOCKET_ADVICE ", or pass --socket if it has another socket"
 
-/* An agent that is started by hand would take the port and the socket of the unit, and keep the unit from starting. */
+/* Never advise `selkie agent`. If a configured agent is only down, that command starts one without its settings, which
+ * confirms writes that the cluster never gets, and keeps the real agent from starting. */
 static void explain_no_agent(const char *path, struct error *error) {
     static const char system_directory[] = PLATFORM_RUN_DIRECTORY "/";
     const bool is_default = path[0] == '\0';
@@ -260,12 +260,9 @@ static void explain_no_agent(const char *path, struct error *error) {
         error_set(error, "no agent is running %s%s: " UNIT_ADVICE "%s", is_default ? "on this machine" : "at ", path,
                   is_default ? SOCKET_ADVICE : "");
     } else if (is_default) {
-        error_set(error, "no agent is running on this machine: start one with `selkie agent`" SOCKET_ADVICE);
+        error_set(error, "no agent is running on this machine: pass --socket if it has another socket");
     } else {
-        error_set(error,
-                  "no agent is running at %s: if this is a client socket, ask the operator; otherwise "
-                  "start one with `selkie agent --socket %s`",
-                  path, path);
+        error_set(error, "no agent is running at %s", path);
     }
 }
 

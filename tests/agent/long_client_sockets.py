@@ -139,7 +139,7 @@ class Commands(Case):
             self.assertRegex(err, r"^selkie run: a does not run: .* the control socket.*\n$")
 
     def test_advice_suits_a_client(self):
-        self.assertIn("if this is a client socket, ask the operator", self.run_through(self.web, "members")[2])
+        self.assertNotIn("selkie agent", self.run_through(self.web, "members")[2])
         self.assertNotIn("client socket", _selkie.run("help", "run")[1])
         agent = self.serve("--service", "web:1", "--tag", "service=api-a", "--tag", "port=4")
         self.register(agent, "web:2")
