@@ -129,6 +129,21 @@ class Settings(unittest.TestCase):
         self.assertIn("level", json.loads(agent.text().splitlines()[-1]))
         until(lambda: len(agent.members()) == 2, agent)
 
+    def test_the_state_follows_a_new_path_of_the_snapshot_if_its_files_are_moved(self):
+        old, new = self.agents.folder / "old", self.agents.folder / "new"
+        self.config.write_text(f"snapshot {old}\n")
+        agent = self.agents.start("--config", self.config)
+        self.assertEqual(agent.run("register", "web:80")[0], 0)
+        self.assertEqual(agent.run("reload"), (0, "", ""))
+        self.config.write_text(f"snapshot {new}\n")
+        self.assertIn(f"move the files {old}* to the new path", agent.run("reload")[2])
+
+        agent.process.terminate()
+        agent.exit_code()
+        for path in list(self.agents.folder.glob("old*")):
+            path.rename(f"{new}{path.suffix}")
+        self.agents.start("--config", self.config).until_prints("web", "services")
+
     def test_a_reload_takes_all_settings_or_none(self):
         seed = self.agents.start("--name", "seed")
         key = self.agents.folder / "cluster.key"
