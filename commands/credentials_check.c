@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHUT_OUT_TEXT "was shut out in the last minute: make all three passes there, or stop its agent"
+#define SHUT_OUT_TEXT "was shut out in the last minute: make all three passes there, or stop its agent if it is retired"
 #define NO_STORE_TEXT                                                                                                  \
     "this agent has no store, so it cannot check the records: run the check on a member with the store"
 
@@ -201,7 +201,8 @@ static void check_member(struct migration *migration, const json_t *member) {
     } else if (is_refused && migration->pass == 3) {
         add_line(migration->blockers, member, SHUT_OUT_TEXT);
     } else if (has_failed && !is_migrated) {
-        add_line(migration->blockers, member, "has failed: wait for it to return, or run `selkie force-leave`");
+        add_line(migration->blockers, member,
+                 "has failed: wait for it to return, or run `selkie force-leave` if it is gone for good");
     } else if (has_failed) {
         add_line(migration->notes, member, "has failed, so it is not known whether it has finished pass 3");
     }
@@ -270,7 +271,7 @@ static void check_jobs(const struct migration *migration, json_t *lines) {
         if (needs_right && count++ < JOB_LINES_MAX) {
             error_set(&line,
                       "no live member may run the job %s: add the right job:%s to the credentials of its machines, or "
-                      "remove the job with `selkie jobs forget`",
+                      "run `selkie jobs forget` if the job no longer exists",
                       name, name);
             json_append(lines, json_text(line.text));
         }

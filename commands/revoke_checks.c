@@ -100,7 +100,7 @@ bool revoke_check_keep(const struct revoking *revoking, json_t *plan, struct err
         if (view_member_is_live(member) && revocations_cover(plan, member)) {
             return error_set(error,
                              "older credentials are still in use on %zu of the live members, such as %s at %s: "
-                             "install the new one there, or add --force",
+                             "install the new one there, or add --force if they are to be locked out",
                              revocations_count_live(plan, revoking->view), view_member_title(member),
                              json_text_of(member, "address"));
         }
