@@ -40,7 +40,7 @@ static const struct {
     [FINDING_PARTITION] = {"partition",
                            "Run `selkie status` on the other side. If agents run there, check that the UDP "
                            "port is open in both directions. " SEE "the-cluster-is-split-in-two"},
-    [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: the agent is down, or a firewall or "
+    [FINDING_MEMBER_FAILED] = {"member-failed", "Run `selkie status` there: the member is down, or a firewall or "
                                                 "a network partition is in the way. " SEE "a-member-has-failed"},
     [FINDING_INDIRECT_PROBES] = {"indirect-probes", "`selkie reachability --all` names the broken paths."},
     [FINDING_UNSUPERVISED] = {"unsupervised", "Start `selkie run --leader` on this machine. See docs/failover.md"},
