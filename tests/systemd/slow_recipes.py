@@ -129,7 +129,8 @@ class Recipes(unittest.TestCase):
         self.exercise("haproxy", lambda machine: self.balance(machine, 80))
 
         first, second = self.machines
-        second.reboot(SUDO + _manual.block("docs/maintenance.md", "selkie drain --all"))
+        reboot = _manual.block("docs/maintenance.md", "selkie wait --members 3 &&\n")
+        second.reboot(SUDO + reboot.replace("--members 3", "--members 2"))
         second.succeed("selkie wait --members 2")
         self.assertEqual(set(first.succeed("for i in 1 2 3 4; do curl -sS 127.0.0.1; echo; done").split()), {"host1"})
         second.succeed(_manual.block("docs/maintenance.md", "selkie undrain --all"))

@@ -15,6 +15,7 @@ from _registration import request, stop
 OLD, NEW = "the previous release", "this version"
 SEEDS = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4"
 RESTART = "systemctl restart selkie"
+STEP = _manual.block("docs/upgrading.md", "selkie wait --members").strip().split(" && ")
 
 
 def documented_command(beginning):
@@ -25,7 +26,7 @@ def documented_command(beginning):
 
 def documented_restart(can_be_ready, members):
     """The commands with which upgrading.md restarts an agent in a cluster of this size, and waits for it."""
-    restart, wait = _manual.block("docs/upgrading.md", "systemctl restart").strip().split(" && ")
+    _, restart, wait = STEP
     if not can_be_ready:
         wait = documented_command("selkie wait --synced").replace("--members 5", f"--members {members}")
     return restart, wait
@@ -85,6 +86,8 @@ class Machine:
         """An upgrade or a rollback, as upgrading.md says."""
         others = [member for member in self.network.members if member is not self.agent]
         self.version = version
+        if self.agent is not None:  # the command is already that of the other version
+            self.run(STEP[0].replace("--members 3", f"--members {len(others) + 1}"))
         self.run(*documented_restart(not has_failing_check, len(others) + 1))
 
     def write(self, key, value, **options):
