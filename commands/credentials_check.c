@@ -127,6 +127,10 @@ static void check_name(struct migration *migration, const json_t *member) {
     const char *name = json_text_of(member, "name"), *dot = strchr(name, '.');
     char certified[AUTHORITY_NAME_SIZE], dotless[AUTHORITY_NAME_SIZE];
     struct error text;
+    if (name[0] == '\0') {
+        add_line(migration->blockers, member, "has no name: give it a lower-case host name of up to 64 bytes first");
+        return;
+    }
     if (name[0] != '*' && authority_choose_name(certified, name, "", &text)) {
         return;
     }
