@@ -20,6 +20,37 @@ def read(answer):
     return number, CODES[flags & 15], records
 
 
+def read_name(message, offset):
+    """The name at this offset, which may be compressed, and the offset after it."""
+    labels = []
+    while 0 < message[offset] < 64:
+        end = offset + 1 + message[offset]
+        labels.append(message[offset + 1 : end].decode())
+        offset = end
+    if message[offset] == 0:
+        return ".".join(labels), offset + 1
+    rest, _ = read_name(message, struct.unpack_from(">H", message, offset)[0] & 0x3FFF)
+    return ".".join([*labels, rest]), offset + 2
+
+
+def values(answer):
+    """The records that answer the question: the address of an A, the name of a PTR, the port and target of an SRV."""
+    found = []
+    offset = read_name(answer, 12)[1] + 4
+    for _ in range(read(answer)[2]):
+        offset = read_name(answer, offset)[1]
+        kind, size = struct.unpack_from(">H6xH", answer, offset)
+        offset += 10
+        if kind == A:
+            found.append(socket.inet_ntoa(answer[offset : offset + size]))
+        elif kind == SRV:
+            found.append((struct.unpack_from(">4xH", answer, offset)[0], read_name(answer, offset + 6)[0]))
+        else:
+            found.append(read_name(answer, offset)[0])
+        offset += size
+    return found
+
+
 def place(address):
     """The family and the address for a socket: "127.0.0.1:8600", "[::1]:8600"."""
     host, _, port = address.rpartition(":")
