@@ -34,7 +34,8 @@ WITHOUT_CLUSTER = {
     "validate": "it only reads settings",
     "version": "it prints a text",
 }
-CAUSED_BY_LOAD = {"events-slow", "member-impaired", "member-suspect", "members-flap"}  # some last for minutes
+# Findings of `selkie status` that an overloaded machine causes. Some last for minutes.
+CAUSED_BY_LOAD = {"events-slow", "member-impaired", "member-suspect", "members-flap", "missing-acks"}
 TIMEOUT = "--timeout", f"{DEADLINE}s"
 
 
@@ -167,7 +168,9 @@ class SiteTests:
         self.expect(lambda: len({one.agent.json("info")["view"] for one in self.site.machines}), 1)
 
     def test_monitor_has_the_leave_of_a_program(self):
-        program = self.site.departed[0]
+        program = self.site.start_python(SPARE_HOST)
+        self.site.until_known()
+        self.site.stop_python(program)
         identity = f"{program.name} {program.address}".lstrip()
         self.expect_match(rf"member-left {identity}\b", self.storeless, "monitor", "--last", 1000, "member-left")
 
@@ -322,6 +325,11 @@ class SiteTests:
 
         for number in range(6):
             self.eventually(lambda: check(f"backup{number}"))
+
+    def test_run_explains_why_a_service_of_programs_gets_no_job(self):
+        status, _, err = self.storeless.agent.run("run", "--one", "sweep", "--service", "app", "--", "true")
+        self.assertEqual(status, 1)
+        self.assertRegex(err, "among the members (that run jobs|with the right job:sweep)")
 
     def test_jobs_names_the_machine_of_the_last_run(self):
         self.output(self.second, "register", "reports:7000")
