@@ -327,15 +327,20 @@ TEST_WITH(a_file_that_cannot_be_renamed_over_is_written_in_place, begin, end) {
     assert_int_equal(count_files(false), 1);
 }
 
-/* As on an SMB share. */
+/* As on an SMB share, and on some FUSE mounts. */
 TEST_WITH(a_file_is_created_and_replaced_where_chmod_is_refused, begin, end) {
-    chmod_error = EPERM;
-    assert_int_equal(unlink(path), 0);
-    assert_int_equal(replace(path, NULL), 0);
-    must_have(path, new_text);
-    assert_int_equal(selkie_file_save(path, "short", 5, NULL), 0);
-    must_have(path, "short");
-    assert_int_equal(count_files(false), 1);
+    static const int errors[] = {EPERM, ENOTSUP};
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        bool is_in_place;
+        chmod_error = errors[i];
+        assert_int_equal(unlink(path), 0);
+        assert_int_equal(replace(path, NULL), 0);
+        must_have(path, new_text);
+        assert_int_equal(selkie_file_save(path, "short", 5, &is_in_place), 0);
+        assert_false(is_in_place);
+        must_have(path, "short");
+        assert_int_equal(count_files(false), 1);
+    }
 }
 
 /* Whoever has left it can still read it through another name. */
