@@ -11,12 +11,15 @@ import _loopback
 from _agents import _selkie
 
 NO_NAME = 64 * "x" + ".invalid"  # too long for the system to ask a name server
+END = {"reply": "end"}
 
 
 class LateNames(http.server.BaseHTTPRequestHandler):
     """An agent that joined "host". It hears the name of a member there when it is asked for the third time."""
 
+    protocol_version = "HTTP/1.1"
     asked = 0
+    views = ()  # of this agent and of that member
 
     def do_GET(self):
         if self.path == "/v1/agent":
@@ -24,14 +27,18 @@ class LateNames(http.server.BaseHTTPRequestHandler):
         LateNames.asked += 1
         member = {"address": "10.0.0.1:7946", "status": "alive", "name": "one" if self.asked > 2 else ""}
         failed = {"address": "10.0.0.2:7946", "status": "failed", "name": ""}
-        return self.answer({"members": [member, failed]})
+        own = {"address": "10.0.0.9:7946", "status": "alive", "name": "own"}
+        return self.answer({"members": [own, member, failed]})
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
-        self.answer({})
+        if self.path != "/v1/query":
+            return self.answer({})
+        replies = zip(("10.0.0.9:7946", "10.0.0.1:7946"), self.views)
+        return self.answer(*({"reply": "answer", "address": at, "answer": view} for at, view in replies), END)
 
-    def answer(self, content):
-        body = json.dumps(content).encode()
+    def answer(self, *lines):
+        body = "".join(json.dumps(line) + "\n" for line in lines).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -65,16 +72,18 @@ class Join(unittest.TestCase):
         self.assertIn(f"cannot resolve {NO_NAME}", err)
 
     def test_names_and_tags_are_known_afterwards(self):
-        """So that `selkie query --tag` can follow."""
+        """So that `selkie query --tag` can follow. If the other members have the same view, no name will come."""
         path = self.agents.folder / "late.sock"
         server = self.enterContext(socketserver.ThreadingUnixStreamServer(str(path), LateNames))
         thread = threading.Thread(target=server.serve_forever)
         thread.start()
         self.addCleanup(thread.join)
         self.addCleanup(server.shutdown)
-        joined = _selkie.run("join", "--socket", path, "host")
-        self.assertEqual(joined, (0, "joined: the cluster has 2 members\n", ""))
-        self.assertEqual(LateNames.asked, 3)
+        for views, requests in (("a", "b"), 3), (("a", "a"), 1):
+            LateNames.views, LateNames.asked = views, 0
+            joined = _selkie.run("join", "--socket", path, "host")
+            self.assertEqual(joined, (0, "joined: the cluster has 2 members\n", ""))
+            self.assertEqual(LateNames.asked, requests)
 
 
 class PublishedPort(unittest.TestCase):
