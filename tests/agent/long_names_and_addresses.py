@@ -1,8 +1,9 @@
-"""Commands that query other members, where the names or addresses do not fit into one query."""
+"""Commands that select or query members whose names or addresses are long."""
 
 import unittest
 
 import _agents
+import _loopback
 
 
 class QuerySize(unittest.TestCase):
@@ -22,6 +23,14 @@ class QuerySize(unittest.TestCase):
 
     def test_services_has_the_reasons_of_other_members(self):
         self.first.until_prints(r"(?s)(connection refused.*){3}", "services")
+
+
+class IPv6(unittest.TestCase):
+    @unittest.skipUnless(_loopback.has_ipv6(), "no IPv6 here")
+    def test_an_address_selects_its_member_with_and_without_brackets(self):
+        agent = self.enterContext(_agents.Agents()).start(bind="[::1]:0")
+        for address in "::1", "[::1]":
+            self.assertIn(f"{agent.address} is alive", agent.run("force-leave", address)[2])
 
 
 if __name__ == "__main__":
