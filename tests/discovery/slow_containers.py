@@ -19,7 +19,7 @@ PORT = 8080
 WARM_UP_S = 4
 PER_SECOND = 60  # for each of the two load balancers
 HAPROXY, NGINX = "172.17.0.2", "172.17.0.3"
-DEPLOY = _manual.block("docs/health-checks.md", "selkie drain web ").chain
+DEPLOY = _manual.block("docs/health-checks.md", "selkie wait --service web ").chain
 
 
 def for_container(example):

@@ -10,7 +10,7 @@ import _site
 class PlannedWork(_site.Case):
     def deploy(self):
         for web in self.webs:
-            web.run(*_manual.block("docs/health-checks.md", "selkie drain web ").chain)
+            web.run(*_manual.block("docs/health-checks.md", "selkie wait --service web ").chain)
 
     def reboot(self):
         """All machines but those of haproxy and the application, which the site has only once."""
