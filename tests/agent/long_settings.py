@@ -144,6 +144,26 @@ class Settings(unittest.TestCase):
             path.rename(f"{new}{path.suffix}")
         self.agents.start("--config", self.config).until_prints("web", "services")
 
+    def test_the_store_follows_a_new_path_if_its_file_is_moved(self):
+        old, new = self.agents.folder / "old", self.agents.folder / "new"
+        self.config.write_text(f"kv-file {old}\n")
+        agent = self.agents.start("--config", self.config)
+        self.assertEqual(agent.run("kv", "set", "color", "blue")[0], 0)
+        self.assertEqual(agent.run("reload"), (0, "", ""))
+        self.config.write_text(f"kv-file {new}\n")
+        self.assertIn(f"move the file {old} to the new path", agent.run("reload")[2])
+
+        agent.process.terminate()
+        agent.exit_code()
+        old.rename(new)
+        self.agents.start("--config", self.config).until_prints("blue", "kv", "list")
+
+    def test_a_reload_warns_that_a_new_cluster_name_takes_the_agent_out(self):
+        self.config.write_text("cluster prod\n")
+        agent = self.agents.start("--config", self.config)
+        self.config.write_text("cluster staging\n")
+        self.assertIn("takes this agent out of the cluster prod", agent.run("reload")[2])
+
     def test_a_reload_takes_all_settings_or_none(self):
         seed = self.agents.start("--name", "seed")
         key = self.agents.folder / "cluster.key"
