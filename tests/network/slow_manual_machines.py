@@ -18,6 +18,7 @@ SUPERVISED = _manual.file("docs/leader.md", "/etc/selkie/conf.d/scheduler.conf")
 
 VOTER, WEB = "election scheduler quorum=2\n", "service web:80\n"
 QUESTION = "dig @127.0.0.1 -p 8600 +short web.service.selkie"
+LARGE_PACKETS = "udp length > 1100 drop"  # the store needs them, and gossip does not
 BLOCKED_S = 6  # a recipe without its checks would have ended by then
 
 
@@ -125,8 +126,18 @@ class Recipes(unittest.TestCase):
         new[0].run("selkie wait --synced && ! selkie kv get db/host")  # a wait on this side shows nothing
         self.assert_refused(old[0], CONFIRM, "3 of 6 members")
 
+        # The new machines become members, but the store does not reach them. A write does not wait for failed members.
+        self.network.filter(LARGE_PACKETS)
+        old[0].until("selkie wait --members 6 && selkie status", "")  # it reports the partition for a moment
+        shell = self.start_blocked(old[0], CONFIRM)
+        old[0].until("selkie kv get machines/replaced", "yes")
+        self.network.divide(old, new)
+        old[0].until("selkie members --status failed | grep -c ^host", "^3$")
+        self.network.filter(LARGE_PACKETS)
+        self.assertEqual(shell.wait(_agents.DEADLINE), 1, old[0].log.read_text())
+
         self.network.filter()
-        old[0].until(CONFIRM, "")  # the status reports the partition for a moment
+        old[0].until(CONFIRM, "")
         for machine in old:
             machine.agent.kill()  # so that no machine can pass anything on afterwards
         new[0].until("selkie force-leave host1 host2 host3", "")
