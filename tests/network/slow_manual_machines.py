@@ -126,24 +126,29 @@ class Recipes(unittest.TestCase):
         new[0].run("selkie wait --synced && ! selkie kv get db/host")  # a wait on this side shows nothing
         self.assert_refused(old[0], CONFIRM, "3 of 6 members")
 
-        # The new machines become members, but the store does not reach them. A write does not wait for failed members.
-        self.network.filter(LARGE_PACKETS)
-        old[0].until("selkie wait --members 6 && selkie status", "")  # it reports the partition for a moment
-        shell = self.start_blocked(old[0], CONFIRM)
-        old[0].until("selkie kv get machines/replaced", "yes")
-        self.network.divide(old, new)
-        old[0].until("selkie members --status failed | grep -c ^host", "^3$")
-        self.network.filter(LARGE_PACKETS)
-        self.assertEqual(shell.wait(_agents.DEADLINE), 1, old[0].log.read_text())
-
         self.network.filter()
-        old[0].until(CONFIRM, "")
+        old[0].until(CONFIRM, "")  # the status reports the partition for a moment
         for machine in old:
             machine.agent.kill()  # so that no machine can pass anything on afterwards
         new[0].until("selkie force-leave host1 host2 host3", "")
         self.restart_and_check(new, new)
         for machine in new:
             machine.run("selkie kv list many/ | grep -c ^many/", "^800$")
+
+    def test_the_confirmation_fails_if_the_new_machines_drop_out_during_it(self):
+        """A write does not wait for failed members."""
+        old = self.start_cluster(*(Machine(self, number, "") for number in (1, 2, 3)))
+        old[0].run("""seq -f '{"key": "many/%g", "value": "x"}' 800 | selkie kv import --wait -""")
+        new = [Machine(self, number, "") for number in (4, 5, 6)]
+        self.network.filter(LARGE_PACKETS)
+        for machine in new:
+            machine.boot()
+        old[0].run("selkie wait --members 6")
+        shell = self.start_blocked(old[0], CONFIRM.split("selkie status &&")[1])  # the status warns only after a while
+        self.network.divide(old, new)
+        old[0].until("selkie members --status failed | grep -c ^host", "^3$")
+        self.network.filter(LARGE_PACKETS)  # they are members again, and still lack the store
+        self.assertEqual(shell.wait(_agents.DEADLINE), 1, old[0].log.read_text())
 
     def test_a_removed_voter_does_not_vote_after_its_next_boot(self):
         install(SUPERVISED.path, SUPERVISED)
