@@ -62,6 +62,38 @@ class Check(CertifiedCase):
             self.remove_key(agent)
         self.expect(ops, 0, "^the migration is complete")
 
+    def follow_refused_reload(self, ops, agent):
+        agent.log.with_suffix(".conf").write_text(f"credential {agent.log.with_suffix('.credential')}\n")
+        advice = "`selkie kv endorse` on a member with the new credential and store:*, and then on this member"
+        until(lambda: advice in agent.run("reload")[2], agent)
+        self.succeed(ops.run("kv", "endorse"))
+        until(lambda: agent.run("kv", "endorse")[0] == 0, agent)  # it needs no right once the first has arrived
+        self.remove_key(agent)
+        for member in (ops, agent):
+            member.until_prints("^on$", "kv", "get", "flag")
+
+    def test_the_advice_of_a_refused_reload_works_on_a_member_that_may_not_write(self):
+        self.key_file()
+        ops = self.start_with_key("ops-1")
+        web = self.start_with_key("web-1", join=ops)
+        until_joined(ops, web)
+        self.succeed(ops.run("kv", "set", "flag", "on"))
+        web.until_prints("on", "kv", "get", "flag")
+        for agent in (ops, web):
+            self.trust_authority(agent)
+        self.certify(ops)
+        self.succeed(install(web, self.authority.text("web-1", "store-read")))
+        self.follow_refused_reload(ops, web)
+
+    def test_the_advice_of_a_refused_reload_works_on_a_member_that_has_missed_the_migration(self):
+        self.key_file()
+        ops, db = self.start("ops-1"), self.start_with_key("db-1")
+        self.succeed(db.run("kv", "set", "flag", "on"))
+        self.trust_authority(db)
+        self.certify(db)
+        self.succeed(db.run("join", ops.address))
+        self.follow_refused_reload(ops, db)
+
     def test_a_recorded_job_that_nobody_may_run_blocks_the_last_pass(self):
         self.key_file()
         ops = self.start_with_key("ops-1")
