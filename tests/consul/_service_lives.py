@@ -238,6 +238,7 @@ class Registered(Life):
         super().__init__(site, number, pair)
         self.may_hang, self.is_drained = number % 5 == 0, False
         self.definition, self.defined_checks = None, {}
+        self.needs_successes_until = 0
 
     def has_field(self, *fields):
         return any(field in check for check in self.checks.values() for field in fields)
@@ -301,6 +302,14 @@ class Registered(Life):
 
     def end_maintenance(self):
         if tolerated("end of maintenance"):
+            self.excuse_thresholds()
+            self.needs_successes_until = self.site.now() + THRESHOLD * INTERVAL
+
+    def become(self, state):
+        """If a server fails before selkie has its new successes, only Consul passes while it counts the failures."""
+        super().become(state)
+        has_both = any({"SuccessBeforePassing", "FailuresBeforeCritical"} <= one.keys() for one in self.checks.values())
+        if has_both and state not in ("up", "moved") and self.site.now() < self.needs_successes_until:
             self.excuse_thresholds()
 
     async def set_drained(self, is_drained):
