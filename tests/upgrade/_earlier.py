@@ -11,8 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(os.environ.get("SELKIE_SOURCE_DIR", pathlib.Path(__file__).resolve().parents[2]))
-PREVIOUS = "4dbf4afb"  # the last release, version 0.14
-VERSION_0_13 = "c40dcb11"
+PREVIOUS = "cf85cbb8"  # the last release, version 0.14.1
 VERSION_0_7 = "2e01496e"
 PROGRAMS = ROOT / "tests/upgrade/program"
 SKIPPED = 77
