@@ -14,8 +14,7 @@ def found(path, pattern):
 header = (_tree.SOURCE / "include/selkie/basics.h").read_text()
 numbers = re.findall(r"^#define SELKIE_VERSION_\w+ (\d+)$", header, re.M)
 version = ".".join(numbers)
-series = ".".join(numbers[:2] if numbers[0] == "0" else numbers[:1])
-soname = found("cmake/SelkieLibrary.cmake", rf"set\(kept_by_{re.escape(series)} ([\d.]+)\)") or series
+soname = ".".join(numbers[:2] if numbers[0] == "0" else numbers[:1])
 told = [
     ("CHANGELOG.md", r"^## ([\d.]+)", version),
     ("debian/changelog", r"\A\w+ \(([\d.]+)\)", version),
