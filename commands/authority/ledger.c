@@ -17,7 +17,7 @@
 
 #define HEADING "# The ledger of a selkie authority: its certificates and revocations. It has no secrets.\n"
 
-enum { CERTIFICATE_DIGITS = 256, SIGNATURE_DIGITS = 128, RIGHTS_MAX = 400, HEAD_SIZE = 1024 };
+enum { CERTIFICATE_DIGITS = 256, SIGNATURE_DIGITS = 128, RIGHTS_MAX = 400 };
 
 /* ---- The file ---- */
 
@@ -64,18 +64,6 @@ bool ledger_create(const char *authority_path, struct error *error) {
     return good;
 }
 
-/* Appending would garble a file in UTF-16, or one whose lines end with carriage returns alone. */
-static bool check_encoding(const struct ledger *ledger, struct error *error) {
-    char head[HEAD_SIZE];
-    const ssize_t got = pread(fileno(ledger->file), head, sizeof head, 0);
-    const size_t size = got > 0 ? (size_t)got : 0;
-    if (memchr(head, '\0', size) != NULL || (memchr(head, '\r', size) != NULL && memchr(head, '\n', size) == NULL)) {
-        return error_set(error, "the ledger %s: UTF-8 text with line feeds is expected: save it in that encoding",
-                         ledger->path);
-    }
-    return true;
-}
-
 static bool is_regular_file(const char *path) {
     struct stat about;
     return stat(path, &about) == 0 && S_ISREG(about.st_mode);
@@ -114,7 +102,7 @@ bool ledger_open(struct ledger *ledger, const char *authority_path, const char *
         fseek(ledger->file, 0, SEEK_SET) != 0) {
         return set_system_error(ledger->path, error);
     }
-    ledger->text = check_encoding(ledger, error) ? text_file_read_from(ledger->file, ledger->path, error) : NULL;
+    ledger->text = text_file_read_from(ledger->file, ledger->path, error);
     if (ledger->text != NULL && given[0] != '\0' && is_other_file(ledger->text)) {
         return error_set(error, "--ledger %s: this is not the ledger of an authority", given);
     }

@@ -1,9 +1,7 @@
-/* Decodes text files. Without a byte-order mark, UTF-16 is recognised by a zero in its first two bytes. */
 #include "cli/text_file.h"
 
 #include "base/minmax.h"
 #include "cli/memory.h"
-#include "cli/utf8.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,15 +27,6 @@ struct bytes {
 static void *(*const volatile wipe)(void *, int, size_t) = memset;
 
 /* ---- Reading ---- */
-
-/* Three zeros in a row are a NUL character in UTF-16, too. */
-static bool has_three_zeros(const unsigned char *at, size_t count) {
-    size_t zeros = 0;
-    for (size_t i = 0; i < count && zeros < 3; i++) {
-        zeros = at[i] == 0 ? zeros + 1 : 0;
-    }
-    return zeros == 3;
-}
 
 static int64_t monotonic_ms(void) {
     struct timespec now = {0};
@@ -85,7 +74,7 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
         if (bytes->count > max_mib << 20) {
             return error_set(error, "%s: " TEXT_FILE_LIMIT_TEXT " %zu MiB", path, max_mib);
         }
-        if (has_three_zeros(bytes->at + bytes->count - got, got)) {
+        if (memchr(bytes->at + bytes->count - got, '\0', got) != NULL) {
             break;
         }
         if (capacity - bytes->count < capacity / 2) {
@@ -100,59 +89,18 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
     return !ferror(in) || error_set(error, "%s: %s", path, strerror(errno));
 }
 
-/* ---- UTF-16 ---- */
-
-/* `high` is the index of the high byte in each pair: 0 or 1. */
-static uint32_t unit_at(const struct bytes *bytes, size_t at, size_t high) {
-    return at + 1 < bytes->count ? (uint32_t)bytes->at[at + high] << 8 | bytes->at[at + 1 - high] : 0;
-}
-
-static void decode_utf16(struct bytes *bytes, size_t high) {
-    struct bytes text = {.at = memory_zeroed(bytes->count / 2 + 1, 3)};
-    for (size_t at = 0; at + 1 < bytes->count; at += 2) {
-        uint32_t code = unit_at(bytes, at, high), next = unit_at(bytes, at + 2, high);
-        if ((code & 0xfc00) == 0xd800 && (next & 0xfc00) == 0xdc00) {
-            code = 0x10000 + ((code & 0x3ff) << 10 | (next & 0x3ff));
-            at += 2;
-        }
-        text.count += utf8_write((char *)text.at + text.count, code);
-    }
-    wipe(bytes->at, 0, bytes->count);
-    free(bytes->at);
-    *bytes = text;
-}
-
-/* Takes the low and the high byte of the first character, which is a byte order mark or has only a low byte. */
-static bool starts_utf16(unsigned char low, unsigned char high) {
-    const bool is_mark = low == 0xff && high == 0xfe;
-    return is_mark || (low != 0 && high == 0);
-}
-
-static void decode(struct bytes *bytes) {
-    if (bytes->count >= 2 && starts_utf16(bytes->at[0], bytes->at[1])) {
-        decode_utf16(bytes, 1);
-    } else if (bytes->count >= 2 && starts_utf16(bytes->at[1], bytes->at[0])) {
-        decode_utf16(bytes, 0);
-    }
-    if (bytes->count >= 3 && memcmp(bytes->at, "\xef\xbb\xbf", 3) == 0) {
-        bytes->count -= 3;
-        memmove(bytes->at, bytes->at + 3, bytes->count + 1);
-        wipe(bytes->at + bytes->count, 0, 3);
-    }
-}
-
 /* ---- Lines ---- */
 
-/* Replaces "\r\n" with "\n". If the file contains no "\n", also replaces "\r". */
-static void convert_line_ends(struct bytes *bytes) {
-    bool has_newline = memchr(bytes->at, '\n', bytes->count) != NULL;
+/* Ends each line with "\n" alone. Any line can begin with a byte order mark, because people join files with `cat`. */
+static void clean_lines(struct bytes *bytes) {
     size_t count = 0;
     for (size_t i = 0; i < bytes->count; i++) {
-        unsigned char byte = bytes->at[i];
-        if (byte != '\r' || !has_newline) {
-            bytes->at[count++] = byte == '\r' ? '\n' : byte;
-        } else if (bytes->at[i + 1] != '\n') {
-            bytes->at[count++] = ' ';
+        const unsigned char *at = bytes->at + i;
+        const bool begins_line = count == 0 || bytes->at[count - 1] == '\n';
+        if (begins_line && strncmp((const char *)at, "\xef\xbb\xbf", 3) == 0) {
+            i += 2;
+        } else if (at[0] != '\r' || at[1] != '\n') {
+            bytes->at[count++] = *at == '\r' ? '\n' : *at;
         }
     }
     wipe(bytes->at + count, 0, bytes->count - count + 1);
@@ -163,7 +111,7 @@ static bool check_text(const struct bytes *bytes, const char *path, struct error
     unsigned line = 1;
     for (size_t i = 0; i < bytes->count; i++) {
         if (bytes->at[i] == '\0') {
-            return error_set(error, "%s:%u: this is a binary file, not a text file", path, line);
+            return error_set(error, "%s:%u: it has zero bytes, as UTF-16 does: save it as UTF-8", path, line);
         }
         line += bytes->at[i] == '\n';
     }
@@ -174,8 +122,7 @@ static char *read_text(FILE *in, const char *path, size_t max_mib, struct error 
     struct bytes bytes = {.count = 0};
     bool good = read_all(in, path, max_mib, &bytes, error);
     if (good) {
-        decode(&bytes);
-        convert_line_ends(&bytes);
+        clean_lines(&bytes);
         good = check_text(&bytes, path, error);
     }
     if (!good) {

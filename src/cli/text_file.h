@@ -1,4 +1,4 @@
-/* Reads text files in UTF-8 or UTF-16, with any style of line ending. */
+/* Reads text files in UTF-8, with any style of line ending. */
 #ifndef SELKIE_CLI_TEXT_FILE_H
 #define SELKIE_CLI_TEXT_FILE_H
 
@@ -8,7 +8,7 @@
 
 #define TEXT_FILE_LIMIT_TEXT "a text file has at most" /* in the error for a larger file */
 
-/* Reads a whole file as UTF-8, with "\n" line endings and no byte-order mark. The path "-" means standard input.
+/* Reads a whole file with "\n" line endings and without byte order marks. The path "-" means standard input.
  * Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller frees the
  * result. */
 char *text_file_read(const char *path, struct error *error);

@@ -63,7 +63,7 @@ class Offline(unittest.TestCase):
 
     def test_an_authority_works_as_editors_save_it(self):
         texts = [SAMPLE.replace("\n", end) for end in ("\n", "\r\n", "\r")]
-        forms = [text.encode(code) for text in texts for code in ("utf-8-sig", "utf-16")]
+        forms = [text.encode(code) for text in texts for code in ("utf-8-sig", "utf-8")]
         for form in (*forms, SAMPLE.strip().encode(), SAMPLE.replace("t 0", "t\u00a0 0").encode()):
             self.path.write_bytes(form)
             self.assertEqual(self.succeed("authority", "public"), SAMPLE_LINE)
@@ -149,9 +149,14 @@ class Offline(unittest.TestCase):
 
     def test_a_ledger_is_never_garbled_and_its_loss_is_reported(self):
         text = self.ledger.read_text()
-        for form in (text.encode("utf-16"), text.replace("\n", "\r").encode()):
-            self.ledger.write_bytes(form)
-            self.refuse(1, "UTF-8 text with line feeds", "credential", "new", "a", "--allow", "all")
+        self.ledger.write_bytes(text.encode("utf-16"))
+        self.refuse(1, "save it as UTF-8", "credential", "new", "a", "--allow", "all")
+        self.ledger.write_text(text)
+        self.succeed("credential", "new", "first", "--allow", "all")
+        self.ledger.write_bytes(self.ledger.read_bytes().replace(b"\n", b"\r"))
+        self.succeed("credential", "new", "second", "--allow", "all")
+        for name in ("first", "second"):
+            self.assertIn("revocation", self.succeed("revoke", name, "--print"))
         self.ledger.unlink()
         self.assertIn("was missing", self.call("credential", "new", "a", "--allow", "all")[2])
 

@@ -285,7 +285,7 @@ class Files(_consul_api.Case):
         self.assertEqual(self.state(), before)
 
     def test_files_as_people_save_them(self):
-        encodings = "utf-8-sig", "utf-16"
+        encodings = "utf-8-sig", "utf-8"
         for encoding in encodings:
             text = json.dumps(service(encoding), indent=2).replace("\n", "\r\n")
             self.write(f"{encoding}.json", text.encode(encoding))

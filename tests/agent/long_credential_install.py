@@ -36,7 +36,7 @@ class Install(CertifiedCase):
 
     def test_a_credential_works_as_editors_save_it(self):
         text, source = self.authority.text("db-1"), self.folder / "source"
-        for encoding in ("utf-8-sig", "utf-16"):
+        for encoding in ("utf-8-sig", "utf-8"):
             source.write_bytes(("# for db-1\n\n  " + text.strip()).replace("\n", " \r\n").encode(encoding))
             environment = {**os.environ, "SELKIE_CREDENTIAL": self.path}
             self.succeed(_selkie.run("credential", "install", source, env=environment))

@@ -55,10 +55,10 @@ class KeyOff(Case):
 
 
 class File(Case):
-    def test_a_variable_names_a_file_in_any_encoding(self):
+    def test_a_variable_names_a_file_from_windows(self):
         text = self.authority.text("db-1", "service:db")
         file = write_secret(self.folder / "db.credential", "")
-        file.write_bytes(text.replace("\n", "\r\n").encode("utf-16"))
+        file.write_bytes(text.replace("\n", "\r\n").encode("utf-8-sig"))
         file.chmod(0o644)
         agent = self.agents.start(environment={"SELKIE_CREDENTIAL": str(file)})
         info = agent.json("info")

@@ -327,7 +327,7 @@ class Revoke(CertifiedCase):
         self.assertEqual(result[:2], (0, "revoked db-1: 2 members have confirmed\n"))
         self.printed("old-1", "--force")
         copy = self.folder / "copy"
-        copy.write_bytes(self.ledger.read_text().replace("\n", "\r\n").encode("utf-16"))
+        copy.write_bytes(self.ledger.read_text().replace("\n", "\r\n").encode("utf-8-sig"))
         out = self.succeed(self.ops.run("revoke", "--import", copy))
         self.assertEqual(out, "imported 2 revocations: 2 members have confirmed\n")
         self.assertEqual(revoked_names(web), ["db-1", "old-1"])

@@ -390,7 +390,7 @@ class Files(Case):
         service = {"name": "file", "port": 80.0, "tags": ["rule=`ü`"], "token": "secret"}
         for number, (content, encoding) in enumerate((
             ({"service": {**service, "check": check}}, "utf-8-sig"),
-            ({"datacenter": "dc1", "services": [service, {"name": "file_2"}], "checks": [outside]}, "utf-16"),
+            ({"datacenter": "dc1", "services": [service, {"name": "file_2"}], "checks": [outside]}, "utf-8"),
             ({"Name": "file", "Port": 80, "Tags": service["tags"], "Checks": [check]}, "utf-8"),
         )):
             with self.subTest(number):

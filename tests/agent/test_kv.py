@@ -396,7 +396,7 @@ class Backup(Case):
         listed = [{"key": "saved/a", "value": "\u00e4\r\n\0"}, {"key": "saved/e", "value": "", "ephemeral": True}]
         text = json.dumps({"entries": listed}, indent=2, ensure_ascii=False).replace("\n", "\r\n")
         lines = "".join(json.dumps(entry) + "\n" for entry in listed)
-        for data in (text.encode("utf-8-sig"), text.encode("utf-16"), json.dumps(listed).encode(), lines.encode()):
+        for data in (text.encode("utf-8-sig"), json.dumps(listed).encode(), lines.encode()):
             (agents.folder / "saved.json").write_bytes(data)
             post(one, "delete", key="saved/a")
             self.assertIn(b"imported 1 entry\nskipped 1", run(one, "import", agents.folder / "saved.json")[1])

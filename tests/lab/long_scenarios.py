@@ -32,19 +32,20 @@ class Scenarios(unittest.TestCase):
             )
 
     def test_the_encoding_and_the_line_ends_do_not_matter(self):
-        for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "latin-1"):
+        for encoding in ("utf-8", "utf-8-sig", "latin-1"):
             for end in ("\n", "\r\n", "\r"):
                 self.assertEqual(printed(TEXT.replace("\n", end).encode(encoding)), PRINTED, (encoding, end))
         self.assertEqual(printed(TEXT.rstrip().encode()), PRINTED)
-        self.assertEqual(printed("\ufeffmembers 12\n# 😀\nduration 9s\ncrash 1@2s".encode("utf-16-be")), PRINTED)
+        self.assertEqual(printed("\ufeffmembers 12\r\ufeff# 😀\r\nduration 9s\ncrash 1@2s".encode()), PRINTED)
 
     def test_what_is_no_scenario_is_named(self):
         self.assertEqual(
             printed(b""), 'selkie sim: -: this file is empty: one setting per line is expected, see `selkie help sim`\n'
         )
-        self.assertEqual(
-            printed(b"members 12\n\x89PNG\x00\x00"), "selkie sim: -:2: this is a binary file, not a text file\n"
-        )
+        for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
+            self.assertEqual(
+                printed(TEXT.encode(encoding)), "selkie sim: -:1: it has zero bytes, as UTF-16 does: save it as UTF-8\n"
+            )
         self.assertEqual(
             printed(b"members\xa012"), 'selkie sim: -:1: this line is not UTF-8: save the file in that encoding\n'
         )
