@@ -1,4 +1,5 @@
 /* `selkie drain` and `selkie undrain`: take services of this machine out of rotation, and put them back. */
+#include "agent/instances/instance.h"
 #include "commands/client.h"
 #include "commands/commands.h"
 #include "commands/leader.h"
@@ -137,6 +138,9 @@ static bool check_selection(const struct drain_options *options, const struct ar
                             struct error *error) {
     if (options->all == (arguments->word_count > 0)) {
         return error_set(error, "either SERVICE... or --all is expected");
+    }
+    if (!instance_text_is_valid(options->reason)) {
+        return error_set(error, "--reason: UTF-8 without control characters is expected");
     }
     return options->all || options->reason[0] == '\0' || error_set(error, "--reason needs --all");
 }

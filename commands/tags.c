@@ -104,7 +104,7 @@ static int change_tags(const struct client_options *options, json_t *changes, st
 
 /* `value`: NULL to delete the tag. */
 static bool add_change(json_t *changes, const char *key, const char *value, struct error *error) {
-    json_t *new_value = json_text_or_null(value);
+    json_t *new_value = value != NULL ? json_string(value) : json_null();
     return (new_value != NULL && json_object_set_new(changes, key, new_value) == 0) ||
            error_set(error, "the tag \"%s\" is not UTF-8", key);
 }

@@ -30,12 +30,13 @@ static bool read_sweep(void *values, const struct setting *setting, const char *
 }
 
 static const struct setting run_settings[] = {
-    {"seed", "N", "all random choices follow from it (1)", SETTING_READ(SETTING_FUNCTION, read_seed, 0)},
-    {"seeds", "LIST", "run with each of these seeds: 1..100, or 1,2,7", SETTING_READ(SETTING_FUNCTION, read_seeds, 0)},
+    {"seed", "N", "all random choices follow from it (1)", SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_seed, 0)},
+    {"seeds", "LIST", "run with each of these seeds: 1..100, or 1,2,7",
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_seeds, 0)},
     {"sweep", "NAME=VALUE,VALUE...",
      "run with each of these values; several sweeps: with each combination. NAME is a setting, a flag about the "
      "cluster or the network, a part of an event (crash.who, pause.for, ...) or a group: group.sick",
-     SETTING_READ(SETTING_FUNCTION, read_sweep, 0)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_sweep, 0)},
     SETTING_END};
 
 /* ---- Output ---- */

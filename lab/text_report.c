@@ -3,8 +3,8 @@
 
 #include "cli/human.h"
 #include "cli/memory.h"
-#include "cli/plain_text.h"
 #include "cli/table.h"
+#include "lab/chart/number.h"
 #include "lab/result/findings.h"
 #include "lab/scenario/scenario_print.h"
 
@@ -17,10 +17,10 @@ static const char *plural(uint64_t count) {
     return count == 1 ? "" : "s";
 }
 
-/* In plain characters, because some terminals show no others. */
 static void print_findings(FILE *out, const struct findings *findings) {
     for (unsigned i = 0; i < findings->count; i++) {
-        char *text = plain_text(findings->list[i].text);
+        char *text = memory_copy(findings->list[i].text);
+        number_text_to_ascii(text);
         fprintf(out, "%s\n", text);
         free(text);
     }

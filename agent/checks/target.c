@@ -5,7 +5,9 @@
 #include "agent/supervisor/executable.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
+#include "cli/plain_text.h"
 #include "cli/value.h"
+#include "cli/words.h"
 #include "selkie/selkie.h"
 
 #include <stdio.h>
@@ -88,18 +90,23 @@ static bool begins_with_known_option(const char *text) {
 
 /* Parses NAME=VALUE, and advances *rest to the next word. */
 static bool read_option(struct check_options *options, const char **rest, struct error *error) {
-    size_t name_length = option_name_length(*rest), length = strcspn(*rest, BLANKS);
+    const size_t name_length = option_name_length(*rest);
     if (name_length == 0) {
         return error_set(error, "unexpected text after an option: NAME=VALUE is expected, as in timeout=2s");
     }
-    char *name = memory_copy_part(*rest, length);
+    struct word word;
+    (void)word_next(rest, &word);
+    *rest += plain_blanks(*rest);
+    char *name = word_unquote(word, 1, error);
+    if (name == NULL) {
+        return false;
+    }
     name[name_length] = '\0';
     bool good = check_options_set(options, name, name + name_length + 1, error);
-    if (!good && begins_with_known_option(*rest)) {
+    if (!good && begins_with_known_option(word.text)) {
         error_prefix(error, "%s: ", name);
     }
     free(name);
-    *rest += length + strspn(*rest + length, BLANKS);
     return good;
 }
 
@@ -210,9 +217,7 @@ static bool read_program(struct target *target, const char *text, struct error *
     if (is_text(text, DIGITS)) {
         return error_set(error, "\"%s\" is not a program: did you mean tcp:%s?", text, text);
     }
-    size_t count = invocation_argument_count(text);
-    return count <= ARGUMENTS_MAX ||
-           error_set(error, "the program has %zu arguments, and the limit is %d", count, ARGUMENTS_MAX);
+    return invocation_validate(text, error);
 }
 
 /* Returns what follows the prefix, or NULL if the text does not start with it. */

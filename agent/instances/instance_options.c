@@ -120,7 +120,7 @@ const struct instance_option instance_options[] = {
      "tcp: check that the instance accepts connections; grpc or grpc/SERVICE: ask its gRPC health service", OPTION_TEXT,
      SPEC_FIELD(check_word), .is_basic = true, .set = set_check},
     {"check-path", "check_path", "PATH", "check the instance with an HTTP request for this path", OPTION_TEXT,
-     SPEC_FIELD(check_path), .is_basic = true, .set = set_check_path},
+     SPEC_FIELD(check_path), .is_basic = true, .is_free_form = true, .set = set_check_path},
     {"check-port", "check_port", "PORT", "the port to check (that of the instance)", OPTION_COUNT,
      SPEC_FIELD(check_port), .is_basic = true, .set = set_check_port},
     {"check-host", "check_host", "NAME", "the Host header of the HTTP check", OPTION_TEXT,

@@ -36,7 +36,7 @@ struct instance_option {
     size_t offset, size;
     bool is_of_checks;  /* the offset is within struct check_options, and not within struct instance_spec */
     bool is_basic;      /* the file of registrations can have its word. Never set it for a new option: see contents.h */
-    bool is_free_form;  /* a text that can have blanks, in quotes. A `check` line has no quotes */
+    bool is_free_form;  /* a text whose commas can be followed by anything */
     uint64_t min, max;  /* of a count. A duration has only a minimum */
     uint64_t named_min; /* the minimum on a named check, if that is higher */
     bool (*suits)(enum check_kind kind);                      /* NULL: every kind of check can have the option */

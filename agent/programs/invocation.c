@@ -3,32 +3,13 @@
 #include "agent/base/redact.h"
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
+#include "cli/words.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
 /* ---- Words ---- */
-
-/* Quotes keep a word together. */
-static char *next_word(char **rest) {
-    char *word = *rest + strspn(*rest, " "), *end = word + strcspn(word, " ");
-    if (*word == '"' || *word == '\'') {
-        char *quote = strchr(word + 1, *word);
-        while (quote != NULL && quote[1] != ' ' && quote[1] != '\0') {
-            quote = strchr(quote + 1, *word);
-        }
-        if (quote != NULL) {
-            word++;
-            *quote = '\0';
-            end = quote + 1;
-        }
-    }
-    *rest = *end != '\0' ? end + 1 : end;
-    *end = '\0';
-    return word;
-}
 
 /* Operators within a word do not count: `pgrep nginx|apache` and `check -w >5` work as they are. */
 static bool is_shell_syntax(const char *word) {
@@ -42,35 +23,51 @@ static bool is_shell_syntax(const char *word) {
     return length > 0 && (strspn(word, "|&<>") == length || word[length - 1] == ';');
 }
 
-size_t invocation_argument_count(const char *program) {
-    char *text = memory_copy(program), *rest = text;
-    size_t words = 0;
-    for (; rest[strspn(rest, " ")] != '\0'; words++) {
-        (void)next_word(&rest);
+bool invocation_validate(const char *program, struct error *error) {
+    size_t count = 0;
+    for (struct word word; word_next(&program, &word); count++) {
+        char *text = word_unquote(word, 1, error);
+        if (text == NULL) {
+            return false;
+        }
+        free(text);
     }
-    free(text);
-    return words - 1;
+    if (count == 0) {
+        return error_set(error, "a program is expected");
+    }
+    return count - 1 <= ARGUMENTS_MAX ||
+           error_set(error, "the program has %zu arguments, and the limit is %d", count - 1, ARGUMENTS_MAX);
+}
+
+/* Writes the words over the invocation's copy of the program. It stops at a word that invocation_validate refuses. */
+static void split_program(struct invocation *invocation, const char *program) {
+    char *end = invocation->words[0] = invocation->text;
+    struct word word;
+    for (size_t i = 0; i <= ARGUMENTS_MAX && word_next(&program, &word); i++) {
+        struct error ignored;
+        char *text = word_unquote(word, 1, &ignored);
+        if (text == NULL) {
+            return;
+        }
+        if (strlen(text) == word.length && is_shell_syntax(text)) { /* it had no quotes */
+            invocation->has_shell_syntax = true;
+        }
+        invocation->words[i] = end;
+        end = stpcpy(end, text) + 1;
+        free(text);
+    }
 }
 
 struct invocation invocation_make(const char *program, bool for_serf) {
     struct invocation invocation = {.text = memory_copy(program), .uses_shell = for_serf};
-    char *rest = invocation.text;
     if (for_serf) {
         invocation.words[0] = "/bin/sh";
         invocation.words[1] = "-c";
         invocation.words[2] = invocation.text;
     } else {
-        size_t count = 0;
-        do {
-            const char *start = rest + strspn(rest, " ");
-            char *word = next_word(&rest);
-            bool is_quoted = word != start;
-            invocation.has_shell_syntax = invocation.has_shell_syntax || (!is_quoted && is_shell_syntax(word));
-            invocation.words[count++] = word;
-        } while (count <= ARGUMENTS_MAX && rest[strspn(rest, " ")] != '\0');
+        split_program(&invocation, program);
     }
-    const char *name = for_serf ? invocation.text : invocation.words[0];
-    invocation.name = memory_copy_part(name, (size_t)redact_length(name));
+    invocation.name = memory_copy_part(invocation.text, (size_t)redact_length(invocation.text));
     return invocation;
 }
 
@@ -107,9 +104,6 @@ char *invocation_redact(const struct invocation *invocation, const char *output)
 
 static const char *check_program(const char *program) {
     const int why = executable_find(program);
-    if (why == ENOENT && (program[0] == '"' || program[0] == '\'')) { /* next_word removes those that are complete */
-        return "the closing quote is missing";
-    }
     return why != 0 ? uv_strerror(uv_translate_sys_error(why)) : executable_check_interpreter(program);
 }
 

@@ -2,6 +2,8 @@
 #ifndef SELKIE_AGENT_PROGRAMS_INVOCATION_H
 #define SELKIE_AGENT_PROGRAMS_INVOCATION_H
 
+#include "cli/error.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,6 +22,9 @@ struct invocation {
     bool has_shell_syntax; /* an unquoted operator such as | or >, which without a shell is only another argument */
 };
 
+/* Validates the quotes and the number of arguments of a program that runs without a shell. */
+bool invocation_validate(const char *program, struct error *error);
+
 /* Programs written for Serf run in a shell, as in Serf. The shell only parses what the operator wrote, never data from
  * other members. */
 struct invocation invocation_make(const char *program, bool for_serf);
@@ -31,9 +36,6 @@ void invocation_free(struct invocation *invocation);
 
 /* Copy what the program printed, with its arguments masked (base/redact.h). The caller frees the copy. */
 char *invocation_redact(const struct invocation *invocation, const char *output);
-
-/* Returns the number of arguments of a program. */
-size_t invocation_argument_count(const char *program);
 
 /* Returns why the program cannot run, as a static string, or NULL. For a shell command, only a leading path is
  * checked. */

@@ -1,4 +1,4 @@
-/* What the file of registrations holds. This code does no I/O. Each `instance` has the syntax of the setting `service`:
+/* What the file of registrations holds. This code does no I/O. Each `instance` has the words of instance_spec_format:
  *
  *     {"version": 1, "registrations": [{"instance": "web:8080 tag=canary", "ttl_s": 30}]}
  *

@@ -1,14 +1,13 @@
 #include "agent/settings/client_sockets.h"
 
-#include "cli/memory.h"
 #include "cli/suggestion.h"
+#include "cli/words.h"
 #include "selkie/credential.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define BLANKS " \t\r\n"
 #define SERVICE_RIGHT "service:"
 
 const struct client_socket_setting *client_socket_settings_find(const struct client_socket_settings *settings,
@@ -58,7 +57,7 @@ static bool set_text(char *to, size_t size, const char *what, const char *text, 
 
 /* The path must be the same after a round trip through the JSON of stored registrations. */
 static bool read_path(struct client_socket_setting *socket, const char *path, struct error *error) {
-    if (path == NULL || path[0] != '/') {
+    if (path[0] != '/') {
         return error_set(error,
                          "an absolute path is expected first, as in /run/selkie-web/agent.sock allow=service:web");
     }
@@ -102,18 +101,32 @@ static bool add_socket(struct client_socket_settings *settings, const struct cli
     return true;
 }
 
+/* A path begins the next socket. */
+static bool read_word(struct client_socket_settings *settings, struct client_socket_setting *socket, char *word,
+                      struct error *error) {
+    if (socket->path[0] == '\0') {
+        return read_path(socket, word, error);
+    }
+    if (word[0] != '/') {
+        return read_option(socket, word, error);
+    }
+    if (!add_socket(settings, socket, error)) {
+        return false;
+    }
+    *socket = (struct client_socket_setting){.path = ""};
+    return read_path(socket, word, error);
+}
+
 bool client_socket_settings_add(struct client_socket_settings *settings, const char *text, struct error *error) {
-    char *copy = memory_copy(text), *rest;
-    char *word = strtok_r(copy, BLANKS, &rest);
-    bool good;
-    do {
-        struct client_socket_setting socket = {.path = ""};
-        good = read_path(&socket, word, error);
-        while (good && (word = strtok_r(NULL, BLANKS, &rest)) != NULL && word[0] != '/') {
-            good = read_option(&socket, word, error);
-        }
-        good = good && add_socket(settings, &socket, error);
-    } while (good && word != NULL);
-    free(copy);
-    return good;
+    struct client_socket_setting socket = {.path = ""};
+    bool good = true;
+    for (struct word word; good && word_next(&text, &word);) {
+        char *unquoted = word_unquote(word, 1, error);
+        good = unquoted != NULL && read_word(settings, &socket, unquoted, error);
+        free(unquoted);
+    }
+    if (good && socket.path[0] == '\0') {
+        return read_path(&socket, "", error);
+    }
+    return good && add_socket(settings, &socket, error);
 }

@@ -7,9 +7,9 @@
 #include "agent/events/event.h"
 #include "cli/error.h"
 
-/* Normalizes `event:deploy = ./program` to `event:deploy=./program`. The program is unchanged. The caller frees the
- * text. */
-char *handler_tidy(const char *text);
+/* Removes the blanks and quotes around the events and filters: `event:"deploy" = ./program` becomes
+ * `event:deploy=./program`. The program is unchanged. Returns NULL after an error. The caller frees the text. */
+char *handler_unquote(const char *text, struct error *error);
 
 /* Returns the program of a handler, with its arguments, or NULL if no = follows its events. */
 const char *handler_program(const char *text);
@@ -20,12 +20,8 @@ bool handler_kv_prefix(const char *text, char prefix[KV_KEY_SIZE]);
 /* Validates the events of a handler, and that a program follows them. */
 bool handler_check(const char *text, struct error *error);
 
-/* Validates what depends on other settings: a shell takes any number of arguments. */
-bool handler_list_check(const struct text_list *handlers, bool for_serf, struct error *error);
-
-/* Adds a warning for each filter that cannot select what it seems to. Earlier versions accepted such handlers. */
-struct origins;
-void handler_warn_of_filters(const char *text, struct origins *origins);
+/* Validates the words of programs that run without a shell. */
+bool handler_list_check(const struct text_list *handlers, struct error *error);
 
 /* Finds the first election that the handler names and that is not in `known`. Returns false if there is none. */
 struct election_settings;

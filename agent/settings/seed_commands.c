@@ -35,6 +35,9 @@ bool seed_commands_add(struct seed_commands *commands, const char *command, char
     if (command[strspn(command, " \t")] == '\0') {
         return error_set(error, "a program that prints hosts is expected after " EXEC);
     }
+    if (!invocation_validate(command, error)) {
+        return false;
+    }
     write_name(name, command);
     return seed_commands_find(commands, name) != NULL ||
            text_list_append(commands->texts, sizeof commands->texts, command) ||

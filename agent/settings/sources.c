@@ -261,11 +261,6 @@ static bool read_flags(struct agent_options *options, const struct arguments *ar
     return true;
 }
 
-static bool takes_options(const struct setting *setting) {
-    return strcmp(setting->name, "service") == 0 || strcmp(setting->name, "election") == 0 ||
-           strcmp(setting->name, "client-socket") == 0;
-}
-
 /* Without quotes, the arguments of a program become words of the agent's command line. They may be secrets. */
 static bool refuse_word(const struct arguments *arguments, const struct argument_word *word, struct error *error) {
     for (size_t i = 0; i < arguments->flag_count && word->value_before != NULL; i++) {
@@ -283,7 +278,7 @@ static bool refuse_word(const struct arguments *arguments, const struct argument
             return error_set(error, "unexpected word after --%s: one file is expected; seeds need --join",
                              setting->name);
         }
-        if (takes_options(setting)) {
+        if (setting->kind == SETTING_WORDS_FUNCTION) {
             return error_set(error, "unexpected word after --%s: quote the value with its options; seeds need --join",
                              setting->name);
         }

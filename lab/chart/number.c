@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define SPACE "\xc2\xa0" /* that does not break: a number and its unit stay in one line */
+#define MICRO "\xc2\xb5"
 #define DASH "\xe2\x80\x93"
 #define TOO_LARGE 1e15 /* for a number with all its digits */
 enum { DECIMALS_MOST = 6 };
@@ -18,7 +19,7 @@ struct number_unit number_unit_for(enum chart_format format, double most) {
         return (struct number_unit){0.01, SPACE "%"};
     case CHART_SECONDS:
         if (most < 1e-3) {
-            return (struct number_unit){1e-6, SPACE "\xc2\xb5s"};
+            return (struct number_unit){1e-6, SPACE MICRO "s"};
         }
         if (most < 1) {
             return (struct number_unit){1e-3, SPACE "ms"};
@@ -115,5 +116,16 @@ void number_write(FILE *out, double value) {
     if (hundredths % 100 != 0) {
         fprintf(out, hundredths % 10 == 0 ? ".%lld" : ".%02lld",
                 hundredths % 10 == 0 ? hundredths % 100 / 10 : hundredths % 100);
+    }
+}
+
+void number_text_to_ascii(char *text) {
+    static const char *const characters[][2] = {{SPACE, " "}, {MICRO, "u"}, {DASH, "-"}};
+    for (size_t i = 0; i < sizeof characters / sizeof *characters; i++) {
+        const size_t length = strlen(characters[i][0]);
+        for (char *at = text; (at = strstr(at, characters[i][0])) != NULL;) {
+            *at++ = characters[i][1][0];
+            memmove(at, at + length - 1, strlen(at + length - 1) + 1);
+        }
     }
 }

@@ -16,6 +16,9 @@ struct number_unit number_unit_for(enum chart_format format, double most);
 /* Write a value in a unit with so many decimals. What is not a number is a dash. */
 void number_text_in(char text[NUMBER_TEXT_MOST], double value, struct number_unit unit, int decimals);
 
+/* Replace the three characters of such numbers that are not ASCII, in place: some terminals show no others. */
+void number_text_to_ascii(char *text);
+
 /* Write a coordinate: at most two decimals, and a full stop between. Needs a finite number of less than 10^15. */
 void number_write(FILE *out, double value);
 

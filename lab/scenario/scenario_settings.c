@@ -97,20 +97,20 @@ const struct setting cluster_settings[] = {
      SETTING_ONE_OF(struct scenario, until_agreed, until_names)},
     {"about", "EVENT,EVENT...",
      "measure detection only for members to which one of these happens: crash, leave, ... (all)",
-     SETTING_READ(SETTING_FUNCTION, read_about, 0)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_about, 0)},
     {"join", "HOW",
      "how the cluster begins. acquainted: all members know each other from the start (this is the default). aligned: "
      "the same, but all probe periods start together. together@10s: m0 starts, and all others join through it after "
      "10 s. sequential@5s: one member joins every 5 s",
-     SETTING_READ(SETTING_FUNCTION, read_join, 0)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_join, 0)},
     {"preset", "NAME",
      "the configuration: lan, wan or simple; lan-plain and wan-plain are SWIM without Lifeguard and other extensions; "
      "memberlist has the settings of HashiCorp's memberlist, for comparison (lan)",
      SETTING_ONE_OF(struct scenario, engine.preset, engine_preset_names)},
     {"set", "NAME=VALUE", "change a setting of the configuration: see `selkie help engine`",
-     SETTING_READ(SETTING_FUNCTION, read_set, 0)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_set, 0)},
     {"group", "NAME=WHO", "name members, so that several events can be about them",
-     SETTING_READ(SETTING_FUNCTION, read_group, GROUP)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_group, GROUP)},
     {"inbox", "N", "packets that can wait for a paused or slow member; more are lost (256)",
      FIELD(inbox_packets, COUNT, 1, 1000000)},
     {"renew", "yes|no",
@@ -183,16 +183,16 @@ const struct setting network_settings[] = {
     {"latency", "TIME",
      "of each packet: 5ms; 1ms..3ms: evenly between the two; lognormal:40ms..300ms: median and 99th percentile "
      "(1ms..3ms)",
-     SETTING_READ(SETTING_FUNCTION, read_latency, ALL_LINKS)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_latency, ALL_LINKS)},
     {"loss", "PERCENT", "how many packets are lost: 2% (0)", FIELD(link.loss_ppm, PERCENTAGE, 0, 0)},
     {"duplicate", "PERCENT", "how many arrive twice (0)", FIELD(link.duplicate_ppm, PERCENTAGE, 0, 0)},
     {"reorder", "PERCENT:TIME", "how many are delayed, and by up to how long: 5%:20ms (0)",
-     SETTING_READ(SETTING_FUNCTION, read_reorder, 0)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_reorder, 0)},
     {"region", "NAME=WHO",
      "these members are far from all others: eu=m0-49. Several regions are far from each other. Events can name them",
-     SETTING_READ(SETTING_FUNCTION, read_group, REGION)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_group, REGION)},
     {"region-latency", "TIME", "how much longer packets take between regions: 40ms, 40ms..60ms, ... (40ms..60ms)",
-     SETTING_READ(SETTING_FUNCTION, read_latency, REGIONAL_LINK)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, read_latency, REGIONAL_LINK)},
     {"region-loss", "PERCENT", "how many packets are lost between regions (0)",
      FIELD(regional_link.loss_ppm, PERCENTAGE, 0, 0)},
     SETTING_END};
@@ -202,7 +202,7 @@ const struct setting network_settings[] = {
 const struct setting event_settings[] = {
 #define SELKIE_X(name, word, text)                                                                                     \
     {word, EVENT_##name == EVENT_HEAL ? "@TIME" : "WHO@TIME", text,                                                    \
-     SETTING_READ(SETTING_FUNCTION, EVENT_##name == EVENT_JOIN ? read_join : read_event, EVENT_##name)},
+     SETTING_READ(SETTING_EXPRESSION_FUNCTION, EVENT_##name == EVENT_JOIN ? read_join : read_event, EVENT_##name)},
     EVENT_KINDS(SELKIE_X)
 #undef SELKIE_X
         SETTING_END};

@@ -14,11 +14,7 @@
 
 /* Returns the length in bytes of the dashes before the first letter, or 0 if the argument cannot be a flag. */
 static size_t dashes_of(const char *argument) {
-    char plain[PLAIN_MAX + 1];
-    size_t length, dashes = 0;
-    while (argument[dashes] != '\0' && (length = plain_character(argument + dashes, plain), plain[0] == '-')) {
-        dashes += length;
-    }
+    const size_t dashes = plain_dashes(argument);
     return isalpha((unsigned char)argument[dashes]) != 0 ? dashes : 0;
 }
 

@@ -1,172 +1,84 @@
-/* Splits lines into names and values, and parses them into a command's settings. Typographic characters that word
- * processors substitute for ASCII are accepted around names and values (plain_text.h). */
+/* Splits lines into names and values, and parses them into a command's settings. words.h has the rules for blanks,
+ * quotes and comments. */
 #include "cli/config_file.h"
 
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
 #include "cli/utf8.h"
+#include "cli/words.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- Values ----
- *
- * Quotes protect spaces, dashes and #. A quote opens only at the start of a word, so "it's" is ordinary text. */
-
-/* ---- Quotes ---- */
-
-/* A quoted string: the offsets of the start and end of its content, and of the text after the closing quote. */
-struct quoted {
-    size_t begin, end, next; /* next is 0 if there are no quotes, or no closing quote */
-};
-
-static struct quoted find_quoted(const char *text) {
-    struct quoted quoted = {.next = 0};
-    size_t length;
-    char quote = plain_at(text, &quoted.begin);
-    if (quote != '"' && quote != '\'') {
-        return quoted;
-    }
-    for (quoted.end = quoted.begin; text[quoted.end] != '\0'; quoted.end += length) {
-        if (plain_at(text + quoted.end, &length) == quote) {
-            quoted.next = quoted.end + length;
-            break;
-        }
-    }
-    return quoted;
-}
-
-/* Returns true if the entire text is quoted. */
-static bool is_quoted(const char *text, const struct quoted *quoted) {
-    return quoted->next > 0 && text[quoted->next + plain_blanks(text + quoted->next)] == '\0';
-}
-
-char *config_value_unquoted(const char *text) {
-    struct quoted quoted = find_quoted(text);
-    return is_quoted(text, &quoted) ? memory_copy_part(text + quoted.begin, quoted.end - quoted.begin)
-                                    : memory_copy(text);
-}
-
-/* ---- Locating the value ---- */
+/* ---- Values ---- */
 
 /* Skips one `=` or `:` between name and value. In "listen :7000" the colon is part of the value. */
 static const char *skip_sign(const char *after_name) {
     const char *text = after_name + plain_blanks(after_name);
-    size_t length;
-    char plain = plain_at(text, &length);
-    if (plain == '=') {
-        return text + length;
-    }
-    /* After a blank, a colon can begin the value, as in `bind :7946`. */
-    if (plain == ':' && (text == after_name || plain_blanks(text + length) > 0)) {
-        return text + length;
-    }
-    return after_name;
+    const bool is_separating_colon = *text == ':' && (text == after_name || plain_blanks(text + 1) > 0);
+    return *text == '=' || is_separating_colon ? text + 1 : after_name;
 }
 
-/* Returns the length of the text, excluding a trailing comment and the spaces before it. `before` is the character that
- * precedes the text. Only string values can contain #, so after any other value # always starts a comment. */
-static size_t length_of_value(const char *text, char before, bool is_text) {
-    size_t end = 0, length;
-    for (size_t at = 0; text[at] != '\0'; at += length) {
-        char plain = plain_at(text + at, &length);
-        if (plain == '#' && (before == ' ' || !is_text)) {
-            break;
-        }
-        size_t quoted = strchr(" =:,", before) != NULL ? find_quoted(text + at).next : 0;
-        length = quoted > 0 ? quoted : length;
-        end = plain != ' ' && plain != '\0' ? at + length : end;
-        if (quoted > 0) {
-            before = ' ';
-        } else if (plain != '\0') {
-            before = plain;
+/* The caller frees the copy. */
+static char *copy_value(const char *after_name) {
+    const char *text = skip_sign(after_name);
+    /* In `name=#1`, the # is within a word. */
+    const char *words = text != after_name && *text == '#' ? text - 1 : text;
+    return plain_trimmed(text, (size_t)(words - text) + words_before_comment(words));
+}
+
+/* In `name web --bind :7000`, the second setting would become a part of the name. */
+static bool check_single_setting(const char *value, struct error *error) {
+    struct word word;
+    (void)word_next(&value, &word);
+    while (word_next(&value, &word)) {
+        size_t length = plain_dashes(word.text);
+        if (length > 0 && isalpha((unsigned char)word.text[length])) {
+            length += strspn(word.text + length, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-");
+            return error_set(error, "unexpected \"%.*s\": one setting per line is expected", (int)length, word.text);
         }
     }
-    return end;
-}
-
-/* ---- Values ---- */
-
-/* Returns true for "10 --crash 1@2s". */
-static bool has_another_flag(const char *value) {
-    char *plain = plain_text(value);
-    const char *dashes = strstr(plain, " -");
-    size_t length = dashes != NULL ? strspn(dashes + 1, "-") : 0;
-    bool has = length > 0 && isalpha((unsigned char)dashes[1 + length]) != 0;
-    free(plain);
-    return has;
-}
-
-static bool take_text(const char *text, char **value, struct error *error) {
-    size_t length;
-    struct quoted quoted = find_quoted(text);
-    char first = plain_at(text, &length);
-    *value = config_value_unquoted(text);
-    if (first != '"' && first != '\'') {
-        return !has_another_flag(text) || error_set(error, "\"%s\": one setting per line is expected", text);
-    }
-    if (quoted.next == 0) {
-        return error_set(error, "the quote before \"%s\" is not closed", text + length);
-    }
-    const char *rest = text + quoted.next + plain_blanks(text + quoted.next);
-    return *rest == '\0' || error_set(error, "\"%s\" follows the closing quote: the end of the line is expected", rest);
-}
-
-/* Key and value can be quoted separately (`role = "web"`) or together (`"role = web"`). */
-static bool take_pair(const char *text, char **value, struct error *error) {
-    struct quoted quoted = find_quoted(text);
-    const char *equals = strchr(text + quoted.next, '=');
-    char *key = NULL, *content = NULL;
-    if (equals == NULL || is_quoted(text, &quoted)) {
-        bool good = take_text(text, &content, error);
-        *value = plain_pair(content);
-        free(content);
-        return good;
-    }
-    char *before = plain_trimmed(text, (size_t)(equals - text));
-    bool good = take_text(before, &key, error) && take_text(equals + 1 + plain_blanks(equals + 1), &content, error);
-    *value = good ? plain_join_pair(key, content) : NULL;
-    free(before);
-    free(key);
-    free(content);
-    return good;
-}
-
-/* Quotes in other values are ignored (see plain_value). */
-static bool take_plain(const char *text, char **value, struct error *error) {
-    *value = config_value_unquoted(text);
-    return !has_another_flag(*value) || error_set(error, "\"%s\": one setting per line is expected", *value);
-}
-
-/* Quotes and dashes in a program's arguments are preserved for the program. */
-static bool take_command(const char *text, char **value, struct error *error) {
-    (void)error;
-    *value = config_value_unquoted(text);
     return true;
 }
 
-typedef bool take(const char *text, char **value, struct error *error);
-
-static take *parser_of(enum setting_kind kind) {
-    if (kind == SETTING_COMMAND_FUNCTION) {
-        return take_command;
-    }
-    if (kind == SETTING_PAIR_FUNCTION) {
-        return take_pair;
-    }
-    return kind == SETTING_TEXT || kind == SETTING_TEXT_FUNCTION ? take_text : take_plain;
+static char *take_text(const char *text, struct error *error) {
+    return check_single_setting(text, error) ? words_unquote_text(text, strlen(text), error) : NULL;
 }
 
-bool config_value_take(const char *after_name, enum setting_kind kind, char **value, struct error *error) {
-    take *takes = parser_of(kind);
-    const char *text = skip_sign(after_name);
-    size_t length = length_of_value(text, text == after_name ? ' ' : '=', takes != take_plain);
-    char *written = plain_trimmed(text, length);
-    bool good = takes(written, value, error);
-    free(written);
-    return good;
+/* Key and value can be quoted separately (`role = "web"`) or together (`"role = web"`). */
+static char *take_pair(const char *text, struct error *error) {
+    const char *equals = strchr(text, '=');
+    if (equals == NULL || word_is_quoted((struct word){text, strlen(text)})) {
+        char *whole = take_text(text, error);
+        char *pair = whole != NULL ? plain_pair(whole) : NULL;
+        free(whole);
+        return pair;
+    }
+    char *key = words_unquote_text(text, (size_t)(equals - text), error);
+    char *value = key != NULL ? take_text(equals + 1, error) : NULL;
+    char *pair = value != NULL ? plain_join_pair(key, value) : NULL;
+    free(key);
+    free(value);
+    return pair;
+}
+
+char *config_value_unquoted(const char *text) {
+    const size_t length = strlen(text);
+    return word_is_quoted((struct word){text, length}) ? memory_copy_part(text + 1, length - 2) : memory_copy(text);
+}
+
+/* Returns the value as a flag would have it, or NULL after an error. */
+static char *take_value(const char *text, enum setting_kind kind, struct error *error) {
+    if (kind == SETTING_PAIR_FUNCTION) {
+        return take_pair(text, error);
+    }
+    if (kind == SETTING_TEXT || kind == SETTING_TEXT_FUNCTION) {
+        return take_text(text, error);
+    }
+    const bool has_own_words = kind == SETTING_WORDS_FUNCTION || kind == SETTING_COMMAND_FUNCTION;
+    return has_own_words || check_single_setting(text, error) ? config_value_unquoted(text) : NULL;
 }
 
 /* ---- Lines ---- */
@@ -175,31 +87,13 @@ static bool is_comment(const char *line) {
     return *line == '#' || *line == ';' || strncmp(line, "//", 2) == 0;
 }
 
-/* ---- Lines ---- */
-
 /* Returns the length of the name, including any quotes around it. */
 static size_t name_length(const char *line) {
-    size_t at = 0;
-    for (size_t length; line[at] != '\0'; at += length) {
-        char plain = plain_at(line + at, &length);
-        if (strchr(" =:#", plain) != NULL && plain != '\0') {
-            break;
-        }
+    size_t length = 0;
+    while (strchr("=:", line[length]) == NULL && plain_blank_length(line + length) == 0) {
+        length++;
     }
-    return at;
-}
-
-/* The caller frees the name. */
-static char *copy_name(const char *text, size_t length) {
-    char *part = memory_copy_part(text, length), *name = plain_text(part);
-    free(part);
-    size_t from = strspn(name, "\"'"), to = strlen(name);
-    while (to > from && strchr("\"'", name[to - 1]) != NULL) {
-        to--;
-    }
-    memmove(name, name + from, to - from);
-    name[to - from] = '\0';
-    return name;
+    return length;
 }
 
 static bool check_utf8(const char *text, struct error *error) {
@@ -214,12 +108,9 @@ static bool check_utf8(const char *text, struct error *error) {
 
 /* A line may start with dashes, like a flag or a list item. */
 static const char *skip_dashes(const char *line) {
-    size_t length = 0;
-    do {
-        line += length;
-        line += plain_blanks(line);
-    } while (*line != '\0' && plain_at(line, &length) == '-');
-    return line;
+    line += plain_blanks(line);
+    line += plain_dashes(line);
+    return line + plain_blanks(line);
 }
 
 /* ---- Settings ---- */
@@ -236,16 +127,19 @@ static struct found_setting find_setting(const struct setting_groups *groups, co
     return found;
 }
 
-static bool read_value(const struct found_setting *found, void *values, const char *value, struct error *error) {
+/* Returns the value that the setting has got, which the caller frees, or NULL after an error. */
+static char *read_value(const struct found_setting *found, void *values, const char *written, struct error *error) {
     const struct setting *setting = found->setting;
-    if (*value == '\0' && setting->argument != NULL) {
-        return error_set(error, "%s needs a value: %s", setting->name, setting->argument);
-    }
-    if (!found_setting_read(found, values, value, error)) {
+    char *value = take_value(written, setting->kind, error);
+    if (value != NULL && *value == '\0' && setting->argument != NULL) {
+        error_set(error, "%s needs a value: %s", setting->name, setting->argument);
+    } else if (value == NULL || !found_setting_read(found, values, value, error)) {
         error_prefix(error, "%s: ", setting->name);
-        return false;
+    } else {
+        return value;
     }
-    return true;
+    free(value);
+    return NULL;
 }
 
 static bool read_line(const char *line, unsigned number, const struct setting_groups *groups, void *values,
@@ -254,16 +148,19 @@ static bool read_line(const char *line, unsigned number, const struct setting_gr
     if (*line == '\0' || is_comment(line)) {
         return true;
     }
-    size_t length = name_length(line);
-    char *name = copy_name(line, length), *value = NULL;
+    const size_t length = name_length(line);
+    char *name = words_unquote_text(line, length, error), *written = copy_value(line + length);
     struct found_setting found = {NULL, NULL};
-    bool good = check_utf8(name, error) && (found = find_setting(groups, name, error)).setting != NULL &&
-                config_value_take(line + length, found.setting->kind, &value, error) && check_utf8(value, error) &&
-                read_value(&found, values, value, error);
+    if (name != NULL && check_utf8(name, error) && check_utf8(written, error)) {
+        found = find_setting(groups, name, error);
+    }
+    char *value = found.setting != NULL ? read_value(&found, values, written, error) : NULL;
+    const bool good = value != NULL;
     if (good && observer != NULL) {
         observer->on_line(observer->context, found.setting, value, number);
     }
     free(name);
+    free(written);
     free(value);
     return good;
 }

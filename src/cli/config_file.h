@@ -1,23 +1,15 @@
 /* Configuration files with one setting per line, named like the command-line flag without its dashes: `members 100`,
  * `members = 100` or `members: 100`.
  *
- * Empty lines and comments, which start with #, are skipped. Quotes preserve spaces and # in a value. `selkie sim`
- * scenarios use this format. */
+ * Empty lines and comments are skipped. `selkie sim` scenarios use this format. */
 #ifndef SELKIE_CLI_CONFIG_FILE_H
 #define SELKIE_CLI_CONFIG_FILE_H
 
 #include "cli/setting.h"
 #include "cli/setting_groups.h"
 
-/* ---- Values ---- */
-
-/* Extracts a value of this kind from the text after the setting's name. The caller frees *value, even on error. */
-bool config_value_take(const char *after_name, enum setting_kind kind, char **value, struct error *error);
-
 /* Returns a copy of the text without its enclosing quotes, if any. The caller frees the copy. */
 char *config_value_unquoted(const char *text);
-
-/* ---- Lines ---- */
 
 /* Parses each line of a file into its setting's field in the struct `values`. An error message starts with the file
  * name and line number: `web.conf:3: members: "x" is not a whole number`. The path "-" means standard input. */

@@ -2,6 +2,7 @@
 #include "cli/setting.h"
 
 #include "cli/plain_text.h"
+#include "cli/words.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -179,10 +180,13 @@ bool setting_read(const struct setting *setting, void *values, const char *text,
     if (setting->kind >= SETTING_TEXT_FUNCTION) {
         return setting->read(values, setting, text, error);
     }
-    char *plain = plain_value(text);
-    bool good = setting->kind == SETTING_FUNCTION ? setting->read(values, setting, plain, error)
-                                                  : read_number(setting, values, plain, error);
-    free(plain);
+    char *joined = words_join(text, setting->kind == SETTING_EXPRESSION_FUNCTION ? ",@=:-." : ",", error);
+    if (joined == NULL) {
+        return false;
+    }
+    const bool good = setting->kind >= SETTING_FUNCTION ? setting->read(values, setting, joined, error)
+                                                        : read_number(setting, values, joined, error);
+    free(joined);
     return good;
 }
 

@@ -19,11 +19,12 @@ enum setting_kind {
     SETTING_SWITCH,            /* "yes" or "no"; the name alone means yes */
     SETTING_CHOICE,            /* one of `choices`; stored as its index */
     SETTING_TEXT,              /* a char array */
-    SETTING_FUNCTION,          /* `read` receives the value, normalised by plain_value (plain_text.h) */
-    SETTING_TEXT_FUNCTION,     /* `read` receives the value verbatim */
-    SETTING_WORDS_FUNCTION,    /* likewise, but a file has the value as for SETTING_FUNCTION */
-    SETTING_PAIR_FUNCTION,     /* likewise, for `KEY=VALUE`; in files, each part can be quoted */
-    SETTING_COMMAND_FUNCTION   /* likewise, for a program with arguments, which can have their own quotes */
+    SETTING_FUNCTION,          /* `read` receives a number, a name or a list of them, from words_join (words.h) */
+    SETTING_EXPRESSION_FUNCTION, /* likewise, for a value such as `10@20s,for=5s`, whose signs can have blanks around them */
+    SETTING_TEXT_FUNCTION,       /* `read` receives the value verbatim */
+    SETTING_WORDS_FUNCTION,      /* likewise, for a value with options, which `read` splits into words */
+    SETTING_PAIR_FUNCTION,       /* likewise, for `KEY=VALUE`; in files, each part can be quoted */
+    SETTING_COMMAND_FUNCTION /* likewise, for a program with arguments, which can have their own quotes */
 };
 
 struct setting {

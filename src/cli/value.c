@@ -80,6 +80,7 @@ static const struct unit duration_units[] = {
     {"s", 1000000},
     {"ms", 1000},
     {"us", 1},
+    {"\xc2\xb5s", 1}, /* with the micro sign, as charts print it */
     {"usec", 1},
     {"usecs", 1},
     {"microsecond", 1},

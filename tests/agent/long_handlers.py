@@ -46,7 +46,7 @@ def read(path):
 
 
 class Handlers(Case):
-    def test_a_filter_that_cannot_match_gets_a_warning(self):
+    def test_a_filter_that_cannot_match_is_refused(self):
         mistakes = {
             "service-failing:web*": "not a pattern",
             "member-join,event:deploy*": "event:deploy\\*: .*not a pattern",
@@ -58,14 +58,16 @@ class Handlers(Case):
         }
         good = ["*", "leader:*", "kv:", "event:deploy-web,event:deploy-db", "service:web:80", "member-join:zones=a,b"]
         config = self.agents.folder / "agent.conf"
-        config.write_text("".join(f"on {events}=/bin/true secret\n" for events in [*mistakes, *good]))
-        code, _, validation = _selkie.run("validate", "--socket", self.agents.folder / "socket", config)
-        self.assertEqual(code, 0, validation)
-        for text in validation, self.agents.start("--config", config).text():
-            for line, advice in enumerate(mistakes.values(), 1):
-                self.assertRegex(text, f"warning.*agent.conf:{line}: .*{advice}")
-            self.assertEqual(text.count("agent.conf:"), len(mistakes), text)
-            self.assertNotIn("secret", text)
+        agent = self.agents.start()
+        for events, advice in mistakes.items():
+            config.write_text(f"# the handler\non {events}=/bin/true secret\n")
+            for command in ("validate", "agent"):
+                code, _, err = _selkie.run(command, "--socket", self.agents.folder / "socket", "--config", config)
+                self.assertEqual((code, "secret" in err), (2, False), err)
+                self.assertRegex(err, f"agent.conf:2: .*{advice}")
+        self.assertIn("not a pattern", agent.run("monitor", "event:deploy*")[2])
+        config.write_text("".join(f"on {events}=/bin/true\n" for events in good))
+        self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", config)[0], 0)
 
     def test_a_handler_gets_what_happened_as_text(self):
         keep = self.program("keep")

@@ -165,10 +165,9 @@ class Checks(unittest.TestCase):
         self.wait_for_log(agent, f"{script}: the interpreter in its first line is missing, or that line has a Windows")
 
     def test_a_quote_without_its_end_is_named(self):
-        open_quotes = ("--check", "web='curl -fsS localhost", "--on", 'event="say hello')
-        agent = self.agents.start("--service", "web:1", *open_quotes)
-        self.assertIn("the check 'curl of the service web will fail: the closing quote is missing", agent.text())
-        self.assertIn('the handler "say will fail: the closing quote is missing', agent.text())
+        for flags in (("--check", "web='curl -fsS localhost"), ("--on", 'event=say "hello')):
+            code, _, err = _selkie.run("validate", "--service", "web:1", *flags)
+            self.assertEqual((code, "the closing quote is missing" in err), (2, True), err)
 
     def test_a_check_needs_a_service(self):
         for flags, complaint in (

@@ -8,6 +8,7 @@ import unittest
 
 import _agents
 import _loopback
+import _manual
 from _agents import _selkie, until
 
 
@@ -141,6 +142,36 @@ class Sources(Files):
         settings = re.findall(r"(?m)^  ([a-z-]+)", _selkie.run("help", "settings")[1])
         flags = re.findall(r"(?m)^  --([a-z-]+)", _selkie.run("help", "agent")[1])
         self.assertEqual([*settings, "config", "help"], flags)
+
+
+class Text(Files):
+    def test_the_values_of_the_manual_arrive_as_they_are_typed(self):
+        path = self.write("a.conf", _manual.block("docs/configuration.md", "tag team=Online Shop"))
+        agent = self.agents.start("--config", path)
+        self.assertEqual(agent.json("tags"), {"team": "Online Shop", "irc": "#ops"})
+        meta = {service["name"]: service.get("meta") or {} for service in agent.json("services")["services"]}
+        shop = {"lang": "C#", "team": "Online Shop", "owner": "O'Brien"}
+        self.assertEqual(meta, {"shop": shop, "mail": {"peers": "a:25,b:25"}, "imap": {}})
+        self.assertIn("a  b", agent.run("query", "echo", "a  b")[1])
+
+    def test_joined_files_with_any_line_endings_lose_no_line(self):
+        path = self.folder / "a.conf"
+        path.write_bytes("\ufeff# a\rtag a=1\r\ufefftag b=2\r\n\ufeff# b\rtag c=3\n".encode())
+        self.assertEqual(self.agents.start("--config", path).json("tags"), {"a": "1", "b": "2", "c": "3"})
+
+    def test_utf_16_is_refused_with_the_cause(self):
+        path = self.folder / "a.conf"
+        for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
+            path.write_bytes("name a\r\n# the end".encode(encoding) + b"\nkey missing.key\n")
+            code, err = self.validate(path)
+            self.assertEqual((code, "UTF-16" in err), (2, True), err)
+
+    def test_commands_refuse_latin_1(self):
+        agent, text = self.agents.start(), os.fsdecode(b"Z\xfcrich")
+        for words in (f"tags set city={text}", f"tags set {text}=1", f"drain --all --reason {text}"):
+            code, _, err = agent.run(*words.split())
+            self.assertEqual((code, "UTF-8" in err), (2, True), err)
+        self.assertEqual(agent.json("tags"), {})
 
 
 class Validate(Files):

@@ -240,7 +240,7 @@ class Instances(unittest.TestCase):
         self.assertIn("put tcp: or http:// before it", instances(agent)["web:2"]["reason"])
 
     def test_a_comma_in_the_query_of_a_check_starts_no_service(self):
-        agent = self.agents.start("--service", "web:1 check-path=/h?a=1,b:2, db:3 check-path=/h,api:4 tag=a,dns:5")
+        agent = self.agents.start("--service", "web:1 check-path=/h?a=1,b:2, db:3 check=tcp,api:4 tag=a, dns:5")
         names = sorted(one["id"] for one in agent.json("services")["services"])
         self.assertEqual(names, ["api:4", "db:3", "dns:5", "web:1"])
 

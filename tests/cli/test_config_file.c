@@ -84,22 +84,22 @@ TEST(a_line_has_a_name_and_a_value) {
 }
 
 TEST(comments_are_skipped) {
-    expect_notes("# x\n; x\n// x\nnote 1 # x\ntag#x\nnote http://x\n", "note[1]tag[]note[http://x]");
+    expect_notes("# x\n; x\n// x\nnote 1 # x\ntag #x\nnote http://x\n", "note[1]tag[]note[http://x]");
 }
 
 TEST(quotes_keep_spaces_and_signs) {
     expect_notes("note \" 1 # 2 \" # 3\nnote = 'x \"y\"'\nnote \"\"\nnote it's\n",
                  "note[ 1 # 2 ]note[x \"y\"]note[]note[it's]");
     expect_notes("note \"a --b c\"\n", "note[a --b c]");
-    expect_notes("note \xe2\x80\x9cx y\xe2\x80\x9d\n", "note[x y]"); /* typographic quotes */
+    expect_notes("note \"\xe2\x80\x9cx\xe2\x80\x9d\"\n", "note[\xe2\x80\x9cx\xe2\x80\x9d]"); /* curly quotes */
 }
 
-TEST(a_comment_begins_a_line_or_follows_a_space) {
-    expect_notes("note=#1\nnote web#1 #2\nnote a # \"b\"\nnote\t\"#1\"#2\n", "note[#1]note[web#1]note[a]note[#1]");
+TEST(a_comment_begins_only_at_the_start_of_a_word) {
+    expect_notes("note=#1\nnote web#1 #2\nnote a # \"b\"\nnote\t\"#1\" #2\n", "note[#1]note[web#1]note[a]note[#1]");
     expect_notes("label chan=web#1\nlabel chan=\"#ops\"\nlabel chan='a # b' # c\n",
                  "label[chan=web#1]label[chan=#ops]label[chan=a # b]");
     expect_notes("note say \"a # b\" # c\n", "note[say \"a # b\"]");
-    expect_notes("hosts a#b\n", "hosts[a]"); /* only texts can contain it */
+    expect_notes("hosts a#b #c\nrun x=a \"b # c\"d #e\n", "hosts[a#b]run[x=a \"b # c\"d]");
 }
 
 TEST(a_pair_has_no_spaces_around_its_sign) {
@@ -108,6 +108,7 @@ TEST(a_pair_has_no_spaces_around_its_sign) {
     expect_notes("label \"role\" = \"web\"\nlabel a = b = c\nlabel a=\nlabel a=it's\n",
                  "label[role=web]label[a=b = c]label[a=]label[a=it's]");
     expect_notes("label pad = \"  x \"\nlabel use='--force -f'\n", "label[pad=  x ]label[use=--force -f]");
+    expect_notes("label use = -f\n", "label[use=-f]");
 }
 
 TEST(a_command_keeps_its_dashes_and_quotes) {
@@ -147,6 +148,8 @@ TEST(each_value_goes_to_its_field) {
 
 /* ---- Errors ---- */
 
+#define TEXT_AFTER_QUOTE "text follows the closing quote: put the whole value in quotes that it does not have"
+
 static void expect_error(const char *text, const char *message) {
     struct values values = {.unrelated = 7};
     struct error error = {0};
@@ -156,15 +159,18 @@ static void expect_error(const char *text, const char *message) {
 
 TEST(an_error_names_the_file_and_the_line) {
     expect_error("note 1\n\nnote bad\nnote 2", "f:3: note: that is bad");
-    expect_error("note \"x", "f:1: the quote before \"x\" is not closed");
-    expect_error("note \"x\" y", "f:1: \"y\" follows the closing quote: the end of the line is expected");
+    expect_error("note \"x", "f:1: note: the closing quote is missing");
+    expect_error("note \"x\" y", "f:1: note: " TEXT_AFTER_QUOTE);
+    expect_error("note \"x\"#y", "f:1: note: " TEXT_AFTER_QUOTE);
+    expect_error("name \xe2\x80\x9cx\xe2\x80\x9d",
+                 "f:1: name: the value begins with a curly quote: straight quotes are expected around it");
     expect_error("note Z\xfcrich", "f:1: this line is not UTF-8: save the file in that encoding");
-    expect_error("workers 1 --quiet", "f:1: \"1 --quiet\": one setting per line is expected");
+    expect_error("workers 1 --quiet", "f:1: workers: unexpected \"--quiet\": one setting per line is expected");
     expect_error("workers", "f:1: workers needs a value: N");
     expect_error("hosts \"\"", "f:1: hosts needs a value: HOST");
-    expect_error("label a=b --label c=d", "f:1: \"b --label c=d\": one setting per line is expected");
-    expect_error("label a=\"b\" c", "f:1: \"c\" follows the closing quote: the end of the line is expected");
-    expect_error("label a=\"b", "f:1: the quote before \"b\" is not closed");
+    expect_error("label a=b --label=c", "f:1: label: unexpected \"--label\": one setting per line is expected");
+    expect_error("label a=\"b\" c", "f:1: label: " TEXT_AFTER_QUOTE);
+    expect_error("label a=\"b", "f:1: label: the closing quote is missing");
     expect_error("", "f: this file is empty: one setting per line is expected, see `selkie help serve`");
 }
 

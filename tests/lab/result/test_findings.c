@@ -1,7 +1,8 @@
 /* The sentences with which a report starts. */
 #include "lab/result/findings.h"
 
-#include "cli/plain_text.h"
+#include "cli/memory.h"
+#include "lab/chart/number.h"
 #include "lab/flags.h"
 #include "lab/run/run_sweep.h"
 
@@ -15,7 +16,8 @@
 static void expect_finding(const struct findings *findings, bool is_good, const char *sentence) {
     char all[FINDINGS_MAX * DESCRIPTION_SIZE] = "";
     for (unsigned i = 0; i < findings->count; i++) {
-        char *text = plain_text(findings->list[i].text);
+        char *text = memory_copy(findings->list[i].text);
+        number_text_to_ascii(text);
         bool is_same = strncmp(text, sentence, strlen(sentence)) == 0 && findings->list[i].is_good == is_good;
         strcat(strcat(all, text), "\n");
         free(text);

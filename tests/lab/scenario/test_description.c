@@ -1,6 +1,7 @@
 /* Scenarios as sentences, and as marks on a time axis. */
 #include "lab/flags.h"
 
+#include "lab/chart/number.h"
 #include "lab/page/event_marks.h"
 #include "lab/scenario/description.h"
 
@@ -11,16 +12,7 @@
 
 /* Numbers and units stay in one line in a browser; here that is an ordinary space. */
 static const char *plain(char *text) {
-    char *out = text;
-    for (const char *at = text; *at != '\0'; at++) {
-        if (at[0] == '\xc2' && at[1] == '\xa0') {
-            at++;
-            *out++ = ' ';
-        } else {
-            *out++ = *at;
-        }
-    }
-    *out = '\0';
+    number_text_to_ascii(text);
     return text;
 }
 

@@ -116,7 +116,7 @@ TEST(an_error_names_the_line) {
                  "group that was defined before is expected");
     expect_error("json", "f:1: json belongs on the command line, as --json");
     expect_error("probe_period 2s", "f:1: probe_period is set by \"set probe_period=VALUE\"");
-    expect_error("members 3 --crash 1@2s", "f:1: \"3 --crash 1@2s\": one setting per line is expected");
+    expect_error("members 3 --crash 1@2s", "f:1: members: unexpected \"--crash\": one setting per line is expected");
     expect_error("members 10.000", "f:1: members: \"10.000\" can mean 10000 or 10: write one of these");
 }
 
@@ -132,7 +132,7 @@ TEST(a_line_can_be_written_in_several_ways) {
          "members 1000\nduration 60s\nseed 1\n"},
         {"- members=1 000", "members 1000\nduration 60s\nseed 1\n"},
         {"duration 1m30s", "members 100\nduration 90s\nseed 1\n"},
-        {"latency 1 \xe2\x80\x93 3 ms\nloss 0,5 %", "members 100\nduration 60s\nloss 0.5%\nseed 1\n"},
+        {"latency 1 - 3 ms\nloss 0,5 %", "members 100\nduration 60s\nloss 0.5%\nseed 1\n"},
         {"crash 1,000 @ 20 s, FOR = 1,5 sec\nmembers 2e3",
          "members 2000\nduration 60s\ncrash 1000@20s,for=1500ms\nseed 1\n"},
         {"set: Probe-Period: 2 seconds", "members 100\nduration 60s\nset probe_period=2s\nseed 1\n"},
