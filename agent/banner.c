@@ -3,6 +3,7 @@
 #include "agent/base/address_text.h"
 #include "agent/base/line_queue.h"
 #include "agent/base/own_member.h"
+#include "base/host_port.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 
@@ -28,10 +29,9 @@ static void print_flag(FILE *out, const char *name, const char *value) {
 
 /* The default port can be omitted. */
 static void shorten(char *address) {
-    char usual[10], *colon = strrchr(address, ':');
-    snprintf(usual, sizeof usual, ":%u", SELKIE_UV_PORT);
-    if (address[0] != '[' && strcmp(colon, usual) == 0) {
-        *colon = '\0';
+    const struct host_port parts = host_port_split(address);
+    if (!parts.is_ipv6 && strtoul(parts.port, NULL, 10) == SELKIE_UV_PORT) {
+        address[parts.host_length] = '\0';
     }
 }
 
@@ -130,9 +130,8 @@ const char *banner_free_port(const struct agent_options *options, char bind[ADDR
     char text[SELKIE_INET_TEXT_SIZE];
     struct selkie_inet address;
     struct error ignored;
-    const bool is_only_port = options->bind[0] == ':' && options->bind[1] != ':';
     const bool has_ip =
-        options->bind[0] != '\0' && !is_only_port && address_text_read(options->bind, 0, &address, &ignored);
+        host_port_split(options->bind).host_length > 0 && address_text_read(options->bind, 0, &address, &ignored);
     if (has_ip) {
         selkie_inet_set_port(&address, 0);
     }

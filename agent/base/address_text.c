@@ -1,6 +1,7 @@
 #include "agent/base/address_text.h"
 
 #include "agent/base/redact.h"
+#include "base/host_port.h"
 #include "cli/memory.h"
 
 #include <stdio.h>
@@ -13,21 +14,13 @@
 
 enum { PORT_MAX = 65535, HOST_MAX = 253, INTERFACE_NAME_MAX = 15, TEXT_SIZE = 100 };
 
-const char *address_text_port(const char *address) {
-    const char *bracket = strrchr(address, ']'), *colon = strrchr(bracket != NULL ? bracket : address, ':');
-    bool is_bare_ipv6 = bracket == NULL && strchr(address, ':') != colon;
-    return colon != NULL && !is_bare_ipv6 ? colon + 1 : NULL;
-}
-
 bool address_text_read_port(const char *text, uint16_t *port, struct error *error) {
-    unsigned long number = text[strspn(text, DIGITS)] == '\0' ? strtoul(text, NULL, 10) : 0;
-    *port = (uint16_t)number;
-    return (number > 0 && number <= PORT_MAX) ||
+    return (host_port_read_port(text, port) && *port != 0) ||
            error_set(error, "\"%s\" is not a port: 1 to %d is expected", text, PORT_MAX);
 }
 
 bool address_text_check(const char *address, unsigned min, struct error *error) {
-    const char *port = address_text_port(address);
+    const char *port = host_port_split(address).port;
     if (port == NULL || port[0] == '\0' || port[strspn(port, DIGITS)] != '\0') {
         return true;
     }
@@ -37,18 +30,10 @@ bool address_text_check(const char *address, unsigned min, struct error *error) 
 }
 
 bool address_text_read(const char *given, unsigned port, struct selkie_inet *address, struct error *error) {
-    char text[TEXT_SIZE];
-    bool has_port = address_text_port(given) != NULL;
-    bool is_bare_ipv6 = !has_port && given[0] != '[' && strchr(given, ':') != NULL;
-    int length;
-    if (has_port) {
-        length = snprintf(text, sizeof text, "%s%s", given[0] == ':' ? "[::]" : "", given);
-    } else if (is_bare_ipv6) {
-        length = snprintf(text, sizeof text, "[%s]:%u", given, port);
-    } else {
-        length = snprintf(text, sizeof text, "%s:%u", given, port);
-    }
-    if (length < TEXT_SIZE && selkie_inet_parse(address, text)) {
+    struct selkie_inet read = {0};
+    selkie_inet_set_port(&read, (uint16_t)port);
+    if (host_port_read_address(given, &read)) {
+        *address = read;
         return true;
     }
     return error_set(error, "\"%s\" is not an address: expected one such as 10.0.0.5, 10.0.0.5:%u or [2001:db8::5]:%u",
@@ -65,7 +50,7 @@ static bool is_range(const char *text) {
     struct error ignored;
     const char *slash = strchr(text, '/');
     snprintf(ip, sizeof ip, "%.*s", (int)(slash - text), text);
-    if (address_text_port(ip) != NULL || !address_text_read(ip, 1, &address, &ignored)) {
+    if (host_port_split(ip).port != NULL || !address_text_read(ip, 1, &address, &ignored)) {
         return false;
     }
     const size_t digit_count = strspn(slash + 1, DIGITS);
@@ -97,10 +82,14 @@ bool address_text_check_filter(const char *text, struct error *error) {
 }
 
 const char *address_text_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]) {
-    size_t brackets = selkie_inet_format(address, text)[0] == '[';
-    size_t length = (size_t)(strrchr(text, ':') - text) - 2 * brackets;
-    memmove(text, text + brackets, length);
-    text[length] = '\0';
+    const struct host_port parts = host_port_split(selkie_inet_format(address, text));
+    memmove(text, parts.host, parts.host_length);
+    text[parts.host_length] = '\0';
+    return text;
+}
+
+const char *address_text_join(char *text, size_t size, const char *host, uint16_t port) {
+    snprintf(text, size, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
     return text;
 }
 

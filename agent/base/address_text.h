@@ -8,9 +8,6 @@
 
 #include <stddef.h>
 
-/* Returns the port of `10.0.0.5:7946` or `[::1]:7946`. NULL: there is none, as in ::1. */
-const char *address_text_port(const char *address);
-
 /* Parses a port, which must be the whole text and not 0. */
 bool address_text_read_port(const char *text, uint16_t *port, struct error *error);
 
@@ -26,6 +23,9 @@ bool address_text_check_filter(const char *text, struct error *error);
 
 /* Writes the IP address without port and brackets. Returns `text`. */
 const char *address_text_format_ip(const struct selkie_inet *address, char text[SELKIE_INET_TEXT_SIZE]);
+
+/* Writes HOST:PORT, with brackets around an IPv6 address. Returns `text`. */
+const char *address_text_join(char *text, size_t size, const char *host, uint16_t port);
 
 /* Returns the next item of a list of hosts separated by commas or white space, and advances *rest. NULL at the end. */
 const char *address_text_next(const char **rest, size_t *length);

@@ -3,6 +3,7 @@
 #include "agent/base/address_text.h"
 #include "agent/base/redact.h"
 #include "agent/supervisor/executable.h"
+#include "base/host_port.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -28,19 +29,18 @@ static bool is_text(const char *text, const char *known) {
     return text[0] != '\0' && text[strspn(text, known)] == '\0';
 }
 
-/* `[::1]` without the brackets. */
-static bool read_host(const char *text, char host[TARGET_HOST_SIZE], struct error *error) {
-    size_t length = strlen(text);
-    bool has_brackets = length > 2 && text[0] == '[' && text[length - 1] == ']';
-    if (has_brackets ? !is_text(text + 1, DIGITS LETTERS ":.%]") : !is_text(text, DIGITS LETTERS "-._")) {
-        return error_set(error, "\"%s\" is not a host: a name or an address is expected, as in localhost or [::1]",
-                         text);
-    }
+/* `parts` are those of `text`. */
+static bool read_host(const char *text, struct host_port parts, char host[TARGET_HOST_SIZE], struct error *error) {
+    const int length = (int)parts.host_length;
     if (length >= TARGET_HOST_SIZE) {
         return error_set(error, "a host name has at most %d bytes", TARGET_HOST_SIZE - 1);
     }
-    memcpy(host, text + has_brackets, length + 1 - has_brackets);
-    host[has_brackets ? length - 2 : length] = '\0';
+    snprintf(host, TARGET_HOST_SIZE, "%.*s", length, parts.host);
+    const bool has_brackets = parts.host != text;
+    if (!is_text(host, has_brackets ? DIGITS LETTERS ":.%" : DIGITS LETTERS "-._")) {
+        return error_set(error, "\"%s\" is not a host: a name or an address is expected, as in localhost or [::1]",
+                         host);
+    }
     return true;
 }
 
@@ -54,18 +54,17 @@ static bool read_host_port(struct target *target, const char *text, size_t lengt
     if (length == 0) {
         return true;
     }
-    char *host = memory_copy_part(text, length);
-    const char *port = address_text_port(host);
+    char *authority = memory_copy_part(text, length);
+    const struct host_port parts = host_port_split(authority);
     bool good = true;
     target->port = default_port;
-    if (port != NULL) {
-        good = address_text_read_port(port, &target->port, error);
-        host[port - host - 1] = '\0';
+    if (parts.port != NULL) {
+        good = address_text_read_port(parts.port, &target->port, error);
     } else if (default_port == 0) {
-        good = error_set(error, "\"%s\" has no port: tcp:HOST:PORT is expected", host);
+        good = error_set(error, "\"%s\" has no port: tcp:HOST:PORT is expected", authority);
     }
-    good = good && (host[0] == '\0' || read_host(host, target->host, error));
-    free(host);
+    good = good && (parts.host_length == 0 || read_host(authority, parts, target->host, error));
+    free(authority);
     return good;
 }
 
@@ -195,7 +194,7 @@ static bool read_grpc(struct target *target, const char *authority, struct error
         }
     }
     char *host = memory_copy_part(authority, length);
-    const bool is_complete = length == 0 || (address_text_port(host) != NULL && strchr(host, '@') == NULL);
+    const bool is_complete = length == 0 || (host_port_split(host).port != NULL && strchr(host, '@') == NULL);
     free(host);
     if (!is_complete) {
         return error_set(error, "a gRPC check needs HOST:PORT, or HOST:PORT/SERVICE");
@@ -301,9 +300,7 @@ void target_resolve(struct target *target, const struct target_instance *instanc
 }
 
 const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
-    bool is_ipv6 = strchr(target->host, ':') != NULL;
-    snprintf(text, TARGET_AUTHORITY_SIZE, is_ipv6 ? "[%s]:%u" : "%s:%u", target->host, target->port);
-    return text;
+    return address_text_join(text, TARGET_AUTHORITY_SIZE, target->host, target->port);
 }
 
 bool target_refuses_address(const struct sockaddr_storage *address) {
@@ -417,7 +414,7 @@ char *target_public_name(const struct target *target) {
 /* Returns true for `localhost:8080` and `10.0.0.5:8080/health`. */
 static bool looks_like_address(const char *word) {
     char *authority = memory_copy_part(word, strcspn(word, "/"));
-    const char *port = address_text_port(authority);
+    const char *port = host_port_split(authority).port;
     bool does = port != NULL && is_text(port, DIGITS);
     free(authority);
     return does;

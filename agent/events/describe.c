@@ -1,5 +1,6 @@
 #include "agent/events/describe.h"
 
+#include "agent/base/address_text.h"
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 
@@ -72,8 +73,7 @@ json_t *describe_services(const struct selkie_node_member *member) {
 
 json_t *describe_host_and_port(const char *host, uint16_t port) {
     char text[INSTANCE_HOST_SIZE + sizeof "[]:65535"];
-    snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
-    return port != 0 ? json_string(text) : json_null();
+    return port != 0 ? json_string(address_text_join(text, sizeof text, host, port)) : json_null();
 }
 
 json_t *describe_maintenance(const struct selkie_node_member *member) {

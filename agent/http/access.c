@@ -7,6 +7,7 @@
 #include "agent/http/access.h"
 
 #include "agent/http/respond.h"
+#include "base/host_port.h"
 
 #include <string.h>
 #include <strings.h>
@@ -17,17 +18,14 @@
     "Content-Security-Policy: frame-ancestors 'none'\r\n"                                                              \
     "Cross-Origin-Resource-Policy: same-origin\r\n"
 
+static bool has_name(struct host_port host, const char *name) {
+    return host.host_length == strlen(name) && strncasecmp(host.host, name, host.host_length) == 0;
+}
+
 static bool has_address_as_host(const struct http_request *request) {
-    const char *host = http_request_field(request, HTTP_HOST);
-    unsigned char address[16];
-    char text[INET6_ADDRSTRLEN] = "";
-    bool is_v6 = host[0] == '[';
-    size_t length = strcspn(host + is_v6, is_v6 ? "]" : ":");
-    if (length >= sizeof text) {
-        return false;
-    }
-    memcpy(text, host + is_v6, length);
-    return strcasecmp(text, "localhost") == 0 || uv_inet_pton(is_v6 ? AF_INET6 : AF_INET, text, address) == 0;
+    const struct host_port host = host_port_split(http_request_field(request, HTTP_HOST));
+    struct selkie_inet ignored;
+    return has_name(host, "localhost") || host_port_read_ip(host, &ignored);
 }
 
 /* A browser always sends a Host. Others in the local network can answer for a name without a dot, and so must not get
@@ -42,10 +40,8 @@ bool access_has_local_host(const struct http_request *request, bool is_loopback)
 
 /* Whoever controls the name can point it at 127.0.0.1, where a wildcard address listens too. */
 bool access_has_network_host(const struct http_request *request, const char *name) {
-    const char *host = http_request_field(request, HTTP_HOST);
-    const size_t length = strcspn(host, ":");
     struct selkie_inet local;
-    if (length != strlen(name) || strncasecmp(host, name, length) != 0) {
+    if (!has_name(host_port_split(http_request_field(request, HTTP_HOST)), name)) {
         return false;
     }
     return http_request_local_address(request, &local) && !selkie_inet_is_loopback(&local);

@@ -1,6 +1,7 @@
 #include "agent/http/tcp_socket.h"
 
 #include "agent/base/address_text.h"
+#include "base/host_port.h"
 #include "cli/platform/sockets.h"
 
 #include <errno.h>
@@ -69,8 +70,9 @@ int tcp_socket_open(const char *text, unsigned port, struct selkie_inet *bound, 
     if (!address_text_read(text, port, bound, error)) {
         return -1;
     }
+    const bool is_only_port = host_port_split(text).host_length == 0;
     int file = listen_at(bound);
-    if (file < 0 && socket_lacks_family(errno) && text[0] == ':' && text[1] != ':') { /* all addresses, without IPv6 */
+    if (file < 0 && socket_lacks_family(errno) && is_only_port) { /* all addresses, without IPv6 */
         char ipv4[TEXT_SIZE];
         snprintf(ipv4, sizeof ipv4, "0.0.0.0%s", text);
         (void)address_text_read(ipv4, port, bound, error);

@@ -7,9 +7,9 @@
 #include "agent/base/text_copy.h"
 #include "agent/instances/instance.h"
 #include "base/fnv.h"
+#include "base/host_port.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -75,12 +75,10 @@ bool instance_text_is_valid(const char *text) {
 
 /* ---- Parsing ---- */
 
-/* Parses an IP address into id->address, or a host name into id->host. selkie_inet_parse needs a port, so this appends
- * port 1. The caller sets the real port afterwards. */
-static bool read_host(struct instance_id *id, const char *text, size_t length, struct error *error) {
-    char with_port[INSTANCE_ID_SIZE];
-    snprintf(with_port, sizeof with_port, "%.*s:1", (int)length, text);
-    if (selkie_inet_parse(&id->address, with_port)) {
+/* Parses an IP address into id->address, or a host name into id->host. `parts` are those of `text`. */
+static bool read_host(struct instance_id *id, const char *text, struct host_port parts, struct error *error) {
+    const size_t length = parts.port != NULL ? (size_t)(parts.port - 1 - text) : strlen(text); /* with brackets */
+    if (parts.port != NULL && host_port_read_ip(parts, &id->address)) {
         if (selkie_inet_member_validate(&id->address) != NULL) {
             return error_set(error, "clients cannot connect to %.*s: leave the address out to use that of the member",
                              (int)length, text);
@@ -92,21 +90,21 @@ static bool read_host(struct instance_id *id, const char *text, size_t length, s
         return error_set(error, "\"%.*s\" is not a host name or an IP address, such as 172.17.0.2 or [2001:db8::5]",
                          (int)length, text);
     }
-    id->address = (struct selkie_inet){0};
     memcpy(id->host, text, length);
     return true;
 }
 
 /* Parses PORT or HOST:PORT. */
 static bool read_address(struct instance_id *id, const char *text, struct error *error) {
-    const char *colon = strrchr(text, ':');
-    const char *port_text = colon != NULL ? colon + 1 : text;
+    const struct host_port parts = host_port_split(text);
+    const char *port_text = parts.port != NULL ? parts.port : text;
+    const bool has_host = parts.port != NULL || parts.is_ipv6;
     uint16_t port = 0;
-    id->has_no_port = strcmp(port_text, NO_PORT) == 0;
-    if (!id->has_no_port && !address_text_read_port(port_text, &port, error)) {
+    if (has_host && !read_host(id, text, parts, error)) {
         return false;
     }
-    if (colon != NULL && !read_host(id, text, (size_t)(colon - text), error)) {
+    id->has_no_port = strcmp(port_text, NO_PORT) == 0;
+    if (!id->has_no_port && !address_text_read_port(port_text, &port, error)) {
         return false;
     }
     selkie_inet_set_port(&id->address, port);

@@ -5,6 +5,7 @@
 
 #include "agent/base/text_copy.h"
 #include "base/fnv.h"
+#include "base/host_port.h"
 #include "base/utf8.h"
 #include "cli/memory.h"
 #include "selkie/bytes.h"
@@ -40,13 +41,8 @@ bool record_is_entry(const struct selkie_kv_entry *entry) {
 
 /* Returns false if the host is a name, is empty, or is an IP address that no member can have. */
 static bool parse_host(struct selkie_inet *address, const char *host) {
-    /* The parser needs a port, and brackets around an IPv6 address. */
-    char text[RECORD_HOST_MAX + sizeof "[]:1"];
-    const bool is_ipv6 = strchr(host, ':') != NULL;
-    char *start = stpcpy(text, is_ipv6 ? "[" : "");
-    text_copy(start, RECORD_HOST_MAX + 1, host);
-    (void)stpcpy(start + strlen(start), is_ipv6 ? "]:1" : ":1");
-    return selkie_inet_parse(address, text) && selkie_inet_member_validate(address) == NULL;
+    const struct host_port parts = host_port_split(host);
+    return parts.port == NULL && host_port_read_ip(parts, address) && selkie_inet_member_validate(address) == NULL;
 }
 
 struct instance_id record_identity(const struct instance_record *record) {

@@ -3,6 +3,9 @@
  * underscore. */
 #include "agent/tls/name.h"
 
+#include "base/host_port.h"
+#include "base/minmax.h"
+
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <openssl/x509v3.h>
@@ -16,9 +19,9 @@ static size_t length_without_final_dot(const char *text, size_t length) {
 
 struct tls_name tls_name_read(const char *host) {
     struct tls_name name = {.address_size = 0};
-    const bool has_brackets = host[0] == '[';
-    const char *start = has_brackets ? host + 1 : host;
-    const size_t length = length_without_final_dot(start, strcspn(start, has_brackets ? "]%" : ":"));
+    const struct host_port parts = host_port_split(host);
+    const char *start = parts.host;
+    const size_t length = length_without_final_dot(start, min_size(parts.host_length, strcspn(start, "%")));
     for (size_t i = 0; i < length && i + 1 < sizeof name.text; i++) {
         name.text[i] = (char)tolower((unsigned char)start[i]);
     }

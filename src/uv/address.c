@@ -1,44 +1,10 @@
 #include "uv/address.h"
 
-#include <stdio.h>
-#include <string.h>
-
-enum { TEXT_SIZE = 80 };
-
-/* ---- Parsing ---- */
-
-/* Normalizes an address for selkie_inet_parse: adds the default port, and brackets around IPv6. */
-static int complete(char text[TEXT_SIZE], const char *given, unsigned port) {
-    const char *colon = strchr(given, ':'), *bracket = strchr(given, ']');
-    if (given[0] == '[') {
-        return bracket != NULL && bracket[1] == '\0' ? snprintf(text, TEXT_SIZE, "%s:%u", given, port)
-                                                     : snprintf(text, TEXT_SIZE, "%s", given);
-    }
-    if (colon == NULL) {
-        return snprintf(text, TEXT_SIZE, "%s:%u", given, port);
-    }
-    if (strchr(colon + 1, ':') != NULL) {
-        return snprintf(text, TEXT_SIZE, "[%s]:%u", given, port);
-    }
-    return snprintf(text, TEXT_SIZE, "%s%s", given[0] == ':' ? "0.0.0.0" : "", given);
-}
+#include "base/host_port.h"
 
 bool address_read(struct selkie_inet *address, const char *text) {
-    char whole[TEXT_SIZE];
-    struct selkie_inet read;
-    int length = complete(whole, text, selkie_inet_port(address));
-    if (length >= TEXT_SIZE || !selkie_inet_parse(&read, whole)) {
-        return false;
-    }
-    if (text[0] == ':' && text[1] != ':') {
-        selkie_inet_set_port(address, selkie_inet_port(&read));
-    } else {
-        *address = read;
-    }
-    return true;
+    return host_port_read_address(text, address);
 }
-
-/* ---- Classification ---- */
 
 bool address_is_link_local(const struct selkie_inet *address) {
     return address->ip[0] == 0xfe && (address->ip[1] & 0xc0) == 0x80;

@@ -1,14 +1,12 @@
 #include "uv/hosts.h"
 
 #include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/host_port.h"
 #include "selkie/selkie.h"
 
 #define SEPARATORS ", \t\r\n\"" /* includes quotes, so that a JSON array parses too */
-
-enum { PORT_MAX = 65535 };
 
 /* Members must sample different hosts. If the system has no random bytes, the node has not started either. */
 void hosts_init(struct hosts *hosts) {
@@ -36,36 +34,20 @@ void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t po
     }
 }
 
-/* Splits off the port, if any. Returns false if the port is invalid. */
-static bool read_port(const char *host, size_t *length, uint16_t *port) {
-    const char *end = host + *length, *colon = end;
-    while (colon > host && colon[-1] != ':' && colon[-1] != ']') {
-        colon--;
-    }
-    *port = 0;
-    if (colon == host || colon[-1] == ']') {
-        return true; /* there is no port */
-    }
-    if (host[0] != '[' && memchr(host, ':', (size_t)(colon - 1 - host)) != NULL) {
-        return true; /* an IPv6 address without brackets, and so without a port */
-    }
-    char *rest;
-    unsigned long number = strtoul(colon, &rest, 10);
-    *length = (size_t)(colon - 1 - host);
-    *port = (uint16_t)number;
-    return rest == end && number > 0 && number <= PORT_MAX;
-}
-
-static void read_host(struct hosts *hosts, const char *host, size_t length) {
-    uint16_t port;
-    if (!read_port(host, &length, &port)) {
+static void read_host(struct hosts *hosts, const char *word, size_t length) {
+    char text[HOST_SIZE + sizeof "[]:65535"] = "";
+    if (length >= sizeof text) {
         return;
     }
-    if (length == 1 && strchr("[]", host[0]) != NULL) { /* a bracket of a JSON array */
+    memcpy(text, word, length);
+    const struct host_port parts = host_port_split(text);
+    uint16_t port = 0;
+    if (parts.port != NULL && (!host_port_read_port(parts.port, &port) || port == 0)) {
         return;
     }
-    bool has_brackets = length >= 2 && host[0] == '[' && host[length - 1] == ']';
-    hosts_add(hosts, host + has_brackets, has_brackets ? length - 2 : length, port);
+    if (strspn(parts.host, "[]") < parts.host_length) { /* not the brackets of a JSON array */
+        hosts_add(hosts, parts.host, parts.host_length, port);
+    }
 }
 
 void hosts_read(struct hosts *hosts, const char *text) {

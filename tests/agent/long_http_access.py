@@ -57,7 +57,8 @@ class RemoteClients(unittest.TestCase):
 
     def test_dns_rebinding_is_refused(self):
         agent = self.agents.start("--http", "127.0.0.1:0")
-        for host in ("pages.example:9746", "127.0.0.1.pages.example", "localhost.pages.example", "[pages.example]", ""):
+        names = "pages.example:9746", "127.0.0.1.pages.example", "localhost.pages.example", "[pages.example]", ""
+        for host in *names, "[::1].pages.example", "localhost:80:80":
             self.assertEqual(self.ask(agent, "/v1/members", Host=host)[0], 403, host)
             self.assertEqual(self.ask(agent, "/metrics", Host=host)[0], 200, host)
         for host in ("localhost", "LOCALHOST:80", "127.0.0.1", "[::1]:9746", "10.0.0.5:80"):

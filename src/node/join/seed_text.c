@@ -1,47 +1,17 @@
 #include "node/join/seed_text.h"
 
-#include <stdio.h>
 #include <string.h>
+
+#include "base/host_port.h"
 
 #define SEPARATORS ", \t\r\n"
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-/* Parses a port, which must be the whole text. */
-static bool read_port(const char *text, uint16_t *port) {
-    unsigned long value = 0;
-    size_t digits = strspn(text, DIGITS);
-    if (digits == 0 || digits > 5 || text[digits] != '\0') {
-        return false;
-    }
-    for (size_t i = 0; i < digits; i++) {
-        value = value * 10 + (unsigned long)(text[i] - '0');
-    }
-    *port = (uint16_t)value;
-    return value >= 1 && value <= UINT16_MAX;
-}
-
-/* An IPv6 address without brackets, and so without a port. */
-static bool is_bare_v6(const char *text) {
-    return text[0] != '[' && strchr(text, ':') != strrchr(text, ':');
-}
-
-/* If the text ends with `:PORT`, cuts that off and parses it. Otherwise leaves *port as it is. Returns false if the
- * port is invalid. */
-static bool split_port(char *text, uint16_t *port) {
-    char *bracket = strrchr(text, ']');
-    char *colon = strrchr(bracket != NULL ? bracket : text, ':');
-    if (colon == NULL) {
-        return true;
-    }
-    *colon = '\0';
-    return read_port(colon + 1, port);
-}
-
 static bool is_name(const char *host) {
     size_t size = strlen(host);
-    return size > 0 && strspn(host, LETTERS DIGITS "-._") == size &&
-           strspn(host, DIGITS ".") != size; /* only digits and dots: a mistyped IPv4 address */
+    const bool is_plain = size > 0 && strspn(host, LETTERS DIGITS "-._") == size;
+    return is_plain && strspn(host, DIGITS ".") != size; /* only digits and dots: a mistyped IPv4 address */
 }
 
 /* Returns true for `srv:NAME` or `find:NAME`. A number is not a name, so `srv:7946` is the host `srv` with a port. */
@@ -57,11 +27,9 @@ static bool is_source(const char *text) {
 }
 
 /* Parses one seed, and returns false if it is invalid. A *source* (`srv:NAME`, `find:NAME`) is resolved as a whole, and
- * provides its own ports. Anything else is an IP address or a name, with an optional port. This cuts the port off
- * `text`. */
-static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed) {
-    char address[SEED_HOST_SIZE + sizeof "[]:65535"];
-    bool lacks_brackets = is_bare_v6(text);
+ * provides its own ports. Anything else is an IP address or a name, with an optional port. */
+static bool parse_seed(const char *text, uint16_t default_port, struct seed_text *seed) {
+    const struct host_port parts = host_port_split(text);
     *seed = (struct seed_text){.port = default_port};
     memcpy(seed->text, text, strlen(text) + 1);
     seed->is_lan = strcmp(text, "lan") == 0;
@@ -70,17 +38,17 @@ static bool parse_seed(char *text, uint16_t default_port, struct seed_text *seed
         memcpy(seed->host, text, strlen(text) + 1);
         return true;
     }
-    if (!lacks_brackets && !split_port(text, &seed->port)) {
+    if (parts.port != NULL && (!host_port_read_port(parts.port, &seed->port) || seed->port == 0)) {
         return false;
     }
-    seed->has_default_port = !seed->is_lan && strcmp(text, seed->text) == 0; /* split_port has removed nothing */
-    snprintf(address, sizeof address, lacks_brackets ? "[%s]:%u" : "%s:%u", text, (unsigned)seed->port);
-    seed->is_address = selkie_inet_parse(&seed->address, address);
+    seed->has_default_port = !seed->is_lan && parts.port == NULL;
+    seed->is_address = host_port_read_ip(parts, &seed->address);
     if (seed->is_address) {
+        selkie_inet_set_port(&seed->address, seed->port);
         return selkie_inet_member_validate(&seed->address) == NULL;
     }
-    memcpy(seed->host, text, strlen(text) + 1);
-    return is_name(text);
+    memcpy(seed->host, parts.host, parts.host_length);
+    return !parts.is_ipv6 && is_name(seed->host);
 }
 
 int seed_text_next(const char **text, uint16_t default_port, struct seed_text *seed) {

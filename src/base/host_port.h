@@ -1,0 +1,79 @@
+/* HOST:PORT as people write it. The node, its hosts and the programs use this file, so it has no object file. */
+#ifndef SELKIE_BASE_HOST_PORT_H
+#define SELKIE_BASE_HOST_PORT_H
+
+#include "base/memory.h"
+#include "selkie/inet.h"
+
+/* Points into the text that was split. */
+struct host_port {
+    const char *host; /* without its brackets, and not terminated */
+    size_t host_length;
+    const char *port; /* the rest of the text after the colon, or NULL if there is no port */
+    bool is_ipv6;     /* the host is written like an IPv6 address: it has brackets or colons */
+};
+
+/* Validates nothing. An IPv6 address without brackets has no port. */
+static inline struct host_port host_port_split(const char *text) {
+    struct host_port parts = {.host = text};
+    size_t length = 0, colons = 0;
+    for (; text[length] != '\0'; length++) {
+        if (text[length] == ':') {
+            const bool follows_bracket = length > 0 && text[length - 1] == ']';
+            parts.port = colons == 0 || follows_bracket ? text + length + 1 : NULL;
+            colons++;
+        } else if (text[length] == ']') {
+            parts.port = NULL;
+        }
+    }
+    parts.host_length = parts.port != NULL ? (size_t)(parts.port - 1 - text) : length;
+    parts.is_ipv6 = colons > (parts.port != NULL ? 1u : 0u);
+    if (parts.host_length > 2 && text[0] == '[' && text[parts.host_length - 1] == ']') {
+        parts.host++;
+        parts.host_length -= 2;
+        parts.is_ipv6 = true;
+    }
+    return parts;
+}
+
+/* Parses a decimal number from 0 to 65535, which must be the whole text. */
+static inline bool host_port_read_port(const char *text, uint16_t *port) {
+    uint32_t number = 0;
+    const char *at = text;
+    for (; *at >= '0' && *at <= '9' && number <= UINT16_MAX; at++) {
+        number = number * 10 + (uint32_t)(*at - '0');
+    }
+    if (at == text || *at != '\0' || number > UINT16_MAX) {
+        return false;
+    }
+    *port = (uint16_t)number;
+    return true;
+}
+
+/* Parses only the host. Returns false if it is not an IP address. The port of the result is 1, which members can have. */
+static inline bool host_port_read_ip(struct host_port parts, struct selkie_inet *address) {
+    char text[SELKIE_INET_TEXT_SIZE] = "[";
+    if (parts.host_length + sizeof "[]:1" > sizeof text) {
+        return false;
+    }
+    memcpy(text + 1, parts.host, parts.host_length);
+    memcpy(text + 1 + parts.host_length, parts.is_ipv6 ? "]:1" : ":1\0", sizeof "]:1");
+    return selkie_inet_parse(address, parts.is_ipv6 ? text : text + 1);
+}
+
+/* Parses "IP", "IP:PORT" or ":PORT". The omitted part keeps its value in *address, which a failure leaves unchanged. */
+static inline bool host_port_read_address(const char *text, struct selkie_inet *address) {
+    const struct host_port parts = host_port_split(text);
+    uint16_t port = selkie_inet_port(address);
+    if (parts.port != NULL && !host_port_read_port(parts.port, &port)) {
+        return false;
+    }
+    const bool is_only_port = parts.port != NULL && parts.host_length == 0;
+    if (!is_only_port && !host_port_read_ip(parts, address)) {
+        return false;
+    }
+    selkie_inet_set_port(address, port);
+    return true;
+}
+
+#endif
