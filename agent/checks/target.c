@@ -41,6 +41,10 @@ static bool read_host(const char *text, struct host_port parts, char host[TARGET
         return error_set(error, "\"%s\" is not a host: a name or an address is expected, as in localhost or [::1]",
                          host);
     }
+    if (host_port_is_mistyped_ip(host, parts.host_length)) {
+        return error_set(
+            error, "\"%s\" is not an IP address: four numbers from 0 to 255 without leading zeros are expected", host);
+    }
     return true;
 }
 

@@ -25,10 +25,8 @@ struct tls_name tls_name_read(const char *host) {
     for (size_t i = 0; i < length && i + 1 < sizeof name.text; i++) {
         name.text[i] = (char)tolower((unsigned char)start[i]);
     }
-    const in_addr_t v4 = inet_addr(name.text); /* like the resolver, it reads 127.1 too */
-    if (v4 != (in_addr_t)-1) {
-        memcpy(name.address, &v4, sizeof v4);
-        name.address_size = sizeof v4;
+    if (inet_pton(AF_INET, name.text, name.address) == 1) {
+        name.address_size = sizeof(struct in_addr);
     } else if (inet_pton(AF_INET6, name.text, name.address) == 1) {
         name.address_size = sizeof name.address;
     }

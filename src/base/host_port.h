@@ -76,4 +76,33 @@ static inline bool host_port_read_address(const char *text, struct selkie_inet *
     return true;
 }
 
+/* Returns true if the host has only dots and numbers, decimal or with 0x. It is then an IPv4 address or a mistake, but
+ * never a name. */
+static inline bool host_port_is_numeric(const char *host, size_t length) {
+    size_t label_start = 0;
+    bool is_hexadecimal = false;
+    for (size_t i = 0; i < length; i++) {
+        const char c = host[i];
+        const bool is_hexadecimal_letter = (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+        const bool is_digit = (c >= '0' && c <= '9') || (is_hexadecimal && is_hexadecimal_letter);
+        if (c == '.') {
+            label_start = i + 1;
+            is_hexadecimal = false;
+        } else if ((c == 'x' || c == 'X') && i == label_start + 1 && host[label_start] == '0') {
+            is_hexadecimal = true;
+        } else if (!is_digit) {
+            return false;
+        }
+    }
+    return length > 0;
+}
+
+/* Returns true if the host is numeric, but not an IP address. Such a host must never reach the resolver, which reads
+ * 10.0.0.010 as 10.0.0.8, and also takes 127.1, 0x7f.1 and 2130706433 for addresses. */
+static inline bool host_port_is_mistyped_ip(const char *host, size_t length) {
+    struct selkie_inet ignored;
+    return host_port_is_numeric(host, length) &&
+           !host_port_read_ip((struct host_port){.host = host, .host_length = length}, &ignored);
+}
+
 #endif

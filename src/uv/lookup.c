@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host_port.h"
 #include "base/list.h"
 #include "platform/threads.h"
 #include "uv/address.h"
@@ -65,16 +66,17 @@ static void keep_addresses(struct lookup *lookup, const struct addrinfo *found, 
 
 static void resolve_host(struct lookup *lookup, const struct host *host) {
     struct addrinfo hints = {.ai_family = lookup->family, .ai_socktype = SOCK_DGRAM}, *found = NULL;
-    bool is_number = host->name[strspn(host->name, "0123456789")] == '\0'; /* 500 would parse as 0.0.1.244 */
-    int error = is_number ? EAI_NONAME : getaddrinfo(host->name, NULL, &hints, &found);
+    const bool is_mistyped = host_port_is_mistyped_ip(host->name, strlen(host->name));
+    const int error = is_mistyped ? EAI_NONAME : getaddrinfo(host->name, NULL, &hints, &found);
     if (error == 0) {
         keep_addresses(lookup, found, host->port);
         freeaddrinfo(found);
     } else if (lookup->error == NULL) {
+        const char *why = is_mistyped ? "an IP address has four numbers without leading zeros" : gai_strerror(error);
         if (lookup->is_list) {
-            snprintf(lookup->reason, sizeof lookup->reason, "%s: %s", host->name, gai_strerror(error));
+            snprintf(lookup->reason, sizeof lookup->reason, "%s: %s", host->name, why);
         } else {
-            snprintf(lookup->reason, sizeof lookup->reason, "%s", gai_strerror(error));
+            snprintf(lookup->reason, sizeof lookup->reason, "%s", why);
         }
         lookup->error = lookup->reason;
     }

@@ -57,7 +57,7 @@ class SeedCommands(unittest.TestCase):
     def test_an_invalid_host_is_named(self):
         agent = self.start("--join", "exec:echo 500 404")
         until(lambda: self.seed(agent)["error"], agent)
-        self.assertRegex(self.seed(agent)["error"], "^500: [A-Z]")
+        self.assertRegex(self.seed(agent)["error"], "^500: an IP address has four numbers")
 
     def test_programs_that_make_no_sense(self):
         for program, error in (

@@ -210,9 +210,9 @@ class Site(unittest.TestCase):
 
 class Steps(Site):
     def test_checks(self):
-        """The agent's own trouble fails no service. The resolver reads 127.1 without a network."""
+        """The agent's own trouble fails no service. failing_calls.c resolves loopback.test."""
         server = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=1000))
-        targets = "true", f"tcp:127.1:{server.getsockname()[1]}", f"http://{self.peer_http}/healthz"
+        targets = "true", f"tcp:loopback.test:{server.getsockname()[1]}", f"http://{self.peer_http}/healthz"
 
         def step(number):
             checks = (f"check c{number}=every=100ms timeout=1m failures=1 {target}" for target in targets)

@@ -51,3 +51,17 @@ TEST(the_longest_ip_address_is_read_and_a_longer_host_is_not) {
         assert_false(host_port_read_ip(host_port_split(host), &address));
     }
 }
+
+TEST(numbers_that_are_no_ip_address_are_mistyped) {
+    static const char *const mistyped[] = {"10.0.0.010", "10.0.0.08",  "10.0.0.256", "10.0.0.5.",  "127.1",
+                                           "0",          "2130706433", "0x7f.1",     "0X7F000001", "10.0.0.0xa"};
+    static const char *const others[] = {
+        "10.0.0.10", "0.0.0.0", "::1", "",     "web.1",        "1.db",       "0x7g",
+        "0xa.b",     "00x1",    "1x1", "beef", "3f2a91c07b1e", "10-0-0-010", "10.0.0.010.example"};
+    for (size_t i = 0; i < sizeof mistyped / sizeof *mistyped; i++) {
+        assert_true(host_port_is_mistyped_ip(mistyped[i], strlen(mistyped[i])));
+    }
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        assert_false(host_port_is_mistyped_ip(others[i], strlen(others[i])));
+    }
+}

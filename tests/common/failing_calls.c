@@ -198,7 +198,18 @@ PLAIN(fork, EAGAIN)
 PLAIN(execvp, ENOMEM)
 WRAP(opendir, fails("opendir", text_of(a), ENFILE), 0)
 WRAP(pthread_create, fails("pthread_create", "", EAGAIN), EAGAIN)
-WRAP(getaddrinfo, fails("getaddrinfo", "", ENFILE), EAI_SYSTEM)
+
+/* This resolves the name loopback.test without a network. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai) {
+    int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
+    const void *symbol = dlsym(RTLD_NEXT, "getaddrinfo");
+    memcpy(&real, &symbol, sizeof real);
+    if (is_armed() && fails("getaddrinfo", "", ENFILE)) {
+        return EAI_SYSTEM;
+    }
+    const bool is_loopback = name != NULL && strcmp(name, "loopback.test") == 0;
+    return real(is_loopback ? "127.0.0.1" : name, service, req, pai);
+}
 
 /* libuv aborts if it cannot make the pipe of its first loop, so only the program's own pipes fail. */
 WRAP(uv_pipe, is_in_program(__builtin_return_address(0)) && fails("pipe", "", ENFILE), -ENFILE)

@@ -170,7 +170,7 @@ class Servers(CaseWithAgent):
         self.expect(WRONG_NAME, server, "https://other.test", host="shop.test")
         self.expect(WRONG_NAME, server, "https://localhost")
         self.expect(WRONG_NAME, self.serve(host="127.0.0.2"), "https://127.0.0.2")
-        self.expect(PASSES, server, "https://127.1")
+        self.expect(WRONG_NAME, server, "https://localhost", host="127.1")
         self.expect(PASSES, self.serve(host="::1"), "https://[::1]")
         self.expect(PASSES, self.serve(host="::1"), "https://localhost", host="shop.test")  # 127.0.0.1 refuses
 

@@ -10,8 +10,7 @@
 
 static bool is_name(const char *host) {
     size_t size = strlen(host);
-    const bool is_plain = size > 0 && strspn(host, LETTERS DIGITS "-._") == size;
-    return is_plain && strspn(host, DIGITS ".") != size; /* only digits and dots: a mistyped IPv4 address */
+    return size > 0 && strspn(host, LETTERS DIGITS "-._") == size && !host_port_is_numeric(host, size);
 }
 
 /* Returns true for `srv:NAME` or `find:NAME`. A number is not a name, so `srv:7946` is the host `srv` with a port. */
