@@ -19,12 +19,13 @@ struct result {
     bool has_passed;
 };
 
-static void on_ended(void *context, enum health_result outcome, const char *error) {
+static void on_ended(void *context, enum health_result outcome, const char *error, const char *quote) {
     FUZZ_MUST((outcome == RESULT_PASSED) == (error == NULL));
     struct result *result = context;
     result->count++;
     result->has_passed = error == NULL;
     FUZZ_MUST(error == NULL || (error[0] != '\0' && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL));
+    FUZZ_MUST(strstr(quote, SECRET) == NULL && strpbrk(quote, "\r\n") == NULL);
 }
 
 /* The path becomes part of a request, so it must not be able to end its line. */

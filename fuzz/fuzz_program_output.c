@@ -17,10 +17,11 @@ static void on_log(void *context, enum selkie_log_level level, const char *time,
     }
 }
 
-static void on_check_ended(void *context, enum health_result outcome, const char *error) {
+static void on_check_ended(void *context, enum health_result outcome, const char *error, const char *quote) {
     FUZZ_MUST((outcome == RESULT_PASSED) == (error == NULL));
     (void)context;
     FUZZ_MUST(error != NULL && strstr(error, SECRET) == NULL && strpbrk(error, "\r\n") == NULL);
+    FUZZ_MUST(strstr(quote, SECRET) == NULL && strpbrk(quote, "\r\n") == NULL);
 }
 
 static void on_handler_ended(void *run, const struct program_end *end) {

@@ -41,6 +41,7 @@ struct check {
     bool is_counted;         /* in the named_count of the host */
     bool is_closed;          /* the timer */
     char *reason;            /* of the last failure or warning, or NULL */
+    char *quoting_reason;    /* the same as REASON_WITH_QUOTE; only valid with a reason */
 };
 
 /* Starts a check that has its target. `old` had the same ID, and may be NULL. */

@@ -7,9 +7,10 @@
 
 #include <uv.h>
 
-/* Called once, later. Unless the result is RESULT_PASSED, `failure` is the reason, and may quote the service.
- * Otherwise it is NULL, or says why the result proves little. */
-typedef void check_ended(void *context, enum health_result result, const char *failure);
+/* Called once, later. Unless the result is RESULT_PASSED, `failure` is the reason. Otherwise it is NULL, or says why
+ * the result proves little. The whole cluster sees that text, so it never has a word of the service or the program.
+ * `quote` is the first line of what they have sent, or "". */
+typedef void check_ended(void *context, enum health_result result, const char *failure, const char *quote);
 
 /* Returns RESULT_NONE for a libuv error that means that the agent lacks resources, and otherwise RESULT_FAILED. */
 enum health_result result_of_error(int error);

@@ -81,7 +81,7 @@ class Files(_consul_api.Case):
         until(lambda: self.statuses() == expected, self.agent)
         self.assertEqual((self.directory / ".words").read_text(), ",".join(words) + ",")
         found = ask(self.agent, "agent/checks").json["secret"]
-        self.assertEqual((found["Type"], found["Output"]), ("script", "/bin/sh: exit code 3: denied: ***"))
+        self.assertEqual((found["Type"], found["Output"]), ("script", "/bin/sh: exit code 3"))
         self.until(self.agent, "health/service/web", len)
         texts = [ask(self.agent, path).text for path in ("agent/checks", "agent/services", "health/service/web")]
         texts += [str(request(self.agent, "GET", path)) for path in ("services", "members", "agent")]

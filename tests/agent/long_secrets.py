@@ -1,4 +1,5 @@
-"""The arguments of programs, and the query and password of URLs, reach no log, metric, TCP client or other member."""
+"""The arguments of programs, the query and password of URLs, and what a check has received reach no log, metric, TCP
+client or other member."""
 
 import contextlib
 import http.client
@@ -10,6 +11,7 @@ import unittest
 
 import _agents
 from _agents import _selkie, until
+from _consul_api import ask
 
 SECRET = "hunter2hunter2"
 ROUTES = ("/metrics", "/v1/metrics", "/v1/agent", "/v1/members", "/v1/stats", "/v1/why?member=one")
@@ -28,6 +30,20 @@ class NotFound(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class LostDatabase(NotFound):
+    """Has a secret of its own in each part of the response."""
+
+    def do_GET(self):
+        self.send_response(int(self.path[1:]), SECRET)
+        self.send_header("Location", f"http://db-1/{SECRET}")
+        self.end_headers()
+        self.wfile.write(f"no db://{SECRET}\n".encode())
+
+
+def reasons(services):
+    return {service["name"]: service["reason"] or "" for service in services["services"]}
+
+
 def get(agent, path):
     with contextlib.closing(http.client.HTTPConnection(agent.json("info")["http"], timeout=_agents.DEADLINE)) as client:
         client.request("GET", path)
@@ -43,6 +59,14 @@ class Secrets(unittest.TestCase):
 
     def start(self, *flags):
         return self.agents.start("--name", "one", "--http", "127.0.0.1:0", "--check-every", "200ms", *flags)
+
+    def serve(self, page):
+        """Returns the URL of the server."""
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), page)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return f"http://127.0.0.1:{server.server_port}"
 
     def wait_for_log(self, agent, *texts):
         until(lambda: all(text in agent.text() for text in texts), agent)
@@ -83,11 +107,7 @@ class Secrets(unittest.TestCase):
         self.assertNotIn(digits, agent.text() + get(agent, "/v1/agent"))
 
     def test_the_reason_of_a_failing_check_has_none(self):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), NotFound)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        url = f"http://127.0.0.1:{server.server_port}/health"
+        url = f"{self.serve(NotFound)}/health"
         checks = {
             "url": (f"{url}?key={SECRET}", f"{url}: HTTP 404: Cannot GET /health***"),
             "output": (f"{self.usage} -p{SECRET}", f"{self.usage}: exit code 2: cannot use ***"),
@@ -98,17 +118,47 @@ class Secrets(unittest.TestCase):
         }
         flags = [f"--service={name}:1" for name in checks] + [f"--check={n}={c}" for n, (c, _) in checks.items()]
         agent = self.start(*flags)
-        other = self.agents.start(join=agent)
-
-        def reasons():
-            """The other member asks this one for them."""
-            return {service["name"]: service["reason"] or "" for service in other.json("services")["services"]}
 
         def is_final(found):
             self.assertNotIn(SECRET, str(found))
             return found == {name: reason for name, (_, reason) in checks.items()}
 
-        until(lambda: is_final(reasons()), agent, other)
+        until(lambda: is_final(reasons(agent.json("services"))), agent)
+        self.assert_hidden(agent)
+
+    def test_only_the_control_socket_gets_the_first_line_of_a_failing_check(self):
+        url, program = self.serve(LostDatabase), self.agents.folder / "check"
+        program.write_text(f"#!/bin/sh\necho no db://{SECRET}\n[ $1 = kill ] && kill -9 $$\nexit $1\n")
+        program.chmod(0o755)
+        failing = {
+            "page": (f"{url}/503", f"{url}/503: HTTP 503"),
+            "moved": (f"{url}/302", f"{url}/302: HTTP 302"),
+            "exits": (f"{program} 2", f"{program}: exit code 2"),
+            "killed": (f"{program} kill", f"{program}: killed by signal 9"),
+        }
+        public = {name: reason for name, (_, reason) in failing.items()}
+        flags = [f"--service={name}:1" for name in failing] + [f"--check={n}={c}" for n, (c, _) in failing.items()]
+        flags += ["--service=warns:1", f"--check=warns=warning-status=429 {url}/429"]
+        client_socket, events = self.agents.folder / "client.sock", self.agents.folder / "events"
+        flags += ["--client-socket", client_socket, f"--on=service-failing=sh -c '(env; cat) >>{events}'"]
+        agent = self.start(*flags, "--consul-api", "127.0.0.1:0")
+        other = self.agents.start(join=agent)
+
+        own = {**public, "warns": f"{url}/429: HTTP 429"}
+        quoting = {name: f"{reason}: no db://{SECRET}" for name, reason in own.items()}
+        until(lambda: reasons(agent.json("services")) == quoting, agent)
+
+        until(lambda: all(reasons(other.json("services")).get(name) for name in public), agent, other)
+        self.assertEqual(reasons(other.json("services")), {**public, "warns": ""})
+        self.assertEqual(reasons(json.loads(get(agent, "/v1/services"))), own)
+        self.assertEqual(reasons(json.loads(_selkie.run("services", "--json", "--socket", client_socket)[1])), own)
+        for checks in ask(agent, "agent/checks").json.values(), ask(agent, "health/state/any").json:
+            self.assertEqual({check["Output"] for check in checks if check["ServiceName"]}, set(own.values()))
+        until(lambda: public["page"] in get(agent, "/v1/reasons"), agent)  # for the web UI
+        self.assertNotIn(SECRET, get(agent, "/v1/reasons"))
+        until(lambda: events.exists() and all(name in events.read_text() for name in public), agent)
+        self.assertNotIn(SECRET, events.read_text())
+        self.wait_for_log(agent, *public.values())
         self.assert_hidden(agent)
 
     def test_a_failing_handler_is_named_by_its_program(self):

@@ -104,15 +104,17 @@ static void end_service(struct service *service) {
 
 /* ---- Checks ---- */
 
-static void on_ended(void *context, enum health_result result, const char *complaint) {
+static void on_ended(void *context, enum health_result result, const char *complaint, const char *quote) {
     struct service *service = context;
     assert_int_equal(result == RESULT_PASSED, complaint == NULL);
     service->result = result;
     service->ended++;
-    snprintf(service->complaint, sizeof service->complaint, "%s", complaint != NULL ? complaint : "passed");
+    const bool has_quote = complaint != NULL && quote[0] != '\0';
+    snprintf(service->complaint, sizeof service->complaint, "%s%s%s", complaint != NULL ? complaint : "passed",
+             has_quote ? " | " : "", has_quote ? quote : "");
 }
 
-/* Returns the complaint, or "passed". `format` has a place for the port. */
+/* Returns "passed", or the complaint, with its quote after a bar. `format` has a place for the port. */
 static const char *check(struct service *service, const char *format) {
     char text[100];
     struct target target;
@@ -139,15 +141,15 @@ TEST(the_status_decides) {
         {"HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", "passed"},
         {"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n", "HTTP 500"},
         {"HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n", "HTTP 302"},
-        {"HTTP/1.1 503 No\r\nContent-Length: 22\r\n\r\nno database\r\nask Peter", "HTTP 503: no database"},
+        {"HTTP/1.1 503 No\r\nContent-Length: 22\r\n\r\nno database\r\nask Peter", "HTTP 503 | no database"},
         {"HTTP/1.1 404 No\r\nContent-Length: 15\r\n\r\n<html>No</html>", "HTTP 404"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 2\r\n\r\nok", "passed"},
         {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nContent-Length: 2\r\n\r\n2\r\nok\r\n0\r\n\r\n", "passed"},
-        {"HTTP/1.1 500 No\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nno\r\n", "HTTP 500: no"},
-        {"HTTP/1.1 500 No\r\ncontent-length: 2, 2\r\nA (b): \1\r\n\r\nnot", "HTTP 500: no"},
+        {"HTTP/1.1 500 No\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nno\r\n", "HTTP 500 | no"},
+        {"HTTP/1.1 500 No\r\ncontent-length: 2, 2\r\nA (b): \1\r\n\r\nnot", "HTTP 500 | no"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n", "closed the connection without a response"},
         {"HTTP/1.1 200 OK\n\nok", "passed"},
-        {"HTTP/1.1 503 No\nContent-Length: 2\n\nno", "HTTP 503: no"},
+        {"HTTP/1.1 503 No\nContent-Length: 2\n\nno", "HTTP 503 | no"},
         {"\r\nHTTP/1.2  200\r\n\r\n", "passed"},
         {"HTTP/2 200 \1\r\n\r\n", "passed"},
         {"HTTP/1.1 2000 OK\r\n\r\n", "the response is not HTTP"},
@@ -173,7 +175,7 @@ TEST(a_body_need_not_end) {
     service->answer = "HTTP/1.1 200 OK\r\n\r\ndata: 1\n";
     assert_string_equal(check(service, "http://127.0.0.1:%u/"), "passed");
     service->answer = "HTTP/1.1 503 No\r\n\r\nbusy\n";
-    assert_string_equal(check(service, "http://127.0.0.1:%u/"), "HTTP 503: busy");
+    assert_string_equal(check(service, "http://127.0.0.1:%u/"), "HTTP 503 | busy");
     end_service(service);
 }
 
