@@ -119,9 +119,9 @@ static void trim_end(char *value) {
 }
 
 static void finish_field(struct http_message *message) {
-    static const char *const names[HTTP_FIELD_COUNT] = {"host",    "authorization",  "last-event-id",
-                                                        "origin",  "sec-fetch-site", "user-agent",
-                                                        "warning", "x-consul-token", "x-requested-with"};
+    static const char *const names[HTTP_FIELD_COUNT] = {
+        "host",           "authorization", "content-length", "last-event-id",  "origin",
+        "sec-fetch-site", "user-agent",    "warning",        "x-consul-token", "x-requested-with"};
     trim_end(message->field.value);
     for (size_t i = 0; i < HTTP_FIELD_COUNT; i++) {
         if (strcasecmp(message->field.name, names[i]) == 0) {
