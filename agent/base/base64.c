@@ -1,49 +1,35 @@
 #include "agent/base/base64.h"
 
+#include "base/minmax.h"
 #include "cli/memory.h"
 
-#include <stdint.h>
+#include <openssl/evp.h> /* libsodium's base64 runs in constant time, and is much slower */
+#include <stdlib.h>
 #include <string.h>
 
-static const char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 char *base64_encode(const void *bytes, size_t size) {
-    const unsigned char *from = bytes;
-    char *text = memory_resize(NULL, (size + 2) / 3 * 4 + 1, 1), *to = text;
-    for (size_t at = 0; at < size; at += 3) {
-        size_t count = size - at < 3 ? size - at : 3;
-        uint32_t bits = 0;
-        for (size_t i = 0; i < 3; i++) {
-            bits = bits << 8 | (i < count ? from[at + i] : 0u);
-        }
-        for (size_t i = 0; i < 4; i++) {
-            *to++ = (char)(i <= count ? base64_digits[bits >> (18 - 6 * i) & 63] : '=');
-        }
-    }
-    *to = '\0';
+    char *text = memory_resize(NULL, (size + 2) / 3 * 4 + 1, 1);
+    (void)EVP_EncodeBlock((unsigned char *)text, bytes, (int)size);
     return text;
 }
 
+/* OpenSSL takes only whole groups of four digits, so zeros fill the last group. */
 bool base64_decode(const char *text, void *bytes, size_t capacity, size_t *size) {
-    unsigned bits = 0, count = 0;
-    *size = 0;
+    const size_t half = strlen(text) + 4;
+    unsigned char *digits = memory_resize(NULL, 2, half), *decoded = digits + half;
+    size_t count = 0;
     for (; *text != '\0' && *text != '='; text++) {
-        if (*text == '\r' || *text == '\n') {
-            continue;
-        }
-        const char *digit = strchr(base64_digits, *text);
-        if (digit == NULL) {
-            return false;
-        }
-        bits = (bits << 6 | (unsigned)(digit - base64_digits)) & 0xffffu;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            if (*size < capacity) {
-                ((unsigned char *)bytes)[*size] = (unsigned char)(bits >> count);
-            }
-            ++*size;
+        if (*text != '\r' && *text != '\n') {
+            digits[count++] = (unsigned char)*text;
         }
     }
-    return count < 6 && text[strspn(text, "=\r\n")] == '\0'; /* a single digit makes no byte */
+    memset(digits + count, 'A', 4);
+    const int groups = (int)(count / 4 + 1);
+    const bool has_only_digits = EVP_DecodeBlock(decoded, digits, 4 * groups) == 3 * groups;
+    *size = count * 3 / 4;
+    if (has_only_digits) {
+        memcpy(bytes, decoded, min_size(*size, capacity));
+    }
+    free(digits);
+    return has_only_digits && count % 4 != 1 && text[strspn(text, "=\r\n")] == '\0'; /* one digit makes no byte */
 }

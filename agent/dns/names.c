@@ -1,5 +1,6 @@
 #include "agent/dns/names.h"
 
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,14 +27,9 @@ static bool write_key(char key[DNS_NAME_SIZE], const char *name, const char *suf
 }
 
 void names_by_address(const struct selkie_inet *address, char key[DNS_NAME_SIZE]) {
-    static const char hex[] = "0123456789abcdef";
-    char digits[2 * sizeof address->ip + 1], *end = digits;
+    char digits[2 * sizeof address->ip + 1];
     const size_t first = selkie_inet_is_v4(address) ? IPV4_AT : 0;
-    for (size_t i = first; i < sizeof address->ip; i++) {
-        *end++ = hex[address->ip[i] >> 4];
-        *end++ = hex[address->ip[i] & 15];
-    }
-    *end = '\0';
+    (void)OPENSSL_buf2hexstr_ex(digits, sizeof digits, NULL, address->ip + first, sizeof address->ip - first, '\0');
     (void)write_key(key, digits, ".addr");
 }
 

@@ -2,24 +2,18 @@
 
 #include "cli/memory.h"
 
+#include <openssl/crypto.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-/* Returns -1 if it is none. */
-static int hexadecimal(char digit) {
-    static const char digits[] = "0123456789abcdef";
-    const char *at = digit != '\0' ? strchr(digits, digit | 0x20) : NULL;
-    return at != NULL ? (int)(at - digits) : -1;
-}
-
 /* "%2F" becomes "/". An escaped zero stays as it is, because it would end the text. */
 static void decode(char *text, bool plus_is_space) {
     char *to = text;
     for (const char *from = text; *from != '\0'; from++) {
-        const int high = *from == '%' ? hexadecimal(from[1]) : -1;
-        const int low = high >= 0 ? hexadecimal(from[2]) : -1;
+        const int high = *from == '%' ? OPENSSL_hexchar2int((unsigned char)from[1]) : -1;
+        const int low = high >= 0 ? OPENSSL_hexchar2int((unsigned char)from[2]) : -1;
         if (low >= 0 && high + low > 0) {
             *to++ = (char)(high * 16 + low);
             from += 2;
