@@ -392,13 +392,6 @@ def http_check() -> Seeds:
     yield "body-without-empty-line", b"HTTP/1.1 200 OK\r\nok\r\n"
     for number, location in enumerate((b"e/../ \xff/.?f#g ", b"http://a:80", b"//b/", b"https://a/")):
         yield f"redirect-{number}", b"HTTP/1.1 302 Found\r\nLocation: %s\r\n\r\n" % location
-    head = b"HTTP/2 200 \r\ncontent-type: application/grpc\r\n\r\n"
-    unknown_fields = b"\x11" + 8 * b"a" + b"\x1a\1a\x25aaaa\x28\x80\1\x08\1"
-    for number, message in enumerate((unknown_fields, b"\x08\2", b"\x08\3", b"", b"\x80", b"\x0b", b"\x0a\5")):
-        yield f"grpc-message-{number}", head + b"\0\0\0\0%c%sgrpc-status: 0\r\n" % (len(message), message)
-    for status in (b"5", b"12", b"13", b"16", b"hunter2"):
-        yield f"grpc-status-{status.decode()}", head + b"grpc-status: %s\r\n" % status
-    yield "grpc-compressed", head + b"\1\0\0\0\0"
 
 
 # ---- http2: a byte of options, and the frames of a service ----
@@ -424,6 +417,14 @@ def http2() -> Seeds:
         "needs-http1": frame(reset, 0, 1, b"\0\0\0\x0d"),
         "not-http2": b"HTTP/1.1 400 Bad Request\r\n\r\n",
     }
+    unknown_fields = b"\x11" + 8 * b"a" + b"\x1a\1a\x25aaaa\x28\x80\1\x08\1"
+    for number, message in enumerate((unknown_fields, b"\x08\2", b"\x08\3", b"", b"\x80", b"\x0b", b"\x0a\5")):
+        responses[f"message-{number}"] = head + frame(data, 0, 1, b"\0\0\0\0%c%s" % (len(message), message)) + trailers
+    for status in (b"5", b"12", b"13", b"16", b"hunter2"):
+        trailer = b"\0\13grpc-status%c%s" % (len(status), status)
+        responses[f"status-{status.decode()}"] = head + frame(headers, end_headers | end_stream, 1, trailer)
+    responses["compressed"] = head + frame(data, 0, 1, b"\1\0\0\0\0")
+    responses["redirect"] = frame(headers, end_headers, 1, b"\x08\003302\0\10location\6 /a \nb")
     for name, frames in responses.items():
         yield f"grpc-{name}", b"\xff" + frame(settings, 0, 0) + frames
         yield f"https-{name}", b"\x02" + frame(settings, 0, 0) + frames

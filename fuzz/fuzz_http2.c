@@ -2,7 +2,6 @@
  * what the agent sends stay small. The first byte chooses the kind of check and the size of reads. */
 #include "agent/checks/grpc.h"
 #include "agent/checks/http2.h"
-#include "agent/checks/response.h"
 #include "fuzz/input.h"
 
 enum { SENT_MAX = 32768 };
@@ -15,14 +14,12 @@ static void count_sent(void *context, const void *bytes, size_t size) {
 }
 
 static void judge_response(const struct http2 *http2) {
-    size_t size;
-    const char *bytes = http2_response(http2, &size);
+    const struct http2_response *response = http2_response(http2);
     char failure[GRPC_FAILURE_SIZE];
-    FUZZ_MUST(grpc_judge_response(bytes, size, failure) != GRPC_FAILING || is_one_line(failure));
-    struct check_response response = {.message = http_message_new(HTTP_IS_RESPONSE, HTTP2_RESPONSE_MAX)};
-    (void)check_response_read(&response, bytes, size);
-    FUZZ_MUST(strpbrk(response.location, "\r\n") == NULL);
-    http_message_free(response.message);
+    const enum grpc_verdict verdict = grpc_judge_response(response, failure);
+    FUZZ_MUST(verdict != GRPC_FAILING || (is_one_line(failure) && strstr(failure, "hunter2") == NULL));
+    FUZZ_MUST(verdict != GRPC_SERVING || (response->status == 200 && response->call_status == 0));
+    FUZZ_MUST(response->location == NULL || strpbrk(response->location, "\r\n") == NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
@@ -39,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         size_t part_size = 1 + (size_t)options * options / 2;
         const uint8_t *part = input_bytes(&input, &part_size);
         progress = http2_read(http2, (const char *)part, part_size);
-        (void)http2_response(http2, &response_size);
+        response_size = http2_response(http2)->body_size;
         FUZZ_MUST(progress != HTTP2_NO_MEMORY && response_size >= size_before && response_size <= HTTP2_RESPONSE_MAX);
     }
     judge_response(http2);

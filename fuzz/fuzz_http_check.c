@@ -1,10 +1,9 @@
-/* Fuzzes what a service responds to an HTTP or gRPC health check. The check ends once, passes only with a 2xx status,
+/* Fuzzes what a service responds to an HTTP health check. The check ends once, passes only with a 2xx status,
  * and its error never repeats the query of the URL. */
 #include <stdbool.h>
 #include <sys/socket.h>
 
 #include "agent/checks/connection.h"
-#include "agent/checks/grpc.h"
 #include "agent/checks/redirect.h"
 #include "agent/checks/response.h"
 #include "fuzz/input.h"
@@ -42,15 +41,6 @@ static void try_redirect(const uint8_t *bytes, size_t size) {
     http_message_free(response.message);
 }
 
-static void try_grpc(const uint8_t *bytes, size_t size) {
-    char failure[GRPC_FAILURE_SIZE] = "", request[GRPC_REQUEST_MAX];
-    const struct target target = {.path = "/a", .path_length = size % 2 * strlen("/a")};
-    FUZZ_MUST(grpc_write_request(&target, request) <= sizeof request);
-    const enum grpc_verdict verdict = grpc_judge_response((const char *)bytes, size, failure);
-    FUZZ_MUST((verdict == GRPC_FAILING) == (failure[0] != '\0') && strstr(failure, SECRET) == NULL);
-    FUZZ_MUST(verdict != GRPC_SERVING || memchr(bytes, '0', size) != NULL);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     char url[100];
     struct target target;
@@ -68,6 +58,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     FUZZ_MUST(!result.has_passed || memchr(bytes, '2', size) != NULL);
     loopback_close(service);
     try_redirect(bytes, size);
-    try_grpc(bytes, size);
     return 0;
 }

@@ -3,13 +3,17 @@
 #include "agent/checks/grpc.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-enum { PREFIX_SIZE = 5, ONLY_FIELD = 1, WIRE_TYPE_BITS = 3, LINE_START_SIZE = 40, ABSENT = -1 };
+enum { PREFIX_SIZE = 5, ONLY_FIELD = 1, WIRE_TYPE_BITS = 3 };
 enum wire_type { WIRE_VARINT = 0, WIRE_64_BITS = 1, WIRE_BYTES = 2, WIRE_32_BITS = 5 };
-enum call_status { CALL_OK = 0, CALL_NOT_FOUND = 5, CALL_UNIMPLEMENTED = 12, CALL_UNAUTHENTICATED = 16 };
+enum call_status {
+    CALL_ABSENT = -1,
+    CALL_OK = 0,
+    CALL_NOT_FOUND = 5,
+    CALL_UNIMPLEMENTED = 12,
+    CALL_UNAUTHENTICATED = 16
+};
 enum serving_status { STATUS_UNKNOWN, STATUS_SERVING, STATUS_NOT_SERVING, STATUS_SERVICE_UNKNOWN };
 
 _Static_assert(GRPC_SERVICE_MAX < 128, "the length of a name is a varint of one byte");
@@ -91,48 +95,6 @@ static bool read_message(struct input *input, uint64_t *status) {
     return good;
 }
 
-/* ---- The head and the trailers ---- */
-
-struct response {
-    int http_status, call_status; /* or ABSENT */
-    bool is_grpc, has_message;
-    uint64_t serving_status;
-};
-
-static int read_number(const char *text) {
-    text += strspn(text, " ");
-    const size_t digits = strspn(text, "0123456789");
-    if (digits < 1 || digits > 3 || text[digits] > ' ') {
-        return ABSENT;
-    }
-    return (int)strtol(text, NULL, 10);
-}
-
-static bool begins_with(const char *line, const char *start) {
-    return strncasecmp(line, start, strlen(start)) == 0;
-}
-
-/* Reads up to and including an empty line, or to the end. */
-static void read_lines(struct input *input, struct response *response) {
-    const unsigned char *end;
-    while ((end = memchr(input->at, '\n', input->size)) != NULL) {
-        char line[LINE_START_SIZE] = "";
-        const size_t length = (size_t)(end - input->at);
-        memcpy(line, input->at, length < sizeof line ? length : sizeof line - 1);
-        (void)skip_bytes(input, length + 1);
-        if (line[0] == '\r' || length == 0) {
-            return;
-        }
-        if (begins_with(line, "HTTP/")) {
-            response->http_status = read_number(line + strcspn(line, " "));
-        } else if (begins_with(line, "grpc-status:")) {
-            response->call_status = read_number(line + strlen("grpc-status:"));
-        } else if (begins_with(line, "content-type: application/grpc")) {
-            response->is_grpc = true;
-        }
-    }
-}
-
 /* ---- The verdict ---- */
 
 static const char *explain_call_status(int status) {
@@ -159,30 +121,26 @@ static const char *name_serving_status(uint64_t status) {
     }
 }
 
-/* A call that fails at once has its status in the head. */
-enum grpc_verdict grpc_judge_response(const char *bytes, size_t size, char failure[GRPC_FAILURE_SIZE]) {
-    struct input input = {(const unsigned char *)bytes, size};
-    struct response response = {.http_status = ABSENT, .call_status = ABSENT};
-    read_lines(&input, &response);
-    if (response.http_status == ABSENT) {
+enum grpc_verdict grpc_judge_response(const struct http2_response *response, char failure[GRPC_FAILURE_SIZE]) {
+    if (response->status == 0) {
         return GRPC_INCOMPLETE;
     }
-    if (response.http_status != 200 || (!response.is_grpc && response.call_status == ABSENT)) {
-        snprintf(failure, GRPC_FAILURE_SIZE, "the response is not gRPC: HTTP %d", response.http_status);
+    if (response->status != 200 || !response->is_grpc) {
+        snprintf(failure, GRPC_FAILURE_SIZE, "the response is not gRPC: HTTP %d", response->status);
         return GRPC_FAILING;
     }
-    const bool has_body = input.size > 0 && input.at[0] < ' '; /* a trailer begins with a letter */
-    response.has_message = has_body && read_message(&input, &response.serving_status);
-    read_lines(&input, &response);
-    if (response.call_status > CALL_OK) {
-        snprintf(failure, GRPC_FAILURE_SIZE, "gRPC status %d%s", response.call_status,
-                 explain_call_status(response.call_status));
-    } else if (!response.has_message && (has_body || response.call_status == CALL_OK)) {
+    struct input body = {response->body, response->body_size};
+    uint64_t serving_status = STATUS_UNKNOWN;
+    const bool has_body = body.size > 0, has_message = read_message(&body, &serving_status);
+    if (response->call_status > CALL_OK) {
+        snprintf(failure, GRPC_FAILURE_SIZE, "gRPC status %d%s", response->call_status,
+                 explain_call_status(response->call_status));
+    } else if (!has_message && (has_body || response->call_status == CALL_OK)) {
         snprintf(failure, GRPC_FAILURE_SIZE, "the response has no valid message of the health service");
-    } else if (response.call_status == ABSENT) {
+    } else if (response->call_status == CALL_ABSENT) {
         return GRPC_INCOMPLETE;
-    } else if (response.serving_status != STATUS_SERVING) {
-        snprintf(failure, GRPC_FAILURE_SIZE, "the status is %s", name_serving_status(response.serving_status));
+    } else if (serving_status != STATUS_SERVING) {
+        snprintf(failure, GRPC_FAILURE_SIZE, "the status is %s", name_serving_status(serving_status));
     } else {
         return GRPC_SERVING;
     }

@@ -2,9 +2,11 @@
 #ifndef SELKIE_AGENT_CHECKS_GRPC_H
 #define SELKIE_AGENT_CHECKS_GRPC_H
 
+#include "agent/checks/http2.h"
 #include "agent/checks/target.h"
 
 #define GRPC_METHOD_PATH "/grpc.health.v1.Health/Check"
+#define GRPC_CONTENT_TYPE "application/grpc"
 
 enum { GRPC_REQUEST_MAX = 7 + GRPC_SERVICE_MAX, GRPC_FAILURE_SIZE = 100 };
 
@@ -13,8 +15,7 @@ size_t grpc_write_request(const struct target *target, char body[GRPC_REQUEST_MA
 
 enum grpc_verdict { GRPC_SERVING, GRPC_FAILING, GRPC_INCOMPLETE /* the call has not ended */ };
 
-/* Judges a response in the form of http2.h. With GRPC_FAILING, `failure` is the reason, which quotes no text of
- * the server. */
-enum grpc_verdict grpc_judge_response(const char *bytes, size_t size, char failure[GRPC_FAILURE_SIZE]);
+/* With GRPC_FAILING, `failure` is the reason, which quotes no text of the server. */
+enum grpc_verdict grpc_judge_response(const struct http2_response *response, char failure[GRPC_FAILURE_SIZE]);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/checks/http2.h"
 
 #include "agent/checks/grpc.h"
+#include "agent/checks/response.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
 
@@ -8,8 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-#define STATUS_PREFIX "HTTP/2 "
 
 /* Frames such as PING add nothing to the response, so they have limits of their own. */
 enum { FRAMES_MAX = 1000, BODY_MAX = 1 << 20, RECEIVED_MAX = BODY_MAX + 2 * HTTP2_RESPONSE_MAX };
@@ -21,10 +20,20 @@ struct http2 {
     enum http2_progress progress;
     char body[GRPC_REQUEST_MAX];
     size_t body_size, body_sent;
-    char *response;
-    size_t response_size, response_capacity;
-    size_t frame_count, received_size;
+    struct http2_response response;
+    int head_status; /* of the head that is arriving */
+    size_t frame_count, received_size, headers_size;
 };
+
+/* HTTP/2 allows no line breaks in a value, and no blanks around it. The caller frees the copy. */
+static char *copy_value(const char *value) {
+    value += strspn(value, " ");
+    size_t length = strcspn(value, "\r\n");
+    while (length > 0 && value[length - 1] == ' ') {
+        length--;
+    }
+    return memory_copy_part(value, length);
+}
 
 /* ---- The response ---- */
 
@@ -40,55 +49,56 @@ static int callback_result(const struct http2 *http2) {
     return http2->progress == HTTP2_INCOMPLETE ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
-static void append_bytes(struct http2 *http2, const void *bytes, size_t size) {
-    const size_t needed = http2->response_size + size;
-    if (needed > HTTP2_RESPONSE_MAX) {
+/* Returns -1 if the text is no status. */
+static int read_status(const char *text) {
+    text += strspn(text, " ");
+    const size_t digits = strspn(text, "0123456789");
+    return digits < 1 || digits > 3 || text[digits] > ' ' ? -1 : (int)strtol(text, NULL, 10);
+}
+
+static void note_header(struct http2 *http2, const char *name, const char *value) {
+    struct http2_response *response = &http2->response;
+    const bool is_in_head = response->status == 0;
+    if (strcasecmp(name, "grpc-status") == 0) {
+        response->call_status = read_status(value);
+        response->is_grpc |= is_in_head; /* a call that fails at once has no trailers */
+    } else if (is_in_head && strcmp(name, ":status") == 0) {
+        http2->head_status = read_status(value);
+    } else if (is_in_head && strcasecmp(name, "content-type") == 0) {
+        response->is_grpc |= strncasecmp(value, GRPC_CONTENT_TYPE, strlen(GRPC_CONTENT_TYPE)) == 0;
+    } else if (is_in_head && strcasecmp(name, "location") == 0 && strlen(value) < RESPONSE_LINE_SIZE) {
+        free(response->location);
+        response->location = copy_value(value);
+    }
+}
+
+/* Compression lets a few bytes repeat a long header, so the decoded size has a limit too. */
+static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
+                     const uint8_t *value, size_t value_size, uint8_t flags, void *context) {
+    struct http2 *http2 = context;
+    (void)session, (void)frame, (void)flags;
+    note_header(http2, (const char *)name, (const char *)value);
+    http2->headers_size += name_size + value_size;
+    if (http2->headers_size > HTTP2_RESPONSE_MAX) {
         end_exchange(http2, HTTP2_TOO_LARGE);
     }
-    if (http2->progress != HTTP2_INCOMPLETE || size == 0) {
-        return;
-    }
-    if (needed > http2->response_capacity) {
-        http2->response_capacity = min_size(2 * needed, HTTP2_RESPONSE_MAX);
-        http2->response = memory_resize(http2->response, http2->response_capacity, 1);
-    }
-    memcpy(http2->response + http2->response_size, bytes, size);
-    http2->response_size = needed;
-}
-
-/* A header must not become two lines. */
-static void append_to_line(struct http2 *http2, const char *text) {
-    append_bytes(http2, text, strcspn(text, "\r\n"));
-}
-
-static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
-                     const uint8_t *value, size_t value_size, uint8_t flags, void *http2) {
-    (void)session, (void)frame, (void)name_size, (void)value_size, (void)flags;
-    if (strcmp((const char *)name, ":status") == 0) {
-        append_to_line(http2, STATUS_PREFIX);
-    } else {
-        append_to_line(http2, (const char *)name);
-        append_to_line(http2, ": ");
-    }
-    append_to_line(http2, (const char *)value);
-    append_bytes(http2, "\n", 1);
     return callback_result(http2);
-}
-
-static bool begins_with_status(const struct http2 *http2) {
-    const size_t length = strlen(STATUS_PREFIX);
-    return http2->response_size > length && memcmp(http2->response, STATUS_PREFIX, length) == 0;
 }
 
 /* Only the start of a body is kept. The rest is still read, because servers log a cancelled request as an error. */
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *bytes, size_t size,
                    void *context) {
     struct http2 *http2 = context;
+    struct http2_response *response = &http2->response;
+    const size_t kept = min_size(size, HTTP2_RESPONSE_MAX - response->body_size);
     (void)session, (void)flags, (void)stream;
-    if (!begins_with_status(http2)) { /* the body must not be read as a head */
+    if (response->status == 0) {
         end_exchange(http2, HTTP2_MALFORMED);
+    } else if (kept > 0) {
+        response->body = memory_resize(response->body, response->body_size + kept, 1);
+        memcpy(response->body + response->body_size, bytes, kept);
+        response->body_size += kept;
     }
-    append_bytes(http2, bytes, min_size(size, HTTP2_RESPONSE_MAX - http2->response_size));
     return callback_result(http2);
 }
 
@@ -105,11 +115,12 @@ static int on_frame_begun(nghttp2_session *session, const nghttp2_frame_hd *head
     return callback_result(http2);
 }
 
-static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *http2) {
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *context) {
+    struct http2 *http2 = context;
     const bool is_of_response = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
     (void)session;
-    if (frame->hd.type == NGHTTP2_HEADERS) {
-        append_bytes(http2, "\n", 1);
+    if (frame->hd.type == NGHTTP2_HEADERS && http2->head_status >= 200) {
+        http2->response.status = http2->head_status;
     }
     if (is_of_response && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
         end_exchange(http2, HTTP2_ENDED);
@@ -155,9 +166,8 @@ enum http2_progress http2_read(struct http2 *http2, const char *bytes, size_t si
     return http2->progress;
 }
 
-const char *http2_response(const struct http2 *http2, size_t *size) {
-    *size = http2->response_size;
-    return http2->response != NULL ? http2->response : "";
+const struct http2_response *http2_response(const struct http2 *http2) {
+    return &http2->response;
 }
 
 /* ---- The request ---- */
@@ -167,18 +177,13 @@ struct fields {
     size_t count, capacity;
 };
 
-/* HTTP/2 allows no blanks around a value. */
 static void add_field(struct fields *fields, const char *name, const char *value) {
-    value += strspn(value, " ");
-    size_t length = strlen(value);
-    while (length > 0 && value[length - 1] == ' ') {
-        length--;
-    }
+    char *trimmed = copy_value(value);
     fields->list = memory_for_one_more(fields->list, fields->count, &fields->capacity, sizeof *fields->list);
     fields->list[fields->count++] = (nghttp2_nv){.name = (uint8_t *)memory_copy(name),
                                                  .namelen = strlen(name),
-                                                 .value = (uint8_t *)memory_copy_part(value, length),
-                                                 .valuelen = length};
+                                                 .value = (uint8_t *)trimmed,
+                                                 .valuelen = strlen(trimmed)};
 }
 
 /* RFC 9113, section 8.2.2. */
@@ -207,7 +212,7 @@ static struct fields make_fields(const struct target *target) {
     add_field(&fields, ":scheme", target->uses_tls ? "https" : "http");
     target_put_headers(target, &fields, add_header);
     if (is_grpc) {
-        add_field(&fields, "content-type", "application/grpc");
+        add_field(&fields, "content-type", GRPC_CONTENT_TYPE);
         add_field(&fields, "te", "trailers");
     }
     free(path);
@@ -280,6 +285,7 @@ static nghttp2_session *new_session(struct http2 *http2) {
 
 struct http2 *http2_start(const struct target *target, http2_send *send, void *context) {
     struct http2 *http2 = memory_zeroed(1, sizeof *http2);
+    http2->response.call_status = -1;
     http2->send = send;
     http2->context = context;
     http2->session = new_session(http2);
@@ -293,7 +299,8 @@ struct http2 *http2_start(const struct target *target, http2_send *send, void *c
 void http2_free(struct http2 *http2) {
     if (http2 != NULL) {
         nghttp2_session_del(http2->session);
-        free(http2->response);
+        free(http2->response.location);
+        free(http2->response.body);
         free(http2);
     }
 }

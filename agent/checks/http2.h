@@ -1,13 +1,19 @@
-/* The request of a health check over HTTP/2. This module does no I/O.
- *
- * It writes the response in the form of HTTP/1.1, so that one reader judges both: a line such as "HTTP/2 200", a line for
- * each header, an empty line, the start of the body, and the trailers. */
+/* The request of a health check over HTTP/2. This module does no I/O. */
 #ifndef SELKIE_AGENT_CHECKS_HTTP2_H
 #define SELKIE_AGENT_CHECKS_HTTP2_H
 
 #include "agent/checks/target.h"
 
-enum { HTTP2_RESPONSE_MAX = 65536 };
+enum { HTTP2_RESPONSE_MAX = 65536 /* for all headers together, and for the start of the body */ };
+
+struct http2_response {
+    int status;      /* 0 until the head is complete. An interim response, such as 103, does not count */
+    int call_status; /* grpc-status, from the head or the trailers; -1: there is none */
+    bool is_grpc;    /* the head says so */
+    char *location;  /* NULL: there is none, or it is too long */
+    unsigned char *body;
+    size_t body_size;
+};
 
 enum http2_progress {
     HTTP2_INCOMPLETE,
@@ -29,6 +35,6 @@ void http2_free(struct http2 *http2); /* NULL is fine */
 enum http2_progress http2_read(struct http2 *http2, const char *bytes, size_t size);
 
 /* Returns the response so far, which is valid until the next read. */
-const char *http2_response(const struct http2 *http2, size_t *size);
+const struct http2_response *http2_response(const struct http2 *http2);
 
 #endif

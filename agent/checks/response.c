@@ -9,10 +9,6 @@
 
 enum { HEAD_SIZE_MAX = 65536, STATUS_DIGITS = 3 };
 
-bool check_response_has_status(const struct check_response *response) {
-    return http_message_status(response->message) >= 200;
-}
-
 const char *check_response_explain_refusal(const struct check_response *response) {
     return response->head_size > HEAD_SIZE_MAX ? "the response has over 64 KiB of headers" : "the response is not HTTP";
 }
@@ -48,8 +44,8 @@ static enum http_progress end_head(struct check_response *response) {
     return http_message_read(response->message, end, strlen(end));
 }
 
-/* The parsers differ in the versions, line ends and reason phrases that they accept, and neither knows the "HTTP/2"
- * of http2.c. So the parser gets a status line of ours. */
+/* The parsers differ in the versions, blanks, line ends and reason phrases that they accept. So the parser gets a
+ * status line of ours. */
 static enum http_progress read_status_line(struct check_response *response, const char *line) {
     char plain[sizeof "HTTP/1.1 200 X\r\n"];
     if (strncmp(line, PROTOCOL, strlen(PROTOCOL)) != 0) {
@@ -119,7 +115,7 @@ void check_response_conclude(struct check_response *response) {
 enum http_progress check_response_read(struct check_response *response, const char *bytes, size_t size) {
     enum http_progress progress = HTTP_INCOMPLETE;
     for (size_t i = 0; i < size && progress == HTTP_INCOMPLETE; i++) {
-        if (check_response_has_status(response)) {
+        if (http_message_status(response->message) >= 200) { /* after an interim response, another head follows */
             return http_message_read(response->message, bytes + i, size - i);
         }
         progress = read_head_byte(response, bytes[i]);

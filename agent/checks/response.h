@@ -1,6 +1,6 @@
-/* Reads the response to an HTTP check. Only the status decides, so headers that a strict parser refuses, such as a
- * repeated Content-Length, must not fail the check. The parser gets only the status, and one header that says where
- * the body ends. */
+/* Reads the response to a check over HTTP/1. Only the status decides, so a sloppy header must not fail the check, nor
+ * hide a later Location. Both parsers stop at a repeated Content-Length, even in their lenient modes. So the parser
+ * gets only the status, and one header that says where the body ends. */
 #ifndef SELKIE_AGENT_CHECKS_RESPONSE_H
 #define SELKIE_AGENT_CHECKS_RESPONSE_H
 
@@ -26,8 +26,5 @@ void check_response_conclude(struct check_response *response);
 
 /* Returns the reason for HTTP_REFUSED, as a static string. */
 const char *check_response_explain_refusal(const struct check_response *response);
-
-/* Returns true once the head is complete. An interim response, such as 103, does not count. */
-bool check_response_has_status(const struct check_response *response);
 
 #endif

@@ -149,6 +149,7 @@ TEST(the_status_decides) {
         {"HTTP/1.1 500 No\r\ncontent-length: 2, 2\r\nA (b): \1\r\n\r\nnot", "HTTP 500 | no"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n", "closed the connection without a response"},
         {"HTTP/1.1 200 OK\n\nok", "passed"},
+        {"HTTP/1.1 103\nA b : c\n\nHTTP/1.1 200\n\n", "passed"},
         {"HTTP/1.1 503 No\nContent-Length: 2\n\nno", "HTTP 503 | no"},
         {"\r\nHTTP/1.2  200\r\n\r\n", "passed"},
         {"HTTP/2 200 \1\r\n\r\n", "passed"},
