@@ -2,6 +2,7 @@
  * What is refused gets one line that says why. What is accepted is read the same again, and can be used. The first byte
  * of the input chooses the source (enum source); any other byte means a key file. The first error ends
  * the reading, so a line "---" starts anew. */
+#include <sodium.h>
 #include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
@@ -229,7 +230,7 @@ static void try_keys(char *text) {
     }
     FUZZ_MUST(keys.count > 0 && keys.count <= SELKIE_KEYS_MAX);
     for (size_t i = 0; i < keys.count; i++) {
-        key_format(line, keys.bytes + i * SELKIE_KEY_SIZE);
+        sodium_bin2hex(line, sizeof line, keys.bytes + i * SELKIE_KEY_SIZE, SELKIE_KEY_SIZE);
         FUZZ_MUST(key_file_parse(line, "file", &again, &error) && again.count == 1);
         FUZZ_MUST(memcmp(again.bytes, keys.bytes + i * SELKIE_KEY_SIZE, SELKIE_KEY_SIZE) == 0);
     }

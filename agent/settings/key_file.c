@@ -5,6 +5,7 @@
 #include "selkie/key_file.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -24,16 +25,9 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
     struct selkie_keys found;
     int failed = selkie_keys_read(&found, text, strlen(text));
     *keys = (struct cluster_keys){.count = 0};
-    if (failed == SELKIE_NODE_E_TOO_MANY) {
-        return error_set(error, "%s:%u: at most %u keys are expected", path, found.line, SELKIE_KEYS_MAX);
-    }
-    if (failed != 0 && found.line > 0) {
-        return error_set(error,
-                         "%s:%u: this is not a key: %d hexadecimal digits are expected, as `selkie keygen` prints them",
-                         path, found.line, DIGITS);
-    }
     if (failed != 0) {
-        return error_set(error, "%s: the file contains no key: create one with `selkie keygen >%s`", path, path);
+        return found.line > 0 ? error_set(error, "%s:%u: %s", path, found.line, found.error)
+                              : error_set(error, "%s: %s", path, found.error);
     }
     memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
     keys->count = found.count;
@@ -97,19 +91,13 @@ char *key_file_changed_text(const char *path, const struct selkie_node_key_chang
     return changed;
 }
 
-void key_format(char text[DIGITS + 1], const unsigned char *key) {
-    for (size_t i = 0; i < SELKIE_KEY_SIZE; i++) {
-        snprintf(text + 2 * i, 3, "%02x", key[i]);
-    }
-}
-
 bool key_file_print_new(FILE *out) {
     unsigned char key[SELKIE_KEY_SIZE];
     char digits[DIGITS + 1];
     if (uv_random(NULL, NULL, key, sizeof key, 0, NULL) != 0) {
         return false;
     }
-    key_format(digits, key);
+    sodium_bin2hex(digits, sizeof digits, key, sizeof key);
     fprintf(out, "%s\n", digits);
     secret_wipe(key, sizeof key);
     secret_wipe(digits, sizeof digits);

@@ -12,9 +12,6 @@ struct cluster_keys {
     size_t count;
 };
 
-/* Write a key as 64 hexadecimal digits. */
-void key_format(char text[2 * SELKIE_KEY_SIZE + 1], const unsigned char *key);
-
 /* Returns true if this may be a literal key, as Serf takes it, instead of a path. Such a text must never be logged. */
 bool key_file_may_be_key(const char *path);
 

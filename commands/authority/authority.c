@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -80,14 +81,8 @@ static bool read_secret(unsigned char *secret, const char *line) {
     }
     const char *digits = line + strlen(AUTHORITY_KEYWORD);
     digits += plain_blanks(digits);
-    if (strlen(digits) != DIGITS || strspn(digits, HEX_DIGITS) != DIGITS) {
-        return false;
-    }
-    for (size_t i = 0; i < SELKIE_AUTHORITY_SIZE; i++) {
-        const char pair[] = {digits[2 * i], digits[2 * i + 1], '\0'};
-        secret[i] = (unsigned char)strtoul(pair, NULL, 16);
-    }
-    return true;
+    return strlen(digits) == DIGITS &&
+           sodium_hex2bin(secret, SELKIE_AUTHORITY_SIZE, digits, DIGITS, NULL, NULL, NULL) == 0;
 }
 
 bool authority_parse(struct authority_file *authority, const char *text, struct error *error) {
@@ -142,8 +137,7 @@ bool authority_sync(int file) {
 
 static bool write_secret(int file, const unsigned char *secret) {
     char digits[DIGITS + 1], text[sizeof HEADING + sizeof AUTHORITY_KEYWORD + sizeof digits];
-    key_format(digits, secret);
-    key_format(digits + KEY_DIGITS, secret + SELKIE_KEY_SIZE);
+    sodium_bin2hex(digits, sizeof digits, secret, SELKIE_AUTHORITY_SIZE);
     snprintf(text, sizeof text, HEADING AUTHORITY_KEYWORD " %s\n", digits);
     return write_fully(file, text, strlen(text)) && authority_sync(file);
 }

@@ -9,7 +9,8 @@
  *     revocation NAME BEFORE AUTHORITY SIGNATURE
  *
  * A credential has the first two lines, and an `authority` line for each authority that the member trusts. During a
- * migration it may have `authority` lines alone. Empty lines, and lines that begin with #, are ignored. */
+ * migration it may have `authority` lines alone. Empty lines, and lines that begin with #, are ignored. Lines
+ * end with LF, CRLF or CR, and each may begin with a UTF-8 byte order mark. */
 #ifndef SELKIE_CREDENTIAL_H
 #define SELKIE_CREDENTIAL_H
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "base/text_lines.h"
 #include "platform/files.h"
 #include "selkie/file.h"
 
@@ -20,8 +21,6 @@ static void wipe(void *memory, size_t size) {
 void key_store_wipe(struct secrets *secrets) {
     wipe(secrets, sizeof *secrets);
 }
-
-#define HAS_ZEROS "it has zero bytes, as UTF-16 does: save it as UTF-8"
 
 /* Returns the size of the text, or a libuv error. */
 static ssize_t read_text(const char *path, char text[SECRET_TEXT_MAX]) {
@@ -46,19 +45,11 @@ int key_store_read(const char *path, struct selkie_keys *keys, char *error_text,
         return (int)text_size;
     }
     int error = selkie_keys_read(keys, text, (size_t)text_size);
-    const bool has_zeros = memchr(text, '\0', (size_t)text_size) != NULL;
     wipe(text, sizeof text);
-    if (error != 0 && has_zeros) {
-        snprintf(error_text, size, "key_file: %s: " HAS_ZEROS, path);
-    } else if (error == SELKIE_NODE_E_TOO_MANY) {
-        snprintf(error_text, size, "key_file: %s:%u: at most %u keys are expected", path, keys->line, SELKIE_KEYS_MAX);
-    } else if (error != 0 && keys->line > 0) {
-        snprintf(
-            error_text, size,
-            "key_file: %s:%u: this is not a key: %u hexadecimal digits are expected, as `selkie keygen` prints them",
-            path, keys->line, 2 * SELKIE_KEY_SIZE);
+    if (error != 0 && keys->line > 0) {
+        snprintf(error_text, size, "key_file: %s:%u: %s", path, keys->line, keys->error);
     } else if (error != 0) {
-        snprintf(error_text, size, "key_file: %s: there is no key in it: `selkie keygen` makes one", path);
+        snprintf(error_text, size, "key_file: %s: %s", path, keys->error);
     }
     return error == 0 ? 0 : UV_EINVAL;
 }
@@ -71,13 +62,24 @@ int key_store_read_credential(const char *path, char text[SECRET_TEXT_MAX], char
         return (int)text_size;
     }
     text[text_size] = '\0';
-    const char *error = strlen(text) < (size_t)text_size ? HAS_ZEROS : selkie_credential_read(&info, text, NULL);
+    const char *error = strlen(text) < (size_t)text_size ? TEXT_HAS_ZEROS : selkie_credential_read(&info, text, NULL);
     if (error != NULL && info.line > 0) {
         snprintf(error_text, size, "credential_file: %s:%u: %s", path, info.line, error);
     } else if (error != NULL) {
         snprintf(error_text, size, "credential_file: %s: %s", path, error);
     }
     return error == NULL ? 0 : UV_EINVAL;
+}
+
+/* Refuses a text with which the member could not restart: somebody may have edited the file since the start. */
+static const char *save_keys(const char *path, const char *text, size_t size) {
+    struct selkie_keys keys;
+    if (selkie_keys_read(&keys, text, size) != 0) {
+        return keys.error;
+    }
+    wipe(&keys, sizeof keys);
+    const int error = selkie_file_save(path, text, size, NULL);
+    return error != 0 ? uv_strerror(error) : NULL;
 }
 
 const char *key_store_change(const char *path, const struct selkie_node_key_change *change) {
@@ -88,12 +90,11 @@ const char *key_store_change(const char *path, const struct selkie_node_key_chan
         return "its key file is not a regular file";
     }
     ssize_t size = read_text(path, text);
-    int error = size < 0 ? (int)size : 0;
-    if (error == 0) {
-        size_t changed_size = selkie_keys_write(changed, sizeof changed, text, (size_t)size, change);
-        error = selkie_file_save(path, changed, changed_size, NULL);
+    const char *error = size < 0 ? uv_strerror((int)size) : NULL;
+    if (error == NULL) {
+        error = save_keys(path, changed, selkie_keys_write(changed, sizeof changed, text, (size_t)size, change));
     }
     wipe(text, sizeof text);
     wipe(changed, sizeof changed);
-    return error != 0 ? uv_strerror(error) : NULL;
+    return error;
 }

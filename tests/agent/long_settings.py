@@ -268,7 +268,7 @@ class Settings(unittest.TestCase):
             until(lambda: agent.members() == everybody, agent)
         self.assertNotIn("none of the keys", first.text() + second.text())
         path.write_text("")
-        self.reload(first, "the file contains no key")
+        self.reload(first, "there is no key in it")
 
     def test_as_many_keys_as_possible_change_at_once(self):
         path = self.agents.folder / "cluster.key"

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "base/text_lines.h"
 #include "base/versioned.h"
 
-#define BLANKS " \t\r"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define BLANKS " \t"
+#define LINE_ENDS "\r\n"
 
 enum { WORDS_MAX = 5 };
 
@@ -26,20 +27,21 @@ struct line {
 };
 
 /* Splits the next line into words, and advances *text. A line whose first word begins with `#` is a comment, and has no
- * words. Returns false at the end of the text. Any line may have a byte-order mark, because people concatenate
- * files. */
+ * words. Returns false at the end of the text. */
 static bool next_line(const char **text, struct line *line) {
-    const char *at = *text, *end = at + strcspn(at, "\n");
-    if (*at == '\0') {
+    struct text_line found;
+    /* Only this line is measured: strlen would pass over a whole ledger for each of its lines. */
+    const char *end = *text + strcspn(*text, LINE_ENDS);
+    for (int i = 0; i < 2 && *end != '\0'; i++) { /* the size of CRLF */
+        end++;
+    }
+    if (!text_next_line(text, end, &found)) {
         return false;
     }
-    *text = *end == '\n' ? end + 1 : end;
-    if (strncmp(at, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0) {
-        at += strlen(BYTE_ORDER_MARK);
-    }
     *line = (struct line){0};
-    for (at += strspn(at, BLANKS); at < end && (line->count > 0 || *at != '#'); at += strspn(at, BLANKS)) {
-        const struct word word = {at, strcspn(at, BLANKS "\n")};
+    const char *at = found.begin + strspn(found.begin, BLANKS);
+    for (; at < found.end && (line->count > 0 || *at != '#'); at += strspn(at, BLANKS)) {
+        const struct word word = {at, strcspn(at, BLANKS LINE_ENDS)};
         if (line->count < WORDS_MAX) {
             line->words[line->count] = word;
         }

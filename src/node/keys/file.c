@@ -7,20 +7,25 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/text_lines.h"
+
 enum { DIGITS = 2 * SELKIE_KEY_SIZE };
+
+_Static_assert(DIGITS == 64 && SELKIE_KEYS_MAX == 8, "as the error messages say");
 
 /* ---- Lines ---- */
 
 enum line_kind { LINE_EMPTY, LINE_COMMENT, LINE_KEY, LINE_INVALID };
 
 struct line {
-    const char *begin, *end; /* including the newline, if there is one */
+    const char *begin, *end; /* including the line ending, if there is one */
+    struct text_line text;
     enum line_kind kind;
     unsigned char key[SELKIE_KEY_SIZE]; /* with LINE_KEY */
 };
 
 static bool is_blank(char c) {
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+    return c == ' ' || c == '\t';
 }
 
 static enum line_kind read_key(struct line *line, const char *from, const char *to) {
@@ -34,12 +39,11 @@ static enum line_kind read_key(struct line *line, const char *from, const char *
 /* Finds and classifies the line that begins at `at`, ignoring blanks at both ends. Returns false at the end of the
  * text. */
 static bool next_line(struct line *line, const char *at, const char *end) {
-    if (at == end) {
+    line->begin = line->end = at;
+    if (!text_next_line(&line->end, end, &line->text)) {
         return false;
     }
-    const char *newline = memchr(at, '\n', (size_t)(end - at)), *from = at, *to;
-    line->begin = at;
-    line->end = to = newline != NULL ? newline + 1 : end;
+    const char *from = line->text.begin, *to = line->text.end;
     while (from < to && is_blank(*from)) {
         from++;
     }
@@ -52,14 +56,6 @@ static bool next_line(struct line *line, const char *at, const char *end) {
         line->kind = *from == '#' ? LINE_COMMENT : read_key(line, from, to);
     }
     return true;
-}
-
-/* Editors may put a byte-order mark before the text. */
-static void skip_bom(const char **text, size_t *size) {
-    if (*size >= 3 && memcmp(*text, "\xef\xbb\xbf", 3) == 0) {
-        *text += 3;
-        *size -= 3;
-    }
 }
 
 /* ---- Reading ---- */
@@ -76,37 +72,43 @@ static bool has_key(const struct selkie_keys *keys, const unsigned char *key) {
 /* Adds the key of this line to `keys`, unless the line has none or the key is a repetition. Returns 0 or an error. */
 static int read_line(struct selkie_keys *keys, const struct line *line) {
     if (line->kind == LINE_INVALID) {
+        keys->error = "this is not a key: 64 hexadecimal digits are expected, as `selkie keygen` prints them";
         return SELKIE_NODE_E_INVALID;
     }
     if (line->kind != LINE_KEY || has_key(keys, line->key)) {
         return 0;
     }
     if (keys->count == SELKIE_KEYS_MAX) {
+        keys->error = "at most 8 keys are expected";
         return SELKIE_NODE_E_TOO_MANY;
     }
     memcpy(keys->bytes + keys->count++ * SELKIE_KEY_SIZE, line->key, SELKIE_KEY_SIZE);
     return 0;
 }
 
-/* Parses a key file, which must have at least one key. After an error only keys->line is set: to the number of the bad
- * line, or to 0 if there is no key. */
+/* Parses a key file, which must have at least one key. After an error only keys->line and keys->error are set. */
 int selkie_keys_read(struct selkie_keys *keys, const char *text, size_t size) {
     struct selkie_keys found = {.count = 0};
     struct line line;
     int error = 0;
-    skip_bom(&text, &size);
+    if (size > 0 && memchr(text, '\0', size) != NULL) {
+        found.error = TEXT_HAS_ZEROS;
+        error = SELKIE_NODE_E_INVALID;
+    }
     for (const char *at = text; error == 0 && next_line(&line, at, text + size); at = line.end) {
         found.line++;
         error = read_line(&found, &line);
     }
     if (error == 0 && found.count == 0) {
         found.line = 0;
+        found.error = "there is no key in it: `selkie keygen` makes one";
         error = SELKIE_NODE_E_INVALID;
     }
     if (error == 0) {
         *keys = found;
     } else {
         keys->line = found.line;
+        keys->error = found.error;
     }
     sodium_memzero(&found, sizeof found);
     sodium_memzero(&line, sizeof line);
@@ -144,11 +146,13 @@ struct block {
 /* Finds the first block with this key, or with any key if `key` is NULL. If there is none, returns an empty block at
  * `end`. */
 static struct block find_block(const char *text, const char *end, const unsigned char *key) {
+    struct block block = {end, end};
     const char *comments = NULL;
     struct line line;
     for (const char *at = text; next_line(&line, at, end); at = line.end) {
         if (line.kind == LINE_KEY && (key == NULL || memcmp(line.key, key, SELKIE_KEY_SIZE) == 0)) {
-            return (struct block){comments != NULL ? comments : line.begin, line.end};
+            block = (struct block){comments != NULL ? comments : line.begin, line.end};
+            break;
         }
         if (line.kind != LINE_COMMENT) {
             comments = NULL;
@@ -156,21 +160,22 @@ static struct block find_block(const char *text, const char *end, const unsigned
             comments = line.begin;
         }
     }
-    return (struct block){end, end};
+    sodium_memzero(&line, sizeof line);
+    return block;
 }
 
-/* Copies lines, except those with the removed key. */
+/* Copies lines, except those with the removed key. They all end with LF and lose their byte order marks, because
+ * earlier releases misread a file with mixed line endings. */
 static void copy_lines(struct out *out, const char *at, const char *end, const unsigned char *removed) {
     struct line line;
     for (; next_line(&line, at, end); at = line.end) {
         if (line.kind == LINE_KEY && removed != NULL && memcmp(line.key, removed, SELKIE_KEY_SIZE) == 0) {
             continue;
         }
-        put(out, line.begin, (size_t)(line.end - line.begin));
-        if (line.end[-1] != '\n') {
-            put(out, "\n", 1);
-        }
+        put(out, line.text.begin, (size_t)(line.text.end - line.text.begin));
+        put(out, "\n", 1);
     }
+    sodium_memzero(&line, sizeof line);
 }
 
 /* Copies the text without the key `removed`, and puts the block of the primary key before all other blocks. If the text
@@ -194,7 +199,6 @@ static void copy_primary_first(struct out *out, const char *text, const char *en
 size_t selkie_keys_write(char *out_text, size_t out_size, const char *text, size_t size,
                          const struct selkie_node_key_change *change) {
     struct out out = {out_text, out_size > 0 ? out_size - 1 : 0, 0};
-    skip_bom(&text, &size);
     copy_primary_first(&out, text, text + size, change->keys, change->removed);
     for (size_t i = 1; i < change->key_count; i++) {
         const unsigned char *key = change->keys + i * SELKIE_KEY_SIZE;

@@ -32,6 +32,17 @@ TEST(the_formats_are_stable) {
     assert_string_equal(info.authority, info.trusted[0]);
 }
 
+TEST(any_line_ending_ends_a_comment_or_a_line) {
+    char credential[sizeof sample + 20], revocations[sizeof sample_revocation + 20];
+    snprintf(credential, sizeof credential, "# prod\r\xef\xbb\xbf%s", sample);
+    *strchr(credential, '\n') = '\r';
+    snprintf(revocations, sizeof revocations, "# ledger\r%s", sample_revocation);
+    assert_null(selkie_credential_read(&info, credential, revocations));
+    assert_true(info.is_revoked);
+    assert_non_null(selkie_credential_read(&info, "\r\n\r\n\n\r# prod\rx", NULL));
+    assert_int_equal(info.line, 6); /* CRLF counts once */
+}
+
 TEST(a_revocation_covers_lower_serials_of_its_name_and_authority) {
     const struct {
         unsigned authority;

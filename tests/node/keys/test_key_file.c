@@ -20,6 +20,7 @@ static void must_refuse(const char *text, int error, unsigned line) {
     struct selkie_keys keys = {.count = 7};
     assert_int_equal(selkie_keys_read(&keys, text, strlen(text)), error);
     assert_int_equal(keys.line, line);
+    assert_non_null(keys.error);
     assert_int_equal(keys.count, 7);
 }
 
@@ -29,6 +30,25 @@ TEST(keys_are_read_as_editors_save_them) {
     assert_int_equal(keys.bytes[0], 0xaa);
     assert_int_equal(keys.bytes[SELKIE_KEY_SIZE - 1], 0xaa);
     assert_int_equal(keys.bytes[SELKIE_KEY_SIZE], 0xbb);
+}
+
+#define BOM "\xef\xbb\xbf"
+
+TEST(any_line_ending_ends_a_comment_or_a_key) {
+    assert_int_equal(read_text("# prod\r" A "\r" B "\r").count, 2);
+    assert_int_equal(read_text(A "\n# prod\r" B "\r\n" C).count, 3);
+    must_refuse("\r\n\r\n\n\r" A "\rx", SELKIE_NODE_E_INVALID, 6); /* CRLF counts once */
+}
+
+TEST(files_with_byte_order_marks_can_be_concatenated) {
+    assert_int_equal(read_text(BOM A "\r\n" BOM "# new\n" BOM BOM B "\n" BOM).count, 2);
+}
+
+TEST(a_part_in_utf16_is_refused_with_the_cause) {
+    static const char text[] = A "\n#\0 \0";
+    struct selkie_keys keys;
+    assert_int_equal(selkie_keys_read(&keys, text, sizeof text - 1), SELKIE_NODE_E_INVALID);
+    assert_non_null(strstr(keys.error, "UTF-16"));
 }
 
 TEST(invalid_lines_are_refused_with_their_number) {
@@ -65,6 +85,11 @@ TEST(a_change_keeps_comments_and_order) {
     must_become("# prod\n\n# old\n" A "\n# new\n" B "\n", NULL, B "\n" A, "# prod\n\n# new\n" B "\n# old\n" A "\n");
     must_become(B "\n# prod\n" A "\n", A, B, B "\n# prod\n");
     must_become(A "\n\n# end", NULL, A, A "\n\n# end\n");
+}
+
+TEST(a_change_writes_uniform_line_endings_and_no_byte_order_marks) {
+    must_become(BOM "# old\r" A "\r\n" BOM "# new\r" B "\r", NULL, B "\n" A, "# new\n" B "\n# old\n" A "\n");
+    must_become("# prod\r" A "\r" B "\r", A, B, B "\n# prod\n");
 }
 
 TEST(every_copy_of_a_removed_key_is_deleted) {

@@ -1,0 +1,40 @@
+/* The lines of a text file, whichever system or editor has saved it. */
+#ifndef SELKIE_BASE_TEXT_LINES_H
+#define SELKIE_BASE_TEXT_LINES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The error for a text file with a zero byte. */
+#define TEXT_HAS_ZEROS "it has zero bytes, as UTF-16 does: save it as UTF-8"
+
+struct text_line {
+    const char *begin, *end; /* without byte order marks and the line ending */
+};
+
+/* Finds the line at *at, and advances *at to the next line. Returns false at `end`. A line ends with LF, CRLF or a lone
+ * CR. Any line may begin with a byte order mark, because people concatenate files. */
+static inline bool text_next_line(const char **at, const char *end, struct text_line *line) {
+    const char *next = *at;
+    if (next == end) {
+        return false;
+    }
+    while (end - next >= 3 && next[0] == '\xef' && next[1] == '\xbb' && next[2] == '\xbf') {
+        next += 3;
+    }
+    line->begin = next;
+    while (next < end && *next != '\r' && *next != '\n') {
+        next++;
+    }
+    line->end = next;
+    if (next < end && *next == '\r') {
+        next++;
+    }
+    if (next < end && *next == '\n') {
+        next++;
+    }
+    *at = next;
+    return true;
+}
+
+#endif
