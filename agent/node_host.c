@@ -138,6 +138,12 @@ static void on_left(void *ctx, bool heard) {
     selkie_uv_close(&agent->member, NULL);
 }
 
+static const char *on_store_keys(void *ctx, const struct selkie_node_key_change *change) {
+    struct agent *agent = ((selkie_uv *)ctx)->data;
+    key_history_add(&agent->key_history, &agent->keys);
+    return key_writer_store(ctx, change);
+}
+
 const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .changed = on_changed,
                                        .state_changed = on_state_changed,
@@ -149,7 +155,7 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .event = on_event,
                                        .query = on_asked,
                                        .replied = on_replied,
-                                       .store_keys = key_writer_store,
+                                       .store_keys = on_store_keys,
                                        .explain_service = on_explain_service,
                                        .election = on_election,
                                        .kv_changed = on_kv_changed,

@@ -10,7 +10,8 @@ struct reload_options {
 };
 
 static const struct setting reload_flags[] = {
-    {"force", NULL, "remove a key, an authority or the credential even if members or records still depend on it",
+    {"force", NULL,
+     "replace or remove a key, an authority or the credential even if members or records still depend on it",
      SETTING_FIELD(struct reload_options, force, SETTING_SWITCH, 0, 1)},
     SETTING_END};
 

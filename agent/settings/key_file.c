@@ -21,6 +21,25 @@ void secret_wipe(void *memory, size_t size) {
     }
 }
 
+bool cluster_keys_have(const struct cluster_keys *keys, const unsigned char *key) {
+    for (size_t i = 0; i < keys->count; i++) {
+        if (sodium_memcmp(keys->bytes + i * SELKIE_KEY_SIZE, key, SELKIE_KEY_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t cluster_keys_count_shared(const struct cluster_keys *a, const struct cluster_keys *b) {
+    size_t count = 0;
+    for (size_t i = 0; i < a->count; i++) {
+        if (cluster_keys_have(b, a->bytes + i * SELKIE_KEY_SIZE)) {
+            count++;
+        }
+    }
+    return count;
+}
+
 bool key_file_parse(const char *text, const char *path, struct cluster_keys *keys, struct error *error) {
     struct selkie_keys found;
     int failed = selkie_keys_read(&found, text, strlen(text));

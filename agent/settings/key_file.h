@@ -12,6 +12,11 @@ struct cluster_keys {
     size_t count;
 };
 
+bool cluster_keys_have(const struct cluster_keys *keys, const unsigned char *key);
+
+/* Returns the number of keys that both have. */
+size_t cluster_keys_count_shared(const struct cluster_keys *a, const struct cluster_keys *b);
+
 /* Returns true if this may be a literal key, as Serf takes it, instead of a path. Such a text must never be logged. */
 bool key_file_may_be_key(const char *path);
 

@@ -14,12 +14,7 @@ enum { TOKEN_MIN = 16 };
 static bool is_key(const char *text, const struct cluster_keys *keys) {
     struct cluster_keys found;
     struct error ignored;
-    bool is_one = false;
-    if (key_file_parse(text, "", &found, &ignored)) {
-        for (size_t i = 0; i < keys->count; i++) {
-            is_one |= memcmp(keys->bytes + i * SELKIE_KEY_SIZE, found.bytes, SELKIE_KEY_SIZE) == 0;
-        }
-    }
+    const bool is_one = key_file_parse(text, "", &found, &ignored) && cluster_keys_count_shared(&found, keys) > 0;
     cluster_keys_wipe(&found);
     return is_one;
 }

@@ -90,6 +90,9 @@ static const struct {
     [FINDING_HANDLERS_TOO_SLOW] = {"handlers-too-slow", SEE "a-handler-fails-or-is-too-slow"},
     [FINDING_HANDLERS_FAIL] = {"handlers-fail", "`selkie monitor --last 100 log:warning` has more. " SEE
                                                 "a-handler-fails-or-is-too-slow"},
+    [FINDING_KEY_FILE_DIFFERS] =
+        {"key-file-differs",
+         "Run `selkie reload` if the change is intended. Otherwise copy the key file of another member."},
     [FINDING_RELOAD_FAILED] = {"reload-failed", "Run `selkie reload` for the reason, and again after the correction."},
     [FINDING_MEMBER_PROBLEM] = {"member-problem", "Run `selkie status` there."},
     [FINDING_DUPLICATE_NAMES] = {"duplicate-names", "`selkie members` lists them. " SEE "two-members-have-one-name"},

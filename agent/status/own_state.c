@@ -115,6 +115,10 @@ static void report_membership(const struct agent *agent, struct findings *findin
 /* ---- Settings ---- */
 
 static void report_settings(const struct agent *agent, struct findings *findings) {
+    if (agent->key_file_check.differs) {
+        findings_add(findings, FINDING_KEY_FILE_DIFFERS, SEVERITY_WARNING,
+                     "The key file of this agent differs from its running keys, so a restart may cut it off.");
+    }
     if (agent->has_rejected_settings || agent->has_rejected_consul_files) {
         findings_add(findings, FINDING_RELOAD_FAILED, SEVERITY_WARNING,
                      "This agent has rejected %s at the latest reload, and may not start again.",

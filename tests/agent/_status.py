@@ -75,6 +75,7 @@ WITHOUT_ALERT = {
     "job-not-allowed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
     "job-refused": "`selkie run` fails in cron, and the job may have no record",
     "join-fails": EXPLAINS_ABSENCE,
+    "key-file-differs": "only a request for the status reads the file; a rejected reload fires SelkieMemberProblem",
     "maintenance": NOTICE,
     "member-revoked": NOTICE,
     "member-suspect": NOTICE,

@@ -1,0 +1,52 @@
+#include "agent/runtime/key_guard.h"
+
+#include <string.h>
+
+static const char *find_key(const struct key_history *history, const unsigned char *key) {
+    char fingerprint[SELKIE_FINGERPRINT_SIZE];
+    selkie_key_fingerprint(key, fingerprint);
+    for (size_t i = 0; i < KEY_HISTORY_MAX; i++) {
+        if (strcmp(history->fingerprints[i], fingerprint) == 0) {
+            return history->fingerprints[i];
+        }
+    }
+    return NULL;
+}
+
+void key_history_add(struct key_history *history, const struct cluster_keys *keys) {
+    for (size_t i = 0; i < keys->count; i++) {
+        const unsigned char *key = keys->bytes + i * SELKIE_KEY_SIZE;
+        if (find_key(history, key) == NULL) {
+            selkie_key_fingerprint(key, history->fingerprints[history->next]);
+            history->next = (history->next + 1) % KEY_HISTORY_MAX;
+        }
+    }
+}
+
+const char *key_history_find(const struct key_history *history, const struct cluster_keys *keys) {
+    const char *found = NULL;
+    for (size_t i = 0; i < keys->count && found == NULL; i++) {
+        found = find_key(history, keys->bytes + i * SELKIE_KEY_SIZE);
+    }
+    return found;
+}
+
+size_t key_guard_count_cut_off(const selkie_node *node, const struct cluster_keys *running,
+                               const struct cluster_keys *next) {
+    if (running->count == 0 || next->count == 0 || cluster_keys_count_shared(running, next) > 0) {
+        return 0;
+    }
+    size_t live = 0, failed = 0;
+    struct selkie_node_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
+        if (member.is_self || !selkie_node_is_agent(node, &member.address)) {
+            continue;
+        }
+        if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {
+            live++;
+        } else if (member.status == SELKIE_MEMBER_FAILED) {
+            failed++;
+        }
+    }
+    return live > failed ? live : 0;
+}
