@@ -16,6 +16,7 @@
 #include "agent/runtime/agent_state.h"
 #include "agent/runtime/notify.h"
 #include "agent/serve.h"
+#include "cli/platform/processes.h"
 
 #include <stdlib.h>
 
@@ -138,8 +139,11 @@ static void on_left(void *ctx, bool heard) {
     selkie_uv_close(&agent->member, NULL);
 }
 
+/* A rotation sends the key as an ordinary query, which leaves copies in the event log, the engine's queue and the
+ * buffers of packets and requests. A core dump could exclude those only together with most of the heap. */
 static const char *on_store_keys(void *ctx, const struct selkie_node_key_change *change) {
     struct agent *agent = ((selkie_uv *)ctx)->data;
+    process_set_undumpable();
     key_history_add(&agent->key_history, &agent->keys);
     return key_writer_store(ctx, change);
 }

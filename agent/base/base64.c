@@ -30,6 +30,7 @@ bool base64_decode(const char *text, void *bytes, size_t capacity, size_t *size)
     if (has_only_digits) {
         memcpy(bytes, decoded, min_size(*size, capacity));
     }
+    OPENSSL_cleanse(digits, 2 * half); /* it may be a token */
     free(digits);
     return has_only_digits && count % 4 != 1 && text[strspn(text, "=\r\n")] == '\0'; /* one digit makes no byte */
 }

@@ -3,6 +3,7 @@
 
 #include "base/minmax.h"
 
+#include <sodium.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -253,6 +254,7 @@ void http_message_free(struct http_message *message) {
     if (message != NULL) {
         free(message->target.bytes);
         free(message->body.bytes);
+        sodium_memzero(message, sizeof *message); /* its headers may have a token */
         free(message);
     }
 }

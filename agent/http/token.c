@@ -2,6 +2,7 @@
 
 #include "agent/base/base64.h"
 
+#include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
@@ -31,6 +32,8 @@ bool http_token_matches(const char *token, const char *authorization) {
     size_t size;
     pair[base64_decode(value, pair, sizeof pair - 1, &size) ? size : 0] = '\0';
     const char *colon = strchr(pair, ':');
-    return strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL &&
-           http_token_equals(token, colon + 1);
+    const bool matches = strncasecmp(authorization, "Basic ", strlen("Basic ")) == 0 && colon != NULL &&
+                         http_token_equals(token, colon + 1);
+    sodium_memzero(pair, sizeof pair);
+    return matches;
 }

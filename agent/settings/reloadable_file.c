@@ -1,13 +1,13 @@
 #include "agent/settings/reloadable_file.h"
 
-#include "agent/settings/key_file.h"
+#include "agent/base/secret_memory.h"
 #include "base/list.h"
 #include "cli/memory.h"
 #include "cli/text_file.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 
 struct kept_file {
@@ -33,12 +33,9 @@ static void keep_text(const char *path, const char *text) {
         file = memory_zeroed(1, sizeof *file);
         file->path = memory_copy(path);
         list_append(&kept_files, &file->link);
-    } else {
-        secret_wipe(file->text, strlen(file->text));
-        free(file->text);
     }
-    file->text = memory_copy(text);
-    (void)mlock(file->text, strlen(text)); /* like the keys in use */
+    sodium_free(file->text);
+    file->text = secret_memory_copy(text);
 }
 
 static char *copy_kept_text(const char *path, struct error *error) {

@@ -5,6 +5,7 @@
 #include "cli/plain_text.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -56,31 +57,42 @@ static bool read_token(const char *setting, const char *path, const struct clust
     } else {
         error_prefix(error, "--%s: %s: ", setting, path);
     }
+    sodium_memzero(trimmed, strlen(trimmed));
     free(trimmed);
+    sodium_memzero(text, strlen(text));
     free(text);
     return good;
 }
 
-bool http_tokens_read(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *tokens,
-                      struct error *error) {
-    struct http_tokens found = {"", "", ""};
-    if (!read_token("http-token", options->http_token, keys, found.full, error) ||
-        !read_token("http-view-token", options->http_view_token, keys, found.view, error) ||
-        !read_token("consul-token", options->consul_token, keys, found.consul, error)) {
+static bool read_tokens(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *found,
+                        struct error *error) {
+    if (!read_token("http-token", options->http_token, keys, found->full, error) ||
+        !read_token("http-view-token", options->http_view_token, keys, found->view, error) ||
+        !read_token("consul-token", options->consul_token, keys, found->consul, error)) {
         return false;
     }
-    if (found.view[0] != '\0' && strcmp(found.view, found.full) == 0) {
+    if (found->view[0] != '\0' && strcmp(found->view, found->full) == 0) {
         return error_set(error,
                          "--http-view-token: %s: this is the token of --http-token, which can read the store: generate "
                          "a separate token with `selkie keygen`",
                          options->http_view_token);
     }
-    if (http_token_equals(found.consul, found.full) || http_token_equals(found.consul, found.view)) {
+    if (http_token_equals(found->consul, found->full) || http_token_equals(found->consul, found->view)) {
         return error_set(error,
                          "--consul-token: %s: this is a token of --http, which promises read-only access: generate a "
                          "separate token with `selkie keygen`",
                          options->consul_token);
     }
-    *tokens = found;
     return true;
+}
+
+bool http_tokens_read(const struct agent_options *options, const struct cluster_keys *keys, struct http_tokens *tokens,
+                      struct error *error) {
+    struct http_tokens found = {"", "", ""};
+    const bool good = read_tokens(options, keys, &found, error);
+    if (good) {
+        *tokens = found;
+    }
+    sodium_memzero(&found, sizeof found);
+    return good;
 }

@@ -1,5 +1,5 @@
-/* Locked memory for the keys of sessions and handshakes, which must not reach the swap space. Memory is locked by the
- * page, so the keys share blocks, which are kept until the end. */
+/* Locked memory for the keys of sessions and handshakes, which must not reach the swap space or a core dump. Memory is
+ * locked by the page, so the keys share blocks, which are kept until the end. */
 #ifndef SELKIE_NODE_TRANSPORT_PAIRWISE_VAULT_H
 #define SELKIE_NODE_TRANSPORT_PAIRWISE_VAULT_H
 
