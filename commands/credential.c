@@ -1,4 +1,5 @@
 /* `selkie credential`: its actions, and issuing. */
+#include "agent/base/secret_access.h"
 #include "cli/output_file.h"
 #include "cli/suggestion.h"
 #include "commands/authority/ledger.h"
@@ -66,6 +67,7 @@ static int print_new_credential(const struct credential_options *options, const 
         return EXIT_FAILURE;
     }
     output_file_restrict(STDOUT_FILENO);
+    secret_access_restrict(STDOUT_FILENO, "the output file");
     fputs(text, stdout);
     return EXIT_SUCCESS;
 }

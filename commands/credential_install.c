@@ -2,6 +2,7 @@
  * writes the file itself: the secret must not pass through the API, and the agent may be unable to write there. */
 #include "commands/credential_install.h"
 
+#include "agent/base/secret_access.h"
 #include "agent/settings/credential.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
@@ -76,8 +77,14 @@ static char *read_source(const char *source, struct error *error) {
     struct selkie_credential_info info;
     const char *title = strcmp(source, "-") == 0 ? "standard input" : source;
     char *text = secret_file_read(source, error);
-    const char *failure = text != NULL ? selkie_credential_read(&info, text, NULL) : NULL;
+    if (text == NULL) {
+        return NULL;
+    }
+    const char *failure = selkie_credential_read(&info, text, NULL);
     if (failure == NULL) {
+        if (has_line(text, "secret")) {
+            secret_access_warn(NULL, source);
+        }
         return text;
     }
     if (text[plain_blanks(text)] == '\0') {
@@ -261,11 +268,8 @@ static uid_t find_agent_user(const struct installation *install) {
     return uid;
 }
 
-/* The functions that write return 0 or an errno. Other users lose their access before the file gets the secret. */
+/* The functions that write return 0 or an errno. */
 static int write_new_text(struct installation *install) {
-    if ((install->old_mode & S_IRWXO) != 0 && chmod(install->path, install->old_mode & (S_IRWXU | S_IRWXG)) != 0) {
-        return errno;
-    }
     return -selkie_file_save(install->path, install->text, strlen(install->text), &install->is_in_place);
 }
 
@@ -318,6 +322,7 @@ static json_t *replace_and_reload(struct installation *install, struct error *er
         error_set(error, "cannot write %s: %s", install->path, strerror(failed));
         return NULL;
     }
+    secret_access_warn(NULL, install->path);
     if (install->is_deferred) {
         return json_null();
     }

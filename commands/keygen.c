@@ -1,4 +1,5 @@
 /* `selkie keygen`: a new key for a cluster. */
+#include "agent/base/secret_access.h"
 #include "agent/settings/key_file.h"
 #include "cli/output_file.h"
 #include "commands/client.h"
@@ -11,6 +12,7 @@ static int print_key(void *options, const struct arguments *arguments, struct er
     (void)options;
     (void)arguments;
     output_file_restrict(STDOUT_FILENO);
+    secret_access_restrict(STDOUT_FILENO, "the output file");
     if (!key_file_print_new(stdout)) {
         error_set(error, "cannot get random numbers from the operating system");
         return EXIT_FAILURE;
@@ -25,5 +27,5 @@ const struct command keygen_command = {
     .words = ">FILE",
     .description =
         "Prints a new encryption key. Pass the file to all agents of the cluster with --key FILE. Anyone who has\n"
-        "the key can control the cluster, so the file is made readable only by its owner.\n",
+        "the key can control the cluster, so a new file is made readable only by its owner.\n",
     .run = print_key};

@@ -126,8 +126,3 @@ bool key_file_print_new(FILE *out) {
 void cluster_keys_wipe(struct cluster_keys *keys) {
     secret_wipe(keys, sizeof *keys);
 }
-
-bool key_file_is_public(const char *path) {
-    struct stat about;
-    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & S_IROTH) != 0;
-}

@@ -37,7 +37,4 @@ void secret_wipe(void *memory, size_t size);
 /* Overwrite keys that are not needed any more. */
 void cluster_keys_wipe(struct cluster_keys *keys);
 
-/* Returns true if other users of this machine can read the file. */
-bool key_file_is_public(const char *path);
-
 #endif

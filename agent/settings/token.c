@@ -1,5 +1,6 @@
 #include "agent/settings/token.h"
 
+#include "agent/base/secret_access.h"
 #include "agent/settings/options.h"
 #include "agent/settings/reloadable_file.h"
 #include "cli/plain_text.h"
@@ -83,6 +84,9 @@ static bool read_tokens(const struct agent_options *options, const struct cluste
                          "separate token with `selkie keygen`",
                          options->consul_token);
     }
+    secret_access_warn(&options->log, options->http_token);
+    secret_access_warn(&options->log, options->http_view_token);
+    secret_access_warn(&options->log, options->consul_token);
     return true;
 }
 

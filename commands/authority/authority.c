@@ -1,5 +1,6 @@
 #include "commands/authority/authority.h"
 
+#include "agent/base/secret_access.h"
 #include "agent/settings/key_file.h"
 #include "cli/memory.h"
 #include "cli/output_file.h"
@@ -118,8 +119,8 @@ bool authority_open(struct authority_file *authority, const char *given, struct 
     char *text = authority->path != NULL ? text_file_read(authority->path, error) : NULL;
     const bool good = text != NULL && authority_parse(authority, text, error);
     free(text);
-    if (good && key_file_is_public(authority->path)) {
-        fprintf(stderr, "selkie: warning: other users can read %s: run `chmod 600` on it\n", authority->path);
+    if (good) {
+        secret_access_warn(NULL, authority->path);
     }
     return good;
 }
@@ -152,6 +153,7 @@ bool authority_create(struct authority_file *authority, const char *path, struct
         return error_set(error, "%s: %s", path,
                          errno == EEXIST ? "the file exists, and an authority is never overwritten" : strerror(errno));
     }
+    secret_access_restrict(file, path); /* a share may ignore the mode of a new file */
     bool good = write_secret(file, authority->secret) || error_set(error, "%s: %s", path, strerror(errno));
     close(file);
     good = good && derive_public_parts(authority, error) && ledger_create(path, error);

@@ -26,8 +26,11 @@ extern "C" {
  * `is_in_place` may be NULL. Writers lock such a file, and fail with UV_EAGAIN after waiting 5 s for the lock. */
 SELKIE_API int selkie_file_replace(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
 
-/* Like selkie_file_replace, but a file with hard links is replaced atomically too. Its other names, such as those in a
- * backup, keep the old contents. Prefer this function for snapshots and key files. */
+/* Like selkie_file_replace, for files that may have secrets. Prefer this function for snapshots and key files.
+ * - It first removes the access of others from the file's mode, as `chmod o=` does. The group and the ACL keep their
+ *   rights. If the caller does not own the file, or the file system refuses chmod, the file is written anyway.
+ * - A file with hard links is replaced atomically too. Its other names, such as those in a backup, keep the old
+ *   contents. */
 SELKIE_API int selkie_file_save(const char *path, const void *bytes, size_t size, bool *is_in_place) SELKIE_CHECK;
 
 #ifdef __cplusplus

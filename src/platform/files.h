@@ -8,6 +8,7 @@
 #include "platform/file_info.h"
 
 enum { PLATFORM_PATH_SIZE = 4096 };
+enum { MODE_OF_OTHERS = 0007, MODE_OTHERS_READ = 0004 };
 
 enum open_flag {
     OPEN_READ = 1,
@@ -51,10 +52,10 @@ static inline int file_copy_access(int file, const char *other_path, const struc
 
 static inline int file_make_private(int file);
 
-/* ---- Paths ---- */
+/* Sets the rights of the owner, the group and the others. It does nothing on Windows. */
+static inline int file_set_mode(int file, uint32_t mode);
 
-/* Returns true if a file has an ACL in addition to its mode. That is only known on Linux. */
-static inline bool path_has_acl(const char *path);
+/* ---- Paths ---- */
 
 static inline int path_describe(const char *path, struct file_info *info);
 static inline int path_describe_link(const char *path, struct file_info *info); /* does not follow a symbolic link */
@@ -80,6 +81,22 @@ static inline int path_sync_directory(const char *path);
 static inline bool file_has_path(int file, const char *path) {
     struct file_info opened, named;
     return file_describe(file, &opened) == 0 && path_describe_link(path, &named) == 0 && file_is_same(&opened, &named);
+}
+
+/* Returns true if all users can read a regular file. That is not known on Windows. */
+static inline bool path_is_public(const char *path) {
+    struct file_info info;
+    return path_describe(path, &info) == 0 && info.kind == FILE_KIND_REGULAR && (info.mode & MODE_OTHERS_READ) != 0;
+}
+
+/* Sets the mode of a file that will get a secret, less the access of others. The owner of the file or its file system
+ * may prevent that, so the writer asks path_is_public afterwards. */
+static inline void path_exclude_others(const char *path, uint32_t mode) {
+    const int file = file_open(path, OPEN_READ | OPEN_NO_LINK);
+    if (file >= 0) {
+        (void)file_set_mode(file, mode & ~(uint32_t)MODE_OF_OTHERS);
+        (void)file_close(file);
+    }
 }
 
 #endif

@@ -1,8 +1,12 @@
+#define _GNU_SOURCE /* for the platform layer */
+
 #include "uv/inner.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "platform/files.h"
 
 void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level, const char *format, ...) {
     char line[400];
@@ -12,6 +16,12 @@ void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level,
     va_end(arguments);
     if (inner->log != NULL) {
         inner->log(inner->handle, level, line);
+    }
+}
+
+void inner_warn_if_public(const struct selkie_uv_inner *inner, const char *path) {
+    if (path != NULL && !inner->closing && path_is_public(path)) {
+        inner_log(inner, SELKIE_LOG_WARNING, "all users of this machine can read %s: restrict it with chmod 600", path);
     }
 }
 

@@ -59,6 +59,9 @@ struct selkie_uv_inner {
 /* Formats a line as printf does, and passes it to the application's log callback. */
 void inner_log(const struct selkie_uv_inner *inner, enum selkie_log_level level, const char *format, ...);
 
+/* Warns if all users can read this file with a secret. `path` may be NULL. */
+void inner_warn_if_public(const struct selkie_uv_inner *inner, const char *path);
+
 /* Frees the state and calls the close callback, once all handles are closed and no write is pending. */
 void inner_finish_close(struct selkie_uv_inner *inner);
 

@@ -24,8 +24,8 @@ void kv_disk_close(struct kv_disk *disk);
 /* For a file that turns out not to be ours: leaves no lock file next to it. */
 void kv_disk_remove_lock(const struct kv_disk *disk);
 
-/* Makes the file private, unless only an ACL shares it. */
-int kv_disk_restrict(const struct kv_disk *disk);
+/* Removes the access of others if it can, because values may be secrets. */
+void kv_disk_restrict(const struct kv_disk *disk);
 
 /* Writes the path of a copy of the file. Copies with the same suffix count from 1 to KV_COPIES_MAX. */
 void kv_disk_copy_path(const struct kv_disk *disk, const char *suffix, unsigned number, char path[KV_PATH_SIZE]);

@@ -235,7 +235,7 @@ WITH_DIRECTORY(writes_after_a_torn_end_are_not_lost) {
     write_file(&content);
     assert_int_equal(chmod(path, 0644), 0);
     selkie_thread *thread = start_store(NULL, path);
-    assert_int_equal(mode_of(path), 0600);
+    assert_int_equal(mode_of(path), 0640);
     assert_value(thread, "second", "2");
     assert_value(thread, "third", NULL);
     set(thread, "fourth", "4");

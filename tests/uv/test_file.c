@@ -302,6 +302,21 @@ TEST_WITH(saving_leaves_the_old_contents_to_other_names, begin, end) {
     must_have(other, old_text);
 }
 
+TEST_WITH(only_saving_removes_the_access_of_others, begin, end) {
+    static const int rename_errors[] = {0, EBUSY}; /* the second file is written in place */
+    for (size_t i = 0; i < sizeof rename_errors / sizeof *rename_errors; i++) {
+        struct stat about;
+        rename_error = rename_errors[i];
+        assert_int_equal(chmod(path, 0666), 0);
+        assert_int_equal(replace(path, NULL), 0);
+        assert_int_equal(stat(path, &about), 0);
+        assert_int_equal(about.st_mode & 0777, 0666);
+        assert_int_equal(selkie_file_save(path, "short", 5, NULL), 0);
+        assert_int_equal(stat(path, &about), 0);
+        assert_int_equal(about.st_mode & 0777, 0660);
+    }
+}
+
 /* EROFS from an earlier step would lead to a write in place. */
 TEST_WITH(a_failed_sync_of_the_directory_is_an_error, begin, end) {
     directory_sync_error = EIO;

@@ -90,7 +90,7 @@ static void assert_copy(const char *name, const struct content *expected) {
     assert_int_equal(found.size, expected->size);
     assert_memory_equal(found.bytes, expected->bytes, expected->size);
     assert_int_equal(stat(name, &about), 0);
-    assert_int_equal(about.st_mode & 0777, 0600);
+    assert_int_equal(about.st_mode & S_IRWXO, 0);
 }
 
 static const struct content *file_of_version_0_3(void) {
@@ -580,7 +580,7 @@ static unsigned start_and_rewrite(const char *name) {
     return after.st_mode & 0777;
 }
 
-FIXTURE_TEST(the_file_keeps_its_acl_unless_everybody_can_read_it) {
+FIXTURE_TEST(the_file_keeps_its_acl_and_its_group_but_others_lose_their_access) {
     struct acl found;
     write_file("kv", file_of_version_0_3()); /* which the first write replaces */
     const struct acl acl = set_acl("kv", ACCESS_ACL, 0);
@@ -589,9 +589,9 @@ FIXTURE_TEST(the_file_keeps_its_acl_unless_everybody_can_read_it) {
     assert_memory_equal(&found, &acl, sizeof acl);
 
     write_file("kv", file_of_version_0_3());
-    (void)set_acl("kv", ACCESS_ACL, 0);
-    assert_int_equal(chmod("kv", 0664), 0);
-    assert_int_equal(start_and_rewrite("kv"), 0600);
+    assert_int_equal(removexattr("kv", ACCESS_ACL), 0);
+    assert_int_equal(chmod("kv", 0644), 0);
+    assert_int_equal(start_and_rewrite("kv"), 0640);
 }
 
 int main(void) {

@@ -75,14 +75,14 @@ static inline int file_copy_access(int file, const char *other_path, const struc
     return GetLastError() == ERROR_SUCCESS ? windows_set_access(file, access) : windows_result(FALSE);
 }
 
-static inline bool path_has_acl(const char *path) {
-    (void)path;
-    return false;
-}
-
 static inline int file_make_private(int file) {
     PSECURITY_DESCRIPTOR access = windows_private_access();
     return access != NULL ? windows_set_access(file, access) : windows_result(FALSE);
+}
+
+static inline int file_set_mode(int file, uint32_t mode) {
+    (void)file, (void)mode;
+    return 0;
 }
 
 /* ---- Open files ---- */
