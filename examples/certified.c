@@ -1,4 +1,4 @@
-/* A member with a credential, which prints who sends events: `certified web-1.credential revocations 127.0.0.1:7000`.
+/* A member with a credential, which prints who sends events: `certified web-1.credential 127.0.0.1:7000`.
  * It may announce itself only with the right event:hello. */
 #include "selkie/thread.h"
 #include <err.h>
@@ -6,13 +6,10 @@
 
 int main(int argc, char **argv) {
     char error[SELKIE_ERRMSG_SIZE];
-    if (argc < 4)
-        errx(2, "usage: certified CREDENTIAL_FILE REVOCATIONS_FILE ADDRESS [SEEDS]");
-    struct selkie_thread_options options = {.struct_size = sizeof options,
-                                            .credential_file = argv[1],
-                                            .revocations_path = argv[2],
-                                            .bind = argv[3],
-                                            .seeds = argv[4]};
+    if (argc < 3)
+        errx(2, "usage: certified CREDENTIAL_FILE ADDRESS [SEEDS]");
+    struct selkie_thread_options options = {
+        .struct_size = sizeof options, .credential_file = argv[1], .bind = argv[2], .seeds = argv[3]};
     setvbuf(stdout, NULL, _IOLBF, 0);
     selkie_thread *cluster;
     if (selkie_thread_new(&cluster, &options, error) != 0)

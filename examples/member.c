@@ -11,15 +11,10 @@ static void changed(void *member, enum selkie_node_change change, const struct s
     printf("%s %s\n", selkie_inet_format(&other->address, address), selkie_node_change_name(change));
 }
 
-static void print_log(void *member, enum selkie_log_level level, const char *line) {
-    (void)member, (void)level;
-    warnx("%s", line);
-}
-
 int main(int argc, char **argv) {
     if (argc < 3)
         errx(2, "usage: member KEY_FILE ADDRESS [SEEDS]");
-    struct selkie_host host = {.struct_size = sizeof host, .changed = changed, .log = print_log};
+    struct selkie_host host = {.struct_size = sizeof host, .changed = changed};
     struct selkie_node_options node = {.struct_size = sizeof node, .cluster = "demo", .host = &host};
     struct selkie_uv_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .node = &node};

@@ -46,15 +46,10 @@ static void on_request(void *ctx, const struct selkie_node_message *request) { /
     uv_queue_work(uv_default_loop(), &job->work, render, on_rendered);
 }
 
-static void print_log(void *ctx, enum selkie_log_level level, const char *line) {
-    (void)ctx, (void)level;
-    warnx("%s", line);
-}
-
 int main(int argc, char **argv) {
     if (argc < 3)
         errx(2, "usage: overload_uv KEY_FILE ADDRESS [SEEDS]");
-    struct selkie_host host = {.struct_size = sizeof host, .request = on_request, .log = print_log};
+    struct selkie_host host = {.struct_size = sizeof host, .request = on_request};
     struct selkie_node_options node = {.struct_size = sizeof node, .host = &host};
     struct selkie_uv_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3], .node = &node};

@@ -24,16 +24,10 @@ static int get(selkie_node *node, const char *key) {
 }
 /* end: requests */
 
-static void print_log(void *ctx, enum selkie_log_level level, const char *line) {
-    (void)ctx, (void)level;
-    warnx("%s", line);
-}
-
 int main(int argc, char **argv) {
     if (argc != 3)
         errx(2, "usage: request ADDRESS KEY");
-    struct selkie_host host = {
-        .struct_size = sizeof host, .request = on_request, .response = on_response, .log = print_log};
+    struct selkie_host host = {.struct_size = sizeof host, .request = on_request, .response = on_response};
     struct selkie_node_options node = {.struct_size = sizeof node, .host = &host};
     struct selkie_uv_options options = {.struct_size = sizeof options, .bind = argv[1], .node = &node};
     selkie_uv member;

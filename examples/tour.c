@@ -65,11 +65,6 @@ static int join_election(selkie_node *node) {
 }
 /* end: election */
 
-static void print_log(void *ctx, enum selkie_log_level level, const char *line) {
-    (void)ctx, (void)level;
-    warnx("%s", line);
-}
-
 static void on_change(void *ctx, enum selkie_node_change change, const struct selkie_node_member *other) {
     char address[SELKIE_INET_TEXT_SIZE];
     (void)ctx;
@@ -79,7 +74,6 @@ static void on_change(void *ctx, enum selkie_node_change change, const struct se
 static void start(uv_loop_t *loop, selkie_uv *member, const char *key_file, const char *bind, const char *seeds) {
     struct selkie_host host = {.struct_size = sizeof host,
                                .changed = on_change,
-                               .log = print_log,
                                .event = on_event,
                                .message = on_message,
                                .election = on_election};

@@ -52,14 +52,8 @@ void revocations_choose_path(struct agent *agent, const struct agent_options *op
 
 void revocations_apply_file(struct agent *agent) {
     const char *path = agent->revocations.path;
-    if (path[0] == '\0') {
-        return;
-    }
-    const int uv_error = selkie_uv_revocations_load(&agent->member, path);
-    if (uv_error != 0) {
-        log_write(&agent->options.log, SELKIE_LOG_WARNING,
-                  "cannot read the revocations in %s: %s. They are missing until another member sends them", path,
-                  uv_strerror(uv_error));
+    if (path[0] != '\0') {
+        (void)!selkie_uv_revocations_load(&agent->member, path); /* it logs its errors */
     }
 }
 

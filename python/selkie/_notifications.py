@@ -182,7 +182,7 @@ class OwnersChange(Notification):
 
 @dataclasses.dataclass(frozen=True)
 class Revocation(Notification):
-    """A new revocation, which may cover the local member. Without revocations_file, keep `line` for the next start."""
+    """A new revocation, which may cover the local member. Unless a file keeps it, keep `line` for the next start."""
 
     name: str  #: the certified name, such as "db-1" or "*.web"
     before: int  #: it covers lower serials

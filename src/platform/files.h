@@ -60,6 +60,9 @@ static inline int file_set_mode(int file, uint32_t mode);
 static inline int path_describe(const char *path, struct file_info *info);
 static inline int path_describe_link(const char *path, struct file_info *info); /* does not follow a symbolic link */
 
+/* Returns the length of the directory in a path, with the last separator. */
+static inline size_t path_directory_length(const char *path);
+
 /* Writes where symbolic links lead in the end. The file need not exist. */
 static inline int path_follow_links(const char *path, char target[PLATFORM_PATH_SIZE]);
 

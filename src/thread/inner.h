@@ -27,8 +27,7 @@ struct selkie_thread {
     struct selkie_inet last_sender; /* of a message, and its text */
     char last_sender_text[SELKIE_INET_TEXT_SIZE];
     struct list requesters; /* the threads that are blocked in a request */
-    char *revocations_path; /* NULL: none */
-    uint64_t held_until_us; /* when the held notifications of revocations stop waiting for that file */
+    uint64_t held_until_us; /* when the held notifications of revocations stop waiting for their file */
     struct stall stall;
     struct thread_kv kv;
     struct member_cache member_cache;

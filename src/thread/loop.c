@@ -16,7 +16,7 @@
 /* A program may rely on the file once it is notified. The loop must not wait for a slow disk, so the notification
  * does. It does not wait for a disk that hangs, because the program may have to lock the revoked member out. */
 static uint64_t hold_unwritten_revocations(selkie_thread *thread) {
-    if (thread->revocations_path == NULL || !notifications_have_revocations(&thread->queue)) {
+    if (!notifications_have_revocations(&thread->queue)) {
         return UINT64_MAX;
     }
     const uint64_t now_us = selkie_node_now(thread->member.node);

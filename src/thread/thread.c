@@ -119,18 +119,6 @@ int selkie_thread_answer(selkie_thread *thread, uint64_t query, const void *answ
 
 /* ---- Credentials ---- */
 
-/* The node keeps no revocations of an authority while it does not trust it, but the file does. */
-static void apply_stored_revocations(selkie_thread *thread) {
-    const int error = selkie_uv_revocations_load(&thread->member, thread->revocations_path);
-    if (error != 0) {
-        char line[SELKIE_ERRMSG_SIZE];
-        snprintf(line, sizeof line,
-                 "cannot read the revocations in %s: %s. They are missing until another member sends them",
-                 thread->revocations_path, uv_strerror(error));
-        notifications_add(&thread->queue, notification_new(SELKIE_THREAD_NOTIFY_LOG, SELKIE_LOG_WARNING, line, 0));
-    }
-}
-
 int selkie_thread_set_credential(selkie_thread *thread, const char *credential) {
     selkie_node *node = thread_call_begin(thread);
     if (node == NULL) {
@@ -138,8 +126,10 @@ int selkie_thread_set_credential(selkie_thread *thread, const char *credential) 
     }
     member_cache_invalidate(&thread->member_cache);
     const int error = selkie_node_set_credential(node, credential);
-    if (error == 0 && thread->revocations_path != NULL) {
-        apply_stored_revocations(thread);
+    if (error == 0) {
+        /* The node keeps no revocations of an authority while it does not trust it, but their file does. The handle
+         * logs a file that it cannot read. */
+        (void)!selkie_uv_revocations_load(&thread->member, NULL);
     }
     return thread_call_end(thread, error);
 }

@@ -2,6 +2,7 @@
 
 #include "uv/revocation_file.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@
 enum { FILE_MAX = 256 << 20 }; /* several times the revocations of four authorities */
 enum { CHECK_INTERVAL_MS = 5000 };
 
+#define DEFAULT_SUFFIX ".revocations"
 #define WAIT_NS UINT64_C(50000000)
 
 /* Belongs to its thread until is_done. */
@@ -45,10 +47,61 @@ int revocation_file_load(const char *path, char **text) {
     return 0;
 }
 
-void revocation_file_report_damage(const struct selkie_uv_inner *inner) {
+/* ---- The start ---- */
+
+static void copy_directory(char directory[PLATFORM_PATH_SIZE], const char *path) {
+    snprintf(directory, PLATFORM_PATH_SIZE, "%.*s.", (int)path_directory_length(path), path);
+}
+
+/* The path is absolute if possible, because the program may change its directory. A symbolic link to the credential is
+ * not followed: its target changes with each new credential. */
+char *revocation_file_default_path(const char *credential_file) {
+    char directory[PLATFORM_PATH_SIZE];
+    uv_fs_t request;
+    copy_directory(directory, credential_file);
+    const char *start = uv_fs_realpath(NULL, &request, directory, NULL) == 0 ? request.ptr : directory;
+    const char *name = credential_file + path_directory_length(credential_file);
+    const size_t size = strlen(start) + strlen(name) + sizeof "/" DEFAULT_SUFFIX;
+    char *path = malloc(size);
+    if (path != NULL) {
+        snprintf(path, size, "%s/%s" DEFAULT_SUFFIX, start, name);
+    }
+    uv_fs_req_cleanup(&request);
+    return path;
+}
+
+static int check_access(const char *path, int rights) {
+    uv_fs_t request;
+    const int error = uv_fs_access(NULL, &request, path, rights, NULL);
+    uv_fs_req_cleanup(&request);
+    return error;
+}
+
+static int check_writable(const char *path) {
+    char directory[PLATFORM_PATH_SIZE];
+    const int error = check_access(path, W_OK);
+    copy_directory(directory, path);
+    return error == UV_ENOENT ? check_access(directory, W_OK) : error;
+}
+
+/* A credential is often mounted read-only. The operator must learn that before the first revocation. */
+static void warn_of_unusable_default(const struct selkie_uv_inner *inner, int read_error) {
+    const int error = read_error != 0 ? read_error : check_writable(inner->revocations.path);
+    if (error != 0) {
+        inner_log(inner, SELKIE_LOG_WARNING,
+                  "cannot keep revocations in %s: %s. A restart will lose them until another member sends them: "
+                  "choose a file for revocations in a writable directory",
+                  inner->revocations.path, uv_strerror(error));
+    }
+}
+
+void revocation_file_report(const struct selkie_uv_inner *inner, int read_error) {
     struct selkie_node_stats stats;
     selkie_node_get_stats(inner->handle->node, &stats);
-    if (inner->revocations.path != NULL && stats.revocations_ignored > 0) {
+    if (inner->revocations.is_default) {
+        warn_of_unusable_default(inner, read_error);
+    }
+    if (!inner->closing && inner->revocations.path != NULL && stats.revocations_ignored > 0) {
         inner_log(inner, SELKIE_LOG_ERROR,
                   "%s has damaged lines: delete them. Other members send the missing revocations, or pass the ledger "
                   "to `selkie revoke --import`",
@@ -455,27 +508,44 @@ static int apply_missing_lines(struct selkie_uv_inner *inner, const char *text) 
     return error;
 }
 
-static int adopt_path(struct revocation_file *state, const char *path) {
-    if (state->path != NULL) {
+static int adopt_path(struct selkie_uv_inner *inner, const char *path) {
+    struct revocation_file *state = &inner->revocations;
+    if (path == NULL) {
+        return state->path != NULL ? 0 : UV_EINVAL;
+    }
+    if (state->path != NULL && !state->is_default) {
         return strcmp(state->path, path) == 0 ? 0 : UV_EINVAL;
     }
-    state->path = strdup(path);
-    return state->path != NULL ? 0 : UV_ENOMEM;
+    char *copy = strdup(path);
+    if (copy == NULL) {
+        return UV_ENOMEM;
+    }
+    (void)finish_revocation_job(inner, NEVER); /* it uses the default path */
+    free(state->path);
+    state->path = copy;
+    state->is_default = false;
+    return 0;
 }
 
 int revocation_file_apply(struct selkie_uv_inner *inner, const char *path) {
     struct revocation_file *state = &inner->revocations;
-    int error = adopt_path(state, path);
+    int error = adopt_path(inner, path);
     if (error != 0) {
         return error;
     }
     char *text;
-    const int read_error = revocation_file_load(path, &text);
+    const int read_error = revocation_file_load(state->path, &text);
     error = apply_missing_lines(inner, text); /* also without the file, for the pending lines */
     free(text);
     if (needs_revocation_file(inner)) {
         state->must_compare = true; /* the node may hold lines from before it had the file */
         update_revocation_file(inner, true, uv_hrtime() + WAIT_NS);
     }
-    return error != 0 ? error : read_error;
+    error = error != 0 ? error : read_error;
+    if (error != 0 && !inner->closing) {
+        inner_log(inner, SELKIE_LOG_WARNING,
+                  "cannot read the revocations in %s: %s. They are missing until another member sends them",
+                  state->path, uv_strerror(error));
+    }
+    return error;
 }

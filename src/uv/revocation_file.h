@@ -1,6 +1,8 @@
 /* The file of revocations, with one line each. It only grows. A thread does all I/O after the start. The node
  * wants the result at once, so the loop waits a moment for it. If the disk is slower, the node asks again later.
  *
+ * Processes that share a credential share the file. Each appends the lines that it misses there, so a line may repeat.
+ *
  * A file_writer would not do: it reports only through the loop, and cannot start again before the loop has run. */
 #ifndef SELKIE_UV_REVOCATION_FILE_H
 #define SELKIE_UV_REVOCATION_FILE_H
@@ -20,6 +22,7 @@ struct revocation_lines {
 
 struct revocation_file {
     char *path;                      /* NULL: there is no file */
+    bool is_default;                 /* the program has not chosen the path */
     int error;                       /* the libuv error of the last job, or 0 */
     bool is_in_batch;                /* a batch is the lines up to one without has_more */
     struct revocation_lines pending; /* not on disk yet. The node forgets them if it stops trusting their authority */
@@ -37,8 +40,11 @@ int revocation_file_load(const char *path, char **text);
 /* Implements selkie_uv_revocations_load. */
 int revocation_file_apply(struct selkie_uv_inner *inner, const char *path);
 
-/* Logs the file and the remedy if the node has found damaged lines at its start. */
-void revocation_file_report_damage(const struct selkie_uv_inner *inner);
+/* Returns the path of the file beside a credential, which the caller frees, or NULL if memory is short. */
+char *revocation_file_default_path(const char *credential_file);
+
+/* Logs what is wrong with the file at the node's start. `read_error` is the result of revocation_file_load. */
+void revocation_file_report(const struct selkie_uv_inner *inner, int read_error);
 
 /* If somebody has deleted or changed the file, appends the revocations that it lacks. Returns 0 or a libuv error. */
 int revocation_file_status(struct selkie_uv_inner *inner);

@@ -63,7 +63,7 @@ int selkie_uv_revocations_poll(const selkie_uv *handle) {
 }
 
 int selkie_uv_revocations_load(selkie_uv *handle, const char *path) {
-    if (handle->node == NULL || path == NULL || path[0] == '\0') {
+    if (handle->node == NULL || (path != NULL && path[0] == '\0')) {
         return UV_EINVAL;
     }
     return revocation_file_apply(handle->inner, path);

@@ -69,14 +69,16 @@ class Member(unittest.TestCase):
     def test_a_member_with_a_credential_prints_names_and_its_missing_right(self):
         directory, first = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), free_address()
         authority, program = Authority(directory), example("certified")
-        web = _terminal.start(self, program, authority.issue("web-1", "service:web"), directory / "a", first)
+        credential = authority.issue("web-1", "service:web")
+        web = _terminal.start(self, program, credential, first)
         self.assertEqual(web.output.readline(), "missing right: event:hello\n")
-        _terminal.start(self, program, authority.issue("ops-1", "event:hello"), directory / "b", free_address(), first)
+        _terminal.start(self, program, authority.issue("ops-1", "event:hello"), free_address(), first)
         self.assertEqual(web.output.readline(), "hello from ops-1\n")
-        (directory / "c").write_text(authority.revocation("db-1"))
-        _terminal.start(self, program, authority.issue("ops-2", "owner"), directory / "c", free_address(), first)
+        informed, line = authority.issue("ops-2", "owner"), authority.revocation("db-1")
+        pathlib.Path(f"{informed}.revocations").write_text(line)
+        _terminal.start(self, program, informed, free_address(), first)
         self.assertEqual(web.output.readline(), "db-1 is revoked\n")
-        self.assertEqual((directory / "a").read_text(), (directory / "c").read_text())
+        self.assertEqual(pathlib.Path(f"{credential}.revocations").read_text(), line)
 
     def test_the_owner_responds_to_a_request(self):
         command = [example("request"), "127.0.0.1:0", "colour"]

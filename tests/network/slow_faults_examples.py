@@ -151,9 +151,8 @@ class Certified(_faults.Application):
     def launch(self, machine, seeds):
         self.started.add(machine)
         lines = self.heard[machine] = []
-        files = (self.credentials[machine], self.folder / f"{machine.name}.revocations")
-        program = _faults.EXAMPLES / "certified"
-        return machine.spawn(program, *files, self.address(machine), self.address(*seeds), on_line=lines.append)
+        program, credential = _faults.EXAMPLES / "certified", self.credentials[machine]
+        return machine.spawn(program, credential, self.address(machine), self.address(*seeds), on_line=lines.append)
 
     def check(self, fault):
         for machine in set(self.machines) - self.started:

@@ -429,7 +429,9 @@ class Site(unittest.TestCase):
         self.follow("selkie credential new retired --allow none >retired.credential")
         command = _manual.block("docs/credentials.md", "selkie revoke web-1")
         status, output = self.workstation.attempt(command.replace("web-1", "retired").replace("ops-1", "host1"))
-        self.assertEqual((status, output.count("has applied the revocation, but cannot store it")), (1, 6), output)
+        self.assertEqual(status, 0, output)
+        for machine in self.machines:
+            self.assertIn("revocation retired ", (machine.folder / "app/wsgi.credential.revocations").read_text())
 
     def report_a_killed_agent(self):
         self.last.kill_agent()

@@ -259,7 +259,7 @@ TABLE = [
     Example(f"list_members.c {USUAL}", prints(" alive\n"), peer=f"member.c {USUAL}", exits=True),
     Example(f"feature_flags.c {USUAL}", sees_a_flag),
     Example(SET_FLAG, peer_prints("flags/a is {member.name}"), f"feature_flags.c {USUAL}", when_alone="", exits=True),
-    Example("certified.c {key} revocations {address} {seed}", hears_a_greeting, key_digits=None),
+    Example("certified.c {key} {address} {seed}", hears_a_greeting, key_digits=None),
     Example(f"cache.c {USUAL}", reads_what_the_peer_writes),
     Example(f"overload_thread.c {USUAL}", peer_prints("b'done'"), peer=f"render_client {USUAL}"),
     Example(f"presence.py {{name}} {USUAL}", prints("lobby/{peer.name} is here")),

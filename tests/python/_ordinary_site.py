@@ -163,10 +163,8 @@ class Site(contextlib.ExitStack):
         if self.has_credentials:  # only one example takes a credential
             example = "certified"
             member.name = f"c{member.gossip_port}.{host_name(host)}"
-        files = [self.secret(member, "none")]
-        if self.has_credentials:
-            files.append(self.folder / f"{member.address}.revocations")
-        return self.launch(member, _selkie.BUILD / "examples" / example, *files, member.address, self.seeds)
+        secret = self.secret(member, "none")
+        return self.launch(member, _selkie.BUILD / "examples" / example, secret, member.address, self.seeds)
 
     def start_python(self, host, port=None, election=None, name="", **options):
         member = Member(f"{host}:{reserve_port()}", name, {"role": "app"}, port=port, is_python=True)
@@ -174,7 +172,6 @@ class Site(contextlib.ExitStack):
         if self.has_credentials:  # as in python/web-servers.md
             label = name or host_name(host).partition(".")[0]
             member.name = f"{label}-{member.gossip_port}.{GROUP}"
-            options["revocations_file"] = str(self.folder / f"{member.address}.revocations")
         secret = self.secret(member, "owner,tag:role=app,service:app,vote:schedule,store:online", f"*.{GROUP}")
         options["credential_file" if self.has_credentials else "key_file"] = str(secret)
         options.update(seeds=self.seeds, bind=member.address, name=member.name or None, tags=member.tags)

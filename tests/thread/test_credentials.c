@@ -1,5 +1,5 @@
 /* Credentials with threads, and so also the files that the libuv host keeps for them. */
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700
 #include "nodes.h"
 
 #include <poll.h>
@@ -13,9 +13,10 @@
 #include <unistd.h>
 
 #include "common/authority.h"
+#include "selkie/uv.h"
 
 static char directory[] = "/tmp/selkie_credentials_XXXXXX";
-static char credential_file[100], revocations_file[100];
+static char credential_file[100], revocations_file[100], default_file[120];
 
 /* Replaces the C library's function, and plays an editor that empties the file while the disk is busy. */
 static atomic_bool next_sync_empties_file;
@@ -39,6 +40,7 @@ static void append(const char *path, const char *bytes, size_t size) {
 
 static void write_credential(const char *text) {
     (void)unlink(credential_file);
+    (void)unlink(default_file);
     append(credential_file, text, strlen(text));
 }
 
@@ -382,12 +384,104 @@ TEST(a_disk_that_hangs_does_not_hide_a_revocation) {
 
 /* Nothing stores the revocation, so the node reports it again after a second. No state shows that it has done so. */
 TEST(without_a_file_each_revocation_is_reported_once) {
+    const struct selkie_node_options node = {.struct_size = sizeof node, .revocations = ""};
     struct selkie_thread_options options = options_of("ops-1", "all");
+    options.node = &node;
     selkie_thread *thread = start_with(&options);
     revoke_name(thread, "web-1");
     assert_int_equal(poll(NULL, 0, 1500), 0);
     revoke_name(thread, "web-2");
     selkie_thread_stop(thread, ENOUGH);
+    assert_int_not_equal(access(default_file, F_OK), 0);
+}
+
+/* ---- The default file ---- */
+
+static int count_damaged_lines(selkie_node *node, void *ctx) {
+    struct selkie_node_stats stats;
+    (void)ctx;
+    selkie_node_get_stats(node, &stats);
+    return (int)stats.revocations_ignored;
+}
+
+static int count_revocations_at_start(const struct selkie_thread_options *options) {
+    selkie_thread *thread = start_with(options);
+    assert_int_equal(selkie_thread_call(thread, count_damaged_lines, NULL), 0);
+    const int count = selkie_thread_call(thread, count_revocations, NULL);
+    selkie_thread_stop(thread, ENOUGH);
+    return count;
+}
+
+TEST(workers_share_the_file_beside_their_credential) {
+    const struct selkie_thread_options options = options_of("ops-1", "all");
+    selkie_thread *first = start_with(&options), *second = start_with(&options);
+    revoke_name(first, "web-1");
+    revoke_name(second, "web-2");
+    revoke_name(second, "web-1");
+    revoke_name(first, "web-3");
+    selkie_thread_stop(first, ENOUGH);
+    selkie_thread_stop(second, ENOUGH);
+    assert_int_equal(access(default_file, F_OK), 0);
+    assert_int_equal(count_revocations_at_start(&options), 3);
+}
+
+TEST(the_default_file_stays_beside_the_credential_if_the_program_changes_its_directory) {
+    struct selkie_thread_options options = options_of("ops-1", "all");
+    char before[4096];
+    assert_non_null(getcwd(before, sizeof before));
+    assert_int_equal(chdir(directory), 0);
+    options.credential_file = "credential";
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(chdir(before), 0);
+    revoke_name(thread, "web-1");
+    selkie_thread_stop(thread, ENOUGH);
+    options.credential_file = credential_file;
+    assert_int_equal(count_revocations_at_start(&options), 1);
+}
+
+TEST(a_default_file_that_cannot_be_read_only_warns) {
+    const struct selkie_thread_options options = options_of("ops-1", "all");
+    assert_int_equal(mkdir(default_file, 0700), 0);
+    selkie_thread *thread = start_with(&options);
+    await_log(thread, "cannot keep revocations in");
+    revoke_name(thread, "web-1");
+    selkie_thread_stop(thread, ENOUGH);
+    assert_int_equal(rmdir(default_file), 0);
+}
+
+TEST(a_directory_that_cannot_be_written_only_warns) {
+    const struct selkie_thread_options options = options_of("ops-1", "all");
+    const uid_t user = geteuid();
+    assert_int_equal(chmod(credential_file, 0644), 0);
+    assert_int_equal(chmod(directory, 0555), 0);
+    if (user == 0 && setreuid(1, (uid_t)-1) != 0) { /* root can write anywhere, and access asks for the real user */
+        skip();
+    }
+    selkie_thread *thread = start_with(&options);
+    assert_int_equal(setreuid(user, (uid_t)-1), 0);
+    assert_int_equal(chmod(directory, 0700), 0);
+    await_log(thread, "cannot keep revocations in");
+    await_log(thread, "all users of this machine can read");
+    selkie_thread_stop(thread, ENOUGH);
+}
+
+TEST(a_path_that_is_loaded_later_replaces_the_default) {
+    const struct selkie_uv_options options = {.struct_size = sizeof options,
+                                              .bind = "127.0.0.1:0",
+                                              .credential_file = options_of("ops-1", "all").credential_file};
+    uv_loop_t loop;
+    selkie_uv member;
+    assert_int_equal(chmod(credential_file, 0600), 0);
+    assert_int_equal(uv_loop_init(&loop), 0);
+    assert_int_equal(selkie_uv_init(&loop, &member), 0);
+    assert_int_equal(selkie_uv_start(&member, &options), 0);
+    assert_int_equal(selkie_node_revoke(member.node, authority_revocation(1, "web-1", 11)), 0);
+    assert_int_equal(selkie_uv_revocations_load(&member, revocations_file), 0);
+    selkie_uv_close(&member, NULL);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    assert_true(starts_revoked("web-1"));
+    assert_int_equal(unlink(revocations_file), 0);
 }
 
 static int make_directory(void **state) {
@@ -395,12 +489,14 @@ static int make_directory(void **state) {
     const bool is_made = mkdtemp(directory) != NULL;
     snprintf(credential_file, sizeof credential_file, "%s/credential", directory);
     snprintf(revocations_file, sizeof revocations_file, "%s/revocations", directory);
+    snprintf(default_file, sizeof default_file, "%s.revocations", credential_file);
     return is_made ? 0 : -1;
 }
 
 static int remove_directory(void **state) {
     (void)state;
     (void)unlink(credential_file);
+    (void)unlink(default_file);
     return rmdir(directory);
 }
 

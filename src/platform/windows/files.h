@@ -198,6 +198,14 @@ static inline void file_unlock(int file) {
 
 /* ---- Paths ---- */
 
+static inline size_t path_directory_length(const char *path) {
+    size_t length = strlen(path);
+    while (length > 0 && strchr("/\\:", path[length - 1]) == NULL) {
+        length--;
+    }
+    return length;
+}
+
 static inline int windows_describe_path(const char *path, unsigned flags, struct file_info *info) {
     const int file = file_open(path, flags);
     if (file < 0) {

@@ -82,6 +82,15 @@ class Credentials(Case):
         web.set_credential(self.authority.text("web-1", "all"))
         self.assertFalse(web.find_credential().is_revoked)
 
+    async def test_a_revocation_is_kept_beside_the_credential_by_default(self):
+        path = self.directory / "credential"
+        path.touch(0o600)
+        path.write_text(self.authority.text("web-1", "all"))
+        web = await self.start(credential_file=path)
+        web.revoke(self.authority.revocation("web-1"))
+        await web.stop()
+        self.assertTrue((await self.start(credential_file=path)).find_credential().is_revoked)
+
     async def test_files_stay_in_the_directory_of_the_start(self):
         home, elsewhere = self.directory / "home", self.directory / "elsewhere"
         for directory in (home, elsewhere):
