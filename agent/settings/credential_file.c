@@ -4,6 +4,7 @@
 #include "agent/settings/reloadable_file.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -23,7 +24,7 @@ static bool parse(const char *text, const char *path, struct credential_file *fi
 }
 
 bool credential_file_read(const char *path, struct credential_file *file, struct error *error) {
-    credential_file_wipe(file);
+    sodium_memzero(file, sizeof *file);
     if (access(path, F_OK) != 0 && (strpbrk(path, " \t\n") != NULL || key_file_may_be_key(path))) {
         return error_set(error, "%s. A file is expected, not the credential itself", strerror(errno));
     }
@@ -32,13 +33,9 @@ bool credential_file_read(const char *path, struct credential_file *file, struct
         return false;
     }
     const bool good = parse(text, path, file, error);
-    secret_wipe(text, strlen(text));
+    sodium_memzero(text, strlen(text));
     free(text);
     return good;
-}
-
-void credential_file_wipe(struct credential_file *file) {
-    secret_wipe(file, sizeof *file);
 }
 
 bool credential_trusts(const struct selkie_credential_info *info, const char *fingerprint) {

@@ -16,9 +16,6 @@ struct credential_file {
 /* Reads and validates a file. No error contains any of its text, or a `path` that may be the credential itself. */
 bool credential_file_read(const char *path, struct credential_file *file, struct error *error);
 
-/* Overwrites a credential that is not needed any more. */
-void credential_file_wipe(struct credential_file *file);
-
 /* Returns false if the credential is absent, or has only `authority` lines. */
 static inline bool credential_has_certificate(const struct selkie_credential_info *info) {
     return info->name[0] != '\0';

@@ -14,13 +14,6 @@
 
 enum { DIGITS = 2 * SELKIE_KEY_SIZE };
 
-void secret_wipe(void *memory, size_t size) {
-    volatile unsigned char *bytes = memory; /* so that the compiler does not leave it out */
-    while (size-- > 0) {
-        bytes[size] = 0;
-    }
-}
-
 bool cluster_keys_have(const struct cluster_keys *keys, const unsigned char *key) {
     for (size_t i = 0; i < keys->count; i++) {
         if (sodium_memcmp(keys->bytes + i * SELKIE_KEY_SIZE, key, SELKIE_KEY_SIZE) == 0) {
@@ -50,7 +43,7 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
     }
     memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
     keys->count = found.count;
-    secret_wipe(&found, sizeof found);
+    sodium_memzero(&found, sizeof found);
     return true;
 }
 
@@ -77,7 +70,7 @@ static char *read_text(const char *path, struct error *error) {
 }
 
 static void free_text(char *text, size_t size) {
-    secret_wipe(text, size);
+    sodium_memzero(text, size);
     free(text);
 }
 
@@ -102,7 +95,7 @@ char *key_file_changed_text(const char *path, const struct selkie_node_key_chang
     size_t size = selkie_keys_write(changed, capacity, text, old_size, change);
     bool good = key_file_parse(changed, path, &keys, error);
     free_text(text, old_size);
-    cluster_keys_wipe(&keys);
+    sodium_memzero(&keys, sizeof keys);
     if (!good) {
         free_text(changed, size);
         return NULL;
@@ -118,11 +111,7 @@ bool key_file_print_new(FILE *out) {
     }
     sodium_bin2hex(digits, sizeof digits, key, sizeof key);
     fprintf(out, "%s\n", digits);
-    secret_wipe(key, sizeof key);
-    secret_wipe(digits, sizeof digits);
+    sodium_memzero(key, sizeof key);
+    sodium_memzero(digits, sizeof digits);
     return true;
-}
-
-void cluster_keys_wipe(struct cluster_keys *keys) {
-    secret_wipe(keys, sizeof *keys);
 }

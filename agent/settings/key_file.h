@@ -31,10 +31,4 @@ char *key_file_changed_text(const char *path, const struct selkie_node_key_chang
 /* Write a line with a new key. Returns false if the system has no random numbers. */
 bool key_file_print_new(FILE *out);
 
-/* Overwrite memory that held a secret. */
-void secret_wipe(void *memory, size_t size);
-
-/* Overwrite keys that are not needed any more. */
-void cluster_keys_wipe(struct cluster_keys *keys);
-
 #endif

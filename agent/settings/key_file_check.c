@@ -52,7 +52,7 @@ static void on_read(void *context) {
     struct key_file_check *check = context;
     check->is_running = false;
     check->differs = check->job.is_read && !are_equivalent(&check->job.keys, check->running_keys);
-    cluster_keys_wipe(&check->job.keys);
+    sodium_memzero(&check->job.keys, sizeof check->job.keys);
     free(check->job.path);
 }
 

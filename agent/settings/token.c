@@ -17,7 +17,7 @@ static bool is_key(const char *text, const struct cluster_keys *keys) {
     struct cluster_keys found;
     struct error ignored;
     const bool is_one = key_file_parse(text, "", &found, &ignored) && cluster_keys_count_shared(&found, keys) > 0;
-    cluster_keys_wipe(&found);
+    sodium_memzero(&found, sizeof found);
     return is_one;
 }
 

@@ -1,6 +1,7 @@
 #include "cli/text_file.h"
 
 #include "base/minmax.h"
+#include "base/text_lines.h"
 #include "cli/memory.h"
 
 #include <errno.h>
@@ -91,16 +92,16 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
 
 /* ---- Lines ---- */
 
-/* Ends each line with "\n" alone. Any line can begin with a byte order mark, because people join files with `cat`. */
+/* Ends each line with "\n" alone. The text does not grow. */
 static void clean_lines(struct bytes *bytes) {
+    char *text = (char *)bytes->at;
+    const char *rest = text;
     size_t count = 0;
-    for (size_t i = 0; i < bytes->count; i++) {
-        const unsigned char *at = bytes->at + i;
-        const bool begins_line = count == 0 || bytes->at[count - 1] == '\n';
-        if (begins_line && strncmp((const char *)at, "\xef\xbb\xbf", 3) == 0) {
-            i += 2;
-        } else if (at[0] != '\r' || at[1] != '\n') {
-            bytes->at[count++] = *at == '\r' ? '\n' : *at;
+    for (struct text_line line; text_next_line(&rest, text + bytes->count, &line);) {
+        memmove(text + count, line.begin, (size_t)(line.end - line.begin));
+        count += (size_t)(line.end - line.begin);
+        if (rest > line.end) {
+            text[count++] = '\n';
         }
     }
     wipe(bytes->at + count, 0, bytes->count - count + 1);
@@ -111,7 +112,7 @@ static bool check_text(const struct bytes *bytes, const char *path, struct error
     unsigned line = 1;
     for (size_t i = 0; i < bytes->count; i++) {
         if (bytes->at[i] == '\0') {
-            return error_set(error, "%s:%u: it has zero bytes, as UTF-16 does: save it as UTF-8", path, line);
+            return error_set(error, "%s:%u: " TEXT_HAS_ZEROS, path, line);
         }
         line += bytes->at[i] == '\n';
     }
