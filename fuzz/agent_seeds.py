@@ -44,7 +44,7 @@ WRONG_SETTINGS = (
     *(f"bind {text}" for text in ("nowhere", ":99999", "1" * 100)),
     *(f"service {text}" for text in ("web", "-:1", "web:0", "web:1,web:2")),
     *(f"check {text}" for text in ("web", "web= ", "web=80", "web=https://a", "web=a" + " b" * 64)),
-    *(f"check web=tcp:{text}" for text in ("a", "a@b:1", "a:1?b", "a!:1", "x" * 260 + ":1")),
+    *(f"check web=tcp:{text}" for text in ("a", "a@b:1", "a:1?b", "a!:1", "0x7f.1:1", "10.0.0.5:1", "x" * 260 + ":1")),
     *(f"check web=http://{text}" for text in ("a/b c", "a@b", "a:0")),
     *(f"on {text}" for text in ("leader:a=b=c", "member-joined=a")),
     *(f"client-socket {text}" for text in ("a", "/\u00e4", "/a", "/a b", "/a b=c", "/a group=", "/a group=a group=b")),

@@ -154,7 +154,8 @@ PARTLY = {
     "agent/checks/attempt.c": "",
     "agent/checks/check_list.c": "check_list_add",
     "agent/checks/connection.c": "evaluate_response",
-    "agent/checks/http2.c": "append_bytes on_header on_data on_frame_begun on_frame on_stream_closed http2_read",
+    "agent/checks/http2.c": "copy_value read_status note_header on_header on_data on_frame_begun on_frame "
+    "on_stream_closed http2_read",
     "commands/credential_view.c": "",
     "commands/credentials_check.c": "",
     "commands/key_members.c": "keys_of keep_common add_away add_all_away",
@@ -173,7 +174,7 @@ PARTLY = {
     "agent/dns/tcp.c": "first_message read_on proceed on_bytes",
     "agent/handlers/run.c": "",
     "agent/http/server.c": "",
-    "agent/http/target.c": "hexadecimal decode",
+    "agent/http/target.c": "decode",
     "agent/definitions/definition.c": "definition_read_ttl read_value read_tags read_option check_name read_spec"
     " read_switch is_u16 read_meta check_addresses read_details",
     "agent/settings/token.c": "is_key check",
