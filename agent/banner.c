@@ -124,17 +124,3 @@ void banner_print(const struct agent *agent) {
     queue_for_stdout(text);
     free(text);
 }
-
-/* 127.0.0.1 is no advice for a member of a real cluster: other machines could not reach it. */
-const char *banner_free_port(const struct agent_options *options, char bind[ADDRESS_SIZE]) {
-    char text[SELKIE_INET_TEXT_SIZE];
-    struct selkie_inet address;
-    struct error ignored;
-    const bool has_ip =
-        host_port_split(options->bind).host_length > 0 && address_text_read(options->bind, 0, &address, &ignored);
-    if (has_ip) {
-        selkie_inet_set_port(&address, 0);
-    }
-    snprintf(bind, ADDRESS_SIZE, "%s", has_ip ? selkie_inet_format(&address, text) : ":0");
-    return bind;
-}

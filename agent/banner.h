@@ -7,7 +7,4 @@
 /* Logs the address and, if the log format is text, prints the banner to standard output. */
 void banner_print(const struct agent *agent);
 
-/* Writes the value of --bind that has the same IP address as these settings, and a free port. Returns `bind`. */
-const char *banner_free_port(const struct agent_options *options, char bind[ADDRESS_SIZE]);
-
 #endif

@@ -1,5 +1,6 @@
 /* Fuzzes where seeds come from. Each input is read as a name server's SRV answer, as what an `exec:` program printed,
  * as a list of seeds, and as an address to bind or advertise. What is accepted is within its limits. */
+#include "base/host_port.h"
 #include "fuzz/input.h"
 #include "node/join/seed_text.h"
 #include "uv/address.h"
@@ -46,8 +47,8 @@ static void read_address(const char *text) {
     struct selkie_inet address, again;
     FUZZ_MUST(selkie_inet_parse(&address, "127.0.0.1:7946"));
     again = address;
-    if (address_read(&address, text)) {
-        FUZZ_MUST(address_read(&again, selkie_inet_format(&address, formatted)));
+    if (host_port_read_address(text, &address)) {
+        FUZZ_MUST(host_port_read_address(selkie_inet_format(&address, formatted), &again));
     }
     FUZZ_MUST(selkie_inet_same_address(&address, &again));
 }

@@ -1,11 +1,5 @@
 #include "uv/address.h"
 
-#include "base/host_port.h"
-
-bool address_read(struct selkie_inet *address, const char *text) {
-    return host_port_read_address(text, address);
-}
-
 bool address_is_link_local(const struct selkie_inet *address) {
     return address->ip[0] == 0xfe && (address->ip[1] & 0xc0) == 0x80;
 }

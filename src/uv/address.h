@@ -1,11 +1,8 @@
-/* Parsing and classification of addresses. */
+/* Classification of addresses. */
 #ifndef SELKIE_UV_ADDRESS_H
 #define SELKIE_UV_ADDRESS_H
 
 #include "selkie/inet.h"
-
-/* Parses "IP", "IP:port" or ":port". The omitted part keeps its value in *address. Returns false for any other text. */
-bool address_read(struct selkie_inet *address, const char *text);
 
 /* Returns true for an IPv6 link-local address (fe80::/10). Sending to such an address requires an interface index,
  * which struct selkie_inet does not store. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host_port.h"
 #include "uv/address.h"
 
 #define INTERFACE_MARK "interface:"
@@ -102,7 +103,7 @@ static bool read_range(struct address_filter *filter, const char *text) {
         return false;
     }
     snprintf(ip, sizeof ip, "%.*s", (int)ip_length, text);
-    if (!address_read(&filter->range, ip) || selkie_inet_port(&filter->range) != 0) {
+    if (!host_port_read_address(ip, &filter->range) || selkie_inet_port(&filter->range) != 0) {
         return false;
     }
     const char *digits = text + ip_length + 1;

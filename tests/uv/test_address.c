@@ -1,6 +1,7 @@
 /* Addresses as users write them. */
 #include "uv/address.h"
 
+#include "base/host_port.h"
 #include "common/test.h"
 
 /* Read `text` where 10.1.1.1:7000 is the default. */
@@ -8,7 +9,7 @@ static const char *read_text(const char *text) {
     static char result[SELKIE_INET_TEXT_SIZE];
     struct selkie_inet address;
     assert_true(selkie_inet_parse(&address, "10.1.1.1:7000"));
-    return address_read(&address, text) ? selkie_inet_format(&address, result) : "refused";
+    return host_port_read_address(text, &address) ? selkie_inet_format(&address, result) : "refused";
 }
 
 TEST(missing_parts_keep_their_defaults) {
@@ -42,14 +43,14 @@ TEST(the_address_that_most_members_reach_is_the_best) {
     unsigned before = 100;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct selkie_inet address = {.port = {1, 1}};
-        assert_true(address_read(&address, texts[i]));
+        assert_true(host_port_read_address(texts[i], &address));
         assert_true(address_rating(&address) < before);
         before = address_rating(&address);
     }
     assert_int_equal(before, 0);
     for (size_t i = 0; i < sizeof unreachable / sizeof *unreachable; i++) {
         struct selkie_inet address = {.port = {1, 1}};
-        assert_true(address_read(&address, unreachable[i]));
+        assert_true(host_port_read_address(unreachable[i], &address));
         assert_int_equal(address_rating(&address), 0);
     }
 }
@@ -60,7 +61,7 @@ TEST(private_addresses_are_known) {
     for (size_t i = 0; i < sizeof global / sizeof *global; i++) {
         for (size_t j = 0; j < sizeof private / sizeof *private; j++) {
             struct selkie_inet a = {.port = {1, 1}}, b = a;
-            assert_true(address_read(&a, global[i]) && address_read(&b, private[j]));
+            assert_true(host_port_read_address(global[i], &a) && host_port_read_address(private[j], &b));
             assert_true(address_rating(&a) > address_rating(&b));
         }
     }
