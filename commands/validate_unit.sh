@@ -1,0 +1,107 @@
+#!/bin/sh
+# What `selkie validate` does for root under systemd. The program contains this text.
+#
+# Only systemd knows what the lines of a unit mean. So it runs a temporary copy of selkie.service, with `validate` in
+# place of `agent`. The copy has the unit's program, flags, variables, credentials, user, directories and sandbox.
+#
+# The exit status is that of the validation, or 3 if the caller has to check the usual files instead.
+set -u
+copy=selkie-validate-$$.service
+
+property() {
+    systemctl show -p "$1" "${2:-selkie.service}" | cut -d= -f2-
+}
+
+say() {
+    echo "selkie validate: $*" >&2
+}
+
+# The sections [Service] of the unit and its drop-ins, one setting per line. The other sections would start or stop
+# other units. Specifiers must keep standing for the name of the original.
+service_settings() {
+    systemctl cat selkie.service | sed -E '/^\s*[#;]/d' | sed -E ':more; /\\$/ { N; s/\\\n/ /; b more; }' |
+        sed -En '/^\s*\[/h; G; s/%[Npj]/selkie/g; s/%n/selkie.service/g; s/\n\s*\[Service\]\s*$//p'
+}
+
+# Prints the unit's command as a validation, or nothing if the command is a wrapper.
+command_of_unit() {
+    service_settings | grep -E '^\s*ExecStart\s*=' | tail -n 1 |
+        sed -En 's/^[^=]*=\s*-?([:+!]*"?(\S*\/)?selkie[^ /]*\s+)agent(\s|$)/ExecStart=\1validate\3/p'
+}
+
+# A wrapper could do anything, so it is not run. The agent that it has started has its flags and variables.
+command_of_process() {
+    process=/proc/$(property MainPID)
+    [ "$(tr '\0' '\n' 2>/dev/null <"$process/cmdline" | sed -n 2p)" = agent ] || return
+    { cat "$process/environ" && sed -z '2s/.*/validate/' "$process/cmdline"; } >"$work/input"
+    say "selkie.service starts a wrapper, so this checks the flags and variables of the running agent." \
+        "Changes to them count only after a restart"
+    echo "WorkingDirectory=$(readlink "$process/cwd")"
+    echo "ExecStart=/usr/bin/env xargs -0 env"
+}
+
+# The copy runs nothing else, and leaves the running agent its directories. Settings can name a credential by its path.
+write_copy() {
+    cat <<END
+$(service_settings)
+Type=oneshot
+ExecCondition=
+ExecStartPre=
+ExecStart=
+$1
+ExecStartPost=
+ExecStop=
+ExecStopPost=
+Environment=VALIDATING_SELKIE_UNIT=1
+Restart=no
+RemainAfterExit=no
+SuccessExitStatus=
+TimeoutStartSec=90s
+WatchdogSec=0
+PIDFile=
+RemoveIPC=no
+RuntimeDirectoryPreserve=yes
+BindReadOnlyPaths=-/run/credentials/$copy:/run/credentials/selkie.service
+StandardInput=file:$work/input
+StandardOutput=file:$work/output
+StandardError=file:$work/errors
+[Unit]
+Description=Validation of the settings of selkie.service
+DefaultDependencies=no
+FailureAction=none
+END
+}
+
+[ "$(property LoadState)" = loaded ] || exit 3
+[ "$(property InvocationID)" != "${INVOCATION_ID:-none}" ] || exit 3 # the unit itself runs this, as in ExecStartPre
+if [ "$(property NeedDaemonReload)" = yes ]; then
+    say "selkie.service has changed on disk, but a restart would use its old version: run \`systemctl daemon-reload\`"
+    exit 1
+fi
+
+work=$(mktemp -d /run/selkie-validate.XXXXXX) || exit 1
+trap 'systemctl stop $copy 2>/dev/null; systemctl reset-failed $copy 2>/dev/null
+    rm -rf "$work" /run/systemd/system/$copy' EXIT
+trap 'exit 1' HUP INT TERM PIPE
+touch "$work/input" "$work/output" "$work/errors"
+
+command=$(command_of_unit)
+if [ -z "$command" ] && ! command=$(command_of_process); then
+    say "warning: the flags of the agent in selkie.service are unknown, so this checks the usual files"
+    exit 3
+fi
+(umask 077 && write_copy "$command" >/run/systemd/system/$copy) || exit 1
+
+systemctl start $copy 2>"$work/systemctl"
+failed=$?
+cat "$work/errors" >&2
+cat "$work/output"
+[ $failed != 0 ] || exit 0
+if [ ! -s "$work/errors" ]; then
+    cat "$work/systemctl" >&2
+    say "systemd cannot run the command of selkie.service: \`journalctl -u $copy\` has the reason"
+    exit 1
+fi
+say "checked with the flags and the sandbox of selkie.service, as the user $(property User | grep . || echo root)"
+[ "$(property ExecMainStatus $copy)" != 2 ] || exit 2
+exit 1
