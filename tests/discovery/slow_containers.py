@@ -111,6 +111,8 @@ class Containers(unittest.TestCase):
     def follow(self, machine, commands, sudo=None):
         """Run commands of the docs on a machine. The function `sudo` replaces the command that needs root."""
         for command in commands:
+            if command == "sudo selkie validate":
+                continue  # it checks the unit, which only the machines of tests/systemd have
             if command.startswith("sudo "):
                 sudo()
             else:

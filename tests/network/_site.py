@@ -74,6 +74,8 @@ class Machine(_machines.Machine):
             if line == "sudo systemctl restart web":
                 self.stop_service()
                 self.start_service()
+            elif line == "sudo selkie validate":
+                continue  # it checks the unit, which only the machines of tests/systemd have
             elif line == "sudo systemctl reboot":
                 self.is_on = False
                 self.stop_service()

@@ -141,6 +141,7 @@ class Cluster:
 
     def spawn(self, script, host="web-1", **variables):
         script = re.sub(r"(?<=[ >])/(?=etc/|opt/|srv/|usr/|var/)", f"{self.folder}/", script)
+        script = re.sub(r"(?m)selkie validate(?=$| &&)", f"selkie validate {self.folder}/etc/selkie/agent.conf", script)
         variables.update(PATH=f"{self.folder}:{_selkie.BUILD}:{os.environ['PATH']}")
         variables.update(SELKIE_SOCKET=f"{self.folder}/{host}.sock")
         if self.authority is not None:

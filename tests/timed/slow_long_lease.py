@@ -178,7 +178,7 @@ class RollingRestart(Case):
     def restart(self, site, name):
         """Meanwhile, the other agents must always know a server."""
         (recipe,) = _manual.section("docs/maintenance.md", "Restart only the agent")
-        check, restart, wait = recipe.split(" && ")
+        check, _, restart, wait = recipe.split(" && ")  # tests/systemd has a unit to validate
         self.assertEqual(site.agents[name].run(*check.split()[1:])[0], 0)
         self.assertEqual(restart, "systemctl restart selkie")
         stop(site.agents[name])

@@ -26,7 +26,7 @@ def documented_command(beginning):
 
 def documented_restart(can_be_ready, members):
     """The commands with which upgrading.md restarts an agent in a cluster of this size, and waits for it."""
-    _, restart, wait = STEP
+    _, _, restart, wait = STEP  # the second validates the unit, which only the machines of tests/systemd have
     if not can_be_ready:
         wait = documented_command("selkie wait --synced").replace("--members 5", f"--members {members}")
     return restart, wait
