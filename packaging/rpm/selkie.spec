@@ -10,9 +10,11 @@ Recommends: ca-certificates
 Requires(post): systemd
 Requires(preun): systemd
 Requires(postun): systemd
+Requires(posttrans): systemd
 %define __os_install_post %{nil}
 %define debug_package %{nil}
 %define _build_id_links none
+%define hold /run/systemd/system/selkie.service.d/zz-upgrade.conf
 
 %description
 The selkie agent tracks the members of a cluster and detects failures with the
@@ -42,6 +44,25 @@ cp -a %{content}/. %{buildroot}
 systemd-sysusers selkie.conf || :
 systemd-tmpfiles --create selkie.conf || :
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+# The package that this one replaces restarts the agent in its last script, which runs next. If the agent could not
+# start again, a drop-in makes systemd refuse that restart.
+unit_has() {
+    [ "$(systemctl show -p "$1" selkie.service 2>/dev/null)" = "$1=$2" ]
+}
+if unit_has ActiveState active && unit_has LoadState loaded && ! env -u SELKIE_CONFIG selkie validate >/dev/null; then
+    mkdir -p "$(dirname %{hold})"
+    printf '[Unit]\nRefuseManualStop=yes\n' >%{hold}
+    systemctl daemon-reload || :
+fi
+
+%posttrans
+[ -e %{hold} ] || exit 0
+rm %{hold}
+systemctl daemon-reload
+echo "selkie: the new version refuses the settings, so the old agent keeps running. It may not start again." >&2
+echo "selkie: correct them, and then run 'selkie validate && systemctl restart selkie'." >&2
+echo "selkie: /usr/share/doc/selkie/CHANGELOG.md has the upgrade steps." >&2
+exit 1
 
 %preun
 [ "$1" != 0 ] || [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now selkie || :

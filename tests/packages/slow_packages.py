@@ -1,5 +1,6 @@
 """The packages for Debian: what lintian says, and their life in a Debian that systemd booted."""
 
+import functools
 import pathlib
 import re
 import shutil
@@ -16,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "systemd"))
 import _earlier  # noqa: E402
 import _leaders  # noqa: E402
+import _upgrades  # noqa: E402
 
 CONF = "/etc/selkie/agent.conf"
 SNAPSHOT = "/var/lib/selkie/snapshot"
@@ -34,7 +36,7 @@ CHANGED_CONF = OLD_CONF.replace("#key", "key").replace("#tag role=web", "tag rol
 def make_earlier(package, work, commit, version, conffile=None):
     """The same package with the program, unit and settings of an earlier version. Returns the name of its file.
 
-    Up to version 0.6 the settings were a conffile, with the given text. Since 0.7, postinst copies them."""
+    Up to version 0.6 the settings were a conffile, with the given text. Since 0.7, its own postinst copies them."""
     tree = _earlier.source(work, commit)
     _earlier.build(work / "build", tree, "selkie_program", "-DCMAKE_INSTALL_PREFIX=/usr")
     folder = work / "package"
@@ -47,10 +49,20 @@ def make_earlier(package, work, commit, version, conffile=None):
         (folder / "DEBIAN/conffiles").write_text(f"{CONF}\n")
     else:
         shutil.copyfile(tree / "packaging/systemd/agent.conf", folder / "usr/share/selkie/agent.conf")
+        postinst = folder / "DEBIAN/postinst"
+        before, after = (_selkie.SOURCE / "debian/selkie.postinst").read_text().split("#DEBHELPER#")
+        generated = postinst.read_text().removeprefix(before).removesuffix(after)
+        postinst.write_text((tree / "debian/selkie.postinst").read_text().replace("#DEBHELPER#", generated))
     control = folder / "DEBIAN/control"
     control.write_text(re.sub(r"^Version: .*", f"Version: {version}", control.read_text(), flags=re.M))
     call("dpkg-deb", "--build", folder, package.parent / f"earlier-{version}.deb")
     return f"earlier-{version}.deb"
+
+
+@functools.cache
+def make_previous(package):
+    with tempfile.TemporaryDirectory() as work:
+        return make_earlier(package, pathlib.Path(work), _earlier.PREVIOUS, "0.0.previous")
 
 
 def remove_selkie(debian):
@@ -156,6 +168,19 @@ class Life(unittest.TestCase):
         self.assertEqual(self.succeed("find /etc /var/lib -name '*selkie*' ! -path '/var/lib/dpkg/*'"), "")
 
 
+class Upgrades(_upgrades.Upgrades, unittest.TestCase):
+    go_on = "dpkg --configure selkie"
+    setUp = Life.setUp
+
+    @classmethod
+    def setUpClass(cls):
+        _debian.prepare()
+        package = next(Packages.folder.glob("selkie_*.deb"))
+        cls.install_new = f"dpkg -i /mnt/{package.name}"
+        cls.install_previous = f"dpkg -i /mnt/{make_previous(package)}"
+        download_needed(package)
+
+
 class Cluster(unittest.TestCase):
     """dpkg has no input here, so it fails if it asks a question."""
 
@@ -164,8 +189,7 @@ class Cluster(unittest.TestCase):
         _debian.prepare()
         package = next(Packages.folder.glob("selkie_*.deb"))
         cls.upgrade = f"dpkg -i /mnt/{package.name} </dev/null"
-        with tempfile.TemporaryDirectory() as work:
-            cls.previous = make_earlier(package, pathlib.Path(work), _earlier.PREVIOUS, "0.0.previous")
+        cls.previous = make_previous(package)
         download_needed(package)
 
     def boot(self):

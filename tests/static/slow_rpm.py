@@ -1,7 +1,11 @@
 """The RPM in a Debian that systemd booted: a cluster with its unit, an upgrade, and its removal. The
 tar archive has the same files."""
 
+import pathlib
 import re
+import shutil
+import sys
+import tempfile
 import unittest
 
 import _debian
@@ -10,6 +14,12 @@ import _selkie
 import _static
 from _command import call
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "upgrade"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "systemd"))
+import _earlier  # noqa: E402
+import _upgrades  # noqa: E402
+
+FOLDER = _selkie.SOURCE / "build/static"
 CONF = "/etc/selkie/agent.conf"
 SETTINGS = f"key {_debian.KEY}\nbind 127.0.0.1\ntag role=web\n"
 OTHER = f"""systemd-run --unit other --property User=selkie --property RuntimeDirectory=other selkie agent \
@@ -24,10 +34,22 @@ def setUpModule():
     RPM = "/mnt/" + re.search(r"\S+\.rpm", written).group()
 
 
+def make_previous(work, folder):
+    """An RPM with the program and the scripts of the previous release. Returns its path."""
+    tree = _earlier.source(work, _earlier.PREVIOUS)
+    content = work / "content"
+    content.mkdir()
+    call("tar", "-C", content, "--strip-components=1", "-xf", FOLDER / f"selkie-{RPM.split('-')[1]}-linux-amd64.tar.gz")
+    shutil.copy(_earlier.previous() / "bin/selkie", content / "usr/bin")
+    macros = ("version 0.0.previous", f"content {content}", f"_topdir {work}", f"_rpmdir {folder}")
+    call("rpmbuild", "-bb", *(f"--define={macro}" for macro in macros), tree / "packaging/rpm/selkie.spec")
+    return next(folder.glob("*/*.rpm"))
+
+
 class Rpm(unittest.TestCase):
     def setUp(self):
         """A Debian without selkie."""
-        self.debian = self.enterContext(_debian.Debian("", _selkie.SOURCE / "build/static"))
+        self.debian = self.enterContext(_debian.Debian("", FOLDER))
         self.assertTrue(self.debian.is_up(), self.debian.console())
         self.succeed("systemctl disable --now selkie; userdel selkie; rm -r /etc/selkie /var/lib/selkie")
         manifest = (_selkie.BUILD / "install_manifest_program.txt").read_text()
@@ -67,6 +89,19 @@ class Rpm(unittest.TestCase):
         self.succeed("rpm --erase selkie")
         self.assertNotEqual(self.debian.run("systemctl is-active selkie")[0], 0)
         self.succeed(f"test -s {_debian.KEY}")
+
+
+class Upgrades(_upgrades.Upgrades, unittest.TestCase):
+    go_on = "selkie validate && systemctl restart selkie"
+    setUp, succeed = Rpm.setUp, Rpm.succeed
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir=FOLDER)))
+        with tempfile.TemporaryDirectory() as work:
+            previous = make_previous(pathlib.Path(work), folder).relative_to(FOLDER)
+        upgrade = "rpm --force-debian --nodeps --upgrade --force"
+        cls.install_new, cls.install_previous = f"{upgrade} {RPM}", f"{upgrade} /mnt/{previous}"
 
 
 if __name__ == "__main__":
