@@ -19,8 +19,9 @@ struct registry {
     struct services *services;
     struct registry_host host;
     struct registry_file *file;
-    uint64_t expiry_due_ms; /* while the timer runs */
-    uint64_t reviewed_ms;   /* when it last looked at all TTLs */
+    uint64_t expiry_due_ms;    /* while the timer runs */
+    uint64_t reviewed_ms;      /* when it last looked at all TTLs */
+    uint64_t refused_until_ms; /* until then, a running command counts as refused: it keeps trying to register again */
     uv_timer_t expiry;
     bool holds_states; /* own_states_expire is still to come */
 };
