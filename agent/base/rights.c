@@ -67,5 +67,9 @@ const char *own_strerror(const selkie_node *node, int failed) {
         error_set(&error, LACKS_RIGHT, selkie_node_missing_right(node));
         return error.text;
     }
+    if (failed == SELKIE_NODE_E_TOO_LARGE) {
+        error_set(&error, "name, tags and services take more than %s bytes together", own_data_limit_text(node));
+        return error.text;
+    }
     return failed == SELKIE_NODE_E_REVOKED ? REVOKED_TEXT : own_member_strerror(failed);
 }

@@ -268,7 +268,7 @@ void own_entries_explain(const struct own_table *table, const struct own_instanc
         count++;
     }
     error_set(error,
-              "the instance %s does not fit beside the %u instances of this member: the limit is 1,000 bytes for its "
+              "the instance %s does not fit beside the %u instances of this member: the limit is %s bytes for its "
               "name, tags and instances",
-              id, count);
+              id, count, own_data_limit_text(table->node));
 }

@@ -29,8 +29,10 @@ static bool set_in_node(struct agent *agent, const char *reason, struct error *e
         return error_set(error, "the reason must be one line of UTF-8 text, without control characters");
     }
     if (failed == SELKIE_NODE_E_TOO_LARGE) {
-        return error_set(error, "the name, tags and instances of this member leave too little of its 1,000 bytes: "
-                                "give a shorter reason, or remove a tag or an instance");
+        return error_set(error,
+                         "the name, tags and instances of this member leave too little of its %s bytes: "
+                         "give a shorter reason, or remove a tag or an instance",
+                         own_data_limit_text(agent->member.node));
     }
     return failed == 0 || error_set(error, "%s", own_member_strerror(failed));
 }

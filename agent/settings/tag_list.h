@@ -8,7 +8,7 @@
 
 enum { TAG_LIST_SIZE = 2048 }; /* more than a member can have */
 
-#define TAG_LIST_LIMIT "the name and tags of a member are limited to 1,000 bytes in total"
+#define TAG_LIST_LIMIT "the name and tags of a member are limited to 1,000 bytes in total, or less with small datagrams"
 
 struct tag_list {
     char text[TAG_LIST_SIZE]; /* NUL-terminated `key=value` strings, followed by an empty string */

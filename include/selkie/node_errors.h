@@ -23,11 +23,12 @@ extern "C" {
     X(SYSTEM, -37, "the operating system refused a socket, a file or a thread")                                        \
     X(UNKNOWN_KEY, -9, "the node does not have this key")                                                              \
     X(KEY_IN_USE, -10, "the node encrypts with this key: use another first")                                           \
-    X(TOO_LARGE, -11, "name, tags and services take more than 1,000 bytes together")                                   \
+    X(TOO_LARGE, -11,                                                                                                  \
+      "name, tags and services exceed their limit of 1,000 bytes, which is lower with a smaller datagram size")        \
     X(UNKNOWN_MEMBER, -12, "no other member has this address")                                                         \
     X(EVENT_TOO_LARGE, -13,                                                                                            \
       "an event takes more than 1,024 bytes with its name, a query more than 1,000 (both limits are lower with a "     \
-      "credential), or an answer more than 64 KiB")                                                                    \
+      "credential or a smaller datagram size), or an answer more than 64 KiB")                                         \
     X(BUSY, -14, "too many events or messages are waiting: try again in a moment")                                     \
     X(UNKNOWN_QUERY, -15, "this query has timed out, or was already answered")                                         \
     X(UNKNOWN_SERVICE, -16, "this node has no such service or instance: pass the address as it was set")               \

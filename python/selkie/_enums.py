@@ -92,7 +92,7 @@ class ErrorCode(TextEnum):
     INSECURE = "INSECURE"  #: others can reach this address, but there is no key and no trusted_network
     UNKNOWN_KEY = "UNKNOWN_KEY"  #: the member does not have this key
     KEY_IN_USE = "KEY_IN_USE"  #: the member encrypts with this key: use another first
-    TOO_LARGE = "TOO_LARGE"  #: name, tags and services take more than 1,000 bytes together
+    TOO_LARGE = "TOO_LARGE"  #: name, tags and services exceed their limit: 1,000 bytes with the default datagram size
     UNKNOWN_MEMBER = "UNKNOWN_MEMBER"  #: no other member has this address or name
     EVENT_TOO_LARGE = "EVENT_TOO_LARGE"  #: an event with its name, a query or an answer exceeds its size limit
     BUSY = "BUSY"  #: too many events or messages are waiting: try again in a moment
