@@ -168,8 +168,8 @@ if(SELKIE_BUILD_FUZZERS)
             target_sources(selkie_fuzzed_agent PRIVATE ${sources})
             target_compile_definitions(selkie_fuzzed_agent PRIVATE $<TARGET_PROPERTY:${part},COMPILE_DEFINITIONS>)
         endforeach()
-        target_link_libraries(selkie_fuzzed_agent PUBLIC selkie::selkie-uv selkie::libjansson ${selkie_http_library}
-            ${selkie_check_libraries})
+        target_link_libraries(selkie_fuzzed_agent PUBLIC selkie::selkie-uv selkie::libjansson selkie::libsodium
+            ${selkie_http_library} ${selkie_check_libraries})
         list(APPEND fuzzed selkie_fuzzed_agent)
     endif()
     foreach(library IN LISTS fuzzed)

@@ -198,7 +198,7 @@ class Files(_consul_api.Case):
             ('service { name = "a" }', "", "this is HCL"),
             (f'{{\n"encrypt": "{SECRET}', ": line 2, column 19", "not valid JSON"),
             (f'{{"encrypt": {SECRET}}}', ": line 1, column 18", "not valid JSON"),
-            (bytes(100), ":1", "binary file"),
+            (bytes(100), ":1", "zero bytes"),
             ((8 << 20) * " " + "{}", "", "at most 8 MiB"),
             ({"services": [{"name": "a"}, {"name": "b", "prot": 1}]}, ": service 2", 'unknown field "prot"'),
             (service("a", checks=[TTL, {"ttl": "1ms"}]), ": service 1: check 2", '"TTL"'),

@@ -262,7 +262,7 @@ class Limits(Case):
         self.assertRefused((done.returncode, done.stdout, done.stderr.decode()), 2, "the limit of 16384 bytes")
 
     def test_an_import_of_endless_zeros_is_refused_at_once(self):
-        self.assertRefused(run(one, "import", "/dev/zero"), 2, "a binary file")
+        self.assertRefused(run(one, "import", "/dev/zero"), 2, "zero bytes")
 
     def test_an_import_without_memory_says_so(self):
         def limit():
