@@ -97,7 +97,7 @@ static const struct content *file_of_version_0_3(void) {
     static struct content content;
     char name[1000];
     assert_non_null(getenv("SELKIE_SOURCE_DIR"));
-    snprintf(name, sizeof name, "%s/tests/api/0.3/state/store.kv", getenv("SELKIE_SOURCE_DIR"));
+    snprintf(name, sizeof name, "%s/tests/stored/samples/0.3/store.kv", getenv("SELKIE_SOURCE_DIR"));
     read_file(name, &content);
     return &content;
 }
