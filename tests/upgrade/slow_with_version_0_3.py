@@ -1,4 +1,4 @@
-"""An upgrade from 0.3 that skips releases. tests/api has more files of 0.3, and those of earlier versions."""
+"""An upgrade from 0.3 that skips releases. tests/stored has more files of 0.3, and those of earlier versions."""
 
 from _machines import NEW, Case, _network
 

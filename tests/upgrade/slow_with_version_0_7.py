@@ -1,4 +1,4 @@
-"""The files of version 0.7 open in an upgrade that skips a release. tests/api has no samples of them."""
+"""The files of version 0.7 open in an upgrade that skips a release. tests/stored has no samples of them."""
 
 import json
 
