@@ -1,0 +1,53 @@
+"""A program that ends and raises terms by itself, and the values that describe members and replies."""
+
+import selkie
+from _cases import SECONDS, Case, address_of, main, until
+
+HIGH_TERM = 8 * 10**15  # far above the terms that follow from the wall clock
+
+
+class Terms(Case):
+    async def lead(self, **options):
+        cluster = await self.start()
+        cluster.join_election("db", quorum=1, **options)
+        await until(lambda: cluster.election("db").leader)
+        return cluster
+
+    async def test_a_leader_that_steps_down_leads_until_it_confirms_the_stop(self):
+        cluster = await self.lead(stop_timeout=2 * SECONDS)
+        term = cluster.election("db").leader.term
+        cluster.step_down("db", term)
+        await until(lambda: cluster.election("db").must_stop)
+        cluster.set_candidate("db", False)
+        self.assertEqual(cluster.election("db").leader.term, term)
+        cluster.confirm_stop("db", term)
+        await until(lambda: cluster.election("db").leader is None)
+        self.assertEqual(cluster.election("db").candidacy, selkie.Candidacy.SUSPENDED)
+
+    async def test_the_next_term_exceeds_a_raised_one(self):
+        cluster = await self.lead()
+        cluster.raise_term(HIGH_TERM, election="db")
+        await until(lambda: (leader := cluster.election("db").leader) and leader.term > HIGH_TERM)
+
+
+class Values(Case):
+    async def test_a_member_has_a_generation_and_a_round_trip_time(self):
+        first, second = await self.start_two()
+        self.assertGreater(address_of(second).generation, 0)
+        await until(lambda: 0 < first.find_member(address_of(second)).round_trip < SECONDS)
+
+    async def test_an_answer_that_fits_is_not_truncated(self):
+        cluster = await self.start()
+        cluster.on_query()(lambda query: "yes")
+        replies = [(reply.answer, reply.is_truncated) async for reply in cluster.query("ready", timeout=SECONDS)]
+        self.assertEqual(replies, [(b"yes", False)])
+
+    async def test_the_propagation_latency_is_measured_on_request(self):
+        first = await self.start(propagation_every=1)
+        await self.start(first, propagation_every=1)
+        await until(lambda: "selkie_propagation_seconds_count 0\n" not in first.metrics())
+        self.assertIn("selkie_propagation_seconds_count ", first.metrics())
+
+
+if __name__ == "__main__":
+    main()
