@@ -34,7 +34,7 @@ jobs:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0 # tests/api takes the headers and examples of releases from the history
+          fetch-depth: 0 # tests/api takes the frozen examples from the history
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE" # the checkout belongs to another user
       - run: ${{ matrix.run }}
 

@@ -22,7 +22,8 @@ WITHOUT_ROOT = [
     r".*/agent/long_agent: .*: needs a mount namespace",
 ]
 IN_A_CONTAINER = [
-    r".*/(network|serf)/.*: unshare .*Operation not permitted",
+    r".*/(network|serf|stored)/.*: unshare .*Operation not permitted",
+    r".*/python/long_package: .*: network namespaces, aiohttp or .* are missing",
     r".*/agent/long_processes: .*: no right to run unshare like this",
     r".*/agent/long_agent: .*: needs a mount namespace",
     r".*: (no IPv6 here|this machine has no address of that family)",

@@ -1,4 +1,4 @@
-"""The Python package, with the library of this build: its long tests, those of earlier releases, and examples."""
+"""The Python package, with the library of this build: its long tests, its examples, and the frozen examples."""
 
 import concurrent.futures
 import os
@@ -13,8 +13,9 @@ import _examples
 import _install
 from _install import EXAMPLES, SOURCE
 
-sys.path.append(os.path.join(SOURCE, "tests", "examples"))
+sys.path += [os.path.join(SOURCE, "tests", name) for name in ("api", "examples")]
 
+import _frozen_python
 import _terminal
 import test_cache
 
@@ -24,7 +25,6 @@ def setUpModule():
     python = _install.install(_install.find_python(), _install.copy_tree(), _install.PREBUILT)
     os.environ.update(_install.CHECKED_MALLOC)  # for the examples
     runs = _install.start_programs(python, "python/package/long_*.py")
-    runs |= _install.start_programs(python, "api/*/python/*.py")
 
 
 class Package(unittest.TestCase):
@@ -79,6 +79,11 @@ class Examples(unittest.TestCase):
         _install.run(python, "-c", textwrap.dedent(program), watcher.address, str(site.key_file("1", "client")))
         watcher.expect("flags/b is on")
         self.assertNotIn("flags/a", watcher.output)
+
+
+class FrozenExamples(_frozen_python.Examples):
+    def setUp(self):
+        self.python = python
 
 
 class Presence(unittest.TestCase):

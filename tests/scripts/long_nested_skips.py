@@ -1,4 +1,4 @@
-"""The runners of frozen programs and of the Python package's tests report what those programs skip."""
+"""The runner of the Python package's tests reports what those programs skip."""
 
 import os
 import pathlib
@@ -27,41 +27,29 @@ class Case(unittest.TestCase):
         self.skipTest("no agent")
 _cases.main()
 """
-RUNNERS = {
-    "api": """
-import pathlib, unittest, long_api
-long_api.FOLDER = pathlib.Path.cwd()
-long_api.VERSIONS[:] = [long_api.FOLDER / "0.0"]
-class Scripts(long_api.Agents):
-    prefix, directory = long_api.FOLDER, "programs"
-unittest.main()
-""",
-    "python": """
+RUNNER = """
 import os, sys, unittest, _install
 _install.SOURCE = os.getcwd()
 class Programs(unittest.TestCase):
     def test_all(self):
-        _install.assert_programs_pass(self, _install.start_programs(sys.executable, "../0.0/programs/*.py"))
+        _install.assert_programs_pass(self, _install.start_programs(sys.executable, "../programs/*.py"))
 unittest.main()
-""",
-}
+"""
 
 
-class Runners(unittest.TestCase):
+class Runner(unittest.TestCase):
     def check(self, programs, status, reasons):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "tests").mkdir()
-        (directory / "0.0/programs").mkdir(parents=True)
+        (directory / "programs").mkdir(parents=True)
         for number, text in enumerate(programs):
-            (directory / f"0.0/programs/{number}.py").write_text(text)
-        for name, text in RUNNERS.items():
-            with self.subTest(runner=name):
-                (directory / "runner.py").write_text(text)
-                command = [sys.executable, "-B", TESTS / "common/python_test.py", "runner.py"]
-                environment = {**os.environ, "PYTHONPATH": str(TESTS / name)}
-                done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True)
-                skips = [line.split(": ", 2)[2] for line in done.stdout.splitlines() if line.startswith("skipped: ")]
-                self.assertEqual((done.returncode, skips), (status, reasons), done.stderr)
+            (directory / f"programs/{number}.py").write_text(text)
+        (directory / "runner.py").write_text(RUNNER)
+        command = [sys.executable, "-B", TESTS / "common/python_test.py", "runner.py"]
+        environment = {**os.environ, "PYTHONPATH": str(TESTS / "python")}
+        done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True)
+        skips = [line.split(": ", 2)[2] for line in done.stdout.splitlines() if line.startswith("skipped: ")]
+        self.assertEqual((done.returncode, skips), (status, reasons), done.stderr)
 
     def test_a_program_that_passes_is_no_skip(self):
         self.check([""], 0, [])

@@ -1,4 +1,4 @@
-"""The older forms, as far as the frozen programs of tests/api do not cover them. Nothing else may use them."""
+"""The older forms. Nothing else may use them."""
 
 import dataclasses
 import inspect
