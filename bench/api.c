@@ -39,7 +39,7 @@ static const struct request {
     {"GET", "why?member=10.1.0.2", ""},
     {"GET", "owners?key=a", ""},
     {"GET", "owners?key=a&among=service=web&count=16", ""},
-    {"GET", "leader", ""},
+    {"GET", "leader?election=shard-000", ""},
     {"GET", "elections", ""},
     {"POST", "monitor", "{\"last\": 2000}"},
     {"GET", "reachability", ""},

@@ -87,7 +87,7 @@ static void partition_and_heal(selkie_sim *sim, uint32_t leader) {
 static const struct fault {
     const char *name;
     void (*inject)(selkie_sim *sim, uint32_t leader);
-    bool sends_icmp_errors, has_no_quorum;
+    bool sends_icmp_errors;
 } faults[] = {
     {"the leader's machine crashes", .inject = selkie_sim_crash},
     {"the leader's process is killed", .inject = selkie_sim_crash, .sends_icmp_errors = true},
@@ -95,7 +95,6 @@ static const struct fault {
     {"the leader is paused for 5 s", .inject = pause_leader},
     {"a partition, the leader on the smaller side", .inject = partition},
     {"that partition heals", .inject = partition_and_heal},
-    {"the same without a quorum", .inject = partition_and_heal, .has_no_quorum = true},
 };
 
 /* ---- Measurements ---- */
@@ -104,7 +103,7 @@ static void simulate(const struct fault *fault, uint32_t size, uint64_t seed) {
     const struct selkie_sim_nodes nodes = {.struct_size = sizeof nodes, .start = start, .stop = stop};
     selkie_sim *sim = selkie_sim_new_nodes(
         SELKIE_SIM_OPTIONS(.members = size, .seed = seed, .refuses = fault->sends_icmp_errors), &nodes);
-    cluster = (struct cluster){.sim = sim, .size = size, .quorum = fault->has_no_quorum ? 0 : size / 2 + 1};
+    cluster = (struct cluster){.sim = sim, .size = size, .quorum = size / 2 + 1};
     require(selkie_sim_form(sim) != SELKIE_SIM_NEVER, "the cluster does not form");
     selkie_sim_run(sim, SELKIE_S(25) + seed * SELKIE_MS(37) % SELKIE_S(1));
     count_leaders();

@@ -9,7 +9,7 @@
 #include "node/core/state.h"
 #include "node/transport/envelope.h"
 
-#include "selkie/deprecated_node.h"
+#include "tests/common/node_calls.h"
 
 enum { STEPS_MAX = 60, WAIT_TICKS_MAX = 40, TEXT_MAX = 255 };
 enum { ENCRYPTED = 1, CANDIDATES = 2, QUORUM = 4, PLAINTEXT_TOO = 8, NAMED_ELECTION = 16, LONG_LEASE = 32 };
@@ -160,10 +160,12 @@ static void join_named_election(selkie_node *node, uint32_t quorum, uint64_t lea
 static void use_elections(selkie_node *node, unsigned call) {
     struct selkie_node_election election = {.term = 0};
     (void)selkie_node_election(node, "db", &election);
-    if (call < 4) {
-        (void)!selkie_node_set_can_lead(node, call < 3, call % 3);
+    if (call < 3) {
+        (void)!vote_in(node, ELECTION, call == 0 ? WIRE_NODES + 1 : call);
+    } else if (call == 3) {
+        (void)!selkie_node_leave_election(node, ELECTION);
     } else if (call < 7) {
-        join_named_election(node, call - 4, 0);
+        join_named_election(node, call == 4 ? WIRE_NODES + 1 : call - 4, 0);
     } else if (call == 7) {
         (void)!selkie_node_leave_election(node, "db");
     } else if (call == 8) {
@@ -190,7 +192,7 @@ static void use(unsigned index, struct input *input) {
     } else if (feature == 3) {
         (void)!selkie_node_ping(node, &other);
     } else if (feature == 4) {
-        (void)!selkie_node_set_service(node, "web", 80, input_u8(input) % 2 == 0);
+        (void)!offer_service(node, "web", 80, input_u8(input) % 2 == 0);
     } else if (feature == 5) {
         use_elections(node, input_u8(input) % 13);
     } else if (feature == 6) {
@@ -239,10 +241,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     }
     wire_begin(&wire, &options);
     for (unsigned i = 0; i < WIRE_NODES && (flags & CANDIDATES) != 0; i++) {
-        FUZZ_MUST(selkie_node_set_can_lead(wire.hosts[i].node, true, flags & QUORUM ? WIRE_NODES : 0) == 0);
+        FUZZ_MUST(vote_in(wire.hosts[i].node, ELECTION, flags & QUORUM ? WIRE_NODES : 1) == 0);
     }
     for (unsigned i = 0; i < WIRE_NODES && (flags & NAMED_ELECTION) != 0; i++) {
-        join_named_election(wire.hosts[i].node, flags & QUORUM ? WIRE_NODES : 0, flags & LONG_LEASE ? SELKIE_S(5) : 0);
+        join_named_election(wire.hosts[i].node, flags & QUORUM ? WIRE_NODES : 1, flags & LONG_LEASE ? SELKIE_S(5) : 0);
     }
     for (unsigned i = 0; i < STEPS_MAX && input.left > 0; i++) {
         step(&input);

@@ -4,10 +4,11 @@
 
 #include "fuzz/host.h"
 #include "fuzz/input.h"
+#include "node/leader/wire.h"
 #include "node/members/instance_list.h"
 #include "node/members/tags.h"
 
-#include "selkie/deprecated_node.h"
+#include "tests/common/node_calls.h"
 
 enum { KEYS = 4, SERVICES = 2, TEXT_MAX = 1100, STEPS_MAX = 100 };
 
@@ -65,8 +66,8 @@ static void read_data(const unsigned char *data, size_t size) {
         FUZZ_MUST(tag[0] != '=' && strchr(tag, '='));
     }
     read_services(labels.services, data, size);
-    struct candidacy candidacy = tags_read_candidacy(data, size);
-    FUZZ_MUST(candidacy.term <= SELKIE_NODE_TERM_MAX && (candidacy.can_lead || candidacy.term == 0));
+    const struct voter_entry entry = entry_find(data, size, ELECTION);
+    FUZZ_MUST(entry.term <= SELKIE_NODE_TERM_MAX && (entry.is_voter || entry.term == 0));
 }
 
 /* ---- Our own ---- */
@@ -80,17 +81,17 @@ static struct selkie_node_member self_of(const struct world *world) {
 
 static void must_have_services(const struct world *world, const struct selkie_node_member *self) {
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service found;
+    struct selkie_node_instance found;
     for (unsigned i = 0; i < SERVICES; i++) {
         const struct service *service = &world->services[i];
         if (service->name) {
-            FUZZ_MUST(selkie_node_next_service(self, &cursor, &found));
-            FUZZ_MUST(strcmp(found.name, service->name) == 0 && found.port == service->port);
-            FUZZ_MUST(found.is_passing == ((service->flags & SERVICE_FAILING) == 0));
+            FUZZ_MUST(selkie_node_next_instance(self, &cursor, &found));
+            FUZZ_MUST(strcmp(found.service, service->name) == 0 && selkie_inet_port(&found.address) == service->port);
+            FUZZ_MUST((found.health == SELKIE_HEALTH_PASSING) == ((service->flags & SERVICE_FAILING) == 0));
             FUZZ_MUST((found.state == SELKIE_SERVICE_DRAINING) == ((service->flags & SERVICE_DRAINING) != 0));
         }
     }
-    FUZZ_MUST(!selkie_node_next_service(self, &cursor, &found));
+    FUZZ_MUST(!selkie_node_next_instance(self, &cursor, &found));
 }
 
 static void must_be_as_listed(const struct world *world) {
@@ -117,13 +118,14 @@ static void change_service(struct world *world, struct input *input, unsigned wh
     selkie_node *node = world->host.node;
     const char *name = names[what % SERVICES];
     struct service *service = &world->services[what % SERVICES];
-    unsigned action = what >> 1 & 3, port = action == 0 ? 1 + input_u8(input) : service->port;
-    unsigned flags = action == 0   ? (service->flags & SERVICE_DRAINING) | (port % 2 ? SERVICE_FAILING : 0)
+    const unsigned action = what >> 1 & 3, choice = action == 0 ? 1 + input_u8(input) : 0;
+    const unsigned port = service->name ? service->port : choice; /* another port would be a second instance */
+    unsigned flags = action == 0   ? (service->flags & SERVICE_DRAINING) | (choice % 2 ? SERVICE_FAILING : 0)
                      : action == 1 ? service->flags | SERVICE_DRAINING
                                    : service->flags & ~(unsigned)SERVICE_DRAINING;
-    int error = action == 0  ? selkie_node_set_service(node, name, (uint16_t)port, port % 2 == 0)
-                : action < 3 ? selkie_node_drain_service(node, name, action == 1)
-                             : selkie_node_remove_service(node, name);
+    int error = action == 0  ? offer_service(node, name, (uint16_t)port, choice % 2 == 0)
+                : action < 3 ? selkie_node_drain_instance(node, name, NULL, action == 1)
+                             : selkie_node_remove_instance(node, name, NULL);
     bool is_unknown = action != 0 && !service->name;
     FUZZ_MUST((error == SELKIE_NODE_E_UNKNOWN_SERVICE) == is_unknown);
     FUZZ_MUST(error == 0 || is_unknown || (error == SELKIE_NODE_E_TOO_LARGE && action == 0));
@@ -150,16 +152,16 @@ static void set_tag(struct world *world, struct input *input, unsigned what) {
     }
 }
 
-/* Whatever was set, maintenance drains all of it, including a service that the tags describe. */
+/* Whatever was set, maintenance drains all of it, including an instance that is added afterwards. */
 static void must_drain_in_maintenance(struct world *world) {
     selkie_node *node = world->host.node;
-    if (selkie_node_set_tag(node, "service", "mail") != 0 || selkie_node_set_maintenance(node, "") != 0) {
+    if (selkie_node_set_maintenance(node, "") != 0 || offer_service(node, "mail", 25, true) != 0) {
         return; /* there is no room */
     }
     const struct selkie_node_member self = self_of(world);
-    struct selkie_node_service service;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_service(&self, &cursor, &service);) {
-        FUZZ_MUST(service.state == SELKIE_SERVICE_DRAINING);
+    struct selkie_node_instance instance;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&self, &cursor, &instance);) {
+        FUZZ_MUST(instance.state == SELKIE_SERVICE_DRAINING);
     }
 }
 

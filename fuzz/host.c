@@ -4,8 +4,6 @@
 
 #include "fuzz/input.h"
 
-#include "selkie/deprecated_node.h"
-
 /* ---- Memory ---- */
 
 static void *resize(void *ctx, void *old, size_t old_size, size_t new_size) {
@@ -89,10 +87,11 @@ static void must_be_member(const struct selkie_node_member *member) {
         FUZZ_MUST(tag[0] != '=' && strchr(tag, '='));
     }
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        FUZZ_MUST(strlen(service.name) > 0 && strlen(service.name) <= 63 && service.state <= SELKIE_SERVICE_DRAINING);
-        must_be_plain(service.name);
+    struct selkie_node_instance instance;
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        FUZZ_MUST(strlen(instance.service) > 0 && strlen(instance.service) <= 63 &&
+                  instance.state <= SELKIE_SERVICE_DRAINING);
+        must_be_plain(instance.service);
     }
 }
 

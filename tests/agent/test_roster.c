@@ -173,7 +173,8 @@ TEST(changes_of_services_are_delivered) {
     assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "");
     member.services = "WEB" FAILING;
     assert_string_equal(told(&heard, SELKIE_NODE_SERVICES, member), "db 1 removed;WEB 1 failing;");
-    member.tags = "service=api\0";
+    member.tags = "zone=a\0";
+    member.services = "api" PASSING "WEB" FAILING;
     assert_string_equal(told(&heard, SELKIE_NODE_UPDATED, member), "updated 1 one;api 1 passing;");
     assert_string_equal(told(&heard, SELKIE_NODE_FAILED, member), "failed 1 one;api 1 removed;WEB 1 removed;");
     catalog_free(heard.catalog);

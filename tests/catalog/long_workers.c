@@ -4,6 +4,8 @@
 #include "selkie/codec.h"
 #include "selkie/services.h"
 
+#include "common/node_calls.h"
+
 enum { AGENTS = 3, LAST = AGENTS - 1, WORKERS_MAX = 12, LOCAL_WORKER = AGENTS };
 
 /* The number of workers on the reader's machine, and on each of the others. */
@@ -47,7 +49,7 @@ static void boot(unsigned machine, const char *saved) {
         start_reader_keeping(saved, 900);
     } else {
         start_numbered(machine);
-        assert_int_equal(selkie_node_set_service(node_of(machine), machine == LAST ? "db" : "web", 80, true), 0);
+        assert_int_equal(offer_service(node_of(machine), machine == LAST ? "db" : "web", 80, true), 0);
     }
     for (unsigned i = AGENTS; i < network.count; i++) {
         if (machine_of[i] == machine) {
@@ -252,8 +254,7 @@ SITE_TEST(a_local_program_without_the_option_is_company_in_a_cut) {
 /* The node reports no change when a member begins to vote. */
 SITE_TEST(a_local_program_that_begins_to_vote_is_company_in_a_cut) {
     set_up_site((struct layout){.local = 1});
-    const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "cron"};
-    assert_int_equal(selkie_node_join_election(node_of(LOCAL_WORKER), &election), 0);
+    assert_int_equal(vote_in(node_of(LOCAL_WORKER), "cron", 1), 0);
     expect_company_in_a_cut();
 }
 

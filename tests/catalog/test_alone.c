@@ -2,6 +2,8 @@
 #include "agent/consul/catalog_reads.h"
 #include "reader.h"
 
+#include "common/node_calls.h"
+
 static void restart_reader(const char *seeds, const char *saved) {
     network_crash(&network, READER);
     catalog_free(catalog);
@@ -40,7 +42,7 @@ CLUSTER_TEST(the_search_ends_for_good_when_all_others_are_forced_to_leave) {
 #define SELF "10.0.0.1"
 
 static void offer_own_service(void) {
-    assert_int_equal(selkie_node_set_service(node_of(READER), "own", 80, true), 0);
+    assert_int_equal(offer_service(node_of(READER), "own", 80, true), 0);
     (void)catalog_update(catalog);
 }
 

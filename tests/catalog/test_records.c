@@ -93,7 +93,7 @@ CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint) {
     assert_string_equal(listed(), "a starting");
     set_record("b", STATUS_PASSING);
     assert_string_equal(listed(), "a critical, b starting");
-    assert_int_equal(selkie_node_drain_service(node_of(READER), "web", true), 0);
+    assert_int_equal(selkie_node_drain_instance(node_of(READER), "web", NULL, true), 0);
     assert_int_equal(catalog_update(catalog)->self->instances.items[1]->health, INSTANCE_DRAINING);
 }
 

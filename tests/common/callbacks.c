@@ -31,7 +31,7 @@ static int send_request(selkie_node *node, const struct selkie_inet *other) {
 }
 
 static int join_election(selkie_node *node, const struct selkie_inet *other) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db"};
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 1};
     (void)other;
     return selkie_node_join_election(node, &options);
 }

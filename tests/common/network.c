@@ -232,13 +232,6 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
     }
 }
 
-static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
-    struct member *member = ctx;
-    if (member->network->on_leader != NULL) {
-        member->network->on_leader(member, leader);
-    }
-}
-
 static void left(void *ctx, bool heard) {
     struct member *member = ctx;
     member->left = true;
@@ -335,8 +328,7 @@ int network_try(struct network *network, unsigned member_number, const char *see
                                .message = member->network->on_message != NULL ? on_message : NULL,
                                .lost = on_lost,
                                .confirms_messages = member->network->confirms_messages,
-                               .election = member->network->on_election != NULL ? on_election : NULL,
-                               .deprecated_leader = on_leader};
+                               .election = member->network->on_election != NULL ? on_election : NULL};
     struct selkie_node_options options = network->options;
     demand(member->node == NULL, "the member runs already");
     selkie_inet_set_generation(&member->address, selkie_inet_generation(&member->address) + 1000);

@@ -5,7 +5,6 @@
 #ifndef NETWORK_H
 #define NETWORK_H
 
-#include "selkie/deprecated_node.h"
 #include "selkie/node.h"
 
 enum { NETWORK_MEMBERS = 1000, NETWORK_NAMES = 4, NETWORK_LOG = 64, NETWORK_LINE = 400 };
@@ -77,9 +76,7 @@ struct network {
     void (*on_lost)(struct member *member, const struct selkie_inet *receiver, int why,
                     const struct selkie_node_message *message);
     bool confirms_messages; /* all hosts that are started do */
-    /* The leader has changed; NULL: there is none. */
-    void (*on_leader)(struct member *member, const struct selkie_node_leader *leader);
-    /* Set it before the start, and not for hosts of version 0.2, which refuse it. */
+    /* Set it before the start. */
     void (*on_election)(struct member *member, const struct selkie_node_election *election);
 
     /* Sets further callbacks of each host that is started. Their `ctx` is the member. */

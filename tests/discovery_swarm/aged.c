@@ -4,6 +4,8 @@
 
 #include "operator.h"
 
+#include "common/node_calls.h"
+
 #define REALLY_GONE_US MINUTES(61)
 #define AFTER_SKIP_US SELKIE_S(10)
 
@@ -116,7 +118,7 @@ void aged_start_visitor(struct visitor *visitor) {
     trace(world, TOPIC_MEMBERS, NULL, "%s has forget-after %.0f s%s", visitor->name, seconds(disposal->forget_after_us),
           disposal->is_voter ? ", and votes" : "");
     set_forget_after(world, visitor->node, disposal);
-    if (disposal->is_voter && selkie_node_set_can_lead(visitor->node, true, UNREACHABLE_QUORUM) != 0) {
+    if (disposal->is_voter && vote_in(visitor->node, ELECTION, UNREACHABLE_QUORUM) != 0) {
         selkie_panic("the node refuses to vote");
     }
     publish_instances(visitor);

@@ -20,49 +20,41 @@ selkie_node *election_node(unsigned member) {
     return cluster.members[member].node;
 }
 
-static struct selkie_node_leader leader_at(unsigned member) {
-    struct selkie_node_leader leader = {.term = 0};
-    if (election_node(member) != NULL) {
-        (void)selkie_node_leader(election_node(member), &leader);
-    }
-    return leader;
-}
-
 bool election_leads(unsigned member) {
-    return leader_at(member).is_self;
+    return named_at(member, ELECTION).is_self;
 }
 
 uint64_t election_term_at(unsigned member) {
-    return leader_at(member).term;
+    return named_at(member, ELECTION).term;
 }
 
 int election_leader_at(unsigned member) {
-    const struct selkie_node_leader leader = leader_at(member);
-    for (unsigned i = 0; i < cluster.count && leader.term != 0; i++) {
-        if (selkie_inet_same_address(&leader.address, &cluster.members[i].address)) {
-            assert_int_equal(leader.is_self, i == member);
+    const struct selkie_node_election election = named_at(member, ELECTION);
+    for (unsigned i = 0; i < cluster.count && election.term != 0; i++) {
+        if (selkie_inet_same_address(&election.leader, &cluster.members[i].address)) {
+            assert_int_equal(election.is_self, i == member);
             return (int)i;
         }
     }
     return NOBODY;
 }
 
-static void check_notification(struct member *member, const struct selkie_node_leader *leader) {
+static void check_notification(struct member *member, const struct selkie_node_election *election) {
     elected.told[member - cluster.members]++;
-    if (leader == NULL || !leader->is_self) {
+    if (!election->is_self) {
         return;
     }
-    for (unsigned i = 0; i < cluster.count && elected.quorum != 0; i++) {
+    for (unsigned i = 0; i < cluster.count; i++) {
         assert_true(&cluster.members[i] == member || !election_leads(i));
     }
-    assert_true(elected.quorum == 0 || leader->term > elected.highest_term);
-    elected.highest_term = leader->term > elected.highest_term ? leader->term : elected.highest_term;
+    assert_true(election->term > elected.highest_term);
+    elected.highest_term = election->term;
     elected.terms++;
 }
 
 void election_start(unsigned member) {
     network_start(&cluster, member, "10.0.0.1,10.0.0.2");
-    assert_int_equal(selkie_node_set_can_lead(election_node(member), true, elected.quorum), 0);
+    assert_int_equal(vote_in(election_node(member), ELECTION, elected.quorum), 0);
 }
 
 /* An allocator only has to allocate and free. It need not resize, or clear what it gives. */
@@ -77,7 +69,7 @@ void election_form(unsigned members, uint32_t quorum, uint64_t seed) {
     network_init(&cluster, members, seed);
     static const struct selkie_allocator strict = {.struct_size = sizeof strict, .resize = allocate_or_free};
     cluster.options.allocator = &strict;
-    cluster.on_leader = check_notification;
+    cluster.on_election = check_notification;
     elected = (struct election_record){.quorum = quorum};
     for (unsigned i = 0; i < members; i++) {
         election_start(i);
@@ -113,14 +105,11 @@ unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed) {
     return leader;
 }
 
-/* ---- Named elections ---- */
+/* ---- Any election, with any options ---- */
 
 struct selkie_node_election named_at(unsigned member, const char *name) {
-    struct selkie_node_election election = {.term = 0};
-    if (election_node(member) != NULL) {
-        (void)selkie_node_election(election_node(member), name, &election);
-    }
-    return election;
+    selkie_node *node = election_node(member);
+    return node != NULL ? election_of(node, name) : (struct selkie_node_election){.term = 0};
 }
 
 int named_holder(const char *name) {
@@ -196,7 +185,8 @@ struct datagram election_request(unsigned type, uint64_t campaign, uint64_t term
     selkie_cluster_prefix("selkie", request.bytes);
     selkie_put_u8(&writer, KIND_REQUEST);
     selkie_put_u8(&writer, (uint8_t)type);
-    selkie_put_u8(&writer, 0);
+    selkie_put_u8(&writer, (uint8_t)strlen(ELECTION));
+    selkie_put(&writer, ELECTION, strlen(ELECTION));
     selkie_put_u64(&writer, 0x1122334455667788);
     selkie_put_u64(&writer, campaign);
     selkie_put_u64(&writer, term);

@@ -2,41 +2,28 @@
 #include "check_leader.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 #define HANDOVER_LATENCY_MAX_US SELKIE_MS(40)
 
-static struct leadership from_leader(const struct selkie_node_leader *leader) {
-    return (struct leadership){.term = leader->term, .address = leader->address, .is_self = leader->is_self};
-}
-
-/* host.election does not report a new generation. */
 static struct leadership from_election(const struct selkie_node_election *election) {
-    struct leadership leader = {election->term, election->leader, election->is_self, election->must_stop,
-                                election->lease_us};
-    selkie_inet_set_generation(&leader.address, 0);
-    return leader;
+    return (struct leadership){election->term, election->leader, election->is_self, election->must_stop,
+                               election->lease_us};
 }
 
 /* Returns the leader that a process would name now. */
 static struct leadership current_leader(const struct process *process, unsigned election) {
-    if (election == UNNAMED) {
-        struct selkie_node_leader leader = {0};
-        (void)selkie_node_leader(process->node, &leader);
-        return from_leader(&leader);
-    }
-    struct selkie_node_election named = {0};
-    (void)selkie_node_election(process->node, elections_name(election), &named);
-    return from_election(&named);
+    const struct selkie_node_election current = election_of(process->node, elections_name(election));
+    return from_election(&current);
 }
 
+/* host.election does not report a new generation. */
 static bool is_same_leader(const struct leadership *a, const struct leadership *b) {
     return a->term == b->term && a->is_self == b->is_self && a->must_stop == b->must_stop &&
-           memcmp(&a->address, &b->address, sizeof a->address) == 0;
+           selkie_inet_same_address(&a->address, &b->address);
 }
 
 static const char *name_of(const struct world *world, const struct leadership *leader) {
@@ -123,9 +110,9 @@ static void begin_leadership(struct process *leader, unsigned election, uint64_t
     history->highest_term = term > history->highest_term ? term : history->highest_term;
 }
 
-/* The faults make voters leave the unnamed election without telling elections.c. */
+/* The faults make voters leave the plain election without telling elections.c. */
 static void check_eligible(struct process *process, unsigned election, const struct leadership *leader) {
-    if (election != UNNAMED && process->leader.part[election].hindrances != 0) {
+    if (election != PLAIN && process->leader.part[election].hindrances != 0) {
         count_check(process->world, LEADER_ELIGIBLE);
         if (leader->is_self && !leader->must_stop) {
             violate(process->world, LEADER_ELIGIBLE, NO_SUBJECTS, "[%s] %s leads although it is no candidate",
@@ -138,9 +125,7 @@ static void check_leadership(struct process *process, unsigned election, const s
     struct election_view *view = &process->leader.of[election];
     uint64_t term = leader->is_self ? leader->term : 0;
     if (term != 0 && elections_have_majority_quorum(process->world->plan, election)) {
-        if (election == UNNAMED) {
-            check_lease(process, election);
-        } else if (follow_lease(process, election, leader)) {
+        if (follow_lease(process, election, leader)) {
             check_lease(process, election);
             check_work(process, election);
         }
@@ -195,11 +180,6 @@ static void record_notification(struct process *process, unsigned election, cons
     view->notified = *leader;
     view->highest_term = leader->term > view->highest_term ? leader->term : view->highest_term;
     check_election(process, election);
-}
-
-void leader_on_notification(struct process *process, const struct selkie_node_leader *given) {
-    const struct leadership leader = given != NULL ? from_leader(given) : (struct leadership){0};
-    record_notification(process, UNNAMED, &leader);
 }
 
 void leader_on_election(struct process *process, unsigned election, const struct selkie_node_election *given) {
@@ -280,7 +260,9 @@ static void check_elected(struct world *world, unsigned election) {
     FOR_EACH_PROCESS(world, process) {
         const struct leadership actual = current_leader(process, election);
         expected.is_self = process == leader;
-        if (!is_same_leader(&actual, &expected)) {
+        const bool knows_generation =
+            selkie_inet_generation(&actual.address) == selkie_inet_generation(&expected.address);
+        if (!is_same_leader(&actual, &expected) || !knows_generation) {
             report_unsettled(world, LEADER_ELECTED, NO_SUBJECTS,
                              "[%s] %s leads in term %" PRIu64 ", but %s names %s in term %" PRIu64, name, leader->name,
                              expected.term, process->name, name_of(world, &actual), actual.term);

@@ -1,12 +1,12 @@
 /* The invariants of leader election. Each holds for every election on its own.
  *
  *   leader-lease         With a majority quorum, two processes never lead at the same moment of real time. A process
- *                        leads whenever selkie_node_leader would say so, also while it is paused.
+ *                        leads whenever selkie_node_election would say so, also while it is paused.
  *   leader-terms         With a majority quorum, each leadership has a higher term than all before it, as long as all
  *                        snapshots or all wall clocks were right. A leader may regain its term if nobody led since.
  *   leader-work          With a majority quorum, no process leads while the work of another still runs (elections.h).
  *   leader-eligible      A process that its program has hindered leads only while it is told to stop.
- *   leader-notified      host.leader and host.election report every change of the leader, and nothing else.
+ *   leader-notified      host.election reports every change of the leader, and nothing else.
  *   leader-elected       After the faults, if a quorum is left, exactly one process leads, and all know it and its term.
  *   leader-highest-term  That term is the highest.
  *   leader-stable        In a settled cluster, messages and changes of tags, services, priorities and other elections cause
@@ -18,13 +18,11 @@
 #include "elections.h"
 #include "node_swarm/leases/settings.h"
 
-#include "selkie/deprecated_node.h"
-
 struct leadership {
     uint64_t term; /* 0: nobody leads */
     struct selkie_inet address;
     bool is_self, must_stop;
-    uint64_t lease_us; /* only in named elections */
+    uint64_t lease_us;
 };
 
 /* What one process knows. */
@@ -49,7 +47,6 @@ struct leader_history {
     struct draw draw; /* of elections.c */
 };
 
-void leader_on_notification(struct process *process, const struct selkie_node_leader *given);
 void leader_on_election(struct process *process, unsigned election, const struct selkie_node_election *given);
 
 /* Raising the term has succeeded. */

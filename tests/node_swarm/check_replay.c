@@ -6,7 +6,7 @@
 
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 /* ---- Recording ---- */
 
@@ -52,12 +52,11 @@ void replay_receive_and_record(struct process *receiver, const struct datagram *
 static uint64_t hash_visible_state(const struct process *process) {
     struct selkie_cursor cursor = {0};
     struct selkie_node_member member;
-    struct selkie_node_leader leader = {0};
     struct selkie_node_stats stats;
-    (void)selkie_node_leader(process->node, &leader);
     selkie_node_get_stats(process->node, &stats);
-    const uint64_t numbers[] = {process->notifications, members_hash_list(process), leader.term,
-                                stats.messages_handled, stats.messages_lost,        stats.events_repaired};
+    const uint64_t numbers[] = {
+        process->notifications, members_hash_list(process), election_of(process->node, ELECTION).term,
+        stats.messages_handled, stats.messages_lost,        stats.events_repaired};
     uint64_t hash = hash_bytes(0, numbers, sizeof numbers);
     while (selkie_node_next(process->node, &cursor, &member)) {
         hash = hash_number(hash, member.status);

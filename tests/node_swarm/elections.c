@@ -7,7 +7,7 @@
 
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 #define RETRY_US SELKIE_MS(100)
 
@@ -15,7 +15,7 @@ enum { FAILURES_MAX = 4 /* for each process and election, so that the back-off e
 
 /* One name is the beginning of the other. */
 const char *elections_name(unsigned election) {
-    static const char *const names[ELECTIONS_MAX] = {"", "db", "db-2"};
+    static const char *const names[ELECTIONS_MAX] = {ELECTION, "db", "db-2"};
     return names[election];
 }
 
@@ -30,7 +30,7 @@ static void draw_election(const struct plan *plan, struct election_plan *electio
     uint64_t all = bit(plan->machine_count) - 1;
     uint64_t one = bit(draw_below(draw, plan->machine_count));
     election->voters = draw_chance(draw, 60) ? all : (draw_number(draw) & all) | one;
-    election->quorum = draw_chance(draw, 85) ? (uint32_t)__builtin_popcountll(election->voters) / 2 + 1 : 0;
+    election->quorum = draw_chance(draw, 85) ? (uint32_t)__builtin_popcountll(election->voters) / 2 + 1 : 1;
     for (unsigned i = 0; i < plan->machine_count; i++) {
         election->priorities[i] = draw_below(draw, 3);
     }
@@ -50,17 +50,17 @@ void elections_draw(struct plan *plan) {
         elections->count = 2; /* these runs are long, and each election makes them more expensive */
     }
     elections->disturb_every_us = draw_chance(&draw, 50) ? SELKIE_MS(700) : SELKIE_S(3);
-    elections->of[UNNAMED].quorum = plan->quorum;
+    elections->of[PLAIN].quorum = plan->quorum;
     for (unsigned i = 0; i < plan->machine_count; i++) {
-        elections->of[UNNAMED].voters |= plan->machines[i].is_candidate ? bit(i) : 0;
+        elections->of[PLAIN].voters |= plan->machines[i].is_candidate ? bit(i) : 0;
     }
-    for (unsigned election = UNNAMED + 1; election < elections->count; election++) {
+    for (unsigned election = PLAIN + 1; election < elections->count; election++) {
         draw_election(plan, &elections->of[election], &draw);
     }
 }
 
 void elections_print(const struct plan *plan) {
-    for (unsigned i = UNNAMED + 1; i < plan->elections.count; i++) {
+    for (unsigned i = PLAIN + 1; i < plan->elections.count; i++) {
         const struct election_plan *election = &plan->elections.of[i];
         printf("  election %s: quorum %" PRIu32 "%s, stops within %.1f s%s; priorities:", elections_name(i),
                election->quorum, election->has_service ? ", with a service" : "", seconds(election->stop_within_us),
@@ -107,18 +107,18 @@ static int join(struct process *process, unsigned election) {
 }
 
 static int set_health(struct process *process, unsigned election, bool is_passing) {
-    return selkie_node_set_service(process->node, service_of(election), 5432, is_passing);
+    return offer_service(process->node, service_of(election), 5432, is_passing);
 }
 
 /* The snapshot may say that the service is draining. */
 static int start_participating(struct process *process, unsigned election) {
     int error = set_health(process, election, true);
-    error = error != 0 ? error : selkie_node_drain_service(process->node, service_of(election), false);
+    error = error != 0 ? error : selkie_node_drain_instance(process->node, service_of(election), NULL, false);
     return error != 0 ? error : join(process, election);
 }
 
 void elections_join(struct process *process) {
-    for (unsigned election = UNNAMED + 1; election < process->world->plan->elections.count; election++) {
+    for (unsigned election = PLAIN + 1; election < process->world->plan->elections.count; election++) {
         process->leader.part[election].priority = plan_of(process, election)->priorities[process->machine->index];
         if (!is_voter(process, election)) {
             continue;
@@ -174,12 +174,9 @@ static void stop_work(struct process *process, unsigned election) {
 }
 
 void elections_on_notification(struct process *process, const struct selkie_node_election *given) {
-    unsigned election = UNNAMED;
+    unsigned election = PLAIN;
     while (election + 1 < ELECTIONS_MAX && strcmp(given->name, elections_name(election)) != 0) {
         election++;
-    }
-    if (election == UNNAMED) {
-        return; /* host.leader has it */
     }
     const struct leadership before = process->leader.of[election].notified;
     if (before.is_self && !before.must_stop) {
@@ -208,7 +205,7 @@ static int apply_hindrance(struct process *process, unsigned election, enum hind
     case HINDRANCE_FAILING:
         return set_health(process, election, !is_on);
     default:
-        return selkie_node_drain_service(process->node, service_of(election), is_on);
+        return selkie_node_drain_instance(process->node, service_of(election), NULL, is_on);
     }
 }
 
@@ -238,11 +235,11 @@ static void end_hindrance(struct world *world, const struct action *action) {
     }
 }
 
-/* The faults make the voters of the unnamed election leave it, so here they are only suspended. */
+/* The faults make the voters of the plain election leave it, so here they are only suspended. */
 static void hinder(struct process *process, unsigned election) {
     struct world *world = process->world;
     struct participation *part = &process->leader.part[election];
-    unsigned count = election == UNNAMED ? 1 : plan_of(process, election)->has_service ? HINDRANCE_COUNT : 2;
+    unsigned count = election == PLAIN ? 1 : plan_of(process, election)->has_service ? HINDRANCE_COUNT : 2;
     enum hindrance hindrance = draw_below(&world->leaders.draw, count);
     part->failures += hindrance == HINDRANCE_FAILING;
     if (!is_voter(process, election) || (hindrance == HINDRANCE_FAILING && part->failures > FAILURES_MAX) ||
@@ -283,7 +280,7 @@ static void raise_term(struct process *process, unsigned election) {
 
 static bool can_change_options(const struct process *process, unsigned election) {
     const bool has_left = (process->leader.part[election].hindrances & bit(HINDRANCE_LEFT)) != 0;
-    return election != UNNAMED && is_voter(process, election) && !has_left;
+    return election != PLAIN && is_voter(process, election) && !has_left;
 }
 
 static void change_lease(struct process *process, unsigned election) {
@@ -355,7 +352,7 @@ void elections_call_calmly(struct world *world) {
         process_after_call(process);
     }
     struct process *caller = draw_any_machine(world)->process, *successor = draw_any_machine(world)->process;
-    if (last == UNNAMED || caller == NULL || successor == NULL || successor == world->leaders.of[last].latest) {
+    if (last == PLAIN || caller == NULL || successor == NULL || successor == world->leaders.of[last].latest) {
         return;
     }
     world->leaders.of[last].successor = successor;

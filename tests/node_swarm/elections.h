@@ -1,4 +1,4 @@
-/* Named elections: their plan, the program that takes part in them, and the operators who disturb them.
+/* The elections: their plan, the program that takes part in them, and the operators who disturb them.
  *
  * The program is a supervisor. It starts work when it is told that it leads, and the work goes on, even if the process is
  * paused or killed, until the program has stopped it or the lease that it read last has ended. */
@@ -7,7 +7,9 @@
 
 #include "basics.h"
 
-enum { UNNAMED = 0, ELECTIONS_MAX = 3 };
+/* Every run has the PLAIN election. It has no service, priorities, stop timeout or long lease, and faults.c makes its
+ * voters leave it. */
+enum { PLAIN = 0, ELECTIONS_MAX = 3 };
 
 struct plan;
 
@@ -19,7 +21,7 @@ struct election_plan {
     uint64_t stop_within_us, stop_timeout_us; /* 0: the work stops at once */
 };
 
-/* The elections of a run, of which the first is the unnamed election. */
+/* The elections of a run, of which the first is PLAIN. */
 struct elections_plan {
     unsigned count;
     struct election_plan of[ELECTIONS_MAX];

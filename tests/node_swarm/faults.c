@@ -10,7 +10,7 @@
 #include "workload.h"
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 /* The limits that section 36 of docs/protocol/elections.md assumes: monotonic clocks run within 3 % of real time, and
  * wall clocks count as right if they are within 3 s of each other. */
@@ -213,7 +213,7 @@ static void restore_candidate(struct world *world, const struct action *action) 
     if (process->node == NULL || process->is_leaving) {
         return;
     }
-    if (!process_is_responsive(process) || selkie_node_set_can_lead(process->node, true, world->plan->quorum) != 0) {
+    if (!process_is_responsive(process) || vote_in(process->node, ELECTION, world->plan->quorum) != 0) {
         world_schedule(world, world->now_us + SELKIE_MS(100), *action);
         return;
     }
@@ -226,7 +226,7 @@ static bool inject_step_down(const struct fault *fault) {
         return false;
     }
     trace(fault->world, TOPIC_FAULTS, fault->process, "stops being a candidate");
-    int error = selkie_node_set_can_lead(fault->process->node, false, fault->world->plan->quorum);
+    int error = selkie_node_leave_election(fault->process->node, ELECTION);
     process_after_call(fault->process);
     world_schedule(fault->world, fault->until_us, (struct action){.run = restore_candidate, .process = fault->process});
     return error == 0;
@@ -243,10 +243,10 @@ static bool inject_raise_term(const struct fault *fault) {
     term += is_in_future ? draw_between(fault->draw, 0, SELKIE_S(100)) : 0;
     fault->world->leaders.wall_clock_was_wrong |= is_in_future;
     trace(fault->world, TOPIC_FAULTS, process, "raises the term above %" PRIu64, term);
-    if (selkie_node_raise_term(process->node, term) != 0) {
+    if (selkie_node_raise_election_term(process->node, ELECTION, term) != 0) {
         return false;
     }
-    leader_on_raised_term(process, UNNAMED, term);
+    leader_on_raised_term(process, PLAIN, term);
     process_after_call(process);
     return true;
 }

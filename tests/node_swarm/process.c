@@ -9,7 +9,7 @@
 #include "workload.h"
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 #define START_RETRY_US SELKIE_MS(300)
 #define SEED_NAME "cluster.test" /* resolves to the current address of every machine */
@@ -147,12 +147,6 @@ static void on_changed(void *ctx, enum selkie_node_change change, const struct s
     }
 }
 
-static void on_leader(void *ctx, const struct selkie_node_leader *leader) {
-    struct process *process = ctx;
-    process->notifications++;
-    leader_on_notification(process, leader);
-}
-
 static void on_election(void *ctx, const struct selkie_node_election *election) {
     struct process *process = ctx;
     process->notifications++;
@@ -268,7 +262,6 @@ static struct selkie_host host_of(struct process *process) {
                                 .log = write_log,
                                 .changed = on_changed,
                                 .wants_moves = plan->wants_moves,
-                                .deprecated_leader = on_leader,
                                 .election = on_election,
                                 .event = on_event,
                                 .message = plan->role == ROLE_RECEIVER ? on_message : NULL,
@@ -371,10 +364,10 @@ static void join_cluster(struct process *process) {
         UNTIL_MEMORY_SUFFICES(process, peers_tag_name(process));
     }
     if (guest == NULL) {
-        UNTIL_MEMORY_SUFFICES(process, selkie_node_set_service(node, "web", 80, true));
+        UNTIL_MEMORY_SUFFICES(process, offer_service(node, "web", 80, true));
     }
     if (process->machine->plan->is_candidate) {
-        UNTIL_MEMORY_SUFFICES(process, selkie_node_set_can_lead(node, true, process->world->plan->quorum));
+        UNTIL_MEMORY_SUFFICES(process, vote_in(node, ELECTION, process->world->plan->quorum));
     }
     const struct ageing_plan *ageing = &process->world->plan->ageing;
     if ((ageing->disposable_machines & bit(process->machine->index)) != 0) {

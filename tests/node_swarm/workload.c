@@ -7,7 +7,7 @@
 
 #include "world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 /* Floods stop at these totals, which keeps a run within milliseconds. */
 enum { FLOOD_MESSAGES_MAX = 8000, FLOOD_BYTES_MAX = 3 << 20, FLOOD_EVENTS_MAX = 400 };
@@ -203,11 +203,11 @@ static int apply_tag_change(selkie_node *node, enum tag_change change, uint32_t 
     case SET_ROLE:
         return selkie_node_set_tag(node, "role", value != 0 ? "cache" : NULL);
     case SET_HEALTH:
-        return selkie_node_set_service(node, "web", 80, value != 0);
+        return offer_service(node, "web", 80, value != 0);
     case SET_DRAINING:
-        return selkie_node_drain_service(node, "web", value == 0);
+        return selkie_node_drain_instance(node, "web", NULL, value == 0);
     default:
-        return value == 2 ? selkie_node_set_service(node, "db", 5432, true) : change_container(node, value);
+        return value == 2 ? offer_service(node, "db", 5432, true) : change_container(node, value);
     }
 }
 

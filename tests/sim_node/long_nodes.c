@@ -1,6 +1,6 @@
 /* Nodes in a simulated cluster: all its faults, and what the program of a node hears. */
+#include "common/node_calls.h"
 #include "common/seed.h"
-#include "selkie/deprecated_node.h"
 #include "selkie/sim_node.h"
 
 #include <stdio.h>
@@ -276,7 +276,7 @@ TEST(a_program_hears_all_that_its_node_tells) {
     assert_true(selkie_sim_form(sim) != SELKIE_SIM_NEVER);
     selkie_sim_run(sim, SELKIE_S(5)); /* until they know who takes messages */
     selkie_node *node = programs[0].node;
-    assert_int_equal(selkie_node_set_service(node, "web", 80, false), 0);
+    assert_int_equal(offer_service(node, "web", 80, false), 0);
     assert_int_equal(selkie_node_send_event(node, "event", NULL, 0), 0);
     assert_int_equal(selkie_node_ping(node, selkie_sim_identity(sim, 1)), 0);
     assert_int_equal(selkie_node_send(node, selkie_sim_identity(sim, 0), &message), 0);

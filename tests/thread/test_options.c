@@ -49,10 +49,13 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
     return has_warned;
 }
 
-TEST(a_voter_with_a_quorum_warns_if_it_is_on_a_free_port) {
+TEST(a_voter_without_a_quorum_does_not_warn_of_its_port) {
+    assert_false(warns_of_its_port("127.0.0.1:0", 0));
+}
+
+TEST(a_voter_warns_if_it_is_on_a_free_port) {
     char address[SELKIE_INET_TEXT_SIZE];
     assert_true(warns_of_its_port("127.0.0.1:0", 1));
-    assert_false(warns_of_its_port("127.0.0.1:0", 0));
 
     /* The port is taken on 127.0.0.1, so no other test can get it for all addresses. */
     selkie_thread *holder = start(NULL);

@@ -420,7 +420,7 @@ static bool first_leads(struct pair pair) {
 
 /* Nothing happens in the cluster meanwhile, so only the heartbeat reveals the stall. */
 TEST(an_idle_program_that_hangs_gives_up_its_keys_and_leadership) {
-    const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "db"};
+    const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "db", .quorum = 1};
     struct selkie_thread_options options = options_with(NULL);
     uint64_t begin = selkie_clock_us();
     options.stall_timeout_us = SELKIE_S(1);
@@ -485,14 +485,15 @@ static struct selkie_node_election await_election(selkie_thread *thread, bool is
 }
 
 TEST(a_leader_hands_over_after_its_program_has_confirmed) {
-    const struct selkie_node_election_options options = {
-        .struct_size = sizeof options, .name = "db", .stop_timeout_us = UINT64_MAX};
+    struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .name = "db", .quorum = 2, .priority = 1, .stop_timeout_us = UINT64_MAX};
     struct pair pair = start_joined_pair(options_with(NULL));
     struct selkie_node_election election;
     assert_false(selkie_thread_election(pair.first, "db", &election));
     assert_int_equal(selkie_thread_join_election(pair.first, &options), 0);
-    uint64_t term = await_election(pair.first, true, false).term;
+    options.priority = 0;
     assert_int_equal(selkie_thread_join_election(pair.second, &options), 0);
+    uint64_t term = await_election(pair.first, true, false).term;
     assert_int_equal(await_election(pair.second, false, false).term, term);
     assert_int_equal(selkie_thread_transfer_leader(pair.second, "db", NULL), 0);
     assert_string_equal(await_election(pair.first, true, true).name, "db");
@@ -505,7 +506,7 @@ TEST(a_leader_hands_over_after_its_program_has_confirmed) {
 }
 
 TEST(elections_are_listed_by_name_also_for_a_smaller_struct) {
-    struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "jobs"};
+    struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "jobs", .quorum = 1};
     struct selkie_node_election elections[3];
     struct {
         size_t struct_size;
@@ -524,7 +525,8 @@ TEST(elections_are_listed_by_name_also_for_a_smaller_struct) {
 }
 
 TEST(the_copy_of_the_leaders_instance_outlives_the_node) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .service = "sql"};
+    const struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .name = "db", .quorum = 1, .service = "sql"};
     struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "sql", .tags = "a,b"};
     struct selkie_node_instance *copy = &instance;
     selkie_thread *thread = start(NULL);

@@ -13,8 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "selkie/deprecated_node.h"
-
 /* ---- Members ---- */
 
 TEST(members_find_each_other_and_leave) {
@@ -244,33 +242,34 @@ TEST(each_key_belongs_to_one_node) {
     stop_pair(pair);
 }
 
-/* The only voter becomes the leader, and both nodes are notified. */
+/* Both nodes are notified, and read the same. */
 static void await_leader(struct pair pair, const selkie_thread *leader) {
     selkie_thread *const threads[] = {pair.first, pair.second};
     for (unsigned i = 0; i < 2; i++) {
-        struct selkie_thread_notification *notification = await(threads[i], SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
-        struct selkie_node_leader asked;
-        assert_non_null(notification->deprecated_leader);
-        assert_int_equal(notification->deprecated_leader->is_self, threads[i] == leader);
-        assert_true(selkie_thread_leader(threads[i], &asked));
-        assert_true(asked.term == notification->deprecated_leader->term &&
-                    asked.is_self == notification->deprecated_leader->is_self);
+        struct selkie_thread_notification *notification = await(threads[i], SELKIE_THREAD_NOTIFY_ELECTION);
+        const struct selkie_node_election *told = notification->election;
+        struct selkie_node_election asked;
+        assert_int_not_equal(told->term, 0);
+        assert_int_equal(told->is_self, threads[i] == leader);
+        assert_true(selkie_thread_election(threads[i], "db", &asked));
+        assert_true(asked.term == told->term && asked.is_self == told->is_self);
         selkie_thread_notification_free(notification);
     }
 }
 
 TEST(both_nodes_learn_the_leader) {
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 1};
     struct pair pair = start_pair();
-    struct selkie_node_leader leader;
-    assert_false(selkie_thread_leader(pair.first, &leader));
-    assert_int_equal(selkie_thread_set_can_lead(pair.second, true, 0), 0);
+    struct selkie_node_election election;
+    assert_false(selkie_thread_election(pair.first, "db", &election));
+    assert_int_equal(selkie_thread_join_election(pair.second, &options), 0);
     await_leader(pair, pair.second);
-    assert_int_equal(selkie_thread_set_can_lead(pair.second, false, 0), 0);
-    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_DEPRECATED_LEADER);
-    assert_null(notification->deprecated_leader);
-    assert_string_equal(notification->text, "there is no leader");
+    assert_int_equal(selkie_thread_leave_election(pair.second, "db"), 0);
+    struct selkie_thread_notification *notification = await(pair.first, SELKIE_THREAD_NOTIFY_ELECTION);
+    assert_int_equal(notification->election->term, 0);
+    assert_non_null(strstr(notification->text, "no leader"));
     selkie_thread_notification_free(notification);
-    assert_false(selkie_thread_leader(pair.second, &leader));
+    assert_false(selkie_thread_election(pair.second, "db", &election));
     stop_pair(pair);
 }
 

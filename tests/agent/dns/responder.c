@@ -2,6 +2,7 @@
 
 #include "made_up.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct dns_settings settings;
@@ -60,6 +61,14 @@ void offer(struct selkie_node_member *member, const char *service, const char *a
     assert_true(selkie_node_next(*node, &cursor, &self));
     member->services = self.services;
     report(member);
+}
+
+struct selkie_node_member *add_offering(const char *name, const char *address, const char *service, uint16_t port) {
+    char own_address[sizeof "0.0.0.0:65535"];
+    snprintf(own_address, sizeof own_address, "0.0.0.0:%u", port);
+    struct selkie_node_member *member = add(name, address, "");
+    offer(member, service, own_address, (struct selkie_node_instance){0});
+    return member;
 }
 
 static void start_responder(const char *name, const char *address) {

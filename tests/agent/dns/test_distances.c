@@ -34,7 +34,7 @@ DNS_TEST(near_members_come_first_and_share_the_load) {
     char address[30];
     for (unsigned i = 0; i < 7; i++) {
         snprintf(address, sizeof address, "10.0.0.%u:7946", i);
-        add("", address, "service=web\0port=80\0")->min_round_trip_us = times_us[i];
+        add_offering("", address, "web", 80)->min_round_trip_us = times_us[i];
     }
     for (unsigned i = 0; i < 1000; i++) {
         unsigned order[7];

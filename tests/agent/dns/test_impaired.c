@@ -116,7 +116,7 @@ DNS_TEST(instances_that_a_query_cannot_use_replace_none) {
 
 DNS_TEST(an_instance_without_a_port_replaces_no_srv_record) {
     impair(add_passing(1), true);
-    add("worker", "10.0.1.2:7946", "service=web\0");
+    offer_record(add("worker", "10.0.1.2:7946", ""), (struct instance_record){.service = "web", .id = "a"});
     assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.2\n");
     assert_non_null(strstr(ask(WEB, SRV), " 80 web-1.node.selkie\n"));
 }

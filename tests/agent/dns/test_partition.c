@@ -128,7 +128,7 @@ DNS_TEST(the_targets_of_kept_instances_resolve) {
 DNS_TEST(a_live_member_takes_over_the_name_of_a_kept_one) {
     begin_cut();
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
-    add("web-1.rack", "10.0.0.2:7946", "service=db\0port=1\0");
+    add_offering("web-1.rack", "10.0.0.2:7946", "db", 1);
     assert_string_equal(ask("web-1.rack.node.selkie", A), "NOERROR\nweb-1.rack.node.selkie A 10.0.0.2\n");
     assert_non_null(strstr(ask("db.service.selkie", SRV), " 1 web-1.rack.node.selkie\n"));
     assert_non_null(strstr(ask(WEB, SRV), " 80 0a000101.addr.selkie\n"));

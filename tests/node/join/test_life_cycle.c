@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 
 static char states[200]; /* that member 0 has reported */
@@ -267,16 +268,15 @@ LEDGER_TEST(the_host_learns_what_was_not_delivered) {
 /* ---- Leadership ---- */
 
 static bool leads(unsigned member) {
-    struct selkie_node_leader leader;
-    return selkie_node_leader(ledger_node(member), &leader) && leader.is_self;
+    return election_of(ledger_node(member), ELECTION).is_self;
 }
 
 /* Member 0 leads. */
-static void elect_first(uint32_t quorum) {
+static void elect_first(void) {
     ledger_init(3);
     ledger_start();
     for (unsigned i = 0; i < 3; i++) {
-        assert_int_equal(selkie_node_set_can_lead(ledger_node(i), true, quorum), 0);
+        assert_int_equal(vote_in(ledger_node(i), ELECTION, 2), 0);
         assert_int_equal(selkie_node_set_available(ledger_node(i), i == 0), 0);
     }
     ledger_run(SELKIE_S(10));
@@ -289,27 +289,21 @@ static void elect_first(uint32_t quorum) {
 
 /* Rules: P37.6 */
 LEDGER_TEST(a_stalled_leader_steps_down) {
-    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
-        elect_first(quorum);
-        assert_int_equal(selkie_node_set_available(ledger_node(0), false), 0);
-        assert_false(leads(0));
-        ledger_run(SELKIE_S(3));
-        assert_true(leads(1) != leads(2));
-        ledger_free();
-    }
+    elect_first();
+    assert_int_equal(selkie_node_set_available(ledger_node(0), false), 0);
+    assert_false(leads(0));
+    ledger_run(SELKIE_S(3));
+    assert_true(leads(1) != leads(2));
 }
 
 /* Rules: P37.6 */
 LEDGER_TEST(a_leader_that_finishes_its_messages_is_replaced_meanwhile) {
-    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
-        elect_first(quorum);
-        ledger.processes[1].is_slow = true;
-        assert_int_equal(ledger_send(1, 0), 0);
-        assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(60)), 0);
-        assert_int_equal(selkie_node_set_available(ledger_node(0), true), SELKIE_NODE_E_LEAVING);
-        ledger_run(SELKIE_S(3));
-        assert_int_equal(network_status(&ledger.network, 1, 0), SELKIE_MEMBER_ALIVE);
-        assert_true(leads(1) != leads(2));
-        ledger_free();
-    }
+    elect_first();
+    ledger.processes[1].is_slow = true;
+    assert_int_equal(ledger_send(1, 0), 0);
+    assert_int_equal(selkie_node_leave(ledger_node(0), SELKIE_S(60)), 0);
+    assert_int_equal(selkie_node_set_available(ledger_node(0), true), SELKIE_NODE_E_LEAVING);
+    ledger_run(SELKIE_S(3));
+    assert_int_equal(network_status(&ledger.network, 1, 0), SELKIE_MEMBER_ALIVE);
+    assert_true(leads(1) != leads(2));
 }

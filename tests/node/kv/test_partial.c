@@ -30,7 +30,7 @@ STORES_TEST(a_catch_up_that_is_cut_short_ends_after_15_s_with_an_error) {
     stores_run(SELKIE_S(13));
     assert_false(stores_status(0).is_synced);
     stores_run(SELKIE_S(2));
-    assert_true(stores_status(0).is_synced && !stores_status(0).is_incomplete);
+    assert_true(stores_status(0).is_synced);
     assert_int_equal(stores_logged(0, "cut short"), 1);
     assert_int_equal(stores_stats(0).kv_catch_ups_cut_short, 1);
 

@@ -27,7 +27,7 @@ static int transfer(unsigned caller, const char *name, unsigned to) {
 
 /* ---- Two steps ---- */
 
-enum ending { SUSPEND, LEAVE_ELECTION, FAIL, LOSE_SERVICE, DROP_QUORUM, HAND_OVER, ENDING_COUNT };
+enum ending { SUSPEND, LEAVE_ELECTION, FAIL, LOSE_SERVICE, HAND_OVER, ENDING_COUNT };
 
 static int end_voluntarily(enum ending ending) {
     selkie_node *node = election_node(LEADER);
@@ -40,8 +40,6 @@ static int end_voluntarily(enum ending ending) {
         return selkie_node_step_down(node, "db", first_term);
     case LOSE_SERVICE:
         return NAMED_JOIN(LEADER, .name = "db", .quorum = 2, .service = "none", .stop_timeout_us = UINT64_MAX);
-    case DROP_QUORUM:
-        return NAMED_JOIN(LEADER, .name = "db", .quorum = 0, .stop_timeout_us = UINT64_MAX);
     default:
         return selkie_node_transfer_leader(node, "db", NULL);
     }
@@ -70,13 +68,14 @@ ELECTION_TEST(every_voluntary_end_waits_for_the_host) {
 
 /* Rules: P36.34 */
 ELECTION_TEST(a_term_that_is_ending_does_not_resume) {
-    settle("", 2, SELKIE_S(30));
-    assert_int_equal(selkie_node_set_can_lead(election_node(LEADER), false, 0), 0);
-    assert_int_equal(NAMED_JOIN(LEADER, .quorum = 2, .priority = 9, .stop_timeout_us = SELKIE_S(30)), 0);
+    settle(ELECTION, 2, SELKIE_S(30));
+    assert_int_equal(selkie_node_leave_election(election_node(LEADER), ELECTION), 0);
+    assert_int_equal(NAMED_JOIN(LEADER, .name = ELECTION, .quorum = 2, .priority = 9, .stop_timeout_us = SELKIE_S(30)),
+                     0);
     network_run(&cluster, SELKIE_S(5));
-    assert_true(named_at(LEADER, "").must_stop && election_leads(LEADER));
-    selkie_node_confirm_stop(election_node(LEADER), NULL, first_term);
-    assert_int_equal(named_wait("", first_term, SELKIE_MS(900)), LEADER);
+    assert_true(named_at(LEADER, ELECTION).must_stop && election_leads(LEADER));
+    selkie_node_confirm_stop(election_node(LEADER), ELECTION, first_term);
+    assert_int_equal(named_wait(ELECTION, first_term, SELKIE_MS(900)), LEADER);
 }
 
 static void confirm_at_once(struct member *member, const struct selkie_node_election *election) {
@@ -168,15 +167,14 @@ ELECTION_TEST(the_host_learns_of_the_end_of_a_term_before_the_next_begins) {
 
 /* Rules: P36.36, P36.37 */
 ELECTION_TEST(any_member_can_hand_the_lead_to_any_candidate) {
-    for (unsigned run = 0; run < 8; run++) {
-        const char *name = run % 3 == 0 ? "" : "db";
-        uint32_t quorum = run < 4 ? 2 : 0;
-        settle(name, quorum, 0);
-        assert_int_equal(named_at(LEADER, name).lease_us == UINT64_MAX, quorum == 0);
-        assert_int_equal(transfer(run % 4, name, 0), 0);
-        assert_int_equal(named_wait(name, first_term, quorum != 0 ? SELKIE_MS(900) : SELKIE_MS(1500)), 0);
+    for (unsigned run = 0; run < 4; run++) {
+        const char *name = run % 3 == 0 ? ELECTION : "db";
+        settle(name, 2, 0);
+        assert_in_range(named_at(LEADER, name).lease_us, 1, SELKIE_S(3));
+        assert_int_equal(transfer(run, name, 0), 0);
+        assert_int_equal(named_wait(name, first_term, SELKIE_MS(900)), 0);
         uint64_t term = named_at(0, name).term;
-        assert_int_equal(selkie_node_transfer_leader(election_node(run % 4), name, NULL), 0);
+        assert_int_equal(selkie_node_transfer_leader(election_node(run), name, NULL), 0);
         assert_int_equal(named_wait(name, term, SELKIE_MS(1500)), LEADER);
         network_run(&cluster, SELKIE_S(6));
         assert_int_equal(elected.terms, 3);
@@ -190,7 +188,8 @@ ELECTION_TEST(a_handover_needs_a_leader_and_another_candidate) {
     assert_int_equal(transfer(0, "db", LEADER), 0);
     assert_int_equal(transfer(0, "db", OBSERVER), SELKIE_NODE_E_NOT_CANDIDATE);
     assert_int_equal(transfer(OBSERVER, "db", OBSERVER), SELKIE_NODE_E_NOT_CANDIDATE);
-    assert_int_equal(transfer(0, "", 1), SELKIE_NODE_E_NO_LEADER);
+    assert_int_equal(NAMED_JOIN(0, .name = "vacant", .quorum = 2), 0);
+    assert_int_equal(transfer(0, "vacant", 1), SELKIE_NODE_E_NO_LEADER);
     assert_int_equal(selkie_node_set_candidate(election_node(0), "db", false), 0);
     assert_int_equal(selkie_node_set_candidate(election_node(1), "db", false), 0);
     cluster.members[OBSERVER].paused_until = cluster.now + SELKIE_S(1);

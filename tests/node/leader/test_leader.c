@@ -22,23 +22,20 @@ static void leave(unsigned member) {
 
 /* Rules: P36.2, P36.16 */
 ELECTION_TEST(the_first_in_the_order_leads) {
-    for (uint32_t quorum = 0; quorum <= 3; quorum += 3) {
-        struct selkie_inet order[2];
-        unsigned leader = election_settle(5, quorum, 1);
-        assert_int_equal(selkie_node_owners(election_node(0), "leader", 6, NULL, order, 2), 2);
-        assert_true(selkie_inet_same_address(&order[0], &cluster.members[leader].address));
-        assert_stays(leader, SELKIE_S(60));
-        leave(leader);
-        leader = election_wait(0, 5, SELKIE_S(1));
-        assert_true(selkie_inet_same_address(&order[1], &cluster.members[leader].address));
-        assert_int_equal(elected.terms, 2);
-        network_free(&cluster);
-    }
+    struct selkie_inet order[2];
+    unsigned leader = election_settle(5, 3, 1);
+    assert_int_equal(selkie_node_owners(election_node(0), ELECTION, strlen(ELECTION), NULL, order, 2), 2);
+    assert_true(selkie_inet_same_address(&order[0], &cluster.members[leader].address));
+    assert_stays(leader, SELKIE_S(60));
+    leave(leader);
+    leader = election_wait(0, 5, SELKIE_S(1));
+    assert_true(selkie_inet_same_address(&order[1], &cluster.members[leader].address));
+    assert_int_equal(elected.terms, 2);
 }
 
 /* Rules: P36.16 */
 ELECTION_TEST(a_member_that_is_alone_waits_for_its_seeds) {
-    election_form(1, 0, 1);
+    election_form(1, 1, 1);
     network_run(&cluster, SELKIE_S(15));
     assert_false(election_leads(0));
     (void)election_wait(0, 1, SELKIE_S(1));
@@ -48,32 +45,34 @@ ELECTION_TEST(many_voters_elect_a_leader) {
     assert_stays(election_settle(ELECTION_MEMBERS_MAX, ELECTION_MEMBERS_MAX, 1), SELKIE_S(10));
 }
 
-/* Rules: P36.1 */
+/* Rules: P36.28 */
 ELECTION_TEST(changes_of_tags_and_services_leave_the_leader_alone) {
     unsigned leader = election_settle(3, 2, 3);
     const struct election_record before = elected;
     selkie_node *node = election_node(leader);
     assert_int_equal(selkie_node_set_tag(node, "zone", "a"), 0);
     network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(selkie_node_set_service(node, "web", 80, true), 0);
+    assert_int_equal(offer_service(node, "web", 80, true), 0);
     network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
+    assert_int_equal(selkie_node_drain_instance(node, "web", NULL, true), 0);
     network_run(&cluster, SELKIE_S(1));
     assert_memory_equal(elected.told, before.told, sizeof before.told);
 }
 
-/* Rules: P36.1 */
+/* Rules: P36.28 */
 ELECTION_TEST(tags_cannot_displace_the_term) {
-    static const char expected[] = "\1\0\0\xfb\0"; /* no name, no tags, the flags, no services */
+    /* The section's kind and size; the election, no service, a candidate, priority 0 and quorum 2. The term follows. */
+    static const char expected[] = "\2\x16\0" ELECTION "\0\0\1\0\2\0\0\0";
+    enum { AT_SECTION = 5 }; /* after the version, no name, no tags, the flags and no services */
     char value[SELKIE_DATA_MAX] = "";
     size_t size;
     unsigned leader = election_settle(3, 2, 4);
     const selkie *engine = selkie_node_engine(election_node(leader));
     const unsigned char *data = selkie_member_data(engine, selkie_identity(engine), &size);
     struct datagram term = {.size = 8};
-    assert_int_equal(size, sizeof expected - 1 + 8);
-    assert_memory_equal(data, expected, sizeof expected - 1);
-    memcpy(term.bytes, data + sizeof expected - 1, 8);
+    assert_int_equal(size, AT_SECTION + sizeof expected - 1 + 8);
+    assert_memory_equal(data + AT_SECTION, expected, sizeof expected - 1);
+    memcpy(term.bytes, data + size - 8, 8);
     assert_int_equal(election_number_at(&term, 0), election_term_at(leader));
     memset(value, 'x', SELKIE_DATA_MAX - size - strlen("k="));
     assert_int_equal(selkie_node_set_tag(election_node(leader), "k", value), SELKIE_NODE_E_TOO_LARGE);
@@ -139,48 +138,14 @@ ELECTION_TEST(the_leader_stays_while_the_others_restart_in_turn) {
 }
 
 /* Rules: P36.23 */
-ELECTION_TEST(a_leader_steps_down_when_it_moves_or_drops_its_quorum) {
+ELECTION_TEST(a_leader_steps_down_when_it_moves_but_not_for_a_new_quorum) {
     unsigned leader = election_settle(3, 2, 7);
-    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 3), 0);
+    assert_int_equal(vote_in(election_node(leader), ELECTION, 3), 0);
     assert_stays(leader, SELKIE_S(5));
     cluster.members[leader].address = network_address("10.0.0.9:7946");
     assert_int_equal(selkie_node_move(election_node(leader), &cluster.members[leader].address), 0);
     assert_false(election_leads(leader));
-    leader = election_wait(0, 3, SELKIE_S(6));
-    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 0), 0);
-    assert_false(election_leads(leader));
-}
-
-/* Rules: P36.23 */
-ELECTION_TEST(a_leader_without_votes_steps_down_when_it_gets_a_quorum) {
-    unsigned leader = election_settle(3, 0, 8);
-    assert_int_equal(selkie_node_set_can_lead(election_node(leader), true, 2), 0);
-    assert_false(election_leads(leader));
-}
-
-/* Rules: P36.23, P36.25 */
-ELECTION_TEST(without_a_quorum_each_side_has_a_leader) {
-    (void)election_settle(4, 0, 9);
-    cluster.partition = 2;
-    network_run(&cluster, SELKIE_S(30));
-    assert_in_range(election_agreed(0, 2), 0, 1);
-    assert_in_range(election_agreed(2, 4), 2, 3);
-    cluster.partition = 0;
-    assert_true(network_until_agreed(&cluster, SELKIE_S(60)) <= SELKIE_S(60));
-    unsigned leader = election_wait(0, 4, SELKIE_S(2));
-    assert_int_equal(election_term_at(leader), elected.highest_term);
-    assert_int_equal(elected.terms, 2);
-}
-
-/* Rules: P36.25 */
-ELECTION_TEST(without_a_quorum_a_long_pause_ends_the_term) {
-    unsigned leader = election_settle(3, 0, 10);
-    cluster.members[leader].paused_until = cluster.now + SELKIE_S(2);
-    assert_stays(leader, SELKIE_S(10));
-    cluster.members[leader].paused_until = cluster.now + SELKIE_S(30);
-    network_run(&cluster, SELKIE_S(30) - 1);
-    selkie_node_wake(election_node(leader));
-    assert_false(election_leads(leader));
+    (void)election_wait(0, 3, SELKIE_S(6));
 }
 
 /* ---- Terms ---- */
@@ -194,7 +159,7 @@ static bool isolate_the_first_leader(struct network *network, struct datagram *d
 /* Rules: P36.14 */
 ELECTION_TEST(a_leader_that_returns_does_not_keep_its_old_term) {
     for (unsigned run = 0; run < 4; run++) {
-        unsigned first = election_settle(5, run % 2 ? 3 : 0, 11 + run), second = first;
+        unsigned first = election_settle(5, 3, 11 + run), second = first;
         cluster.members[first].paused_until = run < 2 ? cluster.now + SELKIE_S(20) : 0;
         cluster.alias_for = cluster.members[first].address;
         cluster.on_datagram = isolate_the_first_leader;
@@ -203,9 +168,6 @@ ELECTION_TEST(a_leader_that_returns_does_not_keep_its_old_term) {
             second = i != first && election_leads(i) ? i : second;
         }
         assert_int_not_equal(second, first);
-        for (unsigned i = 0; i < 5 && elected.quorum == 0; i++) {
-            assert_int_equal(selkie_node_set_can_lead(election_node(i), i == first, 0), 0);
-        }
         leave(second);
         cluster.on_datagram = NULL;
         network_run(&cluster, SELKIE_S(30));
@@ -228,35 +190,35 @@ static void restart_all(bool keeps_snapshots, uint64_t wall_clock_ms) {
 
 /* Rules: P36.11, P36.12, P36.13 */
 ELECTION_TEST(terms_rise_with_snapshots_or_with_right_clocks) {
-    for (uint32_t quorum = 0; quorum <= 2; quorum += 2) {
-        unsigned leader = election_settle(3, quorum, 15);
-        uint64_t start_ms = selkie_inet_generation(&cluster.members[0].address), term = election_term_at(leader);
-        restart_all(false, start_ms + 20000);
-        assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
-        assert_int_equal(selkie_node_raise_term(election_node(0), FAR_TERM), 0); /* as by a clock that was once ahead */
-        network_run(&cluster, SELKIE_S(5));
-        term = election_term_at(election_wait(0, 3, 0));
-        restart_all(true, 1);
-        assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
-        network_free(&cluster);
-    }
+    unsigned leader = election_settle(3, 2, 15);
+    uint64_t start_ms = selkie_inet_generation(&cluster.members[0].address), term = election_term_at(leader);
+    restart_all(false, start_ms + 20000);
+    assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
+    assert_int_equal(selkie_node_raise_election_term(election_node(0), ELECTION, FAR_TERM),
+                     0); /* as by a clock that was once ahead */
+    network_run(&cluster, SELKIE_S(5));
+    term = election_term_at(election_wait(0, 3, 0));
+    restart_all(true, 1);
+    assert_true(election_term_at(election_wait(0, 3, SELKIE_S(10))) > term);
 }
 
 /* Rules: P36.14, P36.15 */
 ELECTION_TEST(any_member_can_raise_the_term) {
     for (unsigned run = 0; run < 8; run++) {
         unsigned member = run / 2;
-        election_form(4, run % 2 ? 2 : 0, 16 + run);
-        assert_int_equal(selkie_node_set_can_lead(election_node(3), false, 0), 0);
+        election_form(4, 2, 16 + run);
+        assert_int_equal(selkie_node_leave_election(election_node(3), ELECTION), 0);
         unsigned leader = election_wait(0, 4, SELKIE_S(10));
         uint64_t term = election_term_at(leader);
-        assert_int_equal(selkie_node_raise_term(election_node(member), term - 1), 0);
+        assert_int_equal(selkie_node_raise_election_term(election_node(member), ELECTION, term - 1), 0);
         assert_stays(leader, SELKIE_S(5));
-        assert_int_equal(selkie_node_raise_term(election_node(member), term), 0);
+        assert_int_equal(selkie_node_raise_election_term(election_node(member), ELECTION, term), 0);
         assert_true(election_term_at(election_wait(0, 4, SELKIE_S(2))) > term);
-        assert_int_equal(selkie_node_raise_term(election_node(member), SELKIE_NODE_RAISED_TERM_MAX + 1),
-                         SELKIE_NODE_E_INVALID);
-        assert_int_equal(selkie_node_raise_term(election_node(member), SELKIE_NODE_RAISED_TERM_MAX), 0);
+        assert_int_equal(
+            selkie_node_raise_election_term(election_node(member), ELECTION, SELKIE_NODE_RAISED_TERM_MAX + 1),
+            SELKIE_NODE_E_INVALID);
+        assert_int_equal(selkie_node_raise_election_term(election_node(member), ELECTION, SELKIE_NODE_RAISED_TERM_MAX),
+                         0);
         assert_true(election_term_at(election_wait(0, 4, SELKIE_S(2))) > SELKIE_NODE_RAISED_TERM_MAX);
         network_free(&cluster);
     }
@@ -264,16 +226,16 @@ ELECTION_TEST(any_member_can_raise_the_term) {
 
 /* ---- Voters ---- */
 
-ELECTION_TEST(members_that_can_lead_are_counted) {
-    (void)election_settle(3, 0, 3);
+ELECTION_TEST(candidates_are_counted) {
+    (void)election_settle(3, 2, 3);
     for (unsigned expected = 3; expected > 0; expected--) {
         for (unsigned i = 0; i < 3; i++) {
-            assert_int_equal(selkie_node_leader_candidates(election_node(i)), expected);
+            assert_int_equal(named_at(i, ELECTION).candidates, expected);
         }
-        assert_int_equal(selkie_node_set_can_lead(election_node(expected - 1), false, 0), 0);
+        assert_int_equal(selkie_node_leave_election(election_node(expected - 1), ELECTION), 0);
         network_run(&cluster, SELKIE_S(2));
     }
-    assert_int_equal(selkie_node_leader_candidates(election_node(0)), 0);
+    assert_int_equal(named_at(0, ELECTION).candidates, 0);
 }
 
 static unsigned warnings_within(uint64_t duration_us) {
@@ -294,19 +256,11 @@ ELECTION_TEST(a_quorum_that_is_no_majority_is_reported) {
     assert_int_equal(network_logged(&cluster, 0, "the quorum is 2 and there are 4 voters; set it to 3"), 1);
     network_crash(&cluster, 3); /* or it is on the other side of a partition */
     assert_int_equal(warnings_within(SELKIE_S(60)), 4);
-    assert_int_equal(selkie_node_leader_candidates(election_node(0)), 3);
-    assert_int_equal(selkie_node_leader_voters(election_node(0)), 4);
+    assert_int_equal(named_at(0, ELECTION).candidates, 3);
+    assert_int_equal(named_at(0, ELECTION).voters, 4);
     assert_int_equal(selkie_node_force_leave(election_node(1), NULL), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_node_force_leave(election_node(1), &cluster.members[3].address), 0);
     network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(selkie_node_leader_voters(election_node(0)), 3);
+    assert_int_equal(named_at(0, ELECTION).voters, 3);
     assert_int_equal(warnings_within(SELKIE_S(60)), 0);
-}
-
-/* Rules: P36.26 */
-ELECTION_TEST(a_voter_that_lacks_the_quorum_of_the_others_is_reported) {
-    unsigned follower = (election_settle(3, 2, 25) + 1) % 3;
-    assert_int_equal(selkie_node_set_can_lead(election_node(follower), true, 0), 0);
-    network_run(&cluster, SELKIE_S(3));
-    assert_int_not_equal(network_logged(&cluster, follower, "this voter has none"), 0);
 }

@@ -12,11 +12,12 @@ enum { MEMBERS = 5, LEADER = 0 };
 #define BINDS_US SELKIE_S(32)
 
 static void join(unsigned member, uint32_t quorum, uint64_t lease_us) {
-    assert_int_equal(NAMED_JOIN(member, .quorum = quorum, .priority = member == LEADER, .lease_us = lease_us), 0);
+    assert_int_equal(
+        NAMED_JOIN(member, .name = ELECTION, .quorum = quorum, .priority = member == LEADER, .lease_us = lease_us), 0);
 }
 
 static void leave(unsigned member) {
-    assert_int_equal(selkie_node_leave_election(election_node(member), ""), 0);
+    assert_int_equal(selkie_node_leave_election(election_node(member), ELECTION), 0);
 }
 
 static void restart(unsigned member) {
@@ -31,7 +32,7 @@ static void settle(unsigned voters, uint64_t lease_us) {
     for (unsigned i = 0; i < voters; i++) {
         join(i, voters / 2 + 1, lease_us);
     }
-    assert_int_equal(named_wait("", 0, lease_us + SELKIE_S(10)), LEADER);
+    assert_int_equal(named_wait(ELECTION, 0, lease_us + SELKIE_S(10)), LEADER);
     network_run(&cluster, SELKIE_S(2));
 }
 
@@ -40,26 +41,28 @@ static void settle(unsigned voters, uint64_t lease_us) {
 /* Rules: P36.38 */
 ELECTION_TEST(a_lease_lasts_from_3_to_60_s) {
     settle(1, SELKIE_NODE_LEASE_MIN);
-    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(2500), SELKIE_S(3));
+    assert_in_range(named_at(LEADER, ELECTION).lease_us, SELKIE_MS(2500), SELKIE_S(3));
     join(LEADER, 1, SELKIE_NODE_LEASE_MAX);
     const uint64_t invalid_us[] = {1, SELKIE_S(3) - 1, SELKIE_S(60) + 1, UINT64_MAX};
     for (size_t i = 0; i < sizeof invalid_us / sizeof *invalid_us; i++) {
-        assert_int_equal(NAMED_JOIN(LEADER, .quorum = 1, .lease_us = invalid_us[i]), SELKIE_NODE_E_INVALID);
+        assert_int_equal(NAMED_JOIN(LEADER, .name = ELECTION, .quorum = 1, .lease_us = invalid_us[i]),
+                         SELKIE_NODE_E_INVALID);
     }
     network_run(&cluster, SELKIE_S(2));
-    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(59500), SELKIE_S(60));
+    assert_in_range(named_at(LEADER, ELECTION).lease_us, SELKIE_MS(59500), SELKIE_S(60));
     assert_int_equal(elected.terms, 1);
 }
 
 ELECTION_TEST(the_options_of_an_older_program_give_the_default_lease) {
     const size_t older_size = offsetof(struct selkie_node_election_options, lease_us);
-    struct selkie_node_election_options options = {.struct_size = older_size - 1, .quorum = 1, .lease_us = LEASE_US};
+    struct selkie_node_election_options options = {
+        .struct_size = older_size - 1, .name = ELECTION, .quorum = 1, .lease_us = LEASE_US};
     named_form(1, 1);
     assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), SELKIE_NODE_E_INVALID);
     options.struct_size = older_size;
     assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), 0);
     network_run(&cluster, SELKIE_S(20));
-    assert_in_range(named_at(LEADER, "").lease_us, SELKIE_MS(2500), SELKIE_S(3));
+    assert_in_range(named_at(LEADER, ELECTION).lease_us, SELKIE_MS(2500), SELKIE_S(3));
 }
 
 static unsigned requests[TRANSFER + 1];
@@ -86,9 +89,9 @@ ELECTION_TEST(the_default_lease_keeps_the_datagrams_of_0_11) {
     join(1, 2, SELKIE_S(3)); /* which is the same as 0 */
     cluster.on_datagram = check_format_of_0_11;
     network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(selkie_node_transfer_leader(election_node(2), "", &cluster.members[1].address), 0);
+    assert_int_equal(selkie_node_transfer_leader(election_node(2), ELECTION, &cluster.members[1].address), 0);
     network_run(&cluster, SELKIE_S(3));
-    assert_int_equal(named_holder(""), 1);
+    assert_int_equal(named_holder(ELECTION), 1);
     for (unsigned type = PRE_VOTE; type <= TRANSFER; type++) {
         assert_true(requests[type] > 0);
     }
@@ -100,9 +103,9 @@ ELECTION_TEST(the_default_lease_keeps_the_datagrams_of_0_11) {
 static void cut_off_leader(void) {
     cluster.partition = LEADER + 1;
     network_run(&cluster, LEASE_US - SELKIE_S(3));
-    assert_int_equal(named_holder(""), LEADER);
+    assert_int_equal(named_holder(ELECTION), LEADER);
     network_run(&cluster, SELKIE_S(10));
-    assert_in_range(named_holder(""), LEADER + 1, MEMBERS - 1);
+    assert_in_range(named_holder(ELECTION), LEADER + 1, MEMBERS - 1);
 }
 
 /* Rules: P36.38, P36.39 */
@@ -126,7 +129,7 @@ ELECTION_TEST(restarted_voters_wait_for_a_lease_that_they_set_in_a_second_call) 
     settle(3, LEASE_US);
     for (unsigned i = 1; i < 3; i++) {
         restart(i);
-        assert_int_equal(selkie_node_set_can_lead(election_node(i), true, 2), 0);
+        assert_int_equal(vote_in(election_node(i), ELECTION, 2), 0);
         join(i, 2, LEASE_US);
     }
     cut_off_leader();
@@ -205,7 +208,7 @@ static void stop_leader_under_loss(void) {
 ELECTION_TEST(one_lost_release_does_not_cost_a_longer_lease) {
     settle(3, LEASE_US);
     stop_leader_under_loss();
-    (void)named_wait("", elected.highest_term, LEASE_US / 2);
+    (void)named_wait(ELECTION, elected.highest_term, LEASE_US / 2);
     assert_int_equal(releases[1], 2);
 }
 
@@ -223,7 +226,7 @@ ELECTION_TEST(a_rolling_restart_in_any_order_does_not_wait_for_the_lease) {
         for (unsigned i = 0; i < 3; i++) {
             const unsigned member = (first + i) % 3;
             leave(member);
-            (void)named_wait("", 0, SELKIE_S(2));
+            (void)named_wait(ELECTION, 0, SELKIE_S(2));
             restart(member);
             join(member, 2, LEASE_US);
             network_run(&cluster, SELKIE_S(4));
@@ -240,6 +243,6 @@ ELECTION_TEST(a_leader_that_has_just_raised_the_lease_votes_for_its_successor) {
     }
     network_run(&cluster, SELKIE_S(3));
     network_crash(&cluster, 2);
-    assert_int_equal(selkie_node_set_candidate(election_node(LEADER), "", false), 0);
-    assert_int_equal(named_wait("", 0, SELKIE_S(12)), 1);
+    assert_int_equal(selkie_node_set_candidate(election_node(LEADER), ELECTION, false), 0);
+    assert_int_equal(named_wait(ELECTION, 0, SELKIE_S(12)), 1);
 }

@@ -40,17 +40,17 @@ ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms) {
     assert_int_equal(NAMED_JOIN(0, .name = "d", .quorum = 1), 0);
     assert_int_equal(NAMED_JOIN(1, .name = LONGEST_NAME, .quorum = 2, .priority = 255), 0);
     assert_int_equal(NAMED_JOIN(2, .name = LONGEST_NAME, .quorum = 2), 0);
-    assert_int_equal(selkie_node_set_can_lead(election_node(OBSERVER), true, 0), 0);
+    assert_int_equal(vote_in(election_node(OBSERVER), ELECTION, 1), 0);
     assert_int_equal(named_wait("db", 0, SELKIE_S(6)), 2);
     assert_int_equal(named_wait("D", 0, SELKIE_S(1)), 0);
     assert_int_equal(named_wait(LONGEST_NAME, 0, SELKIE_S(1)), 1);
-    assert_int_equal(named_wait(NULL, 0, SELKIE_S(1)), OBSERVER);
+    assert_int_equal(named_wait(ELECTION, 0, SELKIE_S(1)), OBSERVER);
     assert_quiet(SELKIE_S(10));
 
     static const struct {
         const char *name;
         uint32_t voters, quorum;
-    } expected[] = {{"", 1, 0}, {LONGEST_NAME, 2, 2}, {"d", 1, 1}, {"db", 3, 2}};
+    } expected[] = {{LONGEST_NAME, 2, 2}, {"d", 1, 1}, {"db", 3, 2}, {ELECTION, 1, 1}};
     struct selkie_cursor cursor = {0};
     struct selkie_node_election election;
     for (unsigned i = 0; i < 4; i++) {
@@ -59,7 +59,7 @@ ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms) {
         assert_int_equal(election.voters, expected[i].voters);
         assert_int_equal(election.candidates, expected[i].voters);
         assert_int_equal(election.quorum, expected[i].quorum);
-        assert_string_equal(selkie_candidacy_name(election.candidacy), i == 0 ? "candidate" : "not-voter");
+        assert_string_equal(selkie_candidacy_name(election.candidacy), i == 3 ? "candidate" : "not-voter");
     }
     assert_false(selkie_node_next_election(election_node(OBSERVER), &cursor, &election));
 
@@ -108,26 +108,26 @@ ELECTION_TEST(invalid_calls_are_refused) {
     named_form(1, 4);
     selkie_node *node = election_node(0);
     for (unsigned i = 0; i < 4; i++) {
-        assert_int_equal(NAMED_JOIN(0, .name = invalid[i]), SELKIE_NODE_E_INVALID);
-        assert_int_equal(NAMED_JOIN(0, .name = "db", .service = invalid[i]), SELKIE_NODE_E_INVALID);
+        assert_int_equal(NAMED_JOIN(0, .name = invalid[i], .quorum = 1), SELKIE_NODE_E_INVALID);
+        assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1, .service = invalid[i]), SELKIE_NODE_E_INVALID);
         assert_int_equal(selkie_node_leave_election(node, invalid[i]), SELKIE_NODE_E_UNKNOWN_ELECTION);
     }
-    assert_int_equal(NAMED_JOIN(0, .name = "db", .priority = SELKIE_NODE_PRIORITY_MAX + 1), SELKIE_NODE_E_INVALID);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1, .priority = SELKIE_NODE_PRIORITY_MAX + 1),
+                     SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_node_join_election(node, &(struct selkie_node_election_options){0}), SELKIE_NODE_E_INVALID);
-    assert_int_equal(selkie_node_set_candidate(node, NULL, false), SELKIE_NODE_E_UNKNOWN_ELECTION);
+    assert_int_equal(selkie_node_set_candidate(node, "db", false), SELKIE_NODE_E_UNKNOWN_ELECTION);
     assert_int_equal(selkie_node_step_down(node, "db", 1), SELKIE_NODE_E_UNKNOWN_ELECTION);
     assert_int_equal(selkie_node_transfer_leader(node, "db", NULL), SELKIE_NODE_E_UNKNOWN_ELECTION);
     selkie_node_confirm_stop(node, "db", 1);
     for (char name[] = "a"; name[0] < 'i'; name[0]++) {
-        assert_int_equal(NAMED_JOIN(0, .name = name), 0);
+        assert_int_equal(NAMED_JOIN(0, .name = name, .quorum = 1), 0);
     }
-    assert_int_equal(NAMED_JOIN(0, .name = "i"), SELKIE_NODE_E_TOO_MANY);
-    assert_int_equal(NAMED_JOIN(0, .name = "a", .priority = 1), 0);
-    assert_int_equal(NAMED_JOIN(0, .name = ""), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "i", .quorum = 1), SELKIE_NODE_E_TOO_MANY);
+    assert_int_equal(NAMED_JOIN(0, .name = "a", .quorum = 1, .priority = 1), 0);
     assert_int_equal(selkie_node_leave_election(node, "a"), 0);
-    assert_int_equal(NAMED_JOIN(0, .name = "i"), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "i", .quorum = 1), 0);
     assert_int_equal(selkie_node_leave(node, SELKIE_S(1)), 0);
-    assert_int_equal(NAMED_JOIN(0, .name = "b"), SELKIE_NODE_E_LEAVING);
+    assert_int_equal(NAMED_JOIN(0, .name = "b", .quorum = 1), SELKIE_NODE_E_LEAVING);
     assert_int_equal(selkie_node_transfer_leader(node, "b", NULL), SELKIE_NODE_E_LEAVING);
 }
 
@@ -142,17 +142,17 @@ static void fill_member_data(unsigned member) {
 ELECTION_TEST(a_voter_with_full_member_data_leads_and_steps_down) {
     named_form(2, 5);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
-    assert_int_equal(selkie_node_set_can_lead(election_node(0), true, 1), 0);
+    assert_int_equal(vote_in(election_node(0), ELECTION, 1), 0);
     fill_member_data(0);
     fill_member_data(1);
-    assert_int_equal(NAMED_JOIN(0, .name = "web"), SELKIE_NODE_E_TOO_LARGE);
-    assert_int_equal(NAMED_JOIN(0, .name = "db", .service = "db"), SELKIE_NODE_E_TOO_LARGE);
-    assert_int_equal(NAMED_JOIN(1, .name = ""), SELKIE_NODE_E_TOO_LARGE);
-    assert_int_equal(selkie_node_set_candidate(election_node(0), "", false), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = "web", .quorum = 1), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1, .service = "db"), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(NAMED_JOIN(1, .name = ELECTION, .quorum = 1), SELKIE_NODE_E_TOO_LARGE);
+    assert_int_equal(selkie_node_set_candidate(election_node(0), ELECTION, false), 0);
     assert_int_equal(named_wait("db", 0, SELKIE_S(6)), 0);
     assert_int_equal(named_at(1, "web").voters, 0);
-    assert_int_equal(named_at(0, "").voters, 1);
-    assert_int_equal(named_holder(""), NOBODY);
+    assert_int_equal(named_at(0, ELECTION).voters, 1);
+    assert_int_equal(named_holder(ELECTION), NOBODY);
     assert_int_equal(network_logged(&cluster, 0, "out of memory"), 0);
 }
 
@@ -182,7 +182,7 @@ static void pass_through_elections(unsigned member, unsigned count) {
     for (unsigned i = 0; i < count; i++) {
         char name[16];
         snprintf(name, sizeof name, "e%u", i);
-        assert_int_equal(NAMED_JOIN(member, .name = name), 0);
+        assert_int_equal(NAMED_JOIN(member, .name = name, .quorum = 1), 0);
         assert_int_equal(selkie_node_leave_election(election_node(member), name), 0);
     }
 }
@@ -197,7 +197,7 @@ ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped) {
         uint64_t term = named_at(named_wait("db", FAR_TERM, SELKIE_S(20)), "db").term;
         assert_int_equal(selkie_node_leave_election(election_node(0), "db"), 0);
         pass_through_elections(0, others);
-        assert_int_equal(selkie_node_raise_term(election_node(0), 1), 0); /* which stores a snapshot */
+        assert_int_equal(selkie_node_set_maintenance(election_node(0), "reboot"), 0); /* which stores a snapshot */
         restart(0);
         restart(0);
         assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
@@ -321,7 +321,7 @@ ELECTION_TEST(priority_fills_a_vacancy_and_unseats_nobody) {
 /* Rules: P36.31, P36.32 */
 ELECTION_TEST(a_suspended_candidate_still_votes) {
     for (unsigned run = 0; run < 2; run++) {
-        const char *name = run == 0 ? "db" : "";
+        const char *name = run == 0 ? "db" : ELECTION;
         named_form(4, 8);
         join_by_priority(name, NULL);
         uint64_t term = named_at(named_wait(name, 0, SELKIE_S(5)), name).term;
@@ -370,9 +370,9 @@ ELECTION_TEST(a_candidate_needs_exactly_one_healthy_instance) {
         const struct selkie_inet expected = network_address("10.0.0.1:6379");
         assert_true(selkie_inet_same_address(&instance.address, &expected));
     }
-    assert_int_equal(selkie_node_drain_service(election_node(0), "redis", true), 0);
+    assert_int_equal(selkie_node_drain_instance(election_node(0), "redis", NULL, true), 0);
     assert_candidacy(0, "draining");
-    assert_int_equal(selkie_node_drain_service(election_node(0), "redis", false), 0);
+    assert_int_equal(selkie_node_drain_instance(election_node(0), "redis", NULL, false), 0);
     assert_candidacy(0, "candidate");
     assert_int_equal(selkie_node_set_maintenance(election_node(0), ""), 0);
     assert_candidacy(0, "draining");

@@ -128,7 +128,7 @@ ELECTION_TEST(a_voter_that_was_forgotten_no_longer_counts) {
     hold_next_renewal();
     deliver(leader, &held[0]);
     assert_true(selkie_find(election_node(leader)->engine, &held[0].from, &removed.member));
-    round_notify(&election_node(leader)->leader.unnamed.round, &removed);
+    round_notify(&table_find(election_node(leader), ELECTION)->round, &removed);
     deliver(leader, &held[1]);
     assert_lease_was_renewed(leader, false);
 }
@@ -171,7 +171,7 @@ static bool hold_votes(struct network *network, struct datagram *datagram) {
 static void start_campaign(unsigned members, uint32_t quorum, uint64_t seed) {
     election_form(members, 99, seed);
     elected.quorum = quorum;
-    assert_int_equal(selkie_node_set_can_lead(election_node(0), true, quorum), 0);
+    assert_int_equal(vote_in(election_node(0), ELECTION, quorum), 0);
     watch(hold_votes);
     while (requests[VOTE] == 0) {
         network_run(&cluster, SELKIE_MS(1));
@@ -211,7 +211,7 @@ ELECTION_TEST(a_candidate_and_a_leader_are_bound_by_their_own_vote) {
 /* Rules: P36.19 */
 ELECTION_TEST(votes_that_come_after_a_pause_elect_nobody) {
     start_campaign(3, 2, 11);
-    election_node(0)->leader.unnamed.campaign.gives_up_at = NEVER; /* as after many timeouts */
+    table_find(election_node(0), ELECTION)->campaign.gives_up_at = NEVER; /* as after many timeouts */
     cluster.members[0].paused_until = cluster.now + SELKIE_S(10);
     network_run(&cluster, SELKIE_S(4));
     deliver(0, &held[0]);
@@ -261,7 +261,7 @@ static bool note_release(struct network *network, struct datagram *datagram) {
 ELECTION_TEST(votes_are_released_after_the_host_was_told) {
     unsigned leader = election_settle(3, 2, 13);
     watch(note_release);
-    assert_int_equal(selkie_node_set_can_lead(election_node(leader), false, 0), 0);
+    assert_int_equal(selkie_node_leave_election(election_node(leader), ELECTION), 0);
     assert_int_equal(requests[RELEASE], 2);
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
@@ -277,7 +277,7 @@ static unsigned hold_first_extension(uint64_t lease_us) {
     deliver(leader, &held[0]);
     deliver(leader, &held[1]);
     for (unsigned i = 0; i < cluster.count; i++) {
-        assert_int_equal(NAMED_JOIN(i, .quorum = 3, .lease_us = lease_us), 0);
+        assert_int_equal(NAMED_JOIN(i, .name = ELECTION, .quorum = 3, .lease_us = lease_us), 0);
     }
     hold_next_renewal();
     return leader;

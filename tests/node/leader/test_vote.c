@@ -75,7 +75,7 @@ static void check_quarantine(uint64_t term) {
 
 /* Rules: P36.3 */
 VOTER_TEST(a_reply_has_the_format_of_the_protocol) {
-    static const unsigned char expected[] = "\x2f\x02\0\x88\x77\x66\x55\x44\x33\x22\x11"
+    static const unsigned char expected[] = "\x2f\x02\6" ELECTION "\x88\x77\x66\x55\x44\x33\x22\x11"
                                             "\x00\x00\x1a\x93\xfa\x35\x0e\x00\x00\x00\x1a\x93\xfa\x35\x0e\x00"
                                             "\x0a\0\0\x01\x1f\x0a";
     assert_int_equal(ask(RENEW, FIRST, TERM), GRANTED);
@@ -89,22 +89,22 @@ VOTER_TEST(requests_that_are_not_valid_get_no_reply) {
     for (request.size = AT_TYPE; request.size < ELECTION_DATAGRAM_SIZE; request.size++) {
         assert_int_equal(deliver(&request), SILENT);
     }
-    for (unsigned size = 1; size <= UINT8_MAX; size++) { /* of a name that is not valid */
+    for (unsigned size = 1; size <= UINT8_MAX; size++) { /* of a name that is unknown or not valid */
         request.bytes[AT_ELECTION] = (unsigned char)size;
-        assert_int_equal(deliver(&request), SILENT);
+        assert_true(size == strlen(ELECTION) || deliver(&request) == SILENT);
     }
     assert_int_equal(ask(TRANSFER + 1, FIRST, TERM), SILENT);
     assert_int_equal(ask(VOTE, 0, TERM), SILENT);
     assert_int_equal(ask(RENEW, FIRST, 0), SILENT);
     assert_int_equal(ask(VOTE, FIRST, SELKIE_NODE_TERM_MAX + 1), SILENT);
-    request.bytes[AT_ELECTION] = 0;
+    request.bytes[AT_ELECTION] = (unsigned char)strlen(ELECTION);
     request.size += 20; /* of a later version */
     assert_int_equal(deliver(&request), GRANTED);
 }
 
 /* Rules: P36.4 */
-VOTER_TEST(a_member_that_cannot_lead_does_not_vote) {
-    assert_int_equal(selkie_node_set_can_lead(election_node(0), false, 0), 0);
+VOTER_TEST(a_member_that_has_left_the_election_does_not_vote) {
+    assert_int_equal(selkie_node_leave_election(election_node(0), ELECTION), 0);
     network_run(&cluster, SELKIE_S(10));
     assert_int_equal(ask(PRE_VOTE, 0, 0), REFUSED);
     assert_int_equal(ask(VOTE, FIRST, TERM), REFUSED);
@@ -245,7 +245,7 @@ VOTER_TEST(a_clock_that_is_wrong_by_centuries_leaves_terms) {
 /* ---- Extended leases ---- */
 
 static void set_lease(uint64_t lease_us) {
-    assert_int_equal(NAMED_JOIN(0, .quorum = 2, .lease_us = lease_us), 0);
+    assert_int_equal(NAMED_JOIN(0, .name = ELECTION, .quorum = 2, .lease_us = lease_us), 0);
 }
 
 static void restart_with_lease(uint64_t lease_us) {
@@ -351,7 +351,7 @@ VOTER_TEST(a_leader_with_the_default_lease_gets_no_extension) {
 VOTER_TEST(a_voter_that_returns_abstains_despite_the_late_requests_of_an_earlier_leader) {
     set_lease(SELKIE_S(15));
     assert_int_equal(renew(FIRST, SELKIE_S(15), THIS_RUN), SELKIE_S(15));
-    assert_int_equal(selkie_node_leave_election(election_node(0), ""), 0);
+    assert_int_equal(selkie_node_leave_election(election_node(0), ELECTION), 0);
     network_run(&cluster, SELKIE_S(20)); /* in which other voters can elect another leader */
     set_lease(SELKIE_S(15));
     network_run(&cluster, BINDS_US);
@@ -363,10 +363,10 @@ VOTER_TEST(a_voter_that_returns_abstains_despite_the_late_requests_of_an_earlier
 /* ---- Extended leases in the election "a", which can be dropped from a full list ---- */
 
 static enum outcome deliver_to_a(struct datagram request) {
-    memmove(request.bytes + AT_TOKEN + 1, request.bytes + AT_TOKEN, request.size - AT_TOKEN);
+    memmove(request.bytes + AT_NAME + 1, request.bytes + AT_TOKEN, request.size - AT_TOKEN);
     request.bytes[AT_ELECTION] = 1;
-    request.bytes[AT_TOKEN] = 'a';
-    request.size++;
+    request.bytes[AT_NAME] = 'a';
+    request.size -= strlen(ELECTION) - 1;
     return deliver(&request);
 }
 
@@ -380,7 +380,7 @@ static void leave_a_and_fill_the_list(void) {
     for (unsigned i = 0; i < SELKIE_NODE_CLUSTER_ELECTIONS_MAX; i++) {
         char name[16];
         snprintf(name, sizeof name, "e%u", i);
-        assert_int_equal(NAMED_JOIN(0, .name = name), 0);
+        assert_int_equal(NAMED_JOIN(0, .name = name, .quorum = 2), 0);
         assert_int_equal(selkie_node_leave_election(election_node(0), name), 0);
     }
 }

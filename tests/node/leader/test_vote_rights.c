@@ -46,8 +46,6 @@ NETWORK_TEST(calls_name_the_missing_right) {
     form();
     assert_int_equal(join(HOSTILE, "db"), SELKIE_NODE_E_NOT_ALLOWED);
     assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "vote:db");
-    assert_int_equal(selkie_node_set_can_lead(node_of(HOSTILE), true, 0), SELKIE_NODE_E_NOT_ALLOWED);
-    assert_string_equal(selkie_node_missing_right(node_of(HOSTILE)), "vote:*");
     assert_int_equal(join(OPERATOR, "db"), SELKIE_NODE_E_NOT_ALLOWED);
     assert_int_equal(selkie_node_transfer_leader(node_of(HOSTILE), "db", NULL), SELKIE_NODE_E_NOT_ALLOWED);
     assert_int_equal(selkie_node_raise_election_term(node_of(HOSTILE), "db", 5), SELKIE_NODE_E_NOT_ALLOWED);

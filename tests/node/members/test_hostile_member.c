@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 #include "node/call.h"
 #include "node/core/codec.h"
@@ -301,7 +302,8 @@ NETWORK_TEST(a_forged_generation_does_not_use_up_the_terms_of_elections) {
     network_run(&network, SELKIE_S(10));
     network_crash(&network, VICTIM);
     network_start(&network, VICTIM, "10.0.0.1");
-    const selkie_node *victim = node_of(VICTIM);
+    selkie_node *victim = node_of(VICTIM);
+    assert_int_equal(vote_in(victim, ELECTION, 2), 0);
     assert_true(selkie_inet_generation(node_self(victim)) > SELKIE_NODE_RAISED_TERM_MAX / 2000);
-    assert_true(terms_floor(victim, &victim->leader.unnamed) <= node_date(victim, network.now) * 1000);
+    assert_true(terms_floor(victim, table_find(victim, ELECTION)) <= node_date(victim, network.now) * 1000);
 }

@@ -2,11 +2,13 @@
 #include "node/fixture.h"
 
 #include "node/members/instance_list.h"
+#include "node/members/services.h"
 #include "node/members/tags.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 
 static void form(unsigned count, uint64_t seed) {
@@ -70,17 +72,18 @@ static const unsigned char *data_of(unsigned member, size_t *size) {
     return selkie_member_data(engine, selkie_identity(engine), size);
 }
 
-/* "web:80 passing, ...", for a program that knows no instances. */
+/* "web:80 passing, ...", as owners and the metrics of the node see them. */
 static const char *services_of(unsigned member) {
     static char text[2000];
     const struct selkie_node_member self = find(member, member);
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
+    struct service service;
     size_t length = 0;
     text[0] = '\0';
-    while (selkie_node_next_service(&self, &cursor, &service)) {
-        length += (size_t)snprintf(text + length, sizeof text - length, "%s%s:%u %s", length > 0 ? ", " : "",
-                                   service.name, service.port, selkie_service_state_name(service.state));
+    while (services_next(&self, &cursor, &service)) {
+        length +=
+            (size_t)snprintf(text + length, sizeof text - length, "%s%s:%u %s", length > 0 ? ", " : "", service.name,
+                             service.port, selkie_service_state_name(services_state(&self, service.flags)));
     }
     return text;
 }
@@ -132,17 +135,6 @@ NETWORK_TEST(a_name_alone_means_all_instances) {
     assert_string_equal(seen_by(0, 0), "");
 }
 
-NETWORK_TEST(the_service_in_the_tags_is_an_instance) {
-    form(1, 3);
-    selkie_node *node = node_of(0);
-    assert_int_equal(selkie_node_set_tag(node, "service", "web") | selkie_node_set_tag(node, "port", "80"), 0);
-    set(0, "web", "172.17.0.2:80", SELKIE_HEALTH_PASSING);
-    set(0, "web", "0.0.0.0:0", SELKIE_HEALTH_FAILING);
-    assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 failing, web 172.17.0.2:80 passing");
-    assert_int_equal(selkie_node_drain_instance(node, "web", at("0.0.0.0:80"), true), 0);
-    assert_string_equal(seen_by(0, 0), "web 10.0.0.1:80 draining, web 172.17.0.2:80 passing");
-}
-
 NETWORK_TEST(a_service_is_its_most_usable_instance_at_the_members_address) {
     form(1, 4);
     set(0, "db", "172.17.0.3:5432", SELKIE_HEALTH_PASSING);
@@ -164,13 +156,13 @@ NETWORK_TEST(maintenance_drains_every_instance) {
     assert_int_equal(selkie_node_set_maintenance(node, "two\nlines"), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_node_set_maintenance(node, "kernel update"), 0);
     set(1, "db", "172.17.0.3:5432", SELKIE_HEALTH_PASSING);
-    assert_int_equal(selkie_node_set_tag(node, "service", "api"), 0);
+    set(1, "api", "0.0.0.0:7000", SELKIE_HEALTH_PASSING);
     network_run(&network, SELKIE_S(1));
     struct selkie_node_member member = find(0, 1);
     assert_string_equal(selkie_node_maintenance(&member), "kernel update");
     assert_string_equal(seen_by(0, 1),
-                        "api 10.0.0.2:0 draining, db 172.17.0.3:5432 draining, web 10.0.0.2:80 draining");
-    assert_string_equal(services_of(1), "api:0 draining, web:80 draining");
+                        "api 10.0.0.2:7000 draining, db 172.17.0.3:5432 draining, web 10.0.0.2:80 draining");
+    assert_string_equal(services_of(1), "api:7000 draining, web:80 draining");
 
     unsigned changes = network.members[0].changes[SELKIE_NODE_SERVICES];
     assert_int_equal(selkie_node_set_maintenance(node, NULL), 0);
@@ -178,7 +170,8 @@ NETWORK_TEST(maintenance_drains_every_instance) {
     member = find(0, 1);
     assert_null(selkie_node_maintenance(&member));
     assert_int_equal(network.members[0].changes[SELKIE_NODE_SERVICES], changes + 1);
-    assert_string_equal(seen_by(0, 1), "api 10.0.0.2:0 passing, db 172.17.0.3:5432 passing, web 10.0.0.2:80 passing");
+    assert_string_equal(seen_by(0, 1),
+                        "api 10.0.0.2:7000 passing, db 172.17.0.3:5432 passing, web 10.0.0.2:80 passing");
 }
 
 /* Rules: P33.12 */
@@ -309,7 +302,7 @@ NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes) {
     assert_int_equal(tags_read_section(later, sizeof later - 1, SECTION_INSTANCES).left, 0);
     form(1, 11);
     set(0, "web", "172.17.0.2:80", SELKIE_HEALTH_PASSING);
-    assert_int_equal(selkie_node_set_can_lead(node_of(0), true, 1), 0);
+    assert_int_equal(vote_in(node_of(0), ELECTION, 1), 0);
     assert_int_equal(selkie_node_set_tag(node_of(0), "role", "db"), 0);
     network_run(&network, SELKIE_S(10));
     assert_string_equal(seen_by(0, 0), "web 172.17.0.2:80 passing");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "common/node_calls.h"
 #include "common/test.h"
 #include "node/call.h"
 
@@ -158,7 +159,7 @@ NETWORK_TEST(the_list_of_all_members_also_has_those_that_are_no_peers) {
 /* Rules: P31.68 */
 NETWORK_TEST(a_member_that_restarts_stays_listed_as_its_previous_run_until_restarted) {
     form_pair();
-    assert_int_equal(selkie_node_set_service(node_of(OLD), "sql", 5432, true), 0);
+    assert_int_equal(offer_service(node_of(OLD), "sql", 5432, true), 0);
     network_run(&network, SELKIE_S(3));
     expect_changes("services db@1(a) ");
     const struct selkie_inet previous_run = first_peer().address;

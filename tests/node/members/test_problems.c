@@ -184,7 +184,7 @@ NETWORK_TEST(only_an_agent_that_left_by_itself_outside_maintenance_is_expected_b
 }
 
 static void join_election(unsigned member, const char *name) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name};
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name, .quorum = 2};
     assert_int_equal(selkie_node_join_election(node_of(member), &options), 0);
 }
 
@@ -220,6 +220,6 @@ NETWORK_TEST(a_member_that_has_left_or_failed_was_a_voter_only_in_its_elections)
     assert_true(was_voter(1, "db"));
     assert_false(was_voter(1, "cron"));
     assert_true(was_voter(2, "cron"));
-    assert_false(was_voter(2, ""));
+    assert_false(was_voter(2, "db"));
     assert_false(was_voter(3, "db")); /* it still is one */
 }

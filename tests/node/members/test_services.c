@@ -1,4 +1,4 @@
-/* Services and their states reach all members, including services that only tags describe. */
+/* Services and their states reach all members. */
 #include "node/fixture.h"
 
 #include "node/members/instance_list.h"
@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 
 static void form(unsigned count, uint64_t seed) {
@@ -18,13 +19,15 @@ static void form(unsigned count, uint64_t seed) {
 static const char *describe(const struct selkie_node_member *member) {
     static char text[2000];
     struct selkie_cursor cursor = {0};
-    struct selkie_node_service service;
+    struct selkie_node_instance instance;
     size_t size = 0;
     text[0] = '\0';
-    while (selkie_node_next_service(member, &cursor, &service)) {
-        size += (size_t)snprintf(text + size, sizeof text - size, "%s%s:%u %s%s", size > 0 ? ", " : "", service.name,
-                                 service.port, selkie_service_state_name(service.state),
-                                 service.state == SELKIE_SERVICE_DRAINING && !service.is_passing ? " and failing" : "");
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        size += (size_t)snprintf(
+            text + size, sizeof text - size, "%s%s:%u %s%s", size > 0 ? ", " : "", instance.service,
+            selkie_inet_port(&instance.address), selkie_service_state_name(instance.state),
+            instance.state == SELKIE_SERVICE_DRAINING && instance.health != SELKIE_HEALTH_PASSING ? " and failing"
+                                                                                                  : "");
     }
     return text;
 }
@@ -59,9 +62,9 @@ NETWORK_TEST(all_members_know_a_change_within_a_second) {
         form(counts[i], 7 + i);
         for (unsigned change = 0; change < 20; change++) {
             unsigned member = change * 7 % counts[i];
-            assert_int_equal(selkie_node_set_service(node_of(member), "web", 80, false), 0);
+            assert_int_equal(offer_service(node_of(member), "web", 80, false), 0);
             assert_true(spread(member, "web:80 failing") <= SELKIE_S(1));
-            assert_int_equal(selkie_node_remove_service(node_of(member), "web"), 0);
+            assert_int_equal(selkie_node_remove_instance(node_of(member), "web", NULL), 0);
             assert_true(spread(member, "") <= SELKIE_S(1));
         }
         network_free(&network);
@@ -72,10 +75,10 @@ NETWORK_TEST(all_members_know_a_change_within_a_second) {
 NETWORK_TEST(a_change_of_services_alone_is_reported) {
     form(2, 2);
     const unsigned *changes = network.members[0].changes;
-    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
+    assert_int_equal(offer_service(node_of(1), "web", 8080, true), 0);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
-    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0); /* nothing new */
+    assert_int_equal(offer_service(node_of(1), "web", 8080, true), 0); /* nothing new */
     assert_int_equal(selkie_node_set_tag(node_of(1), "role", "db"), 0);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(changes[SELKIE_NODE_SERVICES], 1);
@@ -86,39 +89,16 @@ NETWORK_TEST(a_change_of_services_alone_is_reported) {
 NETWORK_TEST(a_service_shows_its_health_when_draining_ends) {
     form(2, 3);
     selkie_node *node = node_of(1);
-    assert_int_equal(selkie_node_drain_service(node, "web", true), SELKIE_NODE_E_UNKNOWN_SERVICE);
-    assert_int_equal(selkie_node_remove_service(node, "web"), SELKIE_NODE_E_UNKNOWN_SERVICE);
-    assert_int_equal(selkie_node_set_service(node, "web", 8080, true), 0);
-    assert_int_equal(selkie_node_drain_service(node, "Web", true), 0);
+    assert_int_equal(selkie_node_drain_instance(node, "web", NULL, true), SELKIE_NODE_E_UNKNOWN_SERVICE);
+    assert_int_equal(selkie_node_remove_instance(node, "web", NULL), SELKIE_NODE_E_UNKNOWN_SERVICE);
+    assert_int_equal(offer_service(node, "web", 8080, true), 0);
+    assert_int_equal(selkie_node_drain_instance(node, "Web", NULL, true), 0);
     assert_string_equal(seen_by(1, 1), "web:8080 draining");
-    assert_int_equal(selkie_node_set_service(node, "web", 8080, false), 0);
+    assert_int_equal(offer_service(node, "web", 8080, false), 0);
     network_run(&network, SELKIE_S(2));
     assert_string_equal(seen_by(0, 1), "web:8080 draining and failing");
-    assert_int_equal(selkie_node_drain_service(node, "web", false), 0);
+    assert_int_equal(selkie_node_drain_instance(node, "web", NULL, false), 0);
     assert_string_equal(seen_by(1, 1), "web:8080 failing");
-}
-
-/* Rules: P31.42 */
-NETWORK_TEST(tags_describe_a_service) {
-    form(1, 4);
-    selkie_node *node = node_of(0);
-    assert_int_equal(selkie_node_set_tag(node, "service", "not a name"), 0);
-    assert_string_equal(seen_by(0, 0), "");
-    assert_int_equal(selkie_node_set_tag(node, "service", "web"), 0);
-    assert_string_equal(seen_by(0, 0), "web:0 passing");
-    assert_int_equal(selkie_node_set_tag(node, "port", "65536"), 0);
-    assert_string_equal(seen_by(0, 0), "web:0 passing");
-    assert_int_equal(selkie_node_set_tag(node, "port", "8080"), 0);
-    assert_string_equal(seen_by(0, 0), "web:8080 passing");
-    assert_int_equal(selkie_node_set_service(node, "web", 0, false), 0);
-    assert_string_equal(seen_by(0, 0), "web:8080 failing");
-    assert_int_equal(selkie_node_drain_service(node, "web", true), 0);
-    assert_int_equal(selkie_node_set_service(node, "web", 0, true), 0);
-    assert_string_equal(seen_by(0, 0), "web:8080 draining");
-    assert_int_equal(selkie_node_set_service(node, "WEB", 80, true), 0); /* it wins */
-    assert_string_equal(seen_by(0, 0), "WEB:80 draining");
-    assert_int_equal(selkie_node_remove_service(node, "web"), 0);
-    assert_string_equal(seen_by(0, 0), "web:8080 passing");
 }
 
 static bool is_stored(unsigned member, const void *bytes, size_t size) {
@@ -133,9 +113,9 @@ static bool is_stored(unsigned member, const void *bytes, size_t size) {
 /* Rules: P33.10 */
 NETWORK_TEST(a_service_still_drains_after_a_restart) {
     form(2, 5);
-    assert_int_equal(selkie_node_set_service(node_of(1), "web", 8080, true), 0);
-    assert_int_equal(selkie_node_set_service(node_of(1), "db", 5432, true), 0);
-    assert_int_equal(selkie_node_drain_service(node_of(1), "web", true), 0);
+    assert_int_equal(offer_service(node_of(1), "web", 8080, true), 0);
+    assert_int_equal(offer_service(node_of(1), "db", 5432, true), 0);
+    assert_int_equal(selkie_node_drain_instance(node_of(1), "web", NULL, true), 0);
     static const char section[] = {6, 8, 0, 0, 0, 'w', 'e', 'b', 0, 2, 0, 0, 0};
     assert_true(is_stored(1, section, sizeof section));
     for (unsigned run = 0; run < 2; run++) { /* the second one before the service is set again */
@@ -143,14 +123,14 @@ NETWORK_TEST(a_service_still_drains_after_a_restart) {
         network_start(&network, 1, "10.0.0.1");
         assert_string_equal(seen_by(1, 1), "");
     }
-    assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
-    assert_int_equal(selkie_node_set_service(node_of(1), "db", 5432, true), 0);
+    assert_int_equal(offer_service(node_of(1), "web", 80, true), 0);
+    assert_int_equal(offer_service(node_of(1), "db", 5432, true), 0);
     network_run(&network, SELKIE_S(5));
     assert_string_equal(seen_by(0, 1), "db:5432 passing, web:80 draining");
-    assert_int_equal(selkie_node_drain_service(node_of(1), "web", false), 0);
+    assert_int_equal(selkie_node_drain_instance(node_of(1), "web", NULL, false), 0);
     network_crash(&network, 1);
     network_start(&network, 1, "10.0.0.1");
-    assert_int_equal(selkie_node_set_service(node_of(1), "web", 80, true), 0);
+    assert_int_equal(offer_service(node_of(1), "web", 80, true), 0);
     assert_string_equal(seen_by(1, 1), "web:80 passing");
 }
 
@@ -164,10 +144,10 @@ NETWORK_TEST(service_names_are_dns_labels) {
                                        "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"};
     form(1, 6);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        assert_int_equal(selkie_node_set_service(node_of(0), bad[i], 1, true), SELKIE_NODE_E_INVALID);
+        assert_int_equal(offer_service(node_of(0), bad[i], 1, true), SELKIE_NODE_E_INVALID);
     }
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
-        assert_int_equal(selkie_node_set_service(node_of(0), good[i], 1, true), 0);
+        assert_int_equal(offer_service(node_of(0), good[i], 1, true), 0);
     }
 }
 
@@ -182,7 +162,7 @@ NETWORK_TEST(a_change_that_does_not_fit_changes_nothing) {
     unsigned count = 0;
     for (; error == 0; count++) {
         name[1] = (char)('a' + count);
-        error = selkie_node_set_service(node, name, 1, true);
+        error = offer_service(node, name, 1, true);
     }
     assert_int_equal(error, SELKIE_NODE_E_TOO_LARGE);
     assert_int_equal(count - 1, (SELKIE_DATA_MAX - 1 - 1 - 902 - 1 - 1 - 1) / 6); /* version, name, tag, ends, flags */
@@ -202,9 +182,9 @@ NETWORK_TEST(the_format_of_services_is_stable) {
     network_start(&network, 0, "");
     selkie_node *node = node_of(0);
     assert_int_equal(selkie_node_set_tag(node, "a", "b"), 0);
-    assert_int_equal(selkie_node_set_service(node, "web", 8080, false), 0);
-    assert_int_equal(selkie_node_set_service(node, "db", 5432, true), 0);
-    assert_int_equal(selkie_node_drain_service(node, "db", true), 0);
+    assert_int_equal(offer_service(node, "web", 8080, false), 0);
+    assert_int_equal(offer_service(node, "db", 5432, true), 0);
+    assert_int_equal(selkie_node_drain_instance(node, "db", NULL, true), 0);
     size_t size;
     const selkie *engine = selkie_node_engine(node);
     const void *data = selkie_member_data(engine, selkie_identity(engine), &size);

@@ -5,21 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 #include "node/members/data_rights.h"
 
 enum { HOSTILE = 2 };
-
-static int set_service(unsigned member, const char *name) {
-    struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = name};
-    selkie_inet_set_port(&instance.address, 80);
-    return selkie_node_set_instance(node_of(member), &instance);
-}
-
-static int join_election(unsigned member, const char *name) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = name};
-    return selkie_node_join_election(node_of(member), &options);
-}
 
 static void expect_missing_right(int error, const char *right) {
     assert_int_equal(error, SELKIE_NODE_E_NOT_ALLOWED);
@@ -59,16 +49,12 @@ NETWORK_TEST(members_and_their_copies_have_the_certified_name) {
 /* Rules: P41.3 */
 NETWORK_TEST(own_calls_name_the_missing_right) {
     signers_form(2, "service:web*,tag:zone=*,tag:*,vote:db", 0);
-    expect_missing_right(set_service(0, "db"), "service:db");
-    expect_missing_right(selkie_node_set_tag(node_of(0), "service", "db"), "service:db");
+    expect_missing_right(offer_service(node_of(0), "db", 80, true), "service:db");
     expect_missing_right(selkie_node_set_tag(node_of(0), "owner-id", "a"), "tag:owner-id=a");
-    expect_missing_right(join_election(0, "cache"), "vote:cache");
-    expect_missing_right(join_election(0, ""), "vote:*");
-    assert_int_equal(set_service(0, "Web-1"), 0);
-    assert_int_equal(selkie_node_set_tag(node_of(0), "port", "80"), 0);
-    assert_int_equal(selkie_node_set_tag(node_of(0), "service", "web"), 0);
+    expect_missing_right(vote_in(node_of(0), "cache", 2), "vote:cache");
+    assert_int_equal(offer_service(node_of(0), "Web-1", 80, true), 0);
     assert_int_equal(selkie_node_set_tag(node_of(0), "zone", "a"), 0);
-    assert_int_equal(join_election(0, "db"), 0);
+    assert_int_equal(vote_in(node_of(0), "db", 2), 0);
     signers_agree(SELKIE_S(5));
 }
 
@@ -91,6 +77,15 @@ TEST(the_section_of_the_store_needs_its_right) {
     assert_true(data_rights_allow("store-read", data, sizeof data - 1, &needed));
 }
 
+/* Members of version 0.14 take these tags for an instance. */
+/* Rules: P41.3 */
+TEST(the_tags_service_and_port_need_the_right_to_that_service) {
+    static const char data[] = "\1a\0service=db\0port=80\0\0\3";
+    struct needed_right needed;
+    assert_false(data_rights_allow("service:web*,tag:*", data, sizeof data - 1, &needed));
+    assert_true(data_rights_allow("service:db", data, sizeof data - 1, &needed));
+}
+
 NETWORK_TEST(setting_the_same_tag_again_sends_nothing) {
     signers_form(2, "all", 0);
     assert_int_equal(selkie_node_set_tag(node_of(0), "zone", "a"), 0);
@@ -104,16 +99,12 @@ NETWORK_TEST(setting_the_same_tag_again_sends_nothing) {
 static int exceed_rights(unsigned how) {
     switch (how) {
     case 0:
-        return set_service(HOSTILE, "db");
+        return offer_service(node_of(HOSTILE), "db", 80, true);
     case 1:
-        return selkie_node_set_tag(node_of(HOSTILE), "service", "db");
-    case 2:
         return selkie_node_set_tag(node_of(HOSTILE), "role", "db");
+    case 2:
+        return vote_in(node_of(HOSTILE), "db", 2);
     case 3:
-        return join_election(HOSTILE, "db");
-    case 4:
-        return join_election(HOSTILE, "");
-    case 5:
         return tags_set_section(node_of(HOSTILE), SECTION_KV, "", 1);
     default:
         node_of(HOSTILE)->trust->own.name = "db";
@@ -129,7 +120,7 @@ static bool holds(unsigned member, const struct forged_data *data) {
 
 /* Rules: P41.2, P41.3 */
 NETWORK_TEST(nobody_accepts_data_that_exceeds_its_rights_or_name) {
-    for (unsigned how = 0; how <= 6; how++) {
+    for (unsigned how = 0; how <= 4; how++) {
         signers_form(3, "service:web", how % 2 * 10);
         const struct forged_data valid = data_record(HOSTILE);
         signer_turn_checks_off(HOSTILE);
@@ -138,8 +129,8 @@ NETWORK_TEST(nobody_accepts_data_that_exceeds_its_rights_or_name) {
         for (unsigned member = 0; member < HOSTILE; member++) {
             const struct selkie_node_stats *stats = &node_of(member)->stats;
             /* Under another name, it has also renewed its identity. */
-            assert_true(how < 6 ? holds(member, &valid) : network_status(&network, member, HOSTILE) == -1);
-            assert_true((how < 6 ? stats->refused_not_allowed : stats->refused_unauthentic) > 0);
+            assert_true(how < 4 ? holds(member, &valid) : network_status(&network, member, HOSTILE) == -1);
+            assert_true((how < 4 ? stats->refused_not_allowed : stats->refused_unauthentic) > 0);
         }
         network_free(&network);
     }
@@ -211,7 +202,7 @@ NETWORK_TEST(a_member_without_valid_data_is_not_reported_and_rarely_asked) {
     network_start(&network, 1, "10.0.0.1");
     network_start(&network, HOSTILE, "");
     signer_turn_checks_off(HOSTILE);
-    assert_int_equal(set_service(HOSTILE, "db"), 0);
+    assert_int_equal(offer_service(node_of(HOSTILE), "db", 80, true), 0);
     assert_int_equal(selkie_node_join(node_of(HOSTILE), "10.0.0.1"), 0);
     network_run(&network, SELKIE_S(30));
     const uint64_t sent = data_bytes_sent(0) + data_bytes_sent(HOSTILE);
@@ -237,7 +228,7 @@ static void restart_with_invalid_data(void) {
     network_crash(&network, HOSTILE);
     network_start(&network, HOSTILE, "");
     signer_turn_checks_off(HOSTILE);
-    assert_int_equal(set_service(HOSTILE, "db"), 0);
+    assert_int_equal(offer_service(node_of(HOSTILE), "db", 80, true), 0);
     assert_int_equal(selkie_node_join(node_of(HOSTILE), "10.0.0.1"), 0);
 }
 

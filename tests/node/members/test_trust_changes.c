@@ -201,7 +201,7 @@ NETWORK_TEST(a_revoked_member_has_left_until_it_gets_a_newer_certificate) {
 
 /* Rules: P41.9 */
 NETWORK_TEST(a_revoked_member_that_is_gossiped_as_alive_is_no_voter) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db"};
+    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 2};
     struct selkie_node_election election;
     signers_form(3, "all", 0);
     assert_int_equal(selkie_node_join_election(node_of(0), &options), 0);

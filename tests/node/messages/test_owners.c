@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 #include <sodium.h>
 
@@ -62,9 +63,9 @@ NETWORK_TEST(owners_are_among_those_with_a_tag_or_service) {
     form(5, 2);
     set_tag(2, "role", "cache");
     set_tag(4, "role", "web");
-    set_tag(0, "service", "web");
-    assert_int_equal(selkie_node_set_service(network.members[1].node, "web", 8080, true), 0);
-    assert_int_equal(selkie_node_set_service(network.members[3].node, "web", 8080, true), 0);
+    assert_int_equal(offer_service(network.members[0].node, "web", 80, true), 0);
+    assert_int_equal(offer_service(network.members[1].node, "web", 8080, true), 0);
+    assert_int_equal(offer_service(network.members[3].node, "web", 8080, true), 0);
     network_run(&network, SELKIE_S(2));
     check("user:42", "role=cache", "3");
     check("user:42", "role", "35");
@@ -72,8 +73,8 @@ NETWORK_TEST(owners_are_among_those_with_a_tag_or_service) {
     check("user:42", "", "24135");
     check("user:42", "service=WEB", "241");
     check("user:42", "service=db", "");
-    assert_int_equal(selkie_node_set_service(network.members[1].node, "web", 8080, false), 0);
-    assert_int_equal(selkie_node_drain_service(network.members[3].node, "web", true), 0);
+    assert_int_equal(offer_service(network.members[1].node, "web", 8080, false), 0);
+    assert_int_equal(selkie_node_drain_instance(network.members[3].node, "web", NULL, true), 0);
     network_run(&network, SELKIE_S(2));
     check("user:42", "service=web", "1");
 }

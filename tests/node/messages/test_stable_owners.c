@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/node_calls.h"
 #include "common/test.h"
 
 enum { KEYS = 400 };
@@ -116,7 +117,7 @@ LEDGER_TEST(the_host_is_notified_when_keys_may_have_moved) {
     expect_notifications(1, 1);
     set_tag(0, "role", "cache");
     expect_notifications(1, 1);
-    assert_int_equal(selkie_node_set_service(ledger_node(1), "web", 80, true), 0);
+    assert_int_equal(offer_service(ledger_node(1), "web", 80, true), 0);
     ledger_run(SELKIE_S(1));
     expect_notifications(1, 1);
     assert_int_equal(selkie_node_set_available(ledger_node(2), false), 0);
@@ -127,7 +128,7 @@ LEDGER_TEST(the_host_is_notified_when_keys_may_have_moved) {
     network_crash(&ledger.network, 3);
     ledger_run(SELKIE_S(15));
     expect_notifications(1, 1);
-    assert_int_equal(selkie_node_set_can_lead(ledger_node(1), true, 0), 0);
+    assert_int_equal(vote_in(ledger_node(1), ELECTION, 1), 0);
     ledger_run(SELKIE_S(15));
     expect_notifications(0, 0);
     ledger_restart(0);

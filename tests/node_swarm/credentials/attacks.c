@@ -6,7 +6,7 @@
 #include "intruder.h"
 #include "node_swarm/world.h"
 
-#include "selkie/deprecated_node.h"
+#include "common/node_calls.h"
 
 #define CENTURY_US (SELKIE_S(86400) * 36500)
 
@@ -26,7 +26,7 @@ static const char *draw_election(const struct intruder *intruder) {
 
 /* Data that exceeds the rights is refused whole, and so would hide the other attacks if it stayed. */
 static int withdraw_claims(struct intruder *intruder) {
-    static const char *const tags[] = {"role", "owner-id", "service"};
+    static const char *const tags[] = {"role", "owner-id"};
     char zone[8];
     int error = 0;
     for (size_t i = 0; i < COUNT_OF(tags); i++) {
@@ -36,20 +36,19 @@ static int withdraw_claims(struct intruder *intruder) {
         error |= selkie_node_leave_election(intruder->node, elections_name(election));
     }
     snprintf(zone, sizeof zone, "%u", intruder_new_mark(intruder).serial);
-    return error | selkie_node_set_service(intruder->node, "db", 0, false) |
+    return error | offer_service(intruder->node, "db", 5432, false) |
            selkie_node_remove_instance(intruder->node, "db", NULL) |
            selkie_node_set_tag(intruder->node, INTRUDER_TAG, zone);
 }
 
 static int claim_tag(struct intruder *intruder) {
-    static const char *const tags[][2] = {
-        {"role", "cache"}, {"owner-id", "a"}, {"service", "db"}, {INTRUDER_TAG, FORGED}};
+    static const char *const tags[][2] = {{"role", "cache"}, {"owner-id", "a"}, {INTRUDER_TAG, FORGED}};
     const char *const *tag = tags[draw_below(dice(intruder), COUNT_OF(tags))];
     return selkie_node_set_tag(intruder->node, tag[0], tag[1]);
 }
 
 static int claim_service(struct intruder *intruder) {
-    return selkie_node_set_service(intruder->node, "db", 5432, true);
+    return offer_service(intruder->node, "db", 5432, true);
 }
 
 /* ---- Elections ---- */
@@ -57,7 +56,7 @@ static int claim_service(struct intruder *intruder) {
 static int campaign(struct intruder *intruder) {
     struct selkie_node_election_options options = {
         .struct_size = sizeof options, .name = draw_election(intruder), .priority = SELKIE_NODE_PRIORITY_MAX};
-    options.quorum = draw_below(dice(intruder), 3);
+    options.quorum = 1 + draw_below(dice(intruder), 2);
     return selkie_node_join_election(intruder->node, &options);
 }
 

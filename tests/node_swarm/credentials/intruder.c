@@ -7,6 +7,8 @@
 #include "common/authority.h"
 #include "node_swarm/world.h"
 
+#include "common/node_calls.h"
+
 #define ATTACK_EVERY_US SELKIE_MS(400)
 #define IDLE_ATTACK_EVERY_US SELKIE_S(2) /* of a revoked one after the faults, which would only cost time */
 
@@ -280,7 +282,7 @@ static void start_intruder(struct world *world, unsigned index, const struct int
     if (error == 0 && intruder->plan->kind == INTRUDER_IMPOSTOR) {
         switches_spoil_secrets(intruder->node);
     }
-    error = error != 0 ? error : selkie_node_set_service(intruder->node, "web", 80, true);
+    error = error != 0 ? error : offer_service(intruder->node, "web", 80, true);
     error = error != 0 ? error : selkie_node_join(intruder->node, "cluster.test");
     checks_are_off = false;
     if (error != 0) {

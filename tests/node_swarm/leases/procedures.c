@@ -1,4 +1,4 @@
-/* Changes the voters of a named election, and then cuts off its leader. */
+/* Changes the voters of an election, and then cuts off its leader. */
 #include "procedures.h"
 
 #include "node_swarm/world.h"
@@ -183,7 +183,7 @@ static void run_round(const struct procedure *procedure) {
 
 void procedures_run(struct world *world, struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_PROCEDURES);
-    const unsigned election = UNNAMED + 1;
+    const unsigned election = PLAIN + 1;
     const struct procedure procedure = {world, &draw, election, &plan->elections.of[election]};
     leader_forget_handover(world);
     for (unsigned round = 0; round < ROUNDS; round++) {

@@ -12,7 +12,7 @@ void leases_adapt_plan(struct plan *plan) {
     plan->fault_every_us = SELKIE_MS(DRAW_ONE_OF(&draw, 700, 1500, 3000));
     plan->faults_from_us += plan->longest_lease_us;
     plan->faults_until_us += plan->longest_lease_us;
-    for (unsigned i = UNNAMED + 1; i < plan->elections.count; i++) {
+    for (unsigned i = PLAIN + 1; i < plan->elections.count; i++) {
         const unsigned voters = DRAW_ONE_OF(&draw, 1, 3, 3, 3, 3, 5);
         plan->elections.of[i].voters = bit(voters) - 1;
         plan->elections.of[i].quorum = voters / 2 + 1;
@@ -29,7 +29,7 @@ uint64_t leases_draw(const struct plan *plan, struct draw *draw) {
 void leases_init(struct world *world) {
     const struct plan *plan = world->plan;
     struct draw draw = draw_stream(plan->seed, STREAM_LEASES);
-    for (unsigned election = UNNAMED + 1; election < plan->elections.count; election++) {
+    for (unsigned election = PLAIN + 1; election < plan->elections.count; election++) {
         const bool is_mixed = draw_chance(&draw, 50);
         for (unsigned i = 0; i < plan->machine_count; i++) {
             const uint64_t lease_us = is_mixed ? leases_draw(plan, &draw) : plan->longest_lease_us;

@@ -1,4 +1,4 @@
-/* The seeds with long leases: their plan, and the lease that each machine has set in each named election.
+/* The seeds with long leases: their plan, and the lease that each machine has set in each election but the plain one.
  *
  * The operator keeps the assumption that no voter begins with a shorter lease while a longer one may still run, and
  * waits no longer than docs/leader.md says. The checks know nothing of these settings. */

@@ -26,8 +26,8 @@ int main(int argc, char **argv) {
                                                   .seeds = argv[4],
                                                   .kv_size = SELKIE_KV_SIZE_DEFAULT,
                                                   .node = &node};
-    selkie_thread *thread = selkie_thread_start(&options, message);
-    if (thread == NULL) {
+    selkie_thread *thread;
+    if (selkie_thread_new(&thread, &options, message) != 0) {
         errx(1, "%s", message);
     }
     const struct selkie_kv_entry entry = {

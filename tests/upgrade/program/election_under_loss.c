@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "common/node_calls.h"
+
 enum { MEMBERS = 16, VOTERS = 3, QUORUM = 2, NOBODY = VOTERS };
 
 /* With 40 % loss, one election has a standard deviation of 2 s. With this many, the limit of 1 s is over four standard
@@ -13,13 +15,12 @@ enum { ELECTIONS = 150 };
 
 static void start(unsigned member, enum version version) {
     versions_start(member, version);
-    must(selkie_node_set_can_lead(network.members[member].node, member < VOTERS, QUORUM) == 0, "cannot lead");
+    must(member >= VOTERS || vote_in(network.members[member].node, ELECTION, QUORUM) == 0, "cannot vote");
 }
 
 static unsigned find_leader(void) {
     for (unsigned i = 0; i < VOTERS; i++) {
-        struct selkie_node_leader leader;
-        if (network.members[i].node != NULL && selkie_node_leader(network.members[i].node, &leader) && leader.is_self) {
+        if (network.members[i].node != NULL && election_of(network.members[i].node, ELECTION).is_self) {
             return i;
         }
     }

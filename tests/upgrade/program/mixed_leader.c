@@ -1,11 +1,13 @@
 /* The leader through a rolling upgrade and a rollback (versions.h).
  *
- * The seed chooses the number of candidates, the quorum, the delay and the order of the restarts. A restart of the
+ * The seed chooses the number of candidates, the delay and the order of the restarts. A restart of the
  * leader must lead to a short handover, and a restart of another member must not disturb the leader. At each mix of
  * versions the leader also crashes, or the network is partitioned; then all must agree on a leader again. */
 #include "versions.h"
 
 #include <stdio.h>
+
+#include "common/node_calls.h"
 
 enum { MEMBERS = 6, NOBODY = MEMBERS };
 
@@ -15,7 +17,6 @@ enum { MEMBERS = 6, NOBODY = MEMBERS };
 #define RECOVERY_US SELKIE_S(60)
 
 static unsigned candidates;
-static uint32_t quorum;
 
 /* What observe() has seen since the last reset. */
 static struct observation {
@@ -25,8 +26,9 @@ static struct observation {
     uint64_t leaderless_us;
 } seen;
 
-static bool leader_in_view_of(unsigned member, struct selkie_node_leader *leader) {
-    return network.members[member].node != NULL && selkie_node_leader(network.members[member].node, leader);
+static struct selkie_node_election view_of(unsigned member) {
+    const selkie_node *node = network.members[member].node;
+    return node != NULL ? election_of(node, ELECTION) : (struct selkie_node_election){.term = 0};
 }
 
 /* Runs the cluster, and checks that at most one member leads, in a term that never falls. */
@@ -34,8 +36,8 @@ static void observe(uint64_t duration_us) {
     for (uint64_t end = network.now + duration_us; network.now < end; network_run(&network, STEP_US)) {
         unsigned leaders = 0;
         for (unsigned i = 0; i < MEMBERS; i++) {
-            struct selkie_node_leader leader;
-            if (!leader_in_view_of(i, &leader) || !leader.is_self) {
+            const struct selkie_node_election leader = view_of(i);
+            if (!leader.is_self) {
                 continue;
             }
             must(++leaders == 1, "two members lead");
@@ -51,15 +53,15 @@ static void observe(uint64_t duration_us) {
 static void must_agree_on_leader(void) {
     observe(STEP_US);
     for (unsigned i = 0; i < MEMBERS; i++) {
-        struct selkie_node_leader leader;
-        must(network.members[i].node == NULL || (leader_in_view_of(i, &leader) && leader.term == seen.term),
+        must(network.members[i].node == NULL || (seen.term != 0 && view_of(i).term == seen.term),
              "a member does not know the leader");
     }
 }
 
 static void start(unsigned member, enum version version) {
     versions_start(member, version);
-    must(selkie_node_set_can_lead(network.members[member].node, member < candidates, quorum) == 0, "cannot lead");
+    must(member >= candidates || vote_in(network.members[member].node, ELECTION, candidates / 2 + 1) == 0,
+         "cannot vote");
 }
 
 static void restart(unsigned member, enum version version) {
@@ -83,31 +85,20 @@ static void restart(unsigned member, enum version version) {
     must(seen.changes == 1 && seen.leaderless_us <= HANDOVER_MAX_US, "the handover was slow, or had several terms");
 }
 
-/* Lets time pass during or after a fault. Without a quorum, two candidates can lead side by side then. */
-static void recover(void) {
-    if (quorum != 0) {
-        observe(RECOVERY_US);
-    } else {
-        network_run(&network, RECOVERY_US);
-    }
-}
-
 static void crash_leader(void) {
     unsigned crashed = seen.leader;
     network_crash(&network, crashed);
-    recover();
+    observe(RECOVERY_US);
     must_agree_on_leader();
     start(crashed, versions_of(crashed));
 }
 
 static void partition(void) {
     network.partition = 1 + versions_draw(candidates - 1);
-    recover();
-    if (quorum != 0) {
-        seen.leaderless_us = 0;
-        observe(SELKIE_S(1));
-        must(seen.leaderless_us == 0, "the majority has no leader");
-    }
+    observe(RECOVERY_US);
+    seen.leaderless_us = 0;
+    observe(SELKIE_S(1));
+    must(seen.leaderless_us == 0, "the majority has no leader");
     network.partition = 0;
 }
 
@@ -120,7 +111,7 @@ static void change_all_to(enum version version) {
         restart(member, version);
         if (versions_draw(2) == 0) {
             (versions_draw(2) == 0 ? crash_leader : partition)();
-            recover();
+            observe(RECOVERY_US);
             must_agree_on_leader();
         }
     }
@@ -131,12 +122,11 @@ int main(int argc, char **argv) {
     network_init(&network, MEMBERS, seed);
     network.delay_us = versions_draw(2) == 0 ? 500 : SELKIE_MS(10);
     candidates = versions_draw(3) == 0 ? 5 : 3;
-    quorum = versions_draw(3) == 0 ? 0 : candidates / 2 + 1;
     seen.leader = NOBODY;
     for (unsigned i = 0; i < MEMBERS; i++) {
         start(i, PREVIOUS);
     }
-    recover();
+    observe(RECOVERY_US);
     must_agree_on_leader();
     change_all_to(CURRENT);
     change_all_to(PREVIOUS);

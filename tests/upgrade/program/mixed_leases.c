@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "common/node_calls.h"
+
 enum { VOTERS_MAX = 5, FAULTS = 150, LONGEST_S = 30 };
 
 #define STEP_US SELKIE_MS(50)
@@ -32,7 +34,7 @@ static void note_lease(void) {
     if (versions_of(leader) != CURRENT || versions_of((leader + 1) % network.count) != PREVIOUS) {
         return;
     }
-    if (selkie_node_election(network.members[leader].node, "", &election) && election.lease_us > SELKIE_S(3)) {
+    if (selkie_node_election(network.members[leader].node, ELECTION, &election) && election.lease_us > SELKIE_S(3)) {
         mixed_steps++;
     }
 }
@@ -43,8 +45,8 @@ static bool observe(uint64_t duration_us) {
     for (uint64_t end = network.now + duration_us; network.now < end; network_run(&network, STEP_US)) {
         leaders = 0;
         for (unsigned i = 0; i < network.count; i++) {
-            struct selkie_node_leader seen;
-            if (selkie_node_leader(network.members[i].node, &seen) && seen.is_self) {
+            const struct selkie_node_election seen = election_of(network.members[i].node, ELECTION);
+            if (seen.is_self) {
                 must(++leaders == 1, "two members lead");
                 must(seen.term > term || (seen.term == term && i == leader), "the term did not rise");
                 term = seen.term;
@@ -57,8 +59,10 @@ static bool observe(uint64_t duration_us) {
 }
 
 static void start(unsigned member, enum version version) {
-    const struct selkie_node_election_options options = {
-        .struct_size = sizeof options, .quorum = network.count / 2 + 1, .lease_us = leases_us[member]};
+    const struct selkie_node_election_options options = {.struct_size = sizeof options,
+                                                         .name = ELECTION,
+                                                         .quorum = network.count / 2 + 1,
+                                                         .lease_us = leases_us[member]};
     versions_start(member, version);
     must(selkie_node_join_election(network.members[member].node, &options) == 0, "cannot vote");
 }

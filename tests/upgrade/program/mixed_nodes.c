@@ -16,8 +16,8 @@ static uint32_t last_number[MEMBERS][MEMBERS]; /* by receiver and sender */
 
 /* ---- What must hold ---- */
 
-static void answer(struct member *member, const struct selkie_node_question *question) {
-    must(selkie_node_answer(member->node, question->query, large, sizeof large) == 0, "an answer was refused");
+static void answer(struct member *member, const struct selkie_node_incoming_query *query) {
+    must(selkie_node_answer(member->node, query->query, large, sizeof large) == 0, "an answer was refused");
 }
 
 static void count_reply(struct member *member, const struct selkie_node_reply *reply) {

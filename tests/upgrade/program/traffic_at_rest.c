@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "common/node_calls.h"
+
 enum { MEMBERS = 5, IP_AND_UDP_HEADERS = 28, SECONDS = 3600 };
 
 #define NOISE 1.005 /* the versions draw other random numbers for their timers */
@@ -25,14 +27,14 @@ static double measure(enum version version, unsigned candidates, uint32_t quorum
     network.options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     for (unsigned i = 0; i < MEMBERS; i++) {
         versions_start(i, version);
-        must(selkie_node_set_can_lead(network.members[i].node, i < candidates, quorum) == 0, "cannot lead");
+        must(i >= candidates || vote_in(network.members[i].node, ELECTION, quorum) == 0, "cannot vote");
     }
     network_run(&network, SELKIE_S(300));
     uint64_t before = bytes_sent();
     network_run(&network, SELKIE_S(SECONDS));
     double rate = (double)(bytes_sent() - before) / SECONDS / MEMBERS;
-    struct selkie_node_leader leader;
-    must(selkie_node_leader(network.members[0].node, &leader) == (candidates > 0), "the candidates have no leader");
+    must((election_of(network.members[0].node, ELECTION).term != 0) == (candidates > 0),
+         "the candidates have no leader");
     network_free(&network);
     return rate;
 }
@@ -47,7 +49,6 @@ static bool has_not_grown(unsigned candidates, uint32_t quorum) {
 int main(int argc, char **argv) {
     versions_init(argc, argv);
     bool is_good = has_not_grown(0, 0);
-    is_good = has_not_grown(3, 0) && is_good;
     is_good = has_not_grown(3, 2) && is_good;
     return is_good ? 0 : 1;
 }

@@ -52,8 +52,9 @@
     X(int, kv_load, (selkie_node * node, const void *bytes, size_t size, enum selkie_kv_file *state),                  \
       (node, bytes, size, state))                                                                                      \
     X(int, join_election, (selkie_node * node, const struct selkie_node_election_options *options), (node, options))   \
-    X(int, set_can_lead, (selkie_node * node, bool can_lead, uint32_t quorum), (node, can_lead, quorum))               \
-    X(bool, leader_, (const selkie_node *node, struct selkie_node_leader *leader, size_t size), (node, leader, size))
+    X(bool, election_,                                                                                                 \
+      (const selkie_node *node, const char *name, struct selkie_node_election *election, size_t size),                 \
+      (node, name, election, size))
 
 #define CALLS_WITHOUT_RESULT(X)                                                                                        \
     X(void, receive, (selkie_node * node, const struct selkie_inet *from, const void *bytes, size_t size),             \
