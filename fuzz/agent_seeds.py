@@ -27,7 +27,7 @@ GOOD_SETTINGS = (
     "consul-anonymous catalog,register,kv:app/",
     "client-socket /run/a.sock group=web allow=service:web,service:db-*,store-read /run/b.sock allow=service:*",
     "service web:80,db:5432",
-    "tag service=cache",
+    "service cache:6379",
     "tag role=db",
     "tag role=web",
     "check web=http://[::1]:8080/health?a=1#top",
@@ -35,7 +35,7 @@ GOOD_SETTINGS = (
     "check db=tcp:5432",
     "check db=tcp://db-1:5432",
     "check cache=sh -c 'echo secret | login; echo failed'",
-    "on service-failing:web,leader=/tmp",
+    "on service-failing:web,leader:db=/tmp",
     "on event:deploy,member-join:role=web=/bin/true 'a'b'",
     "on *=redis://:secret@db-1",
 )
@@ -80,9 +80,11 @@ log-level warning
 log-format json
 trusted-network no
 """
-    elections = ["DB quorum=2 priority=9 service=db supervised", "a\nelection A", "-", "a x", "a quorum", "a quorum=0"]
-    elections += ["a supervised", "a quorum=2 witness", "a priority=1 priority=2", "\nelection ".join("abcdefghi")]
-    elections += ["a service=db\nservice db:1,db:2", "a\non leader:a,leader:*,leader=/tmp", "a\non leader:-=/tmp"]
+    elections = ["DB quorum=2 priority=9 service=db supervised", "a quorum=1\nelection A quorum=1"]
+    elections += ["-", "a x", "a quorum", "a quorum=0", "\nelection ".join(f"{name} quorum=1" for name in "abcdefghi")]
+    elections += ["a supervised", "a quorum=2 witness", "a priority=1 priority=2"]
+    elections += ["a quorum=1 service=db\nservice db:1,db:2", "a quorum=1\non leader:a,leader:*=/tmp"]
+    elections += ["a quorum=1\non leader=/tmp", "a quorum=1\non leader:-=/tmp"]
     elections += ["a witness", *(f"a quorum=2 witness {word}" for word in ("supervised", "service=db", "priority=1"))]
     yield "config-elections", b"c" + RESTART.join(f"election {text}" for text in elections).encode()
     choices = ["interface:wg0", "interface:", "interface:wg0:7946", "10.0.0.0/8", "fd00::/8", "10.0.0.0/33", "x/8"]
@@ -117,7 +119,7 @@ trusted-network no
     yield "flags-errors", b"f" + RESTART.join(errors).encode("latin-1")
     variables = "SELKIE_TAG=a=1,b=2,\nSELKIE_JOIN=a,b\nSELKIE_SERVICE=web:1, db:2\nSELKIE_ON=event=true\nPATH=/bin::/x"
     yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
-    elections = [f"--election\na service=db\n--service\n{service}" for service in ("db:1", "db:1,db:2", "web:1")]
+    elections = [f"--election\na quorum=1 service=db\n--service\n{one}" for one in ("db:1", "db:1,db:2", "web:1")]
     yield "flags-elections", b"f" + RESTART.join(elections).encode()
     overrides = ("--name\na\n--name\nb\n--tag\na=1\n--tag\na=2", "--quorum\n1\n--quorum\n2")
     yield "flags-overrides", b"f" + RESTART.join(overrides).encode()
@@ -240,7 +242,9 @@ def requests() -> Seeds:
         yield f"stored-job-{number}", b"---\n".join((stored, *listed))
     imports = "[", '{"stale": 1}', '{"entries": [{"key": "selkie/x", "value": ""}], "stale": true}', '{"entries": []}'
     yield "import-before-sync", b"---\n".join(request("POST", "kv/import", body) for body in imports)
-    yield "filters", request("PATCH", "tags", '{"role": "web", "service": "web", "port": "80"}') + b"".join(
+    offering = request("PATCH", "tags", '{"role": "web"}') + b"---\n"
+    offering += request("POST", "register", '{"service": "web:80"}')
+    yield "filters", offering + b"".join(
         b"---\n" + request("GET", path)
         for path in (
             "members?tag=role=w*&name=n*&status=failed",

@@ -193,7 +193,7 @@ class Server:
         self.backup = agents.folder / "backup.kv"
         flags += ("--kv-file", agents.folder / f"{name}.kv", "--snapshot", agents.folder / f"{name}.snapshot")
         (agents.folder / "consul.d").mkdir(exist_ok=True)
-        flags += ("--consul-config-dir", agents.folder / "consul.d")
+        flags += ("--consul-files", agents.folder / "consul.d")
         self.address = _loopback.member_address()
         flags = ("--name", "one", *_consul_api.EVERYTHING, *flags)
         self.agent = agents.start(*flags, name=name, bind=self.address, **options)

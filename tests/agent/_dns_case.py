@@ -6,7 +6,7 @@ import unittest
 import _agents
 import _dns
 
-WEB = ("--tag", "service=web", "--tag", "port=8080")
+WEB = ("--service", "web:8080")
 
 
 def response(address, name, kind=_dns.A):

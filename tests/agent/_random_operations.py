@@ -117,7 +117,7 @@ class Run:
         definition = {"name": choose(["web", "db"]), "id": self.given_id(), "port": choose([80, 81]), "check": check}
         return choose(
             [
-                f"tag service={choose(['web', 'db'])}\ntag port={choose([80, 81])}",
+                f"service {choose(['web', 'db'])}:{choose([80, 81])}",
                 choose(["tag pad=" + "p" * self.random.randrange(600, 900), "election e quorum=1 service=db"]),
                 "\n".join(f"service {'f' * 55}{number}:1" for number in range(self.random.randrange(10, 18))),
                 definition,

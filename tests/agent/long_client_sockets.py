@@ -141,10 +141,14 @@ class Commands(Case):
     def test_advice_suits_a_client(self):
         self.assertNotIn("selkie agent", self.run_through(self.web, "members")[2])
         self.assertNotIn("client socket", _selkie.run("help", "run")[1])
-        agent = self.serve("--service", "web:1", "--tag", "service=api-a", "--tag", "port=4")
+        agent = self.serve("--service", "web:1")
         self.register(agent, "web:2")
         self.refuse(self.web, "register", "web:2", "another owner holds web:2")
         self.refuse(self.web, "register", "web:1", "it is the operator's", 400)
+
+    def test_the_service_in_the_tags_is_out_of_reach(self):
+        self.serve("--tag", "service=api-a", "--tag", "port=4")
+        self.refuse(self.web, "register", "api-a:9", "would replace the service", 400)
         self.assertNotIn("settings", self.run_through(self.web, "register", "api-a:9")[2])
 
     def test_wait_needs_no_right(self):
@@ -162,7 +166,7 @@ class Commands(Case):
 
 class Instances(Case):
     def test_instances_of_others_are_out_of_reach(self):
-        agent = self.serve("--service", "web:1", "--tag", "service=api-a", "--tag", "port=4")
+        agent = self.serve("--service", "web:1", "--service", "api-a:4")
         self.register(agent, "web:2")
         self.register(self.other, "web:3")
         self.register(agent, "web:127.0.0.1:5")
@@ -175,7 +179,6 @@ class Instances(Case):
                 self.refuse(self.web, route, service, "not registered through this client socket")
             self.refuse(self.web, route, "web", "cannot change a whole service")
         self.refuse(self.web, "register", "web:1", "in the settings", 400)
-        self.refuse(self.web, "register", "api-a:9", "would replace the service", 400)
         self.refuse(self.web, "register", "web:5", "exists already", 400)
         self.refuse(self.web, "register", "web:7", "unknown field", 400, client_socket=str(self.other.socket))
         self.assertEqual(instances(agent), before)
@@ -207,7 +210,8 @@ class Instances(Case):
             stop(agent)
 
     def test_a_second_instance_cannot_depose_a_leader(self):
-        self.serve("--service", "web:1", "--election", "a service=web", "--election", "b service=api-b")
+        elections = "--election", "a quorum=1 service=web", "--election", "b quorum=1 service=api-b"
+        self.serve("--service", "web:1", *elections)
         self.refuse(self.web, "register", "WEB:2", "an election needs exactly one", 400)
         for _ in range(2):
             self.register(self.web, "api-b:1")
@@ -276,9 +280,8 @@ class Conflicts(Case):
             "service web:1": {"web:1", "web:2"},
             "service web:127.0.0.1:1": {"web:127.0.0.1:1", "web:2"},
             "service web:127.0.0.2:1": {"web:127.0.0.2:1", "web:2"},
-            "service web:3\nelection a service=web": {"web:3"},
-            "tag service=web\ntag port=3": {"web:3"},
-            "election a service=web": {"web:2"},
+            "service web:3\nelection a quorum=1 service=web": {"web:3"},
+            "election a quorum=1 service=web": {"web:2"},
         }
         for text, expected in cases.items():
             self.register(self.web, "web:2")
@@ -305,7 +308,7 @@ class Conflicts(Case):
         self.assertEqual(request(self.web, "POST", "deregister", {"service": "web:1"})[0], 200)
 
     def test_a_registration_evicts_a_wrapper_and_tells_it(self):
-        agent = self.serve("--election", "a service=api-a")
+        agent = self.serve("--election", "a quorum=1 service=api-a")
         for own, operators in ("web:1", "web:1"), ("web:2", "web:127.0.0.2:2"), ("api-a:1", "api-a:2"):
             stream = self.open(self.web, "POST", "/v1/register", {"service": own, "attached": True})
             self.register(agent, operators)
@@ -322,10 +325,10 @@ class Conflicts(Case):
         until(lambda: not self.stored(), agent)
 
     def test_a_restart_evicts_for_good(self):
-        for flags in "--service web:1", "--tag service=web --tag port=3", "--service web:3 --election a":
+        for flags in "--service web:1", "--service web:3 --election a":
             entry = {"instance": "web:1", "client_socket": str(self.web.socket)}
             self.file.write_text(json.dumps({"version": 1, "registrations": [entry]}))
-            agent = self.serve(*("a service=web" if word == "a" else word for word in flags.split()))
+            agent = self.serve(*("a quorum=1 service=web" if word == "a" else word for word in flags.split()))
             stop(agent)
             self.assertEqual(self.stored(), [], flags)
             self.assertIn("evicting web:1", agent.text())
@@ -336,7 +339,7 @@ class Conflicts(Case):
         entries += [{"instance": "web:127.0.0.2:1"}, {"instance": "api-a:2"}]
         for order in entries, entries[::-1]:
             self.file.write_text(json.dumps({"version": 1, "registrations": order}))
-            agent = self.serve("--election", "a service=api-a")
+            agent = self.serve("--election", "a quorum=1 service=api-a")
             self.assertEqual(set(instances(agent)), {"web:127.0.0.2:1", "api-a:2"})
             attached = {"service": "web:1", "attached": True}
             self.assertEqual(self.open(agent, "POST", "/v1/register", attached).status, 200)
@@ -353,17 +356,16 @@ class Drains(Case):
 
     def test_the_operator_does_not_inherit_the_drain_of_a_client(self):
         for register in self.register, self.attach:
-            for flags in "--service web:1", "--tag service=web --tag port=1":
-                agent = self.serve()
-                register(self.web, "web:1")
-                self.drain(self.web)
+            agent = self.serve()
+            register(self.web, "web:1")
+            self.drain(self.web)
+            stop(agent)
+            for state in "passing", "draining":
+                agent = self.serve("--service", "web:1")
+                self.assertEqual(instances(agent), {"web:1": state})
+                self.drain(agent)
                 stop(agent)
-                for state in "passing", "draining":
-                    agent = self.serve(*flags.split())
-                    self.assertEqual(instances(agent), {"web:1": state}, flags)
-                    self.drain(agent)
-                    stop(agent)
-                self.snapshot.unlink()
+            self.snapshot.unlink()
 
     def test_a_client_keeps_its_own_drain(self):
         agent = self.serve()

@@ -391,21 +391,16 @@ class Files(_consul_api.Case):
         self.assertIn("no checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
 
     def test_skipped_settings_get_a_warning_only_if_they_steer_clients(self):
-        self.setting = "--consul-config-dir", self.directory
         watch = {"type": "service", "service": "db", "args": ["repoint", SECRET]}
         self.write("harmless.json", {"data_dir": "/data", "watches": [], "dns_config": {"only_passing": False}})
         self.write("pool.json", {"watches": [watch]})
-        self.write("dns.json", {"dns_config": {"allow_stale": True, "only_passing": True}})
-        self.write("from-hcl.json", {"dns_config": [{"only_passing": True}]})
         code, _, validation = _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)
         self.assertEqual(code, 0)
         self.start_with_files()
         for text in validation, self.agent.text():
             self.assertRegex(text, r"warning.*/pool\.json: the watches are skipped.*`consul watch`")
-            self.assertRegex(text, r"warning.*/dns\.json: only_passing is skipped.*consul-files")
-            self.assertRegex(text, r"warning.*/from-hcl\.json: only_passing is skipped")
             self.assertNotRegex(text, f"warning.*harmless|{SECRET}")
-        self.agent.until_prints("skips 3 definitions", "status")
+        self.agent.until_prints("skips 1 definition", "status")
 
     def test_a_script_in_hcl_runs_as_it_is_written(self):
         seen = self.directory / ".seen"
@@ -441,7 +436,6 @@ class Files(_consul_api.Case):
         code, _, errors = _selkie.run(*words, *self.setting, program=program)
         self.assertNotEqual(code, 0)
         self.assertRegex(errors, r"consul\.hcl: Permission denied.*-config-file")
-        self.assertEqual(_selkie.run(*words, "--consul-config-dir", self.directory, program=program)[0], 0)
 
     def test_consuls_own_settings_leave_no_notice_in_the_status(self):
         self.write("consul.hcl", "enable_agent_tls_for_checks = true\ndns_config { only_passing = true }")

@@ -110,10 +110,8 @@ class Settings(Case):
         for setting, message in {
             "name db-1": "the credential is for web-1",
             "service db:5432": "lacks the right service:db",
-            "tag service=db": "lacks the right service:db",
             "tag role=db": "lacks the right tag:role=db",
             "election db quorum=1": "lacks the right vote:db",
-            "lead": "lacks the right vote:*",
             "kv on": "lacks the right store-read",
             "on kv:a=/bin/true": "lacks the right store-read",
             "unencrypted accept": "only while it has --key",

@@ -130,7 +130,7 @@ class Dashboard(unittest.TestCase):
         settings = write_secret(agents.folder / "one.conf", "log-level info\n")
         flags = ("--profile", "local", "--http", "127.0.0.1:0", "--service", "web:80", "--service", "api:81")
         flags += ("--metrics-omit-alive",)  # the default has the same series, and more
-        flags += ("--lead", "--election", "db", "--election", "cron quorum=2", "--on", "event=false")
+        flags += ("--lead", "--election", "db quorum=1", "--election", "cron quorum=2", "--on", "event=false")
         agent = agents.start(*flags, "--config", settings, "--credential", authority.issue("one", "all"), name="one")
         agent.run("run", "--one", "backup", "true")
         agent.run("run", "--one", "mail", "false")

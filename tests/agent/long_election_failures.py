@@ -1,6 +1,5 @@
-"""Named elections in which a handler fails or is busy, or the service or the quorum is missing."""
+"""Elections in which a handler fails or is busy, or the service or the quorum is missing."""
 
-import re
 import signal
 import unittest
 
@@ -11,14 +10,13 @@ from test_elections import Case
 class Failures(Case):
     def test_a_leader_whose_start_handler_fails_steps_down_and_backs_off(self):
         (self.folder / "fail-m1").touch()
-        first = self.start("m1", "election db priority=9", "lead", on="leader:*")
+        first = self.start("m1", "election db quorum=1 priority=9", on="leader:*")
         until(lambda: self.runs().count("m1 db start") == 2, first)  # it tries again
         self.assertRegex(first.text(), "election db: stepping down and backing off")
         self.assertIn("election db: backing off: this member is not a candidate for 5 s", first.text())
         first.until_prints(r"\ndb .* backoff \(\d+ s\)\n", "leader", "--all")
-        self.start("m2", "election db")
+        self.start("m2", "election db quorum=1")
         self.wait_for("m2 db start")
-        self.assertEqual([run for run in self.runs() if run.startswith("m1  ")], ["m1  start"])  # the unnamed one stays
         self.assertRegex(first.run("stats", "--prometheus")[1], r'selkie_election_failures_total{election="db"} [23]')
 
     def test_a_start_that_times_out_has_failed_whatever_its_exit_status(self):
@@ -28,7 +26,7 @@ class Failures(Case):
         self.assertIn("stopped the handler sh: it timed out", member.text())
 
     def test_a_service_that_matches_no_instance_is_reported(self):
-        member = self.start("m1", "election db service=bd", "service db:1")
+        member = self.start("m1", "election db quorum=1 service=bd", "service db:1")
         until(lambda: "service=bd must match exactly one of its instances, and matches none" in member.text(), member)
         self.assertEqual(self.election(member)["state"], "unhealthy")
         self.refused(member, ["db"], "no voter is a live candidate")
@@ -44,32 +42,11 @@ class Failures(Case):
         self.assertRegex(notices("bd", "dbx"), "warning: --election db: .* no service bd.*\n.*info: --on leader:dbx: ")
         self.assertNotRegex(notices("db", "DB"), "--election|--on")
 
-    def test_validate_warns_of_a_named_election_without_a_quorum(self):
-        path = self.configure("m1", "election db", "election db2 quorum=2", "lead")
-        code, _, err = _selkie.run("validate", "--bind", "127.0.0.1", path)
-        self.assertEqual((code, err.count("quorum=")), (0, 1), err)
-        self.assertRegex(err, "warning: .*m1.conf:2: --election db: .*quorum=")
-
-    def test_the_log_warns_once_of_each_election_without_a_quorum(self):
-        member = self.start("m1", "election db", "election cache quorum=1")
-
-        def warned_of():
-            return re.findall(r"warning .*--election (\w+): .*quorum=", member.text())
-
-        until(lambda: warned_of() == ["db"], member)
-        self.configure("m1", "election db", "election cache", "election mail")
-        for new_warnings in 2, 0:
-            code, _, err = member.run("reload")
-            self.assertEqual((code, err.count("quorum=")), (0, new_warnings), err)
-        until(lambda: member.text().count("reloaded the settings") == 2, member)
-        self.assertEqual(warned_of(), ["db", "cache", "mail"])
-        until(lambda: member.run("status")[0] == 0, member)
-
     def test_a_handover_interrupts_the_start_handler_and_reports_a_failed_stop(self):
         (self.folder / "hang-m1").touch()
-        first = self.start("m1", "election db")
+        first = self.start("m1", "election db quorum=2 priority=1")
+        second = self.start("m2", "election db quorum=2")
         self.wait_for("m1 db start")
-        second = self.start("m2", "election db")
         self.wait_for_candidates(2, first, second)
         self.assertEqual(first.run("leader", "db", "--transfer")[0], 0)
         self.wait_for("m1 db start", "m1 db stop", "m2 db start")

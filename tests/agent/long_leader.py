@@ -1,4 +1,4 @@
-"""One member leads the cluster, and the programs of handlers follow it."""
+"""One member leads an election, and the programs of handlers follow it."""
 
 import json
 import signal
@@ -27,16 +27,17 @@ class Case(unittest.TestCase):
         (self.folder / "service").chmod(0o755)
 
     def handler(self, seconds=0):
-        return f"leader={self.folder}/service {self.folder} {seconds}"
+        return f"leader:db={self.folder}/service {self.folder} {seconds}"
 
     def start(self, name, *flags, join=None, seconds=0):
         flags = ("--name", name, "--profile", "local", "--on", self.handler(seconds), *flags)
         return self.agents.start(*flags, name=name, join=join)
 
-    def start_all(self, count, *flags, seconds=0):
-        first = self.start("m1", "--lead", *flags, seconds=seconds)
+    def start_all(self, count, quorum, seconds=0):
+        flags = ("--election", f"db quorum={quorum}")
+        first = self.start("m1", *flags, seconds=seconds)
         names = [f"m{number}" for number in range(2, count + 1)]
-        return [first, *(self.start(name, "--lead", *flags, join=first, seconds=seconds) for name in names)]
+        return [first, *(self.start(name, *flags, join=first, seconds=seconds) for name in names)]
 
     def read(self, name):
         path = self.folder / name
@@ -46,7 +47,7 @@ class Case(unittest.TestCase):
         """Wait until all know the same leader, and the service runs only there. Returns it, and its term."""
 
         def find():
-            leaders = [member.json("leader")["leader"] for member in members]
+            leaders = [member.leader_of("db") for member in members]
             if not all(leaders):
                 return None
             name, term = leaders[0]["name"], leaders[0]["term"]
@@ -61,22 +62,24 @@ class Case(unittest.TestCase):
 
 class Leader(Case):
     def test_another_member_leads_when_the_leader_crashes(self):
-        members = self.start_all(3)
+        members = self.start_all(3, quorum=3)  # a majority also with the late voter
         first, term = self.leader(members)
-        self.assertEqual(first.run("leader")[1], f"{first.log.stem}  {first.address}  {term}\n")
-        late = self.start("late", "--lead", join=members[0])
+        self.assertEqual(first.run("leader", "db")[1], f"{first.log.stem}  {first.address}  {term}\n")
+        response = _agents.request(first, "GET", "leader?election=db")[1]
+        self.assertEqual(first.json("leader", "db").keys(), response.keys())
+        late = self.start("late", "--election", "db quorum=3", join=members[0])
         self.assertEqual(self.leader([*members, late]), (first, term))  # it stays
         first.signal(signal.SIGKILL)
         others = [member for member in members if member != first] + [late]
         second, later = self.leader(others)
         self.assertNotEqual(second, first)
         self.assertGreater(later, term)
-        log = others[0].run("monitor", "--last", "100", "leader")[1].splitlines()
-        self.assertEqual(log[-1].split()[1:], ["leader", second.log.stem, second.address])
+        log = others[0].run("monitor", "--last", "100", "leader:db")[1].splitlines()
+        self.assertEqual(log[-1].split()[1:], ["leader:db", second.log.stem, second.address])
 
     def test_the_next_leader_begins_when_the_last_one_has_stopped(self):
         """`selkie leave` waits for the handler that stops the service. The start may be interrupted."""
-        members = self.start_all(3, seconds=1)
+        members = self.start_all(3, quorum=2, seconds=1)
         until(lambda: "begins to start" in self.read("runs"), *members)
         name = next(line.split()[0] for line in self.read("runs").splitlines() if line.endswith("start"))
         first = next(member for member in members if member.log.stem == name)
@@ -98,9 +101,9 @@ class Leader(Case):
         gate = self.folder / "gate"
         wait = f'[ $do = stop ] || until [ -e {gate} ]; do sleep 0.1; done'
         (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
-        member = self.start("m1", "--lead")
+        member = self.start("m1", "--election", "db quorum=1")
         until(lambda: "begins to start" in self.read("runs"), member)
-        member.json("leader", "--raise-term", Terms.FAR)
+        member.json("leader", "db", "--raise-term", Terms.FAR)
         gate.touch()
         self.leader([member])
         begun = [line.split()[-1] for line in self.read("runs").splitlines() if "begins" in line]
@@ -111,7 +114,7 @@ class Leader(Case):
         wait = f"[ $do = start ] || until [ -e {gate} ]; do sleep 0.1; done"
         (self.folder / "service").write_text(SERVICE.replace('sleep "$2"', wait))
         gate.touch()
-        member = self.start("m1", "--lead")
+        member = self.start("m1", "--election", "db quorum=1")
         self.leader([member])
         gate.unlink()
         member.signal(signal.SIGTERM)
@@ -122,17 +125,18 @@ class Leader(Case):
 
     def test_leave_reports_a_handler_that_failed_to_stop(self):
         (self.folder / "service").write_text(SERVICE + "[ $do = start ]\n")
-        member = self.start("m1", "--lead")
+        member = self.start("m1", "--election", "db quorum=1")
         self.leader([member])
         code, out, err = member.run("leave")
         self.assertEqual((code, out, member.exit_code()), (1, "", 0))
-        self.assertIn(f"its service may still run: the handler {self.folder}/service failed to stop", err)
+        self.assertIn(f"may still run: election db: the handler {self.folder}/service failed to stop", err)
 
     def test_handlers_are_told_as_others_are(self):
-        member = self.start("m1", "--lead", "--tag", "role=db")
+        member = self.start("m1", "--election", "db quorum=1", "--tag", "role=db")
         _, term = self.leader([member])
         for variable in (
             "SELKIE_EVENT=leader",
+            "SELKIE_ELECTION=db",
             "SELKIE_IS_LEADER=yes",
             f"SELKIE_LEADER_TERM={term}",
             "SELKIE_MEMBER_NAME=m1",
@@ -149,12 +153,12 @@ class Terms(Case):
     FAR = 4_000_000_000_000_000
 
     def test_a_follower_raises_the_term_and_snapshots_keep_it(self):
-        flags = ("--lead", "--quorum", "2")
+        flags = ("--election", "db quorum=2")
         members = [self.start("m1", *flags, "--snapshot", self.folder / "m1.snapshot")]
         members.append(self.start("m2", *flags, "--snapshot", self.folder / "m2.snapshot", join=members[0]))
         members.append(self.start("follower", join=members[0]))
         self.leader(members)
-        self.assertGreater(members[2].json("leader", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
+        self.assertGreater(members[2].json("leader", "db", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
         _, term = self.leader(members)
         for member in members:
             member.signal(signal.SIGKILL)
@@ -164,25 +168,25 @@ class Terms(Case):
         self.assertGreater(self.leader(members)[1], term)
 
     def test_a_term_that_is_too_high_is_refused(self):
-        code, out, err = self.start("m1").run("leader", "--raise-term", 2**53)
+        code, out, err = self.start("m1").run("leader", "db", "--raise-term", 2**53)
         self.assertEqual((code, out), (2, ""))
         self.assertIn("--raise-term", err)
 
     def test_a_snapshot_that_cannot_be_written_does_not_prevent_an_election(self):
         (self.folder / "state").mkdir()
-        member = self.start("m1", "--lead", "--quorum", "1", "--snapshot", self.folder / "state" / "snapshot")
+        member = self.start("m1", "--election", "db quorum=1", "--snapshot", self.folder / "state" / "snapshot")
         self.leader([member])
         (self.folder / "state").rename(self.folder / "gone")
-        self.assertGreater(member.json("leader", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
+        self.assertGreater(member.json("leader", "db", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
         self.assertIn("cannot write the snapshot", member.text())
 
     def test_a_quorum_that_is_no_majority_is_reported(self):
-        members = self.start_all(2, "--quorum", "1")
+        members = self.start_all(2, quorum=1)
         until(lambda: "the quorum is 1 and there are 2 voters; set it to 2" in members[0].text(), *members)
-        self.assertEqual(members[0].json("leader")["voters"], 2)
+        self.assertEqual(members[0].json("leader", "--all")["elections"][0]["voters"], 2)
         metrics = members[0].run("stats", "--prometheus")[1].splitlines()
-        self.assertIn("selkie_leader_quorum 1", metrics)
-        self.assertIn("selkie_leader_voters 2", metrics)
+        self.assertIn('selkie_election_quorum{election="db"} 1', metrics)
+        self.assertIn('selkie_election_voters{election="db"} 2', metrics)
 
 
 if __name__ == "__main__":

@@ -78,7 +78,7 @@ class Descriptors(Case):
         (directory := self.folder / "consul.d").mkdir(mode=0o700)
         (directory / "web.json").touch(mode=0o600)
         (directory / "web.json").write_text(json.dumps({"services": services}))
-        agent = self.start_limited("--nofile=80", "--consul-config-dir", directory)
+        agent = self.start_limited("--nofile=80", "--consul-files", directory)
         agent.signal(signal.SIGSTOP)
         time.sleep(1.1)
         agent.signal(signal.SIGCONT)

@@ -11,7 +11,7 @@ class Owner(unittest.TestCase):
     def setUpClass(cls):
         cls.agents = cls.enterClassContext(_agents.Agents())
         cls.one = cls.agents.start("--name", "one", "--tag", "role=cache")
-        cls.two = cls.agents.start("--name", "two", "--tag", "role=cache", "--tag", "service=web", join=cls.one)
+        cls.two = cls.agents.start("--name", "two", "--tag", "role=cache", "--service", "web:80", join=cls.one)
         cls.three = cls.agents.start("--name", "three", "--tag", "weight=0", "--tag", "role=idle", join=cls.one)
         cls.all = (cls.one, cls.two, cls.three)
         until(lambda: all(cls.knows_all(agent) for agent in cls.all), *cls.all)

@@ -33,7 +33,7 @@ class Sharing(Case):
         self.assertEqual(first.run("drain", "--all")[0], 0)
         link = self.agents.folder / "link"
         link.symlink_to(".")
-        second = self.agents.start("--snapshot", link / "snapshot", "--lead", "--quorum", "1")
+        second = self.agents.start("--snapshot", link / "snapshot", "--election", "db quorum=1")
         self.assertRegex(second.text(), "error .* another agent uses the file")
         self.assertEqual(instances(second), {})
         self.assertNotIn("maintenance", second.text())

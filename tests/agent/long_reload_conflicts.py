@@ -24,7 +24,7 @@ class Case(_registration.Case):
         super().setUp()
         self.config, self.directory = self.agents.folder / "agent.conf", self.agents.folder / "consul.d"
         self.directory.mkdir()
-        self.flags = "--config", self.config, "--consul-config-dir", self.directory
+        self.flags = "--config", self.config, "--consul-files", self.directory
         self.write()
 
     def write(self, *lines, services=()):
@@ -277,7 +277,7 @@ class SameInstance(Case):
     def test_an_inactive_registration_does_not_take_the_place_of_one_in_use(self):
         def prepare(agent):
             self.register(agent, "web:127.0.0.1:1")
-            self.write("tag service=web", "tag port=1")
+            self.write("service web:1")
             self.reload(agent)
             self.write("service web:127.0.0.1:1 id=web:127.0.0.1:1")
             self.reload(agent)

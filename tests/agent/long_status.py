@@ -386,9 +386,9 @@ class Status(unittest.TestCase):
     def test_consuls_directory_has_findings_for_skipped_and_for_rejected_files(self):
         folder = self.agents.folder / "consul.d"
         folder.mkdir()
-        (folder / "web.hcl").write_text('service { name = "web" }\n')
+        (folder / "web.hcl").write_text('service { name = "web" }\nwatches = [{ type = "nodes" }]\n')
         api = "--consul-api", "127.0.0.1:0", *_consul_api.EVERYTHING
-        agent = self.start("web-1", "--consul-config-dir", folder, *api)
+        agent = self.start("web-1", "--consul-files", folder, *api)
         until_notice(agent, "definitions-skipped", "web.hcl")
         (folder / "web.hcl").rename(folder / "web.json")
         _consul_api.ask(agent, "agent/reload", "PUT")

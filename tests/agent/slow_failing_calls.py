@@ -279,14 +279,13 @@ class Steps(Site):
         self.sweep(step)
 
     def test_leader(self):
-        """The unnamed election, because its leader waits for its start instead of backing off."""
-        handler = f"on leader={self.folder}/record"
+        handler = f"on leader:db={self.folder}/record"
 
         def last_role():
             return re.findall(r"SELKIE_IS_LEADER=(\w+)", (self.folder / "ran").read_text())[-1:]
 
         def step(number):
-            for lines, role in (("lead", handler), "yes"), ((handler,), "no"):
+            for lines, role in (("election db quorum=1", handler), "yes"), ((handler,), "no"):
                 self.without_faults(lambda lines=lines: self.reload(number, *lines))
                 until(lambda role=role: last_role() == [role], self.agent)
 

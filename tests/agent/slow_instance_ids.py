@@ -155,8 +155,8 @@ class Sharing(Case):
 
     def test_tags_elections_and_maintenance_have_room_beside_many_services(self):
         services = ",".join(f"service-number-{i}:80" for i in range(100))
-        flags = "--service", services, "--tag", "note=" + "x" * 300, "--election", "a service=service-number-0"
-        agent = self.start(*flags)
+        flags = "--service", services, "--tag", "note=" + "x" * 300
+        agent = self.start(*flags, "--election", "a quorum=1 service=service-number-0")
         self.assertEqual(len(instances(agent)), 100)
         self.succeed(agent, "drain", "--all", "--reason", "x" * 100)
         self.assertEqual(set(instances(agent).values()), {"draining"})

@@ -237,8 +237,9 @@ class Revoke(CertifiedCase):
         self.assertEqual(agent.run("info")[2], "")
 
     def test_a_new_credential_brings_back_the_registrations_of_a_revoked_agent(self):
-        flags = ("--snapshot", self.folder / "web.snapshot")
-        web = self.start("web-1", "service:web,store-read", *flags, join=self.ops)
+        flags = ("--snapshot", self.folder / "web.snapshot", "--election", "db quorum=2")
+        rights = "service:web,store-read,vote:db"
+        web = self.start("web-1", rights, *flags, join=self.ops)
         until_joined(self.ops, web)
         self.succeed(web.run("register", "web:80", "--service-tag", "traefik.enable=true"))
         self.succeed(web.run("register", "web:db.example:81"))
@@ -258,7 +259,7 @@ class Revoke(CertifiedCase):
         web.exit_code()
         self.assertEqual(watch.communicate(timeout=DEADLINE), (b"", b"selkie kv: the agent exited\n"))
         web = self.start("web-1", None, *flags, join=self.ops)
-        for command in "leader", "kv get flag", "kv list", "kv export", "services", "owner key":
+        for command in "leader db", "kv get flag", "kv list", "kv export", "services", "owner key":
             with self.subTest(command):
                 began = time.monotonic()
                 self.refuse(web.run(*command.split()), "the credential of this member is revoked")
@@ -267,7 +268,7 @@ class Revoke(CertifiedCase):
         self.succeed(web.run("kv", "list", "--stale"))
         self.succeed(web.run("services", "--stale"))
         self.assertIn("cannot restore the registration web:80", web.text())
-        self.succeed(install(web, self.authority.text("web-1", "service:web,store-read")))
+        self.succeed(install(web, self.authority.text("web-1", rights)))
         self.assertIn("restored the registration web:80", web.text())
         self.ops.until_prints("traefik.enable=true", "services", "--json")
         self.assertRegex(self.succeed(web.run("services")), "draining .*:81")

@@ -14,7 +14,7 @@ class Api(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.agents = cls.enterClassContext(_agents.Agents())
-        cls.agent = cls.agents.start("--name", "one")
+        cls.agent = cls.agents.start("--name", "one", "--election", "db quorum=2")
 
     def connect(self):
         connection = self.enterContext(socket.socket(socket.AF_UNIX))
@@ -66,9 +66,9 @@ class Api(unittest.TestCase):
             ("POST", "/v1/join", b'{"seeds": [1]}', 400, "a name or address is expected"),
             ("POST", "/v1/join", b'{"seeds": ["a b:c"]}', 400, "a seed is not host"),
             ("POST", "/v1/join", json.dumps({"seeds": long_names}).encode(), 400, "too many seeds"),
-            ("POST", "/v1/raise-term", b'{"term": "7"}', 400, '"term" is expected'),
-            ("POST", "/v1/raise-term", b'{"term": -1}', 400, '"term" is expected'),
-            ("POST", "/v1/raise-term", b'{"term": 9000000000000001}', 400, '"term" is expected'),
+            ("POST", "/v1/raise-term", b'{"election": "db", "term": "7"}', 400, '"term" is expected'),
+            ("POST", "/v1/raise-term", b'{"election": "db", "term": -1}', 400, '"term" is expected'),
+            ("POST", "/v1/raise-term", b'{"election": "db", "term": 9000000000000001}', 400, '"term" is expected'),
             ("POST", "/v1/force-leave", b"{}", 400, '"address" is expected'),
             ("POST", "/v1/force-leave", b'{"address": "127.0.0.1:1"}', 400, "there is no member 127.0.0.1:1"),
             ("PATCH", "/v1/tags", b'{"a": 1}', 400, 'the tag "a" is not valid'),

@@ -82,7 +82,7 @@ class Checks(unittest.TestCase):
 
     def test_a_service_fails_until_its_first_check_passed(self):
         check = self.program("check", '#!/bin/sh\nuntil [ -e "$0.good" ]; do sleep 0.05; done\n')
-        agent = self.agents.start("--tag", "service=web", "--check", f"web={check}")
+        agent = self.agents.start("--service", "web:80", "--check", f"web={check}")
         self.assertEqual(states(agent), {"web": "failing"})
         self.assertEqual(reasons(agent), {"web": "not checked yet"})
         pathlib.Path(f"{check}.good").touch()

@@ -344,10 +344,10 @@ class Validate(Files):
         agent = self.agents.start("--http", "127.0.0.1:0")
         http = until(lambda: re.search(r"http://(\S+)", agent.text()), agent)[1]
         touch = f"touch {self.directory}/ran"
-        lines = [f"bind {agent.address}", f"socket {agent.socket}", f"http {http}", "lead"]
+        lines = [f"bind {agent.address}", f"socket {agent.socket}", f"http {http}", "election db quorum=1"]
         lines += [f"kv-file {self.directory}/kv"]
         lines += [f"snapshot {self.directory}/snapshot", "join 127.0.0.1:%d" % listener.getsockname()[1]]
-        lines += [f"join exec:{touch}", "service web:80", f"check web={touch}", f"on *,service,leader={touch}"]
+        lines += [f"join exec:{touch}", "service web:80", f"check web={touch}", f"on *,service,leader:db={touch}"]
         self.assertEqual(self.validate(self.write("a.conf", *lines)), (0, ""))
         self.assertRaises(BlockingIOError, listener.recv, 1)
         self.assertEqual(list(self.directory.iterdir()), [])

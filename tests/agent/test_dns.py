@@ -16,17 +16,20 @@ from _dns_case import WEB, response
 
 class Dns(_dns_case.Case):
     def test_members_come_and_go(self):
-        agent, address = self.start("--name", "one", *WEB)
+        agent, address = self.start("--name", "one")
+        self.assertEqual(agent.run("register", "web:8080")[0], 0)
         self.assertIn(f"serving DNS for the domain selkie at {address}\n", agent.text())
         self.assertEqual(_dns.ask(address, "web.service.selkie"), ("NOERROR", 1))
-        other = self.agents.start("--profile", "local", "--name", "two", *WEB, join=agent)
+        other = self.agents.start("--profile", "local", "--name", "two", join=agent)
+        self.assertEqual(other.run("register", "web:8080")[0], 0)
         until(lambda: _dns.ask(address, "_web._tcp.service.selkie", _dns.SRV) == ("NOERROR", 2), agent, other)
         self.assertEqual(_dns.ask(address, "two.node.selkie"), ("NOERROR", 1))
-        other.run("tags", "delete", "service")
+        other.run("deregister", "web")
         until(lambda: _dns.ask(address, "_web._tcp.service.selkie", _dns.SRV) == ("NOERROR", 1), agent, other)
         other.signal(signal.SIGKILL)
         until(lambda: _dns.ask(address, "two.node.selkie") == ("NXDOMAIN", 0), agent)
-        agent.run("tags", "set", "service=db")
+        agent.run("register", "db:5432")
+        agent.run("deregister", "web")
         self.assertEqual(_dns.ask(address, "db.service.selkie"), ("NOERROR", 1))
         self.assertEqual(_dns.ask(address, "web.service.selkie"), ("NXDOMAIN", 0))
 

@@ -39,8 +39,8 @@ class Instances(_dns_case.Case):
     def test_the_name_of_an_election_follows_its_leader(self):
         agent, address = self.start("--dns-ttl", "30s")
         self.assertEqual(_dns.ask(address, "db.leader.selkie"), ("NXDOMAIN", 0))
-        flags = "--profile", "local", "--service", "redis:10.1.0.2:6379", "--election", "db service=redis"
-        leader = self.agents.start(*flags, "--election", "cron", join=agent)
+        flags = "--profile", "local", "--service", "redis:10.1.0.2:6379", "--election", "db quorum=1 service=redis"
+        leader = self.agents.start(*flags, "--election", "cron quorum=1", join=agent)
         until(lambda: _dns.ask(address, "db.leader.selkie") == ("NOERROR", 1), agent, leader)
         self.assertIn(struct.pack(">IH4B", 0, 4, 10, 1, 0, 2), response(address, "db.leader.selkie"))
         self.assertIn(struct.pack(">H", 6379) + b"\x080a010002", response(address, "db.leader.selkie", _dns.SRV))

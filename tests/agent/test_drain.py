@@ -121,17 +121,17 @@ class Snapshot(Case):
         self.assertEqual(instances(agent), {"shop-0": "draining", "shop-1": "passing"})
 
     def test_the_registrations_decide_if_the_snapshot_is_older(self):
-        flags = (*WEB, "--tag", "service=tagged", "--tag", "port=2")
+        flags = (*WEB, "--service", "api:2")
         agent = self.start(*flags)
         self.register(agent, "db:1")
         for command, state in ("drain", "draining"), ("undrain", "passing"):
             until(lambda: self.snapshot.exists() and not info(agent)["snapshot"]["writing"], agent)
             older = self.snapshot.read_bytes()
-            self.assertEqual(agent.run(command, "web", "db", "tagged")[0], 0)
+            self.assertEqual(agent.run(command, "web", "db", "api")[0], 0)
             stop(agent)
             self.snapshot.write_bytes(older)
             agent = self.start(*flags)
-            self.assertEqual(instances(agent), dict.fromkeys(("web:80", "db:1", "tagged:2"), state))
+            self.assertEqual(instances(agent), dict.fromkeys(("web:80", "db:1", "api:2"), state))
 
     def test_a_service_that_was_added_to_the_tags_keeps_its_drain(self):
         for state in "passing", "draining":
@@ -144,12 +144,12 @@ class Snapshot(Case):
     def test_another_file_at_its_path_is_never_overwritten(self):
         for content in (_selkie.run("keygen")[1].encode(), b"selkie\n", 2**21 * b"x"):
             self.snapshot.write_bytes(content)
-            agent = self.start(*WEB, "--lead", "--quorum", "1")
+            agent = self.start(*WEB, "--election", "db quorum=1")
             self.assertRegex(agent.text(), "error .* is not a snapshot")
             self.assertIn("cannot write its snapshot: the file is not a snapshot", agent.run("drain", "web")[2])
             self.assertRegex(agent.run("stats", "--prometheus")[1], r"(?m)^selkie_snapshot_errors_total [1-9]")
             if len(content) > 2**20:  # a vote waits for the snapshot
-                until(lambda: agent.run("leader")[0] == 0, agent)
+                until(lambda: agent.run("leader", "db")[0] == 0, agent)
             stop(agent)
             self.assertTrue(self.snapshot.read_bytes() == content)
 

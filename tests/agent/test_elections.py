@@ -1,4 +1,4 @@
-"""Named elections: their settings, handlers, health, handovers, and how they are shown."""
+"""Elections: their settings, handlers, health, handovers, and how they are shown."""
 
 import json
 import signal
@@ -91,7 +91,7 @@ class Witness(Case):
 
 
 class FreePort(Case):
-    def test_a_voter_with_a_quorum_warns_once(self):
+    def test_a_voter_warns_once(self):
         flags = ("--profile", "local", "--election", "db quorum=1", "--election", "mail quorum=1")
         free, fixed = self.agents.start(*flags, bind="127.0.0.1:0"), self.agents.start(*flags)
         for member in free, fixed:
@@ -109,10 +109,10 @@ class FreePort(Case):
 
 class Names(Case):
     def test_each_election_has_its_own_leader_and_handlers(self):
-        first = self.start("m1", "election DB", "election cache", "lead")
+        first = self.start("m1", "election DB quorum=1", "election cache quorum=1")
         self.wait_for("m1 db start")
-        second = self.start("m2", "election jobs", on="leader")
-        table = r"\(unnamed\) +m1 .*\ncache +m1 .* observer\ndb +m1 .*\njobs +m2 .* leader\n"
+        second = self.start("m2", "election jobs quorum=1", on="leader:mail")
+        table = r"\ncache +m1 .* observer\ndb +m1 .*\njobs +m2 .* leader\n"
         second.until_prints(table, "leader", "--all")
         self.assertEqual(self.runs(), ["m1 db start"])
         term = second.json("leader", "db")["leader"]["term"]
@@ -121,7 +121,7 @@ class Names(Case):
         events = map(json.loads, second.run("monitor", "--json", "--last", 99, "leader:db")[1].splitlines())
         self.assertEqual([(event["election"], event["term"]) for event in events], [("db", term)])
         self.assertIn(" leader:jobs m2 ", second.run("monitor", "--last", 99)[1])
-        self.assertNotIn("leader:", second.run("monitor", "--last", 99, "leader")[1])
+        self.assertEqual(second.run("monitor", "--last", 99, "leader:mail")[1], "")
         metrics = second.run("stats", "--prometheus")[1].splitlines()
         for line in ('leader{election="jobs"} 1', 'leader{election="db"} 0', f'term{{election="db"}} {term}'):
             self.assertIn(f"selkie_election_{line}", metrics)
@@ -134,17 +134,18 @@ class Names(Case):
         self.refused(second, ["db", "--transfer"], "there is no other candidate")
         self.refused(second, ["db", "--transfer", "m2"], 'm2 is not a live candidate: its state in this')
         self.refused(first, ["db", "--transfer", "m2"], "m2 is not a live candidate: it does not vote, ")
-        self.refused(second, ["--transfer", "db"], "is an election, not a member: use `selkie leader db")
         self.refused(second, ["db", "--transfer", "m9"], 'there is no live member "m9"')
         self.refused(second, ["db", "--all"], "use only one of", status=2)
 
 
 class Handover(Case):
     def test_the_old_handler_finishes_first_whatever_ends_the_term(self):
-        first = self.start("m1", "election db service=db", "service db:1")
+        first = self.start("m1", "election db quorum=2 service=db", "service db:1")
+        second = self.start("m2", "election db quorum=2 witness")
         self.wait_for("m1 db start")
-        second = self.start("m2", "election db priority=9")
-        third = self.start("m3", "election db priority=1")
+        self.configure("m2", "election db quorum=2 priority=9")
+        self.assertEqual(second.run("reload")[0], 0)
+        third = self.start("m3", "election db quorum=2 priority=1")
         self.wait_for_candidates(3, first, second, third)
         self.assertEqual(self.runs(), ["m1 db start"])  # priority unseats nobody
         for name in ("m1", "m2", "m3"):

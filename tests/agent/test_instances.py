@@ -274,11 +274,11 @@ class Instances(unittest.TestCase):
             self.assertEqual(agent.run("register", instance)[0], 0)
         expected = {"web:80": "failing", "web:81": "passing", "api:1": "passing"}
         until(lambda: states(agent) == expected, agent)
-        config.write_text("tag service=db\n")
+        config.write_text("service db:1\n")
         self.assertEqual(agent.run("reload")[0], 0)
-        self.assertIn("would replace the service in this member's tags", agent.run("register", "db:1")[2])
+        self.assertIn("in the settings", agent.run("register", "db:1")[2])
         origins = {name: one["origin"] for name, one in instances(agent).items()}
-        self.assertEqual(origins, {"db": "settings", "web:81": "registration", "api:1": "registration"})
+        self.assertEqual(origins, {"db:1": "settings", "web:81": "registration", "api:1": "registration"})
         self.assertEqual(agent.run("drain", "--all", "--reason", "new disk")[0], 0)
         self.assertRegex(agent.run("services")[1], r"api +draining .* maintenance: new disk\n")
 

@@ -18,7 +18,7 @@ def job_owners(agent):
 
 
 def leader(agent):
-    return (request(agent, "GET", "leader")[1]["leader"] or {}).get("name")
+    return (agent.leader_of("db") or {}).get("name")
 
 
 def set_maintenance(agent, enabled, **fields):
@@ -102,7 +102,7 @@ class Maintenance(unittest.TestCase):
         self.assertIsNone(member(self.start("a", *flags), "a")["maintenance"])
 
     def test_the_leader_steps_down_and_still_votes(self):
-        flags = ("--lead", "--quorum", "2")
+        flags = ("--election", "db quorum=2")
         agents = {"a": self.start("a", *flags)}
         agents["b"] = self.start("b", *flags, join=agents["a"])
         first = until(lambda: next((name for name, agent in agents.items() if leader(agent) == name), None))
@@ -116,8 +116,8 @@ class Maintenance(unittest.TestCase):
 
     def test_drain_waits_until_the_leader_has_stopped_its_work(self):
         busy = self.agents.folder / "busy"
-        handler = f"leader=sh -c 'while test -e {busy}; do sleep 0.1; done'"
-        a = self.start("a", "--lead", "--on", handler)
+        handler = f"leader:db=sh -c 'while test -e {busy}; do sleep 0.1; done'"
+        a = self.start("a", "--election", "db quorum=1", "--on", handler)
         until(lambda: leader(a) == "a", a)
         busy.touch()
         code, _, err = a.run("drain", "--all", "--timeout", "300ms")

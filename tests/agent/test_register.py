@@ -128,8 +128,9 @@ class Registering(Case):
 
     def test_a_leaving_agent_asks_for_a_retry(self):
         busy = self.agents.folder / "busy"  # keeps the leader's handler running, for which the agent waits
-        agent = self.start("--lead", "--on", f"leader=sh -c 'while test -e {busy}; do sleep 0.1; done'")
-        until(lambda: request(agent, "GET", "leader")[1]["leader"], agent)
+        handler = f"leader:db=sh -c 'while test -e {busy}; do sleep 0.1; done'"
+        agent = self.start("--election", "db quorum=1", "--on", handler)
+        until(lambda: agent.leader_of("db"), agent)
         self.register(agent, "kept:1")
         busy.touch()
         agent.process.terminate()

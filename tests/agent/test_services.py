@@ -23,7 +23,7 @@ class Services(unittest.TestCase):
         self.agents = self.enterContext(_agents.Agents())
 
     def test_all_members_know_the_services_of_one(self):
-        flags = ("--service", "web:8080", "--service", "metrics:9100, api:80", "--tag", "service=db", "--tag", "port=1")
+        flags = ("--service", "web:8080", "--service", "metrics:9100, api:80", "--service", "db:1")
         first = self.agents.start("--name", "one", *flags)
         second = self.agents.start("--name", "two", join=first)
         all_passing = {"web:8080 passing", "metrics:9100 passing", "api:80 passing", "db:1 passing"}
@@ -83,16 +83,16 @@ class Services(unittest.TestCase):
         self.assertIn("did you mean passing?", first.run("services", "--state", "pasing")[2])
 
     def test_all_members_know_a_drained_service_when_the_command_returns(self):
-        first = self.agents.start("--name", "one", "--tag", "service=web", "--service", "db:1")
+        first = self.agents.start("--name", "one", "--service", "web:80", "--service", "db:1")
         others = [self.agents.start(join=first) for _ in range(4)]
-        until(lambda: all(services(other) == {"web:None passing", "db:1 passing"} for other in others), *others)
+        until(lambda: all(services(other) == {"web:80 passing", "db:1 passing"} for other in others), *others)
         for _ in range(3):
             self.assertEqual(first.run("drain", "web", "DB")[:2], (0, ""))
             for other in others:
-                self.assertEqual(services(other), {"web:None draining", "db:1 draining"})
+                self.assertEqual(services(other), {"web:80 draining", "db:1 draining"})
             self.assertEqual(first.run("undrain", "web", "db"), (0, "", ""))
             for other in others:
-                self.assertEqual(services(other), {"web:None passing", "db:1 passing"})
+                self.assertEqual(services(other), {"web:80 passing", "db:1 passing"})
         code, out, err = first.run("drain", "wep")
         self.assertEqual((code, out), (1, ""))
         self.assertEqual(err, 'selkie drain: this member has no service "wep": did you mean web?\n')
@@ -130,18 +130,18 @@ class Services(unittest.TestCase):
         config.write_text("name one\nservice web:80\nservice old:1\n")
         agent = self.agents.start("--config", config)
         self.assertEqual(agent.run("drain", "web")[:2], (0, ""))
-        config.write_text("name one\nservice web:81, new:2\ntag service=api\n")
+        config.write_text("name one\nservice web:81, new:2\nservice api:3\n")
         self.assertEqual(agent.run("reload"), (0, "", ""))
-        changed = {"web:81 draining", "new:2 passing", "api:None passing"}
+        changed = {"web:81 draining", "new:2 passing", "api:3 passing"}
         self.assertEqual(services(agent), changed)
         config.write_text("name one\nservice web:82\ntag large=" + "x" * 985 + "\n")
         code, out, err = agent.run("reload")
         self.assertEqual((code, out), (1, ""))
         self.assertIn("the limit is 1,000", err)
         self.assertEqual(services(agent), changed)
-        config.write_text("name one\ntag service=web\n")
+        config.write_text("name one\nservice web:80\n")
         self.assertEqual(agent.run("reload"), (0, "", ""))
-        self.assertEqual(services(agent), {"web:None draining"})
+        self.assertEqual(services(agent), {"web:80 draining"})
 
     def test_metrics_have_the_services_of_the_member(self):
         agent = self.agents.start("--service", "web:80,db:1")

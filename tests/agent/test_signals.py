@@ -32,7 +32,7 @@ class Starting(Case):
         """The agent waits for the snapshot of a predecessor, whose service is still stopping."""
         handler = self.script('[ "$SELKIE_IS_LEADER" = yes ] && touch led || [ ! -e led ] || hold')
         snapshot = ("--snapshot", self.folder / "snapshot")
-        old = self.agents.start(*snapshot, "--lead", "--on", f"leader={handler}")
+        old = self.agents.start(*snapshot, "--election", "db quorum=1", "--on", f"leader:db={handler}")
         until((self.folder / "led").exists, old)
         old.signal(signal.SIGTERM)
         self.until_held()
@@ -68,7 +68,7 @@ class Stopping(Case):
 
     def test_the_first_sigterm_after_a_leave_lets_the_service_stop(self):
         handler = self.script('[ "$SELKIE_IS_LEADER" = yes ] && touch runs || [ ! -e runs ] || { hold; rm runs; }')
-        agent = self.agents.start("--lead", "--on", f"leader={handler}")
+        agent = self.agents.start("--election", "db quorum=1", "--on", f"leader:db={handler}")
         until((self.folder / "runs").exists, agent)
         leave = self.enterContext(subprocess.Popen([_agents._selkie.SELKIE, "leave", "--socket", agent.socket]))
         self.addCleanup(leave.kill)
@@ -83,7 +83,7 @@ class Stopping(Case):
         (directory := self.folder / "consul.d").mkdir(mode=0o700)
         (directory / "disk.json").touch(mode=0o600)
         (directory / "disk.json").write_text('{"check": {"name": "disk", "args": ["true"], "interval": "10s"}}')
-        agent = self.agents.start("--consul-config-dir", directory)
+        agent = self.agents.start("--consul-files", directory)
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
         self.assertNotIn("selkie agent:", agent.text())

@@ -34,7 +34,7 @@ def timeout_s(program, environment):
 DEADLINE = timeout_s(sys.argv[0], os.environ)
 SANITIZER_REPORT = re.compile(r"==ERROR: |WARNING: ThreadSanitizer|: runtime error: ")
 LINES = 200  # of each log, if a test fails
-ROUTES = {"info": "agent", "leader": "leader", "members": "members"}  # commands whose JSON is the response of a route
+ROUTES = {"info": "agent", "members": "members"}  # commands whose JSON is the response of a route
 
 
 class Connection(http.client.HTTPConnection):
@@ -109,6 +109,13 @@ class Agent:
         if code != 0:
             raise AssertionError(f"selkie {command}: exit code {code}: {err}")
         return json.loads(out)
+
+    def leader_of(self, election):
+        """The leader as this agent knows it, or None, also if it knows no voter."""
+        status, response = request(self, "GET", f"leader?election={election}")
+        if status not in (200, 404):
+            raise AssertionError(f"GET leader: status {status}: {response}")
+        return response.get("leader")
 
     def is_listening(self):
         with contextlib.suppress(OSError):

@@ -8,7 +8,7 @@ from _network import _agents
 
 def leader_of(member):
     """Its name, and its term. None: there is none."""
-    leader = member.json("leader")["leader"]
+    leader = member.leader_of("db")
     return leader and (leader["name"], leader["term"])
 
 
@@ -32,7 +32,8 @@ class Leader(unittest.TestCase):
         network = self.enterContext(_network.Network())
         for number in range(1, 6):
             host = network.add_host(f"10.0.0.{number}/24")
-            network.start_member(host, "--lead", "--quorum", "3", "--join", "10.0.0.1,10.0.0.2", "--name", host)
+            flags = ("--election", "db quorum=3", "--join", "10.0.0.1,10.0.0.2")
+            network.start_member(host, *flags, "--name", host)
         members = network.members
         name, term = agree(members)
         first = next(member for member in members if member.namespace == name)
@@ -44,7 +45,7 @@ class Leader(unittest.TestCase):
         second, later = agree(larger, term)
         chosen = next(member for member in larger if member.namespace == second)
         self.assertLess(last(first, "there is no leader"), last(chosen, f"leads, term {later}"))
-        _agents.until(lambda: "2 candidates are alive, and the quorum is 3" in first.run("leader")[2], first)
+        _agents.until(lambda: "2 candidates are alive, and the quorum is 3" in first.run("leader", "db")[2], first)
 
         network.filter()
         self.assertEqual(agree(members), (second, later))

@@ -35,11 +35,11 @@ class Bursts(unittest.TestCase):
         for number in (1, 2, 3):
             host = network.add_host(f"10.0.0.{number}/24")
             file = network.agents.folder / f"{host}.kv"
-            network.start_member(host, "--join", "10.0.0.1", "--lead", "--quorum", "2", "--kv-file", file)
+            network.start_member(host, "--join", "10.0.0.1", "--election", "db quorum=2", "--kv-file", file)
         network.agree("all joined")
 
         def own_term(agent):
-            leader = request(agent, "GET", "leader")[1]["leader"]
+            leader = agent.leader_of("db")
             return leader and leader["self"] and leader["term"]
 
         leader = _agents.until(lambda: next(filter(own_term, network.members), None))

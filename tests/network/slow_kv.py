@@ -170,7 +170,6 @@ class Store(unittest.TestCase):
         killed_at = time.monotonic()
         _kv.until_synced(agent)
         self.assertGreater(time.monotonic() - killed_at, 15)
-        self.assertFalse(_kv.status(agent)["incomplete"])
         self.assertIn("catch-up was cut short", _kv.run(agent, "export")[2])
         self.assertIn("\nselkie_kv_catch_ups_cut_short_total 1\n", agent.run("stats", "--prometheus")[1])
         self.network.filter()

@@ -15,8 +15,8 @@ HANDLER = '#!/bin/sh\n[ "$SELKIE_IS_LEADER" = no ] || echo "$SELKIE_SELF_NAME $S
 @unittest.skipUnless(os.access(TUN, os.R_OK | os.W_OK), f"{TUN} is missing")
 class Kills(unittest.TestCase):
     def start(self, host):
-        flags = ("--lead", "--quorum", "2", "--join", "10.0.0.1,10.0.0.2,10.0.0.3")
-        return self.network.start_member(host, *flags, "--on", f"leader={self.handler} {self.starts}", name=host)
+        flags = ("--election", "db quorum=2", "--join", "10.0.0.1,10.0.0.2,10.0.0.3")
+        return self.network.start_member(host, *flags, "--on", f"leader:db={self.handler} {self.starts}", name=host)
 
     def leaders(self):
         """Name and term of each run of the handler that got `yes`."""

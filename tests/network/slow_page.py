@@ -82,7 +82,7 @@ class Services(unittest.TestCase):
             return agents.start("--name", name, "--tag", f"role={name[:-2]}", "--check-every", "1s", *flags, **options)
 
         web, db = ("--service", "web:8080"), ("--service", "db:5432", "--election", "db quorum=2 service=db")
-        first = start("web-1", "--http", "127.0.0.1:0", "--lead", "--tag", "a=rare", *web)
+        first = start("web-1", "--http", "127.0.0.1:0", "--election", "cron quorum=1", "--tag", "a=rare", *web)
         start("web-2", *web, "--check", f"web={check}", "--service", "cache:6379", join=first)
         third = start("web-3", "--service", "web:8081 tag=canary", join=first)
         databases = [start(f"db-{number}", *db, join=first) for number in (1, 2)]

@@ -1,6 +1,6 @@
 """Three machines are upgraded from the previous release, one after the other, and then rolled back.
 
-Each machine runs an agent that can lead, and program/worker.c, which sends messages and events all the time. Both
+Each machine runs an agent that votes, and program/worker.c, which sends messages and events all the time. Both
 restart with the snapshot that the other version wrote. The test checks that:
 
 - there is one leader throughout, apart from a short handover when the leader itself restarts, and terms rise
@@ -62,10 +62,10 @@ class Boot:
         self.notifications, self.output = folder / f"{self.name}.monitor", folder / f"{self.name}.out"
         self.children = []
 
-    def start(self, quorum):
-        flags = (*self.flags, "--lead", *(("--quorum", quorum) if quorum else ()))
+    def start(self):
+        flags = (*self.flags, "--election", "db quorum=2")
         self.agent = self.network.start_member(self.host, *flags, name=self.name, program=self.version.selkie)
-        self.spawn(self.notifications, *self.command("monitor", "--json", "--last", 1000, "--follow", "leader"))
+        self.spawn(self.notifications, *self.command("monitor", "--json", "--last", 1000, "--follow", "leader:db"))
         snapshot = self.network.agents.folder / f"{self.host}.worker"
         worker = (self.version.worker, f"worker-{self.name}", self.network.key, snapshot, SEEDS)
         self.worker = self.spawn(self.output, "nsenter", f"--net=/run/netns/{self.host}", *worker)
@@ -141,7 +141,7 @@ class RollingUpgrade(unittest.TestCase):
     def start(self, host, version):
         boot = Boot(self.network, host, version)
         self.addCleanup(boot.kill)
-        boot.start(self.quorum)
+        boot.start()
         self.boots.append(boot)
         self.running.append(boot)
         return boot
@@ -166,7 +166,7 @@ class RollingUpgrade(unittest.TestCase):
                 self.assertEqual(len(addresses), 1, f"owners of {job} {flags}")
 
     def leader(self):
-        name = self.running[0].agent.json("leader")["leader"]["name"]
+        name = self.running[0].agent.leader_of("db")["name"]
         return next(boot for boot in self.running if boot.name == name)
 
     def replace(self, boot, version):
@@ -187,8 +187,7 @@ class RollingUpgrade(unittest.TestCase):
             leader = self.leader()
             self.replace(next((boot for boot in waiting if (boot is leader) == is_leader_first), waiting[0]), version)
 
-    def upgrade_and_roll_back(self, quorum, is_leader_first):
-        self.quorum = quorum
+    def upgrade_and_roll_back(self, is_leader_first):
         for number in (1, 2, 3):
             self.start(self.network.add_host(f"10.0.0.{number}/24"), PREVIOUS)
         self.until_agreed()
@@ -201,7 +200,7 @@ class RollingUpgrade(unittest.TestCase):
         for boot in self.running:
             boot.worker.send_signal(signal.SIGUSR2)
         time.sleep(5)  # for the last messages and events, and for duplicates
-        print(f"\nquorum {quorum}, the leader {'first' if is_leader_first else 'last'}:")
+        print(f"\nthe leader {'first' if is_leader_first else 'last'}:")
         for check in (self.check_leaders, self.check_messages, self.check_events):
             with self.subTest(check.__name__):
                 check()
@@ -274,17 +273,11 @@ class RollingUpgrade(unittest.TestCase):
 
     # ---- The cases ----
 
-    def test_with_a_quorum_and_the_leader_first(self):
-        self.upgrade_and_roll_back(quorum=2, is_leader_first=True)
+    def test_with_the_leader_first(self):
+        self.upgrade_and_roll_back(is_leader_first=True)
 
-    def test_with_a_quorum_and_the_leader_last(self):
-        self.upgrade_and_roll_back(quorum=2, is_leader_first=False)
-
-    def test_without_a_quorum_and_the_leader_first(self):
-        self.upgrade_and_roll_back(quorum=0, is_leader_first=True)
-
-    def test_without_a_quorum_and_the_leader_last(self):
-        self.upgrade_and_roll_back(quorum=0, is_leader_first=False)
+    def test_with_the_leader_last(self):
+        self.upgrade_and_roll_back(is_leader_first=False)
 
 
 if __name__ == "__main__":

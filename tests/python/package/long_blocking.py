@@ -164,7 +164,7 @@ class Blocking(Case):
     def test_stopping_waits_for_the_function_of_the_leader(self):
         cluster, steps = self.start(leave_timeout=SECONDS), []
 
-        @cluster.while_leading("jobs", quorum=0)
+        @cluster.while_leading("jobs", quorum=1)
         def work(term, stop):
             steps.append("start")
             stop.wait()
@@ -180,7 +180,7 @@ class Blocking(Case):
         cluster, terms, may_end = self.start(), [], threading.Event()
         self.addCleanup(may_end.set)
 
-        @cluster.while_leading("jobs", quorum=0, stop_timeout=0.05)
+        @cluster.while_leading("jobs", quorum=1, stop_timeout=0.05)
         def work(term, stop):
             terms.append(term)
             may_end.wait(SECONDS)

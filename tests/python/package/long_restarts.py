@@ -29,7 +29,7 @@ class Program:
         self.cluster.on_query("query")(handler_of("query"))
         self.cluster.on_event("event")(handler_of("event"))
         self.cluster.on(selkie.Lost)(handler_of("lost"))
-        self.cluster.while_leading("jobs", quorum=0)(lead)
+        self.cluster.while_leading("jobs", quorum=1)(lead)
 
     def begin_life(self):
         self.calls.clear()

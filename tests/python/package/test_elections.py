@@ -42,10 +42,12 @@ class Elections(Case):
 
     async def test_the_old_task_ends_before_the_next_begins(self):
         first, second = await self.start_two(leave_timeout=SECONDS)
-        self.lead(first, "first", quorum=0, priority=9)
-        await until(lambda: self.history)
-        self.lead(second, "second", quorum=0)
-        await until(lambda: first.election("jobs").candidates == 2)
+        witness = await self.start(first, name="witness")
+        witness.join_election("jobs", quorum=2)
+        witness.set_candidate("jobs", False)
+        self.lead(first, "first", quorum=2, priority=9)
+        self.lead(second, "second", quorum=2)
+        await until(lambda: self.history and first.election("jobs").candidates == 2)
         first.transfer_leader("jobs", address_of(second))
         await until(lambda: len(self.history) == 3)
         self.assertEqual([election.name for election in second.elections], ["jobs"])
@@ -95,7 +97,7 @@ class Elections(Case):
 
         for end_term in (step_down, selkie.Cluster.stop):
             cluster = await self.start(leave_timeout=0.1)
-            cluster.while_leading("jobs", quorum=0, stop_timeout=0.1)(work)
+            cluster.while_leading("jobs", quorum=1, stop_timeout=0.1)(work)
             await until(lambda: self.history)
             with self.assertLogs("selkie", "ERROR") as logs:
                 await end_term(cluster)
@@ -106,7 +108,7 @@ class Elections(Case):
     async def test_the_second_cancellation_is_not_lost_if_it_is_due_together_with_a_result(self):
         cluster, loop = await self.start(leave_timeout=0.1), asyncio.get_running_loop()
 
-        @cluster.while_leading("jobs", quorum=0, stop_timeout=0.1)
+        @cluster.while_leading("jobs", quorum=1, stop_timeout=0.1)
         async def work(term):
             self.history.append(asyncio.current_task())
             with contextlib.suppress(asyncio.CancelledError):
@@ -127,7 +129,7 @@ class Elections(Case):
         for stop_timeout, minimum in ((0.01, SECONDS), (SECONDS, 0.01)):
             cluster, steps = await self.start(leave_timeout=SECONDS), []
 
-            @cluster.while_leading("jobs", quorum=0, stop_timeout=stop_timeout)
+            @cluster.while_leading("jobs", quorum=1, stop_timeout=stop_timeout)
             async def work(term):
                 try:
                     steps.append("start")
@@ -148,14 +150,14 @@ class Elections(Case):
             raise OSError("the database is down")
 
         with self.assertLogs("selkie", "ERROR"):
-            cluster.while_leading("jobs", quorum=0)(work)
+            cluster.while_leading("jobs", quorum=1)(work)
             await next_of(cluster, selkie.ElectionChange, lambda change: change.election.leader is not None)
             notification = await next_of(cluster, selkie.ElectionChange, lambda change: change.election.leader is None)
         self.assertIs(notification.election.candidacy, selkie.Candidacy.BACKING_OFF)
 
     async def test_a_member_is_a_candidate_only_while_its_service_passes(self):
         cluster = await self.start()
-        cluster.join_election("db", quorum=0, service="db")
+        cluster.join_election("db", quorum=1, service="db")
         for is_passing, candidacy in ((False, "failing"), (True, "candidate")):
             cluster.set_instance("db", 5432, is_passing=is_passing)
             self.assertIs(cluster.election("db").candidacy, selkie.Candidacy(candidacy))
@@ -167,7 +169,7 @@ class Elections(Case):
 
     async def test_a_wrong_name_fails_the_start(self):
         cluster = self.make()
-        self.lead(cluster, "first", quorum=0, service="not a label")
+        self.lead(cluster, "first", quorum=1, service="not a label")
         with self.fails("INVALID"):
             await cluster.start()
         self.assertIs(cluster.state, selkie.State.LEFT)

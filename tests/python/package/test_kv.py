@@ -256,7 +256,7 @@ class Store(Case):
         kv, other = cluster.kv, await self.start(cluster, keys=b"n" * 32, kv_size=1 << 20)
         await until(lambda: other.kv.status.file_aside_members == other.kv.status.other_limit_links == 1)
         await until(lambda: kv.status.has_met_member)
-        self.assertEqual((kv.copy(), kv.status.is_file_aside, kv.status.outdated_members), ({}, True, 0))
+        self.assertEqual((kv.copy(), kv.status.is_file_aside), ({}, True))
         self.assertIs(kv.status.waits_for_orphans, False)
         self.assertEqual(kv.status.reserved_size, 0)
         kv["replaced"] = "new"

@@ -236,7 +236,8 @@ class Services(Case):
         cluster = await self.start()
         self.assertRaisesRegex(TypeError, "must be a str", cluster.set_tag, None, "a")
         self.assertRaisesRegex(TypeError, "must be a str", cluster.send_event, None)
-        self.assertRaisesRegex(TypeError, "must be a str", cluster.set_service, None, 80)  # deprecated
+        with self.fails("INVALID"):
+            cluster.set_instance(None, 80)
 
     async def test_wrong_instances_are_refused(self):
         cluster = await self.start()

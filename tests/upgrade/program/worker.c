@@ -79,26 +79,27 @@ static int send_round(selkie_node *node, void *ctx) {
     return 0;
 }
 
-static void print_news(const struct selkie_news *news) {
-    if (news->kind == SELKIE_NEWS_MESSAGE) {
-        printf("message %s %" PRIu32 "\n", news->message->name, news->message->number);
-    } else if (news->kind == SELKIE_NEWS_LOST) {
-        printf("lost %" PRIu32 " %s\n", news->message->number, selkie_node_error_name(news->error));
-    } else if (news->kind == SELKIE_NEWS_EVENT) {
-        printf("event %s\n", news->event->name);
-    } else if (news->kind == SELKIE_NEWS_LEADER) {
-        printf("leader %" PRIu64 "\n", news->leader != NULL ? news->leader->term : 0);
+static void print_notification(const struct selkie_thread_notification *notification) {
+    if (notification->kind == SELKIE_THREAD_NOTIFY_MESSAGE) {
+        printf("message %s %" PRIu32 "\n", notification->message->name, notification->message->number);
+    } else if (notification->kind == SELKIE_THREAD_NOTIFY_LOST) {
+        printf("lost %" PRIu32 " %s\n", notification->message->number, selkie_node_error_name(notification->error));
+    } else if (notification->kind == SELKIE_THREAD_NOTIFY_EVENT) {
+        printf("event %s\n", notification->event->name);
+    } else if (notification->kind == SELKIE_THREAD_NOTIFY_ELECTION) {
+        printf("leader %" PRIu64 "\n", notification->election->term);
     } else {
-        printf("log %s\n", news->text);
+        printf("log %s\n", notification->text);
     }
 }
 
-static void handle_news(selkie_thread *thread, uint64_t duration_us) {
+static void handle_notifications(selkie_thread *thread, uint64_t duration_us) {
     struct pollfd ready = {selkie_thread_fd(thread), POLLIN, 0};
     for (uint64_t end = selkie_clock_us() + duration_us; selkie_clock_us() < end;) {
         (void)poll(&ready, 1, 10);
-        for (struct selkie_news *news; (news = selkie_thread_next(thread)) != NULL; selkie_news_free(news)) {
-            print_news(news);
+        for (struct selkie_thread_notification *notification; (notification = selkie_thread_next(thread)) != NULL;
+             selkie_thread_notification_free(notification)) {
+            print_notification(notification);
         }
         (void)fflush(stdout);
     }
@@ -119,7 +120,7 @@ static void print_own_identity(selkie_thread *thread) {
 }
 
 int main(int argc, char **argv) {
-    char complaint[SELKIE_THREAD_COMPLAINT_SIZE];
+    char errmsg[SELKIE_ERRMSG_SIZE];
     const struct sigaction action = {.sa_handler = on_signal};
     if (argc != 5) {
         errx(2, "usage: worker NAME KEY_FILE SNAPSHOT SEEDS");
@@ -137,9 +138,9 @@ int main(int argc, char **argv) {
                                                   .seeds = argv[4],
                                                   .tags = WORKERS "\0",
                                                   .node = &node};
-    selkie_thread *thread = selkie_thread_start(&options, complaint);
-    if (thread == NULL) {
-        errx(1, "%s", complaint);
+    selkie_thread *thread;
+    if (selkie_thread_new(&thread, &options, errmsg) != 0) {
+        errx(1, "%s", errmsg);
     }
     print_own_identity(thread);
     while (!is_stopping) {
@@ -148,10 +149,10 @@ int main(int argc, char **argv) {
             (void)selkie_thread_call(thread, send_round, (void *)members);
             selkie_members_free(members);
         }
-        handle_news(thread, ROUND_US);
+        handle_notifications(thread, ROUND_US);
     }
-    do { /* news of lost messages can only be read before the stop */
-        handle_news(thread, SELKIE_MS(200));
+    do { /* notification of lost messages can only be read before the stop */
+        handle_notifications(thread, SELKIE_MS(200));
     } while (selkie_thread_call(thread, has_unfinished_messages, NULL));
     selkie_thread_stop(thread, SELKIE_S(10));
     return 0;
