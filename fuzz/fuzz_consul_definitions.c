@@ -41,7 +41,7 @@ static void add_to_settings(const struct instance_spec *spec) {
 static void validate_definition(json_t *translated) {
     struct definition definition;
     struct error error = {0};
-    if (definition_read(&definition, translated, &error)) {
+    if (definition_read(&definition, translated, TRUST_OF_CLIENTS, &error)) {
         add_to_settings(&definition.spec);
         instance_spec_free(&definition.spec);
     } else {

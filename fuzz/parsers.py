@@ -223,7 +223,6 @@ EXEMPT = {
     "commands/register.c": "the command's own arguments",
     "agent/registry/file.c": "the agent's own file, with the parsers of jansson, instance.c and definition.c",
     "agent/catalog/saved.c": "the agent's own file, with the parsers of jansson, inet.c and record.c",
-    "agent/registry/numeric_hosts.c": "the agent's own file, with the parsers of jansson and host_port.h",
     "agent/registry/contents.c": "the agent's own file, with the parsers of instance.c and definition.c",
     "agent/catalog/records.c": "a key that record.c has accepted",
     "commands/tags.c": "the command's own arguments",

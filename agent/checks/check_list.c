@@ -79,7 +79,7 @@ bool check_list_add(struct check_list *list, const char *text, struct error *err
         return error_set(error, "\"%.*s\" is not a check: SERVICE=CHECK is expected, as in web=./check-web",
                          redact_length(text), text);
     }
-    if (!target_read(&target, check_target(text), error)) {
+    if (!target_read(&target, check_target(text), error) || !target_validate_host(&target, error)) {
         return false;
     }
     struct check_entry *entry = memory_zeroed(1, sizeof *entry);

@@ -15,8 +15,9 @@ enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 #define CHECK_FOLLOWING_STATUS "200-399"
 #define CHECK_FOLLOWING_WARNING_STATUS "429"
 
-/* Who has written a definition. Only the settings can run programs, and connect to link-local addresses. */
-enum check_trust { TRUST_OF_CLIENTS, TRUST_OF_SETTINGS };
+/* Who has written a definition. Only the settings can run programs, and connect to link-local addresses. A
+ * registration that version 0.14 has stored can have a host such as 127.1, and must stay in DNS after the upgrade. */
+enum check_trust { TRUST_OF_CLIENTS, TRUST_OF_STORED, TRUST_OF_SETTINGS };
 
 /* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
 bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error);

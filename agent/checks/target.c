@@ -41,10 +41,6 @@ static bool read_host(const char *text, struct host_port parts, char host[TARGET
         return error_set(error, "\"%s\" is not a host: a name or an address is expected, as in localhost or [::1]",
                          host);
     }
-    if (host_port_is_mistyped_ip(host, parts.host_length)) {
-        return error_set(
-            error, "\"%s\" is not an IP address: four numbers from 0 to 255 without leading zeros are expected", host);
-    }
     return true;
 }
 
@@ -305,6 +301,15 @@ void target_resolve(struct target *target, const struct target_instance *instanc
 
 const char *target_authority(const struct target *target, char text[TARGET_AUTHORITY_SIZE]) {
     return address_text_join(text, TARGET_AUTHORITY_SIZE, target->host, target->port);
+}
+
+bool target_validate_host(const struct target *target, struct error *error) {
+    if (host_port_is_mistyped_ip(target->host, strlen(target->host))) {
+        return error_set(error,
+                         "\"%s\" is not an IP address: four numbers from 0 to 255 without leading zeros are expected",
+                         target->host);
+    }
+    return true;
 }
 
 bool target_refuses_address(const struct sockaddr_storage *address) {

@@ -201,9 +201,9 @@ static bool read_definition(struct definition *definition, json_t *object, enum 
     return true;
 }
 
-bool definition_read(struct definition *definition, json_t *object, struct error *error) {
+bool definition_read(struct definition *definition, json_t *object, enum check_trust trust, struct error *error) {
     *definition = (struct definition){.ttl_us = 0};
-    const bool good = read_definition(definition, object, TRUST_OF_CLIENTS, error);
+    const bool good = read_definition(definition, object, trust, error);
     if (!good) {
         instance_spec_free(&definition->spec);
     }

@@ -10,7 +10,7 @@
 enum { DEFINITION_FILE_MAX_MIB = 8 }; /* a member's instances have at most 2 MiB */
 
 /* Reads and validates a JSON object. After success, the caller frees `spec`. */
-bool definition_read(struct definition *definition, json_t *object, struct error *error);
+bool definition_read(struct definition *definition, json_t *object, enum check_trust trust, struct error *error);
 
 /* The same for one of several translated definitions, which must all be valid before any takes effect. So it also
  * refuses what the table would. `check_owners` is an object that collects the service ID for each check ID. */

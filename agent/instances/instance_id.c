@@ -85,7 +85,8 @@ static bool read_host(struct instance_id *id, const char *text, struct host_port
         }
         return true;
     }
-    if (host_port_is_numeric(text, length) || !is_name(text, length, sizeof id->host)) {
+    const bool is_mistyped_ip = strspn(text, "0123456789.") >= length;
+    if (is_mistyped_ip || !is_name(text, length, sizeof id->host)) {
         return error_set(error, "\"%.*s\" is not a host name or an IP address, such as 172.17.0.2 or [2001:db8::5]",
                          (int)length, text);
     }

@@ -29,7 +29,7 @@ static bool read_instance(struct definition *definition, const json_t *entry, st
     if (object == NULL) {
         return error_set(error, "\"instance\" is expected");
     }
-    const bool good = definition_read(definition, object, error);
+    const bool good = definition_read(definition, object, TRUST_OF_STORED, error);
     json_decref(object);
     return good;
 }

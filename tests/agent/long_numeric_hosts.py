@@ -1,4 +1,4 @@
-"""The resolver takes 127.0.0.010 and the other HOSTS for 127.0.0.8. No such host reaches it."""
+"""The resolver takes 127.0.0.010 and the other HOSTS for 127.0.0.8. No new check or seed has such a host."""
 
 import json
 import socket
@@ -33,7 +33,7 @@ class Refusals(Case):
         (folder / "web.json").write_text(json.dumps({"service": service}))
         targets = f"tcp:{host}:80", f"tcp:[{host}]:80", f"http://{host}/", f"https://{host}", f"grpc://{host}:80"
         checks = (f"service web:80\ncheck web={target}" for target in targets)
-        for lines in *checks, f"service web:{host}:80", f"join {host}", f"join {host}:80", f"consul-files {folder}":
+        for lines in *checks, f"join {host}", f"join {host}:80", f"consul-files {folder}":
             config.write_text(f"bind 127.0.0.1:0\n{lines}\n")
             code, out, err = _selkie.run("validate", "--config", config)
             yield code, out + err
@@ -50,18 +50,15 @@ class Refusals(Case):
         agent = self.start("--consul-api", "127.0.0.1:0", "--consul-anonymous", "catalog,register")
         for host in HOSTS:
             authority = f"{host}:{self.port}"
-            bodies = ({"service": "web:80", "checks": [check]} for check in checks_at(authority))
-            for body in *bodies, {"service": f"web:{authority}"}:
+            for body in ({"service": "web:80", "checks": [check]} for check in checks_at(authority)):
                 status, answer = request(agent, "POST", "register", body)
                 self.assertEqual(status, 400, body)
                 self.assertIn(host, answer["error"])
-            for fields in {"Address": host}, {"Check": {"TCP": authority, "Interval": "1s"}}:
-                answer = _consul_api.ask(agent, "agent/service/register", "PUT", {"Name": "web", "Port": 80, **fields})
-                self.assertEqual(answer.status, 400, answer.text)
-                self.assertIn(host, answer.text)
-            code, _, err = agent.run("register", f"web:{authority}")
-            self.assertNotEqual(code, 0)
-            self.assertIn(host, err)
+            service = {"Name": "web", "Port": 80, "Check": {"TCP": authority, "Interval": "1s"}}
+            answer = _consul_api.ask(agent, "agent/service/register", "PUT", service)
+            self.assertEqual(answer.status, 400, answer.text)
+            self.assertIn(host, answer.text)
+        self.assertIn("127.0.0.010", agent.run("register", "web:127.0.0.010:80")[2])
         self.assertEqual(instances(agent), {})
 
     def test_hosts_that_a_program_prints(self):
@@ -78,30 +75,19 @@ class Stored(Case):
         contents = {"version": 1, "registrations": [{"instance": "db:1"}], "definitions": entries}
         self.file.write_text(json.dumps(contents))
 
-    def test_a_check_keeps_the_address_that_it_had_in_version_0_14(self):
+    def test_the_registrations_of_version_0_14_stay(self):
         port = self.enterContext(socket.create_server(("127.0.0.8", 0))).getsockname()[1]
         self.store(
             {"service": "web:80", "checks": [{"tcp": f"127.0.0.010:{port}"}]},
             {"service": "shop:80", "checks": checks_at(f"0x7f.8:{port}")},
+            {"service": "mail:0x7f.1:25", "id": "mail"},
         )
         agent = self.start()
         until(lambda: instances(agent).get("web:80") == "passing", agent)
-        self.assertRegex(agent.text(), r"warn.* web:80 .*127\.0\.0\.010.*127\.0\.0\.8")
         self.register(agent, "db:2")  # rewrites the file
         stop(agent)
-        stored = [json.loads(entry["definition"]) for entry in json.loads(self.file.read_text())["definitions"]]
-        checks = {definition["service"]: definition["checks"] for definition in stored}
-        self.assertEqual(checks["shop:80"], list(checks_at(f"127.0.0.8:{port}")))
-        self.assertEqual(set(instances(self.start())), {"db:1", "db:2", "web:80", "shop:80"})
+        self.assertEqual(set(instances(self.start())), {"db:1", "db:2", "web:80", "shop:80", "mail"})
         self.assertEqual(list(self.agents.folder.glob("*.damaged*")), [])
-
-    def test_other_numeric_hosts_are_reported_and_the_file_is_kept(self):
-        self.store({"service": "web:0x7f.1:80"}, {"service": "shop:80", "id": "shop"})
-        before = self.file.read_text()
-        agent = self.start()
-        self.assertEqual(set(instances(agent)), {"db:1", "shop"})
-        self.assertRegex(agent.text(), r"error .*0x7f\.1")
-        self.assertEqual([path.read_text() for path in self.agents.folder.glob("*.damaged*")], [before])
 
 
 if __name__ == "__main__":

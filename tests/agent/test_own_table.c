@@ -183,7 +183,7 @@ static void put_definition(void *context, const struct definition *definition) {
 TABLE_TEST(an_implied_strict_is_stored_outside_the_definition) {
     struct definition definition;
     json_t *body = json_pack("{ssss}", "service", "web:80", "strict", "implied");
-    assert_true(definition_read(&definition, body, &error));
+    assert_true(definition_read(&definition, body, TRUST_OF_CLIENTS, &error));
     put_definition(NULL, &definition);
     char *text = registry_contents_format(&table);
     assert_non_null(strstr(text, "\\\"strict\\\":true"));
