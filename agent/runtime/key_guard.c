@@ -31,9 +31,30 @@ const char *key_history_find(const struct key_history *history, const struct clu
     return found;
 }
 
-size_t key_guard_count_cut_off(const selkie_node *node, const struct cluster_keys *running,
-                               const struct cluster_keys *next) {
-    if (running->count == 0 || next->count == 0 || cluster_keys_count_shared(running, next) > 0) {
+static bool replaces_all(const struct cluster_keys *running, const struct cluster_keys *next) {
+    return running->count > 0 && next->count > 0 && cluster_keys_count_shared(running, next) == 0;
+}
+
+static uint64_t count_acks(const selkie_node *node) {
+    struct selkie_stats stats;
+    selkie_get_stats(selkie_node_engine(node), &stats);
+    return stats.ack_received;
+}
+
+void key_guard_note_reload(struct key_history *history, const selkie_node *node, const struct cluster_keys *running,
+                           const struct cluster_keys *next) {
+    key_history_add(history, running);
+    if (replaces_all(running, next)) {
+        history->has_replaced_all = true;
+        history->previous_acks = count_acks(node);
+    }
+}
+
+size_t key_guard_count_cut_off(const struct key_history *history, const selkie_node *node,
+                               const struct cluster_keys *running, const struct cluster_keys *next) {
+    /* An agent that hears nobody is slow to list the others as failed, and must be able to undo its mistake at once. */
+    const bool is_unanswered = history->has_replaced_all && count_acks(node) == history->previous_acks;
+    if (!replaces_all(running, next) || is_unanswered) {
         return 0;
     }
     size_t live = 0, failed = 0;
