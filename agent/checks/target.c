@@ -216,6 +216,9 @@ static bool read_program(struct target *target, const char *text, struct error *
     if (is_text(text, DIGITS)) {
         return error_set(error, "\"%s\" is not a program: did you mean tcp:%s?", text, text);
     }
+    if (strchr("\"'", text[0]) != NULL && strncmp(text + 1 + strspn(text + 1, LETTERS), "://", strlen("://")) == 0) {
+        return error_set(error, "a program is expected in quotes: write the URL without quotes");
+    }
     return invocation_validate(text, error);
 }
 

@@ -249,6 +249,12 @@ static bool set_yes_or_no(const struct instance_option *option, void *field, con
     return set_text(option, field, is_yes ? "yes" : "no", error);
 }
 
+/* The other errors quote the value, which may have run into the query of a path. */
+static bool check_no_query(const struct instance_option *option, const char *value, struct error *error) {
+    return option->is_free_form || strchr(value, '?') == NULL ||
+           error_set(error, "unexpected ? in the value: a space is expected between options");
+}
+
 static bool set_field(const struct instance_option *option, void *field, const char *value, struct error *error) {
     if (option->type != OPTION_SWITCH && is_given(option, field)) {
         return refuse_repetition(error);
@@ -301,6 +307,9 @@ static bool refuse_unknown_word(const char *word, struct error *error) {
 
 static bool set_on_instance(const struct instance_option *option, struct instance_spec *spec, const char *value,
                             struct error *error) {
+    if (!check_no_query(option, value, error)) {
+        return false;
+    }
     if (option->set != NULL) {
         return option->set(spec, value, error);
     }
@@ -422,7 +431,7 @@ const char *check_option_field(const struct instance_option *option) {
 bool check_option_set(const struct instance_option *option, struct check_options *options, const char *value,
                       struct error *error) {
     SELKIE_ASSERT(option->is_of_checks && option->set == NULL);
-    return set_field(option, (char *)options + option->offset, value, error);
+    return check_no_query(option, value, error) && set_field(option, (char *)options + option->offset, value, error);
 }
 
 bool check_options_set(struct check_options *options, const char *word, const char *value, struct error *error) {

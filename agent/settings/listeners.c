@@ -11,6 +11,11 @@
 static bool check_addresses(const char *list, unsigned port, struct error *error) {
     const char *text;
     size_t length;
+    for (const char *blank = list; (blank = strstr(blank, " :")) != NULL; blank++) {
+        if (blank[2] != ':') { /* `127.0.0.1 :9000` would also listen on all addresses */
+            return error_set(error, "a port follows a space: remove the space, or separate the addresses with a comma");
+        }
+    }
     bool good = true;
     while (good && (text = address_text_next(&list, &length)) != NULL) {
         char *address = memory_copy_part(text, length);

@@ -18,10 +18,24 @@ static bool ends_word(const char *at) {
     return *at == '\0' || plain_blank_length(at) > 0;
 }
 
-/* If a quote opens at `at`, returns its closing quote. Otherwise returns NULL. `word` is where the word begins. */
+/* `word` is where the word begins. */
+static bool opens_quote(const char *word, const char *at) {
+    return is_quote(*at) && (at == word || at[-1] == '=' || at[-1] == ':');
+}
+
+/* If a quote opens at `at`, returns its closing quote. Otherwise returns NULL. */
 static const char *find_closing_quote(const char *word, const char *at) {
-    const bool opens = is_quote(*at) && (at == word || at[-1] == '=' || at[-1] == ':');
-    return opens ? strchr(at + 1, *at) : NULL;
+    return opens_quote(word, at) ? strchr(at + 1, *at) : NULL;
+}
+
+bool words_leave_quote_open(const char *text, size_t length) {
+    const char *begin = text + plain_blanks(text);
+    for (const char *at = begin; at < text + length; at++) {
+        if (opens_quote(begin, at) && (at = memchr(at + 1, *at, (size_t)(text + length - at - 1))) == NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool split_word(const char **rest, struct word *word, bool is_list) {

@@ -27,6 +27,9 @@ bool word_next_in_list(const char **rest, struct word *word);
 /* Returns the length of the text without its comment, which is the first word that begins with #. */
 size_t words_before_comment(const char *text);
 
+/* Returns true if the first `length` bytes open a quote, and do not close it. */
+bool words_leave_quote_open(const char *text, size_t length);
+
 /* Returns true if one pair of quotes encloses the whole word. */
 bool word_is_quoted(struct word word);
 

@@ -383,6 +383,12 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
         {"on", "event:=./a", "an empty filter"},
         {"on", "service:a/b=./a", "matches no instance"},
         {"on", "member-join:role=db,member-left=./a", "after the last event"},
+        {"http", "127.0.0.1 :9000", "a port follows a space"},
+        {"service", "a:1 check-every=5s;check-path=/up?token=SECRET", "check-every: unexpected ?"},
+        {"service", "a:1 check-port=80/up?token=SECRET", "check-port: unexpected ?"},
+        {"check", "a=every=5s,http://a/?token=SECRET", "every: unexpected ?"},
+        {"check", "a=every=5s \"http://a/?token=SECRET\"", "write the URL without quotes"},
+        {"on", "event:\"a,b\"=./a", "cannot have a comma or ="},
         {"consul-anonymous", "kv:a* catalog", "not a wildcard"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -400,6 +406,6 @@ TEST(a_blank_separates_the_items_of_a_list) {
     struct error error;
     assert_true(read_setting("consul-anonymous", "kv: catalog", SOURCE_FILE, &error));
     assert_memory_equal(options.consul.anonymous, "kv:\0catalog\0", sizeof "kv:\0catalog\0");
-    assert_true(read_setting("http", ":80 :81", SOURCE_ENVIRONMENT, &error));
-    assert_string_equal(options.http, ":80 :81");
+    assert_true(read_setting("http", ":80 ::1 , :81", SOURCE_ENVIRONMENT, &error));
+    assert_string_equal(options.http, ":80 ::1,:81");
 }
