@@ -20,13 +20,14 @@ say() {
 # other units. Specifiers must keep standing for the name of the original.
 service_settings() {
     systemctl cat selkie.service | sed -E '/^\s*[#;]/d' | sed -E ':more; /\\$/ { N; s/\\\n/ /; b more; }' |
-        sed -En '/^\s*\[/h; G; s/%[Npj]/selkie/g; s/%n/selkie.service/g; s/\n\s*\[Service\]\s*$//p'
+        sed -En '/^\s*\[/h; G; s/%%/\x01/g; s/%[Npj]/selkie/g; s/%n/selkie.service/g; s/\x01/%%/g
+            s/\n\s*\[Service\]\s*$//p'
 }
 
 # Prints the unit's command as a validation, or nothing if the command is a wrapper.
 command_of_unit() {
     service_settings | grep -E '^\s*ExecStart\s*=' | tail -n 1 |
-        sed -En 's/^[^=]*=\s*-?([:+!]*"?(\S*\/)?selkie[^ /]*\s+)agent(\s|$)/ExecStart=\1validate\3/p'
+        sed -En 's/^[^=]*=\s*-?([:+!]*"?(\S*\/)?selkie[-.0-9]*"?\s+)agent(\s|$)/ExecStart=\1validate\3/p'
 }
 
 # A wrapper could do anything, so it is not run. The agent that it has started has its flags and variables.
