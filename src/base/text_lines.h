@@ -12,18 +12,22 @@ struct text_line {
     const char *begin, *end; /* without byte order marks and the line ending */
 };
 
+static inline bool text_has_mark_at(const char *at, const char *end) {
+    return end - at >= 3 && at[0] == '\xef' && at[1] == '\xbb' && at[2] == '\xbf';
+}
+
 /* Finds the line at *at, and advances *at to the next line. Returns false at `end`. A line ends with LF, CRLF or a lone
- * CR. Any line may begin with a byte order mark, because people concatenate files. */
+ * CR. People concatenate files, of which the first may lack its last line ending, so a byte order mark begins a line. */
 static inline bool text_next_line(const char **at, const char *end, struct text_line *line) {
     const char *next = *at;
     if (next == end) {
         return false;
     }
-    while (end - next >= 3 && next[0] == '\xef' && next[1] == '\xbb' && next[2] == '\xbf') {
+    while (text_has_mark_at(next, end)) {
         next += 3;
     }
     line->begin = next;
-    while (next < end && *next != '\r' && *next != '\n') {
+    while (next < end && *next != '\r' && *next != '\n' && !text_has_mark_at(next, end)) {
         next++;
     }
     line->end = next;

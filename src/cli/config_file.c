@@ -2,6 +2,7 @@
  * quotes and comments. */
 #include "cli/config_file.h"
 
+#include "base/text_lines.h"
 #include "cli/memory.h"
 #include "cli/plain_text.h"
 #include "cli/text_file.h"
@@ -172,15 +173,18 @@ bool config_file_observe(const char *text, const char *path, const struct settin
                          groups->command);
     }
     bool good = true;
-    for (unsigned number = 1; good && *text != '\0'; number++) {
-        size_t length = strcspn(text, "\n");
-        char *line = memory_copy_part(text, length);
+    const char *end = text + strlen(text);
+    unsigned number = 1;
+    for (struct text_line found; good && text_next_line(&text, end, &found);) {
+        char *line = memory_copy_part(found.begin, (size_t)(found.end - found.begin));
         good = read_line(line, number, groups, values, observer, error);
         free(line);
         if (!good) {
             error_prefix(error, "%s:%u: ", path, number);
         }
-        text += length + (text[length] == '\n');
+        if (text > found.end) { /* an editor shows no new line at a byte order mark */
+            number++;
+        }
     }
     return good;
 }

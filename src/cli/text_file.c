@@ -92,15 +92,17 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
 
 /* ---- Lines ---- */
 
-/* Ends each line with "\n" alone. The text does not grow. */
+/* Ends each line with "\n" alone. A byte order mark within a line stays, because a JSON string can have it. */
 static void clean_lines(struct bytes *bytes) {
     char *text = (char *)bytes->at;
-    const char *rest = text;
+    const char *rest = text, *unfinished = NULL;
     size_t count = 0;
     for (struct text_line line; text_next_line(&rest, text + bytes->count, &line);) {
-        memmove(text + count, line.begin, (size_t)(line.end - line.begin));
-        count += (size_t)(line.end - line.begin);
-        if (rest > line.end) {
+        const char *begin = unfinished != NULL ? unfinished : line.begin;
+        memmove(text + count, begin, (size_t)(line.end - begin));
+        count += (size_t)(line.end - begin);
+        unfinished = rest == line.end ? rest : NULL;
+        if (unfinished == NULL) {
             text[count++] = '\n';
         }
     }

@@ -156,7 +156,7 @@ class Text(Files):
 
     def test_joined_files_with_any_line_endings_lose_no_line(self):
         path = self.folder / "a.conf"
-        path.write_bytes("\ufeff# a\rtag a=1\r\ufefftag b=2\r\n\ufeff# b\rtag c=3\n".encode())
+        path.write_bytes("\ufeff# a\rtag a=1\r\ufefftag b=2\r\n\ufeff# b\ufefftag c=3\n".encode())
         self.assertEqual(self.agents.start("--config", path).json("tags"), {"a": "1", "b": "2", "c": "3"})
 
     def test_utf_16_is_refused_with_the_cause(self):

@@ -393,14 +393,14 @@ class Backup(Case):
         self.assertEqual(values(one, "selkie/"), {})
 
     def test_import_takes_files_as_editors_and_jq_save_them(self):
-        listed = [{"key": "saved/a", "value": "\u00e4\r\n\0"}, {"key": "saved/e", "value": "", "ephemeral": True}]
+        listed = [{"key": "saved/a", "value": "\u00e4\r\n\0\ufeff"}, {"key": "saved/e", "value": "", "ephemeral": True}]
         text = json.dumps({"entries": listed}, indent=2, ensure_ascii=False).replace("\n", "\r\n")
         lines = "".join(json.dumps(entry) + "\n" for entry in listed)
         for data in (text.encode("utf-8-sig"), json.dumps(listed).encode(), lines.encode()):
             (agents.folder / "saved.json").write_bytes(data)
             post(one, "delete", key="saved/a")
             self.assertIn(b"imported 1 entry\nskipped 1", run(one, "import", agents.folder / "saved.json")[1])
-            self.assertEqual([entry["value_base64"] for entry in entries(one, "saved/")], ["w6QNCgA="])
+            self.assertEqual([entry["value_base64"] for entry in entries(one, "saved/")], ["w6QNCgDvu78="])
 
     def test_import_writes_nothing_unless_all_is_valid_and_fits(self):
         good = [{"key": f"import/{number}", "value": "hunter2"} for number in range(300)]  # more than one request

@@ -41,7 +41,7 @@ static bool next_line(const char **text, struct line *line) {
     *line = (struct line){0};
     const char *at = found.begin + strspn(found.begin, BLANKS);
     for (; at < found.end && (line->count > 0 || *at != '#'); at += strspn(at, BLANKS)) {
-        const struct word word = {at, strcspn(at, BLANKS LINE_ENDS)};
+        const struct word word = {at, min_size(strcspn(at, BLANKS LINE_ENDS), (size_t)(found.end - at))};
         if (line->count < WORDS_MAX) {
             line->words[line->count] = word;
         }

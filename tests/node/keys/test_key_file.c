@@ -25,7 +25,7 @@ static void must_refuse(const char *text, int error, unsigned line) {
 }
 
 TEST(keys_are_read_as_editors_save_them) {
-    struct selkie_keys keys = read_text("\xef\xbb\xbf" A "\r\n\r\n  # comment\r\n\t" B "  \r\n" A "\n");
+    struct selkie_keys keys = read_text("\xef\xbb\xbf" A "\r\n\r\n  # comment\xef\xbb\xbf\t" B "  \r\n" A "\n");
     assert_int_equal(keys.count, 2);
     assert_int_equal(keys.bytes[0], 0xaa);
     assert_int_equal(keys.bytes[SELKIE_KEY_SIZE - 1], 0xaa);
