@@ -164,8 +164,8 @@ class Named(Case):
         _network.run("ip", "-n", self.host, "address", "add", f"{LINK_LOCAL}/32", "dev", "lo")
         server = self.serve(80)
         self.start()
-        checks = [{"tcp": "near.test:80"}, {"http": "http://near.test/"}, {"http": "http://0xa9fe0707/"}]
-        checks += [{"http": "https://near.test:80/"}]
+        self.assertIn("not an IP address", self.register("hex", {"http": "http://0xa9fe0707/"}, status=400))
+        checks = [{"tcp": "near.test:80"}, {"http": "http://near.test/"}, {"http": "https://near.test:80/"}]
         for number, check in enumerate(checks):
             self.register(f"s{number}", check)
             self.until_fails(f"s{number}", "link-local")
