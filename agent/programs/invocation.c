@@ -23,14 +23,28 @@ static bool is_shell_syntax(const char *word) {
     return length > 0 && (strspn(word, "|&<>") == length || word[length - 1] == ';');
 }
 
+static bool validate_word(struct word word, struct error *error) {
+    const bool is_flag_with_quote = word.length > 2 && word.text[0] == '-' && strchr("\"'", word.text[2]) != NULL;
+    if (is_flag_with_quote) { /* a shell would keep -H"a b" together */
+        return error_set(error, "%.2s: quotes enclose only a part of the argument: add a space before them", word.text);
+    }
+    char *text = word_unquote(word, 1, error);
+    const bool good = text != NULL;
+    free(text);
+    return good;
+}
+
 bool invocation_validate(const char *program, struct error *error) {
     size_t count = 0;
+    const char *gap = program;
     for (struct word word; word_next(&program, &word); count++) {
-        char *text = word_unquote(word, 1, error);
-        if (text == NULL) {
+        if (count > 0 && memchr(gap, '\n', (size_t)(word.text - gap)) != NULL) { /* the next line would not run */
+            return error_set(error, "a line break follows the program: one program is expected");
+        }
+        if (!validate_word(word, error)) {
             return false;
         }
-        free(text);
+        gap = program;
     }
     if (count == 0) {
         return error_set(error, "a program is expected");

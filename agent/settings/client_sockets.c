@@ -61,6 +61,9 @@ static bool read_path(struct client_socket_setting *socket, const char *path, st
         return error_set(error,
                          "an absolute path is expected first, as in /run/selkie-web/agent.sock allow=service:web");
     }
+    if (strstr(path, ",allow=") != NULL || strstr(path, ",group=") != NULL) {
+        return error_set(error, "an option follows a comma: separate it from the path with a space");
+    }
     for (const char *c = path; *c != '\0'; c++) {
         if (*c < ' ' || *c > '~') {
             return error_set(error, "the path may only have printable ASCII characters");

@@ -4,12 +4,14 @@
 
 #include "agent/base/redact.h"
 #include "agent/instances/instance_options.h"
-#include "cli/memory.h"
+#include "base/minmax.h"
 #include "cli/plain_text.h"
 #include "cli/words.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define WHERE_INSTANCES_BEGIN "NAME:PORT is expected without spaces, first and after each comma with a space"
 
 /* ---- Commas ---- */
 
@@ -22,6 +24,19 @@ static const struct instance_option *find_option_with_value(const char *text) {
         }
     }
     return NULL;
+}
+
+/* Returns the option with which this rest of a word begins, or NULL. In `tag=a,strict`, that word is a tag. */
+static const struct instance_option *find_next_option(const struct instance_option *before, struct word rest) {
+    const bool is_list_of_tags = before != NULL && before->type == OPTION_TAGS;
+    const size_t length = min_size(rest.length, strcspn(rest.text, ","));
+    INSTANCE_OPTIONS_EACH (option, ON_INSTANCE) {
+        const bool is_alone = strlen(option->word) == length && strncmp(rest.text, option->word, length) == 0;
+        if (is_alone && option->type == OPTION_SWITCH && !is_list_of_tags) {
+            return option;
+        }
+    }
+    return find_option_with_value(rest.text);
 }
 
 static bool begins_with_instance(const char *text) {
@@ -49,9 +64,10 @@ static bool cut_option(struct word *word, struct error *error) {
         if (word->text[at] != ',') {
             continue;
         }
-        if (find_option_with_value(next) != NULL) {
+        const struct instance_option *following = find_next_option(option, (struct word){next, word->length - at - 1});
+        if (following != NULL) {
             return error_set(error, "%s follows a comma: separate options with a space, or put the value in quotes",
-                             find_option_with_value(next)->word);
+                             following->word);
         }
         if (begins_with_instance(next) && is_free_form) {
             return error_set(error,
@@ -81,8 +97,9 @@ static bool read_endpoint(struct instance_spec *spec, const char **rest, struct 
     }
     bool good;
     if (strpbrk(text, "=?") != NULL) { /* the other errors would quote the query of a path */
-        good = error_set(error, "\"%.*s\" is not an instance: NAME:PORT is expected first, and after a comma",
-                         redact_length(text), text);
+        good = error_set(error, "\"%.*s\" is not an instance: " WHERE_INSTANCES_BEGIN, redact_length(text), text);
+    } else if (strchr(text, ':') == NULL) {
+        good = error_set(error, "\"%s\" has no port: " WHERE_INSTANCES_BEGIN, text);
     } else {
         good = instance_spec_init(spec, text, error);
     }
@@ -93,6 +110,9 @@ static bool read_endpoint(struct instance_spec *spec, const char **rest, struct 
 static bool read_option(struct instance_spec *spec, const char **rest, struct error *error) {
     struct word word;
     (void)word_next_in_list(rest, &word);
+    if (word.text[0] == '#') {
+        return error_set(error, "unexpected #: only a file can have a comment");
+    }
     if (!cut_option(&word, error)) {
         return false;
     }

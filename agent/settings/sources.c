@@ -211,12 +211,16 @@ static bool read_variable(struct agent_options *options, const struct setting *s
     if (value == NULL || is_blank(value)) {
         return true;
     }
-    if (!setting_read(setting, options, value, error)) {
+    /* Docker's --env-file keeps the quotes around a value. */
+    char *text = setting->kind == SETTING_WORDS_FUNCTION ? config_value_unquoted(value) : memory_copy(value);
+    const bool good = setting_read(setting, options, text, error);
+    if (good) {
+        record_variable(origins, setting, text, name);
+    } else {
         error_prefix(error, "%s: ", name);
-        return false;
     }
-    record_variable(origins, setting, value, name);
-    return true;
+    free(text);
+    return good;
 }
 
 static bool read_environment(struct agent_options *options, struct origins *origins, struct error *error) {

@@ -57,6 +57,12 @@ static char *take_pair(const char *text, struct error *error) {
         free(whole);
         return pair;
     }
+    const char *rest = text;
+    struct word first;
+    if (word_next(&rest, &first) && rest + plain_blanks(rest) < equals) { /* as in a continued line of `service` */
+        error_set(error, "KEY=VALUE is expected: a key with a space needs quotes, and a setting cannot span lines");
+        return NULL;
+    }
     char *key = words_unquote_text(text, (size_t)(equals - text), error);
     char *value = key != NULL ? take_text(equals + 1, error) : NULL;
     char *pair = value != NULL ? plain_join_pair(key, value) : NULL;

@@ -180,7 +180,7 @@ class Settings(unittest.TestCase):
         before = in_use()
         for line, complaint in (
             ("bnid 127.0.0.1", 'agent.conf:6: unknown setting "bnid": did you mean bind?'),
-            ("tag large=" + 980 * "x", "bytes: the name and tags"),
+            ("tag large=" + 980 * "x", "bytes: the limit is 1,000"),
             ("join " + ",".join(f"h{i}" for i in range(64)), "too many seeds: there are 65, and the limit is 64"),
             ("key /nonexistent", "--key takes a file"),
             ("advertise host.example", '"host.example" is not an address'),  # it would not start again

@@ -112,7 +112,7 @@ class Mistakes(unittest.TestCase):
             (("--join", " "), "--join needs a value: HOST, not an empty string"),
             (("--tag", "a=b\tc"), "the tag a has a tab: text without control characters is expected"),
             (("--tag", "a=" + 1100 * "x"), "the tag a has 1102 bytes: the name and tags of a member are limited to"),
-            (("--tag", "a=" + 600 * "x", "--tag", "b=" + 600 * "x"), "bytes: the name and tags"),
+            (("--tag", "a=" + 600 * "x", "--tag", "b=" + 600 * "x"), "bytes: the limit is 1,000"),
             (("--bind", "127.0.0.1:99999"), "99999 is not a port: 0 to 65535 is expected"),
             (("--join", "host:99999"), "99999 is not a port: 1 to 65535 is expected"),
             (("--join", "0.0.0.0"), "--join 0.0.0.0: nobody can send to that"),

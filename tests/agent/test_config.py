@@ -154,6 +154,10 @@ class Text(Files):
         self.assertEqual(meta, {"shop": shop, "mail": {"peers": "a:25,b:25"}, "imap": {}})
         self.assertIn("a  b", agent.run("query", "echo", "a  b")[1])
 
+    def test_a_variable_may_have_quotes_around_its_words(self):
+        agent = self.agents.start(environment={"SELKIE_SERVICE": '"web:80 tag=a"'})
+        self.assertEqual([service["tags"] for service in agent.json("services")["services"]], [["a"]])
+
     def test_joined_files_with_any_line_endings_lose_no_line(self):
         path = self.folder / "a.conf"
         path.write_bytes("\ufeff# a\rtag a=1\r\ufefftag b=2\r\n\ufeff# b\ufefftag c=3\n".encode())

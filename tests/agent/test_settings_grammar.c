@@ -340,6 +340,7 @@ TEST(commas_separate_instances_and_stay_within_values) {
         {"a:1, b:2,c:3 , d:4 ,e:5,", "a:1; b:2; c:3; d:4; e:5"},
         {"\"a:1\", 'b:2'", "a:1; b:2"},
         {"a:1 check=tcp,b:2 strict,c:3 tag=x,y, d:4", "a:1 check=tcp; b:2 strict=yes; c:3 tag=x,y; d:4"},
+        {"a:1 tag=x,strict", "a:1 tag=x,strict"},
         {"a:1 tag=\"x\",b:2", "a:1 tag=x; b:2"},
         {"a:1 check-path=/up?x=1,y:2,id=3 check-status=200,404,b:2",
          "a:1 check-path=/up?x=1,y:2,id=3 check-status=200,404; b:2"},
@@ -383,6 +384,13 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
         {"on", "event:=./a", "an empty filter"},
         {"on", "service:a/b=./a", "matches no instance"},
         {"on", "member-join:role=db,member-left=./a", "after the last event"},
+        {"service", "a:1 check-path=/up,strict", "strict follows a comma"},
+        {"service", "a:1 id=a,check-https,b", "check-https follows a comma"},
+        {"client-socket", "/s,allow=store-read", "an option follows a comma"},
+        {"on", "event:deploy ./a --token=SECRET", "is not a handler"},
+        {"on", "member-join:role=db ./a --token=SECRET", "is not a handler"},
+        {"on", "member-join:=db=./a", "an empty filter"},
+        {"check", "a=./b -H\"SECRET c\"", "-H: quotes enclose only a part"},
         {"http", "127.0.0.1 :9000", "a port follows a space"},
         {"service", "a:1 check-every=5s;check-path=/up?token=SECRET", "check-every: unexpected ?"},
         {"service", "a:1 check-port=80/up?token=SECRET", "check-port: unexpected ?"},
@@ -400,6 +408,21 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
             }
         }
     }
+}
+
+TEST(a_second_line_is_no_part_of_a_value) {
+    struct error error;
+    assert_false(read_setting("check", "a=./b\nc=./d", SOURCE_ENVIRONMENT, &error));
+    assert_true(read_setting("check", "a=sh -c 'b\nc'\n", SOURCE_ENVIRONMENT, &error));
+    assert_false(read_setting("service", "a:1\n  tag=canary check=tcp", SOURCE_FILE, &error));
+}
+
+TEST(a_program_alone_keeps_its_inner_quotes_in_a_file) {
+    struct error error;
+    assert_true(read_setting("check", "web=\"'/opt/my app/check'\"", SOURCE_FILE, &error));
+    struct invocation invocation = invocation_make(check_target(text_list_first(&options.checks.lines)), false);
+    assert_string_equal(invocation.words[0], "/opt/my app/check");
+    invocation_free(&invocation);
 }
 
 TEST(a_blank_separates_the_items_of_a_list) {
