@@ -39,7 +39,7 @@ MAY = {
     "examples": (PUBLIC, None),
     "contrib": (PUBLIC, None),
     "fuzz": (
-        PUBLIC | {"fuzz", "engine", "node", "uv", "cli", "agent", "commands", "tests/agent", "tests/common"},
+        PUBLIC | {"fuzz", "base", "engine", "node", "uv", "cli", "agent", "commands", "tests/agent", "tests/common"},
         None,
     ),
     "bench": (PUBLIC | {"bench", "common"}, None),
