@@ -219,9 +219,9 @@ static bool has_arrived_on_check(const struct place_of_value *place, const char 
     struct error error;
     assert_true(target_read(&target, check_target(text_list_first(&options.checks.lines)), &error));
     assert_true(target_read(&expected, "http://a/up", &error));
+    const size_t without_padding = offsetof(struct check_options, verify_tls) + sizeof target.options.verify_tls;
     return check_option_set(place->option, &expected.options, value, &error) && target.kind == CHECK_HTTP &&
-           memcmp(&target.options, &expected.options, sizeof target.options) == 0 &&
-           target.path_length == strlen("/up");
+           memcmp(&target.options, &expected.options, without_padding) == 0 && target.path_length == strlen("/up");
 }
 
 TEST(a_value_in_a_check_line_arrives_or_is_refused) {
