@@ -5,7 +5,7 @@
 
 #include "common/test.h"
 
-#include "selkie/deprecated.h"
+#include "selkie/codec.h"
 #include "selkie/queue.h"
 #include "selkie/sim.h"
 
@@ -31,12 +31,6 @@ AT(selkie_periodic, members, 8);
 SIZE(selkie_periodic, 16);
 SIZE(selkie_timer, 24);
 SIZE(selkie_field, 4);
-
-AT(selkie_brief, accuser, 8);
-SIZE(selkie_brief, 16);
-
-AT(selkie_shortcuts, take_members, 40);
-SIZE(selkie_shortcuts, 48);
 
 /* Structs that hold them: what comes after stays. */
 AT(selkie_notification, probe_number, 12);

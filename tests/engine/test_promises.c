@@ -223,15 +223,3 @@ ENGINE_TEST(a_member_is_declared_down_in_this_engine_only) {
     assert_int_equal(count_lines_with(f, "to C1"), 0);
     assert_int_equal(selkie_updates_backlog(f->engine), 0);
 }
-
-/* ---- deprecated.h ---- */
-
-ENGINE_TEST(the_shortcuts_of_a_codec_are_never_read) {
-    struct fixture *f = *state;
-    f->codec.shortcuts = (const void *)(uintptr_t) _Alignof(max_align_t); /* no memory is there */
-    restart(f);
-    hear(f, "gossip from B1@0 (C1@0 alive, D1@0 alive)");
-    hear(f, "announce from E1@0");
-    assert_int_equal(selkie_active_count(f->engine), 4);
-    assert_int_equal(count_lines(f, "> feed"), 1);
-}

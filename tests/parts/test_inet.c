@@ -20,7 +20,7 @@ static struct selkie_inet parsed(const char *text) {
 
 TEST(an_identity_is_26_bytes_of_which_the_first_18_are_the_address) {
     const struct selkie_identity_type *type = selkie_inet_type();
-    assert_int_equal(type->struct_size, offsetof(struct selkie_identity_type, reserved_pointers));
+    assert_int_equal(type->struct_size, sizeof(struct selkie_identity_type));
     assert_int_equal(type->size, 26);
     assert_int_equal(type->addr_size, 18);
     assert_int_equal(sizeof(struct selkie_inet), 26);
