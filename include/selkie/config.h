@@ -93,11 +93,6 @@ struct selkie_config {
     uint8_t confirmed_most_percent;
     uint8_t neighbour_probes;
     uint8_t refusal_checks;
-
-    /* Reserved for future fields. Must be zero. */
-    uint8_t reserved_bytes[5];
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[6];
 };
 
 /* Fill *config with a preset: `lan` for a local network, `wan` for slower ones, `simple` for clusters with foca.

@@ -59,10 +59,6 @@ struct selkie_queue_item {
     size_t size;
     struct selkie_timer timer;
     uint64_t delay_us; /* 0 from selkie_queue_next_due: pass the timer to selkie_handle_timer now */
-
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[2];
 };
 
 /* Removes and returns the next item, or NULL if the queue is empty. The item and what it points to stay valid until the

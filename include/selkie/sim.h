@@ -443,10 +443,6 @@ struct selkie_sim_violation {
     uint32_t member;  /* the member that caused it */
     uint32_t about;   /* the member that it is about, or SELKIE_SIM_NOBODY */
     const char *what; /* a sentence that says exactly what is wrong */
-
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[1];
-    uint64_t reserved_numbers[2];
 };
 
 /* ---- 8 Conformance ----------------------------------------------------------------------------------------------- */

@@ -11,6 +11,9 @@
 
 enum { VERSIONED_ANY = sizeof(size_t) }; /* as `oldest`: whatever an older program leaves out may be zero */
 
+/* Whether a caller's struct exists, and has exactly the size that this library knows. It can then be read in place. */
+#define VERSIONED_IS_EXACT(pointer) ((pointer) != NULL && (pointer)->struct_size == sizeof *(pointer))
+
 static inline size_t versioned_size(const void *from) {
     size_t size;
     memcpy(&size, from, sizeof size);

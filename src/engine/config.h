@@ -1,4 +1,4 @@
-/* Validates the options and the configuration, and copies them for the engine. */
+/* Validates the options and the configuration. */
 #ifndef SELKIE_ENGINE_CONFIG_H
 #define SELKIE_ENGINE_CONFIG_H
 
@@ -8,32 +8,22 @@
 #include "engine/config_errors.h"
 #include "engine/identity.h"
 
-/* A copy of selkie_options and of the structs that it points to. */
+/* The program's options, and what follows from them. It points into them, and so is valid only during the call. */
 struct settings {
-    const void *identity; /* not copied, and so valid only during the call */
-    struct selkie_identity_type type;
-    struct selkie_runtime runtime;
-    struct selkie_codec codec;
-    struct selkie_config config;
-    struct selkie_broadcasts broadcasts;
-    bool has_broadcasts;
-    uint8_t seed[16];
-    uint32_t max_members; /* 0 means no limit, as in the next two fields */
-    uint32_t max_broadcasts;
-    uint32_t max_broadcast_bytes;
-    uint32_t max_suspicions; /* 0 selects the default (P7.21) */
-    uint32_t max_data_size;
+    const struct selkie_options *options;
+    const struct selkie_config *config; /* the program's, or `preset` */
     struct cluster cluster;
+    struct selkie_config preset;
 };
 
-/* Copies and validates the options. Returns their first error, or CONFIG_OK, which is 0. */
-enum config_error settings_load(struct settings *settings, const struct selkie_options *given);
+/* Validates the options, and fills *settings. Returns their first error, or CONFIG_OK, which is 0. */
+enum config_error settings_load(struct settings *settings, const struct selkie_options *options);
 
 /* Returns true if every table and queue has a limit, as an engine in caller-provided memory requires. */
 bool settings_bounded(const struct settings *settings);
 
-/* Copies and validates a configuration. Returns its first error, or CONFIG_OK. */
-enum config_error config_load(struct selkie_config *to, const struct selkie_config *from);
+/* Returns the first error of a configuration, or CONFIG_OK. */
+enum config_error config_validate(const struct selkie_config *config);
 
 /* Return max_transmissions and the suspicion timeout of the presets for this many active members (P22.1). 0 members
  * count as 1. */

@@ -21,7 +21,7 @@
     X(BAD_CONFIRMATIONS, "suspicion_confirmations is above SELKIE_CONFIRMATIONS_MAX")                                  \
     X(BAD_BROADCAST_SHARE, "broadcast_share_percent is above 100")                                                     \
     X(BAD_CONFIRMED_MOST, "confirmed_most_percent is above 100")                                                       \
-    X(BAD_CONFIG, "config.struct_size is too small, or a field that this library does not know is set")                \
+    X(BAD_CONFIG, "config.struct_size is wrong: start from a preset, such as selkie_config_lan")                       \
     X(BAD_TYPE, "type is missing, or its struct_size is wrong")                                                        \
     X(BAD_TYPE_SIZE, "type.size is not from 1 to SELKIE_IDENTITY_MAX")                                                 \
     X(BAD_ADDR_SIZE, "type.addr_size is not from 1 to type.size")                                                      \

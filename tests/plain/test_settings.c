@@ -55,11 +55,11 @@ static void assert_refused(const struct setup *setup, const char *reason) {
     assert_non_null(strstr(selkie_options_validate(&setup->options), reason));
 }
 
-/* It goes by bytes, so that it also covers a field that is added later. The reserved fields must be 0 in any build. */
+/* It goes by bytes, so that it also covers a field that is added between them later. */
 TEST(each_field_of_an_extension_is_refused_at_the_start_and_later) {
     const size_t padding = offsetof(struct selkie_config, repair) + 1;
     const size_t after_padding = offsetof(struct selkie_config, confirmed_down_after_us);
-    const size_t end = offsetof(struct selkie_config, reserved_bytes);
+    const size_t end = offsetof(struct selkie_config, refusal_checks) + 1;
     selkie *engine = new_engine();
     for (size_t at = offsetof(struct selkie_config, awareness_max); at < end; at++) {
         if (at >= padding && at < after_padding) {
