@@ -141,25 +141,19 @@ def by_find_package(work, prefix, libdir):
         raise Failed(f"find_package does not name the component that is missing:\n{text}")
 
 
-def later_versions_are_accepted(work, prefix, libdir):
+def only_the_same_minor_version_is_accepted(work, prefix, libdir):
     """The package's file says whether a program that asks for a version can have this one."""
-    text = (libdir / "cmake/selkie/selkieConfigVersion.cmake").read_text()
-    for version, wanted, accepted in (
-        ("0.1.0", "0.1", True),
-        ("0.2.0", "0.1", True),
-        ("2.0.0", "0.1.5", True),
-        ("0.1.0", "0.2", False),
-        ("0.10.0", "0.9", True),
-        ("0.9.0", "0.10", False),
-    ):
-        (work / "version.cmake").write_text(text.replace(_consumer.VERSION, version))
+    file = libdir / "cmake/selkie/selkieConfigVersion.cmake"
+    major, minor, _ = map(int, _consumer.VERSION.split("."))
+    for wanted, accepted in ((minor, True), (minor - 1, False), (minor + 1, False)):
         script = work / "asks.cmake"
         script.write_text(
-            f"set(PACKAGE_FIND_VERSION {wanted})\ninclude({work}/version.cmake)\n"
+            f"set(PACKAGE_FIND_VERSION {major}.{wanted})\nset(PACKAGE_FIND_VERSION_MAJOR {major})\n"
+            f"set(PACKAGE_FIND_VERSION_MINOR {wanted})\ninclude({file})\n"
             "message(=${PACKAGE_VERSION_COMPATIBLE}=)\n"
         )
         if ("=TRUE=" in must("cmake", "-P", script)) != accepted:
-            raise Failed(f"find_package(selkie {wanted}) {'refuses' if accepted else 'accepts'} {version}")
+            raise Failed(f"find_package(selkie {major}.{wanted}) {'refuses' if accepted else 'accepts'} this version")
 
 
 def in_the_tree(work, prefix, libdir):
@@ -351,7 +345,7 @@ try:
     uses = [
         by_pkg_config,
         by_find_package,
-        later_versions_are_accepted,
+        only_the_same_minor_version_is_accepted,
         in_the_tree,
         own_panic_replaces_ours,
         plugins_keep_their_names_and_can_be_unloaded,
