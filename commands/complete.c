@@ -46,7 +46,7 @@ static const char *const event_types[] = {
         SERVICE_EVENT_TYPES(X)
 #undef X
             "service",
-    "leader",
+    "leader:*",
     "event",
     "query",
     "log",

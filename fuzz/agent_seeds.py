@@ -121,7 +121,7 @@ trusted-network no
     yield "environment", b"e" + RESTART.join((variables, "SELKIE_TAG=x", "SELKIE_KEY=")).encode()
     elections = [f"--election\na quorum=1 service=db\n--service\n{one}" for one in ("db:1", "db:1,db:2", "web:1")]
     yield "flags-elections", b"f" + RESTART.join(elections).encode()
-    overrides = ("--name\na\n--name\nb\n--tag\na=1\n--tag\na=2", "--quorum\n1\n--quorum\n2")
+    overrides = ("--name\na\n--name\nb\n--tag\na=1\n--tag\na=2", "--election\na quorum=1\n--election\na quorum=2")
     yield "flags-overrides", b"f" + RESTART.join(overrides).encode()
     tokens = ("0123456789abcdef\n", "short", "two words that are long", "00" * 32, "01" * 32)
     yield "tokens", b"t" + RESTART.join(tokens).encode()
@@ -156,8 +156,12 @@ BODIES = {
         *('{"events": %s}' % events for events in ("[]", "1", "[1]", '["x"]')),
         *('{"last": -1}', '{"follow": 1}', '{"last": 1}'),
     ),
-    "raise-term": ("", '{"term": 0}', '{"term": 5}', *('{"election": %s}' % name for name in ("1", '"-"', '"db"'))),
-    "transfer": ("{}", '{"address": 1}', '{"address": "10.0.0.2:7946"}'),
+    "raise-term": (
+        "",
+        *('{"election": "db", "term": %d}' % term for term in (0, 5)),
+        *('{"election": %s}' % name for name in ("1", '"-"', '"db"')),
+    ),
+    "transfer": ("{}", *('{"election": "db", "address": %s}' % to for to in ("null", "1", '"10.0.0.2:7946"'))),
     "supervise": ("{}", '{"supervisor": 1, "exiting": 1}', '{"supervisor": 1, "term": 2, "exiting": true}'),
     "drain": ("{}", '{"service": "none"}', "", *('{"service": "a", "confirm": %s}' % text for text in ("1", "true"))),
     "report": ("", "{}", *('{"service": "id=a", "status": "%s"}' % status for status in ("passing", "x"))),
@@ -216,8 +220,7 @@ def requests() -> Seeds:
         yield path + "-wrong", request("POST", path, '{"seeds": 1, "name": [], "address": "x", "events": [1]}')
     changes = ('{"role": "web", "zone": "a"}', '{"role": null}', '{"role=": "a"}', '{"zone": 1}')
     yield "tags", b"---\n".join(request("PATCH", "tags", change) for change in changes)
-    second_instance = request("PATCH", "tags", '{"service": "web", "port": "81"}')
-    yield "tags-conflict", b"---\n".join((request("POST", "register", '{"service": "web:80"}'), second_instance))
+    yield "reserved-tag", request("PATCH", "tags", '{"service": "web"}')
     questions = ('{"name": "load"}', '{"name": "a", "tags": ["b"]}')
     yield "query-self", b"---\n".join(request("POST", "query", question) for question in questions)
     yield "leave", request("POST", "leave") + b"---\n" + request("GET", "agent")
@@ -270,7 +273,7 @@ def requests() -> Seeds:
     gossip = b"5\x08\0" + other + b"\0\0" + own + b"\0\1\2" + failed + b"\0\0"
     force_leave = request("POST", "force-leave", '{"address": "10.0.0.3:7946"}')
     yield "other-members", b"---\n".join((announce, gossip, request("GET", "members"), force_leave, force_leave))
-    late = (("raise-term", '{"term": 5}'), ("event", '{"name": "a"}'), ("query", '{"name": "a"}'))
+    late = (("raise-term", '{"election": "db", "term": 5}'), ("event", '{"name": "a"}'), ("query", '{"name": "a"}'))
     while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
     yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
     yield "leaving-with-instance", b"---\n".join((announce, instance))

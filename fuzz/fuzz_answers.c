@@ -109,7 +109,8 @@ static void stop_agent(const struct mock_agent *agent, pthread_t thread) {
 /* As client_main does, which would also print the error. */
 static void execute(const struct command_line *line, const char *socket_path) {
     const struct command *command = line->command;
-    const struct setting_groups settings = {command->name, &command->flags, command->flags.settings != NULL ? 1 : 0};
+    const struct setting_groups settings = {command->name, &command->flags, command->flags.settings != NULL ? 1 : 0,
+                                            NULL};
     struct client_options *options = command->options;
     struct arguments arguments;
     struct error error = {0};

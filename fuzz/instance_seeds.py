@@ -69,8 +69,6 @@ def instances() -> Iterator[tuple[str, bytes]]:
         ("wrong-identities", ("-:1", "web:1.2:1", "web:0.0.0.0:1", "web:0", "web:1", "web:1 strict")),
         ("no-port", ("web:none check=tcp",)),
         ("selectors", ("web", "id=web:80", "web:db:1", "web:80", "web:81", "web:10.0.0.1:80", "starting", "passing")),
-        ("tags", ("service=api", "api=tcp")),
-        ("hidden-tags", ("service=web", "web:80")),
         ("too-many", tuple(f"s:{port} check-path=/{'a' * 500}" for port in range(1, 70))),
     ):
         yield name, "\n".join(lines).encode()

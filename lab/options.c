@@ -80,7 +80,7 @@ static const struct setting_group groups[] = {
     {"Settings of the configuration", engine_settings, 0, false, "set"},
 };
 
-const struct setting_groups sim_settings = {"sim", groups, sizeof groups / sizeof *groups};
+const struct setting_groups sim_settings = {"sim", groups, sizeof groups / sizeof *groups, NULL};
 
 /* ---- Arguments ---- */
 

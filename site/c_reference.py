@@ -42,7 +42,6 @@ CONCEPTS = {
         "stats": "Counters of an engine",
     },
 }
-SUPERSEDED = {"deprecated", "deprecated_node", "leader"}
 ATTRIBUTES = {"SELKIE_API", "SELKIE_CHECK"}  # for the compiler, and not for programs
 PLAIN_FIELDS = {  # they mean the same everywhere
     "struct_size": "the size of this struct. In a struct that you fill, set it to `sizeof`, or use SELKIE_INIT",
@@ -53,13 +52,11 @@ COMMENT = r"/\*(?:[^*]|\*(?!/))*\*/"
 
 
 def active_lines(text: str) -> Iterator[str]:
-    """The lines that the preprocessor keeps if only SELKIE_NO_DEPRECATED is defined."""
+    """The lines that the preprocessor keeps if no macro is defined."""
     active = [True]
     for line in text.replace("\\\n", "").splitlines(keepends=True):
         if line.startswith("#if"):
-            is_defined = "SELKIE_NO_DEPRECATED" in line
-            is_negated = line.startswith(("#ifndef", "#if !"))
-            active.append(is_defined != is_negated)
+            active.append(line.startswith(("#ifndef", "#if !")))
         elif line.startswith("#else"):
             active[-1] = not active[-1]
         elif line.startswith("#endif"):
@@ -132,8 +129,8 @@ def members_of(owner: str, body: str, is_enum: bool) -> list[Entry]:
     for comment, declarations in split(body, "," if is_enum else ";"):
         items = []
         for source, note in declarations:
-            source = re.sub(r"^SELKIE_\w+_\(((?:[^(),]|\([^()]*\))*),.*", r"\1", signature_of(source))
-            if re.search(r"\breserved|deprecated_", source, re.I) or note.startswith(("deprecated", "private")):
+            source = signature_of(source)
+            if note.startswith("private"):
                 continue
             if is_enum:
                 items.append(Item("enumerator", declared_name(source), source, note))
@@ -170,17 +167,16 @@ def item_of(source: str, note: str, header: str) -> Item:
 
 class Headers:
     def __init__(self, directory: pathlib.Path) -> None:
-        paths = [path for path in sorted(directory.glob("*.h")) if path.stem not in SUPERSEDED]
+        paths = sorted(directory.glob("*.h"))
         texts = {path.stem: expand_lists("".join(active_lines(path.read_text()))) for path in paths}
         self.texts = {header: name_chapters(text, header, texts) for header, text in texts.items()}
         self.all = "".join(self.texts.values())
-        self.superseded = "".join((directory / f"{header}.h").read_text() for header in SUPERSEDED)
 
     def is_listed(self, item: Item, header: str) -> bool:
         """Several headers may declare an opaque type. It belongs to the header of its constructor."""
         if item.kind != "opaque type":
             return not item.name.endswith("_") and item.name not in ATTRIBUTES
-        if f"struct {item.name} {{" in self.all + self.superseded:
+        if f"struct {item.name} {{" in self.all:
             return False
         constructor = f" {item.name}_new("
         return constructor in self.texts[header] or constructor not in self.all

@@ -54,7 +54,6 @@ class Package:
                 if not isinstance(self.definitions.get(name), ast.ClassDef):
                     self.definitions[name] = node
                     self.lines[name] = text.splitlines()
-        self.deprecated = self.literal("NAMES")
         self.public = self.literal("__all__")
 
     def literal(self, name: str) -> list[str]:
@@ -104,7 +103,7 @@ class Package:
             member = entry.items[0].name.rpartition(".")[2]
             is_special = member.startswith("__") and bool(entry.text)
             is_public = is_special or not member.startswith("_")
-            if is_public and f"{name.removeprefix('Blocking')}.{member}" not in self.deprecated:
+            if is_public:
                 first = sections.setdefault(section, {}).setdefault(member, entry)
                 first.text = first.text or entry.text  # of the method that it overrides or overloads
         for section, entries in sections.items():

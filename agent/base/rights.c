@@ -20,11 +20,8 @@ static bool has_key(const char *tag, const char *key) {
     return strncmp(tag, key, strlen(key)) == 0 && tag[strlen(key)] == '=';
 }
 
-/* The right for `port` depends on the other tags, so the node decides. */
+/* The tag `port` needs the right for any service, which the node checks. */
 bool rights_require_tag(const char *rights, const char *tag, struct error *error) {
-    if (has_key(tag, "service")) {
-        return rights_require(rights, "service:", strchr(tag, '=') + 1, error);
-    }
     return has_key(tag, "weight") || has_key(tag, "port") || rights_require(rights, "tag:", tag, error);
 }
 

@@ -175,8 +175,7 @@ static int add_entry(const struct own_table *table, const struct own_instance *r
     }
 
     /* The entry must not be drained, but the node may have applied a drain of the previous run from its snapshot. So
-     * the drain is ended, unless the entry is seen to have none. It cannot be seen for the service in the tags while
-     * the tag is not set yet. */
+     * the drain is ended, unless the entry is seen to have none. */
     struct selkie_node_instance actual;
     if (own_table_find_entry(table, own_id(row), &actual) && !actual.is_draining) {
         return 0;
@@ -209,8 +208,7 @@ static int change_entry(const struct own_table *table, const struct own_instance
     return 0;
 }
 
-/* Returns true if the table has published an entry at the row's endpoint. The node cannot answer that: it also shows an
- * entry for the service in the tags. */
+/* Returns true if the table has published an entry at the row's endpoint. */
 static bool has_published_entry(const struct own_instance *row) {
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         if (each->is_in_member_data) {

@@ -223,8 +223,19 @@ static bool read_variable(struct agent_options *options, const struct setting *s
     return good;
 }
 
+static bool check_removed_variables(struct error *error) {
+    char name[VARIABLE_SIZE];
+    for (const struct setting *removed = agent_settings.removed; removed->name != NULL; removed++) {
+        const char *value = variable_of(removed, name);
+        if (value != NULL && !is_blank(value)) {
+            return setting_refuse_removed(removed, name, error);
+        }
+    }
+    return true;
+}
+
 static bool read_environment(struct agent_options *options, struct origins *origins, struct error *error) {
-    bool good = true;
+    bool good = check_removed_variables(error);
     options->source = SOURCE_ENVIRONMENT;
     for (size_t i = 0; i < agent_settings.count; i++) {
         const struct setting_group *group = &agent_settings.groups[i];

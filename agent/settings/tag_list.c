@@ -43,6 +43,10 @@ static bool check(const char *tag, struct error *error) {
     if (equals == NULL || equals == tag) {
         return error_set(error, "\"%s\" is not a tag: KEY=VALUE is expected, as in role=web", tag);
     }
+    if (strncmp(tag, "service=", strlen("service=")) == 0) {
+        return error_set(error, "the tag service is reserved: offer a service with `service NAME:PORT` in the settings "
+                                "or with `selkie register`, or choose another key");
+    }
     int key_length = (int)(equals - tag);
     for (size_t length, at = 0; tag[at] != '\0'; at += length) {
         uint32_t character = utf8_decode(tag + at, &length);

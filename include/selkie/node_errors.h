@@ -60,7 +60,8 @@ extern "C" {
     X(KV_TOO_FEW_DISKS, -45, "fewer members have the write in their files than were asked for")                        \
     X(BAD_CREDENTIAL, -46, "the credential or a revocation is not valid")                                              \
     X(NOT_ALLOWED, -47, "the credential of this member does not allow this")                                           \
-    X(REVOKED, -48, "the credential of this member is revoked")
+    X(REVOKED, -48, "the credential of this member is revoked")                                                        \
+    X(RESERVED_TAG, -49, "the tag `service` is reserved: offer a service as an instance, or choose another key")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,

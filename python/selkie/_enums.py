@@ -130,3 +130,4 @@ class ErrorCode(TextEnum):
     BAD_CREDENTIAL = "BAD_CREDENTIAL"  #: the credential or a revocation is not valid, or its file cannot be read
     NOT_ALLOWED = "NOT_ALLOWED"  #: the credential of this member does not allow this: see Error.missing_right
     REVOKED = "REVOKED"  #: the credential of this member is revoked
+    RESERVED_TAG = "RESERVED_TAG"  #: the tag `service` is reserved: use set_instance, or another key

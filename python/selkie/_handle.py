@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._convert import c_duration, c_text, text_of
-from selkie._enums import State
+from selkie._enums import ErrorCode, State
 from selkie._errors import Error, check, code_of
 from selkie._native import ffi, lib
 from selkie._options import Options, Struct, with_absolute_paths
@@ -55,7 +55,7 @@ class Handle:
     def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Calls a C function whose first parameter is the member."""
         if self.is_forked:
-            raise Error("another process started this member: after fork, start another in the child", "FORKED")
+            raise Error("another process started this member: after fork, start another in the child", ErrorCode.FORKED)
         try:
             # One instruction reads the list and calls the function, so no signal handler runs in between.
             return function(*itertools.chain(self._native, arguments))

@@ -88,7 +88,7 @@ class KvEvents:
         try:
             await asyncio.wait_for(self._until_synced(), timeout)
         except asyncio.TimeoutError:
-            raise Timeout(f"the key-value store is not synced after {timeout:g} s", "TIMEOUT") from None
+            raise Timeout(f"the key-value store is not synced after {timeout:g} s", ErrorCode.TIMEOUT) from None
 
     async def wait(self, timeout_us: int, disks: int) -> None:
         number = ffi.new("uint64_t *")

@@ -55,10 +55,19 @@ static bool looks_like_key(const char *word) {
     return length >= KEY_LENGTH_MIN && strcspn(word, "0123456789+/") < length;
 }
 
+bool setting_refuse_removed(const struct setting *removed, const char *written, struct error *error) {
+    return error_set(error, "%s was removed: %s", written, removed->text);
+}
+
 bool setting_groups_refuse(const struct setting_groups *groups, const char *name, const char *written,
                            struct error *error) {
     if (looks_like_key(name)) {
         return error_set(error, "this looks like a key, but a setting is expected: give a key a file of its own");
+    }
+    for (const struct setting *removed = groups->removed; removed != NULL && removed->name != NULL; removed++) {
+        if (plain_same(removed->name, name)) {
+            return setting_refuse_removed(removed, written, error);
+        }
     }
     unsigned count;
     const char *dashes = strcmp(name, written) == 0 ? "" : "--";

@@ -17,6 +17,7 @@ struct setting_groups {
     const char *command; /* "sim": errors refer to `selkie help sim` */
     const struct setting_group *groups;
     size_t count;
+    const struct setting *removed; /* names that are refused, with the replacement as their text; may be NULL */
 };
 
 /* The result of looking up a setting by name. */
@@ -33,6 +34,9 @@ struct found_setting setting_groups_find_beginning(const struct setting_groups *
 
 /* Parses a value into the setting's field in `values`, the struct of all values. */
 bool found_setting_read(const struct found_setting *found, void *values, const char *text, struct error *error);
+
+/* Sets an error that names the replacement of a removed setting. Always returns false. */
+bool setting_refuse_removed(const struct setting *removed, const char *written, struct error *error);
 
 /* Sets an error that suggests what to write instead of an unknown name. `written` is the name as the user typed it,
  * including the dashes of a flag. Always returns false. */

@@ -146,11 +146,6 @@ class Commands(Case):
         self.refuse(self.web, "register", "web:2", "another owner holds web:2")
         self.refuse(self.web, "register", "web:1", "it is the operator's", 400)
 
-    def test_the_service_in_the_tags_is_out_of_reach(self):
-        self.serve("--tag", "service=api-a", "--tag", "port=4")
-        self.refuse(self.web, "register", "api-a:9", "would replace the service", 400)
-        self.assertNotIn("settings", self.run_through(self.web, "register", "api-a:9")[2])
-
     def test_wait_needs_no_right(self):
         agent = self.serve("--service", "db:1", other="store-read")
         peer = self.agents.start(join=agent)
@@ -241,7 +236,7 @@ class Instances(Case):
     def test_owners_survive_a_reload_and_a_restart(self):
         agent = self.serve()
         self.register(self.web, "web:1")
-        self.assertEqual(request(agent, "POST", "reload"), (200, {"waiting_for_restart": []}))
+        self.assertEqual(request(agent, "POST", "reload"), (200, {"waiting_for_restart": [], "warnings": []}))
         self.refuse_all_changes(self.other, "web:1", "not registered through")
         stop(agent)
         self.serve()
@@ -316,13 +311,6 @@ class Conflicts(Case):
             self.assertEqual([json.loads(line)["event"] for line in stream], ["registered", "deregistered"])
             self.assertIn(request(self.web, "POST", "register", {"service": own})[0], (400, 403))
             request(agent, "POST", "deregister", {"service": operators})
-
-    def test_the_tags_evict_an_instance_that_hides_their_service(self):
-        agent = self.serve()
-        self.register(self.web, "web:1")
-        self.assertEqual(request(agent, "PATCH", "tags", {"service": "web", "port": "2"})[0], 200)
-        self.assertEqual(set(instances(agent)), {"web:2"})
-        until(lambda: not self.stored(), agent)
 
     def test_a_restart_evicts_for_good(self):
         for flags in "--service web:1", "--service web:3 --election a":

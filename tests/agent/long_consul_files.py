@@ -477,38 +477,6 @@ class Files(_consul_api.Case):
         self.put(self.agent, "agent/reload")
         until(lambda: instances(self.agent) == {"old": "failing", "new": "failing"}, self.agent)
 
-    def test_the_older_form_skips_hcl_and_only_passing_in_each_spelling(self):
-        self.write("db.json", {**service("db", check=TTL), "dns_config": {"only_passing": True}})
-        self.write("stale.hcl", 'service { name = "stale" }')
-        self.write("draft.hcl", "service {")
-        (self.directory / "unreadable.hcl").symlink_to("none")
-        spellings = [([f"--consul-{end}", self.directory], {}) for end in ("config-dir", "config", "conf")]
-        for flags, variables in *spellings, ([], {"SELKIE_CONSUL_CONFIG_DIR": self.directory}):
-            self.agent = self.start("m0", *_consul_api.EVERYTHING, *flags, environment=variables)
-            self.put(self.agent, "agent/reload")
-            self.put(self.agent, "agent/check/warn/service:db")
-            self.assertEqual((set(instances(self.agent)), self.statuses()), ({"db"}, {"service:db": "warning"}))
-            self.assertRegex(self.agent.text(), r"warning .*/draft\.hcl is skipped.*consul-files")
-
-    def test_a_reload_switches_between_the_two_forms(self):
-        config = self.agents.folder / "agent.conf"
-        older, newer = f"consul-config-dir {self.directory}\n", f"consul-files {self.directory}\n"
-        self.write("db.json", service("db", check=TTL))
-        self.write("web.hcl", 'service { name = "web" }')
-        config.write_text(older)
-        self.agent = self.start("m0", *_consul_api.EVERYTHING, "--config", config)
-        self.put(self.agent, "agent/check/pass/service:db")
-        for settings, status, names in (
-            (newer, 200, {"db", "web"}),
-            (newer + older, 200, {"db", "web"}),
-            (f"{older}consul-files {self.agents.folder}\n", 400, {"db", "web"}),
-            (older, 200, {"db"}),
-        ):
-            config.write_text(settings)
-            self.assertEqual(request(self.agent, "POST", "reload", {})[0], status)
-            self.put(self.agent, "agent/reload")
-            self.assertEqual((set(instances(self.agent)), self.statuses()), (names, {"service:db": "passing"}))
-
     def test_a_credential_limits_the_services_of_the_files(self):
         authority, credential = self.agents.folder / "authority", self.agents.folder / "credential"
         self.assertEqual(_selkie.run("authority", "new", authority)[0], 0)

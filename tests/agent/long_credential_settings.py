@@ -1,6 +1,5 @@
 """The setting `credential`: its file, the defaults that follow from it, and what the agent refuses."""
 
-import contextlib
 import socket
 import unittest
 
@@ -46,12 +45,6 @@ class KeyOff(Case):
     def test_it_never_leaves_the_packets_in_plaintext(self):
         self.config.write_text("key off\n")
         self.assertIn("agent.conf:1: --key off needs", self.refusal("--trusted-network", "--config", self.config))
-
-    def test_a_key_file_of_that_name_stays_a_key_file(self):
-        write_secret(self.folder / "off", _selkie.run("keygen")[1])
-        with contextlib.chdir(self.folder):
-            agent = self.agents.start("--key", "off", "--credential", self.authority.issue("db-1", "none"))
-        self.assertTrue(agent.json("info")["credential"]["trusts_key"])
 
 
 class File(Case):
@@ -128,7 +121,7 @@ class Settings(Case):
         agent = self.start("a", "service:a,tag:x=1,vote:a", "service a:1\ntag x=1\nelection a quorum=2")
         self.authority.issue("a", "service:b,tag:x=2,vote:b")
         self.configure("service b:1\ntag x=2\nelection b quorum=2")
-        self.assertEqual(request(agent, "POST", "reload"), (200, {"waiting_for_restart": []}))
+        self.assertEqual(request(agent, "POST", "reload"), (200, {"waiting_for_restart": [], "warnings": []}))
         member = agent.json("members")["members"][0]
         self.assertEqual((member["tags"], [each["id"] for each in member["services"]]), ({"x": "2"}, ["b:1"]))
 

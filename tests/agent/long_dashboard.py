@@ -96,12 +96,11 @@ class Tiles(unittest.TestCase):
 
     def test_two_leaders_are_red_and_a_leader_need_not_be_scraped(self):
         for instance in "a", "b":
-            self.scrape(instance, leader=1, election_leader={'election="db"': 1, 'election="cron"': 0})
+            self.scrape(instance, election_leader={'election="db"': 1, 'election="cron"': 0})
             self.scrape(instance, election_term={'election="db"': 7, 'election="cron"': 7})
         leaders = [f'job="selkie", instance="{instance}"' for instance in ("a", "b")]
-        self.assert_results("Leaders", 0, dict.fromkeys(leaders, 2))
-        self.assert_results("Leaders", 1, {f'{labels}, election="db"': 2 for labels in leaders})
-        self.assert_results("Leaders", 2, {'election="cron"': 1})
+        self.assert_results("Leaders", 0, {f'{labels}, election="db"': 2 for labels in leaders})
+        self.assert_results("Leaders", 1, {'election="cron"': 1})
         tiles = [draw_tile("Leaders", value) for value in range(3)]
         self.assertEqual(tiles, [("no leader", RED), ("ok", BLUE), ("several leaders", RED)])
 
@@ -130,7 +129,7 @@ class Dashboard(unittest.TestCase):
         settings = write_secret(agents.folder / "one.conf", "log-level info\n")
         flags = ("--profile", "local", "--http", "127.0.0.1:0", "--service", "web:80", "--service", "api:81")
         flags += ("--metrics-omit-alive",)  # the default has the same series, and more
-        flags += ("--lead", "--election", "db quorum=1", "--election", "cron quorum=2", "--on", "event=false")
+        flags += ("--election", "db quorum=1", "--election", "cron quorum=2", "--on", "event=false")
         agent = agents.start(*flags, "--config", settings, "--credential", authority.issue("one", "all"), name="one")
         agent.run("run", "--one", "backup", "true")
         agent.run("run", "--one", "mail", "false")
@@ -186,13 +185,12 @@ class Dashboard(unittest.TestCase):
         _prometheus.find("prometheus")
         agents = self.enterContext(_agents.Agents())
         agent = self.start_cluster(agents)
-        leaderless = agents.start("--http", "127.0.0.1:0", "--lead", "--quorum", "2")
-        self.start_prometheus(agents.folder, [agent, leaderless])
+        other = agents.start("--http", "127.0.0.1:0", "--election", "other quorum=2")
+        self.start_prometheus(agents.folder, [agent, other])
         for title, panel in PANELS.items():
             for target in panel["targets"]:
-                job = "other" if target["legendFormat"] == "unnamed election" else "selkie"
                 with self.subTest(title):
-                    found = until(lambda target=target, job=job: self.results(target, job), agent)
+                    found = until(lambda target=target: self.results(target, "selkie"), agent)
                     labels = set(re.findall(r"{{(\w+)}}", target["legendFormat"]))
                     self.assertLessEqual(labels, found[0]["metric"].keys())
 
@@ -200,7 +198,7 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(self.shown("Passing instances"), {"api": 1, "web": 0})
         until(lambda: self.shown("Jobs") == {"backup": 0, "mail": 1, "reports": 2}, agent)
         self.assertEqual([draw_tile("Jobs", value) for value in (1, 2)], [("failed", RED), ("overdue", RED)])
-        until(lambda: self.shown("Leaders") == {instance: 1, f"db: {instance}": 1, "cron": 0}, agent)
+        until(lambda: self.shown("Leaders") == {f"db: {instance}": 1, "cron": 0}, agent)
         until(lambda: self.shown("Store")["agents behind"] == 0, agent)
         # An agent reports only its first problem, so this has to come before the handler fails.
         self.assertIn("reload-failed", self.column("Members with a problem", "kind"))
@@ -214,7 +212,7 @@ class Dashboard(unittest.TestCase):
         until(shows_failed_handler, agent)
         until(lambda: {"SelkieServiceDown", "SelkieJobFailed"} <= self.column("Firing alerts", "alertname"), agent)
 
-        self.assertEqual(self.shown("Leaders", "other"), {"unnamed election": 0})
+        self.assertEqual(self.shown("Leaders", "other"), {"other": 0})
         self.assertNotIn("SelkieServiceDown", self.column("Firing alerts", "alertname", "other"))
 
     def test_panels_do_not_overlap_and_have_ids_of_their_own(self):

@@ -144,11 +144,11 @@ class Metrics(unittest.TestCase):
         self.assertEqual(_prometheus.promtool("test", "rules", path), "")
 
         config.write_text("metrics-omit-alive no\n")
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": []})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": [], "warnings": []})
         self.assertEqual(statuses(), ["alive", "failed", "left"])
 
         config.write_text("metrics-omit-left yes\n")
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": []})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": [], "warnings": []})
         self.assertEqual(statuses(), ["alive", "failed"])
         self.assertIn('\nselkie_members{status="left"} 1\n', get(agent, "/metrics")[2])
 

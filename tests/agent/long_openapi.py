@@ -70,8 +70,7 @@ class Files(unittest.TestCase):
 
     def test_the_page_names_each_field_and_parameter(self):
         names = {name for _, name in _openapi.declared_fields(PUBLIC)}.union(*map(_openapi.inputs_of, PUBLIC.values()))
-        deprecated = (_manual.SOURCE / "docs/older-forms.md").read_text().split("## HTTP API\n")[1].split("\n#")[0]
-        self.assertEqual(names - set(re.findall(r'[`"](\w+)[`"=]', PAGE + deprecated)), set())
+        self.assertEqual(names - set(re.findall(r'[`"](\w+)[`"=]', PAGE)), set())
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is missing")
@@ -263,7 +262,7 @@ class Responses(unittest.TestCase):
             self.expect(command, output)
         declared = _openapi.declared_fields([operation["responses"] for operation in OPERATIONS.values()])
         # These need a member of an earlier version, a doubtful setting, two runs that overlap, and a lost right.
-        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "warnings", "other", "message"})
+        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "other", "message"})
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@
 import itertools
 import json
 import subprocess
-import types
 import unittest
 
 import _registration
@@ -74,13 +73,6 @@ class Conflicts(Case):
         self.register(agent, "web:127.0.0.1:1")
         self.write("service web:1")
         self.assert_settings_win(agent, {"web:1": "settings"}, ["web:127.0.0.1:1"])
-
-    def test_by_the_service_in_the_tags(self):
-        agent = self.start(*self.flags)
-        self.register(agent, "web:1")
-        self.register(agent, "web:2")
-        self.write("tag service=web", "tag port=3")
-        self.assert_settings_win(agent, {"web:3": "settings"}, ["web:1", "web:2"])
 
     def test_by_the_id_of_a_check(self):
         agent = self.start(*self.flags)
@@ -285,45 +277,6 @@ class SameInstance(Case):
 
         self.assert_transition([], prepare, [], {"web:1": "passing"})
 
-    def test_the_service_in_the_tags_does_not_replace_an_instance_with_its_name_as_id(self):
-        self.write("service db:1 id=web", "tag service=web", "tag port=2")
-        self.assertEqual(set(offered(self.start(*self.flags))), {"web", "web:2"})
-
-    def test_an_instance_without_room_in_member_data_hides_the_tags(self):
-        """The node keeps room for maintenance from a new instance, but not from tags."""
-        for port in 80, 81:
-            before = ["tag service=web", f"tag port={port}", "tag pad=" + 900 * "p"]
-            after = [*before, "service web:80 weight=7"]
-
-            def prepare(agent):
-                self.post(agent, "drain", "web")
-
-            self.assert_transition(before, prepare, after, {"web:80": "draining"})
-
-    def test_a_further_instance_leaves_the_entry_that_hides_the_tags(self):
-        """A member without a store sees only member data."""
-        agent = self.start(*self.flags)
-        self.register(agent, "web:81")
-        self.write("tag service=web", "tag port=80")
-        self.reload(agent)  # the registration becomes inactive, and returns after the next reload
-        self.post(agent, "drain", "web:80")
-        self.write("service web:80 weight=7", "tag service=web", "tag port=80", "tag pad=" + 900 * "p")
-        self.reload(agent)
-        other = self.agents.start("--kv", "off", join=agent)
-        self.assertEqual(until(lambda: _registration.instances(other), other), {"web:80": "draining"})
-
-    def test_the_tags_evict_also_if_a_setting_has_their_service_as_id(self):
-        socket = self.agents.folder / "client.sock"
-        client = f"client-socket {socket} allow=service:web"
-
-        def prepare(agent):
-            self.post(types.SimpleNamespace(socket=socket), "register", "web:82")
-            self.register(agent, "web:80")
-            self.register(agent, "web:127.0.0.1:81")
-
-        after = [client, "service db:1 id=web", "tag service=web", "tag port=81"]
-        self.assert_transition([client], prepare, after, {"web": "passing", "web:81": "passing"})
-
     def test_a_registration_that_matches_two_instances_is_refused(self):
         agent = self.start(*self.flags)
         self.register(agent, "web:80")
@@ -350,7 +303,6 @@ class Reserve(Case):
     """Tags may use the room that the node reserves for maintenance. So may an instance, once it is accepted."""
 
     PAD = "tag pad=" + 900 * "p"  # leaves less than the reserve
-    TAGS = "tag service=web", "tag port=80"
     post, assert_transition = SameInstance.post, SameInstance.assert_transition
 
     def test_a_registration_stays_beside_later_tags_and_settings(self):
@@ -379,74 +331,6 @@ class Reserve(Case):
         for resumed in False, True:
             self.assertEqual(request(agent, "POST", "register", {"service": "web:2", "resumed": resumed})[0], 400)
         self.assertEqual(offered(agent), {"web:1": "registration"})
-
-    def test_the_service_in_the_tags_can_be_drained(self):
-        lines = [self.PAD, *self.TAGS, "service web:host.invalid:80"]
-        expected = {"web:80": "draining", "web:host.invalid:80": "draining"}
-        self.assert_transition(lines, lambda agent: self.post(agent, "drain", "web"), lines, expected)
-
-    def fill(self, agent):
-        """Adds the longest tag that fits, and returns it."""
-        tags = ("more=" + size * "m" for size in range(100, 0, -1))
-        return next(tag for tag in tags if agent.run("tags", "set", tag)[0] == 0)
-
-    def test_a_drain_without_room_changes_nothing(self):
-        self.write(self.PAD, *self.TAGS, "service web:127.0.0.9:80", "check web:80=/bin/true")
-        agent = self.start(*self.flags, "--kv", "off", "--name", "a")
-        expected = {"web:80": "passing", "web:127.0.0.9:80": "passing"}
-        until(lambda: _registration.instances(agent) == expected, agent)
-        self.fill(agent)
-        status, answer = request(agent, "POST", "drain", {"service": "web"})
-        self.assertEqual(status, 400, answer)
-        self.assertIn("does not fit", answer["error"])
-        self.assertEqual(_registration.instances(agent), expected)
-        stop(agent)
-        self.assertNotIn("Retrying", agent.log.read_text())
-        restarted = self.start(*self.flags)
-        until(lambda: _registration.instances(restarted) == expected, restarted)
-
-    def test_tags_must_leave_room_for_the_drain_of_their_service(self):
-        self.write(self.PAD, *self.TAGS)
-        agent = self.start(*self.flags, "--kv", "off", "--name", "a")
-        longest = self.fill(agent)
-        self.assertEqual(agent.run("tags", "set", "more=m")[0], 0)
-        self.post(agent, "drain", "web")
-        self.write(self.PAD, *self.TAGS, f"tag {longest}")
-        status, answer = request(agent, "POST", "reload", {})
-        self.assertEqual(status, 400, answer)
-        self.assertIn("the drain of web does not fit", answer["error"])
-        stop(agent)
-        files = "--socket", self.agents.folder / "socket", "--snapshot", self.snapshot
-        _, _, err = _selkie.run("validate", *files, *self.flags, "--kv", "off", "--name", "a")
-        self.assertIn("the drain of web does not fit", err)
-        # A start that went on would have the drain, and none of the tags.
-        with self.assertRaisesRegex(AssertionError, "the drain of web does not fit"):
-            self.start(*self.flags, "--kv", "off", "--name", "a")
-        self.write(self.PAD, *self.TAGS)
-        agent = self.start(*self.flags, "--kv", "off", "--name", "a")
-        self.assertEqual(_registration.instances(agent), {"web:80": "draining"})
-        self.write(self.PAD, *self.TAGS, f"tag {longest}")
-        self.post(agent, "undrain", "web")
-        self.assertEqual(self.reload(agent), [])
-
-    def test_tags_need_no_room_for_a_drain_that_their_service_does_not_get(self):
-        self.write(self.PAD, *self.TAGS, "service web:127.0.0.9:81")
-        agent = self.start(*self.flags, "--kv", "off", "--name", "a")
-        self.post(agent, "drain", "web:127.0.0.9:81")
-        self.fill(agent)
-        self.assertEqual(self.reload(agent), [])
-        self.assertEqual(_registration.instances(agent), {"web:80": "passing", "web:127.0.0.9:81": "draining"})
-
-    def test_new_tags_must_leave_room_for_the_drain_that_their_service_inherits(self):
-        self.write(self.PAD, *self.TAGS)
-        agent = self.start(*self.flags, "--kv", "off", "--name", "a")
-        longest = self.fill(agent)
-        self.assertEqual(agent.run("tags", "delete", "more")[0], 0)
-        self.write("service web:127.0.0.9:81")
-        self.reload(agent)
-        self.post(agent, "drain", "web")
-        self.write(self.PAD, *self.TAGS, f"tag {longest}")
-        self.assertIn("the drain of web does not fit", request(agent, "POST", "reload", {})[1]["error"])
 
 
 class Limits(Case):

@@ -84,7 +84,7 @@ class Agreement(Case):
             for each in agent, started:
                 until(lambda: len(instances(each)) == count + 1, each)
                 self.assertEqual(len(each.json("members")["members"][0]["tags"]), len(TAGS))
-            self.assertNotIn("warnings", answer)
+            self.assertEqual(answer["warnings"], [])
             started.process.kill()
             fitting.append(count)
         return sorted(fitting)
@@ -111,7 +111,7 @@ class Agreement(Case):
             self.assertEqual(status == 200, fits, answer)
             self.assertEqual(_selkie.run("validate", "--socket", self.folder / "socket", *other)[0] == 0, fits)
             if fits:
-                self.assertEqual(answer, {"waiting_for_restart": ["forget-after"]})
+                self.assertEqual(answer, {"waiting_for_restart": ["forget-after"], "warnings": []})
                 self.agents.start(*other)
             else:
                 self.assertRaisesRegex(AssertionError, "1,000", self.agents.start, *other)
@@ -224,7 +224,7 @@ class NeedsRestart(Case):
         self.base += [f"{setting} {_loopback.free_address()}" for setting in ("http", "dns", "consul-api")]
         agent = self.launch("running", *self.base)
         self.base[0] = f"bind {agent.address}"
-        self.assertEqual(self.change(agent), (200, {"waiting_for_restart": ["bind"]}))
+        self.assertEqual(self.change(agent), (200, {"waiting_for_restart": ["bind"], "warnings": []}))
 
     def test_the_agent_keeps_its_lock_if_the_next_store_has_that_path(self):
         agent = self.launch("running", *self.base)
@@ -243,7 +243,7 @@ class NeedsRestart(Case):
         agent = self.launch("running", *self.base)
         (self.folder / "c").unlink()
         (self.folder / "c").touch()
-        self.assertEqual(self.change(agent, "service web:80"), (200, {"waiting_for_restart": []}))
+        self.assertEqual(self.change(agent, "service web:80"), (200, {"waiting_for_restart": [], "warnings": []}))
 
 
 class Room(Case):
@@ -251,7 +251,8 @@ class Room(Case):
         pad = "tag pad=" + 900 * "p"
         self.write(pad)
         agent = self.agents.start(*self.flags, "--kv", "off", "--name", "a")
-        self.assertEqual(self.reload(agent, pad, "service web:80 weight=2"), (200, {"waiting_for_restart": []}))
+        result = self.reload(agent, pad, "service web:80 weight=2")
+        self.assertEqual(result, (200, {"waiting_for_restart": [], "warnings": []}))
         self.assertEqual(instances(agent), {"web:80": "passing"})
         self.assertIn("pad", agent.json("members")["members"][0]["tags"])
 

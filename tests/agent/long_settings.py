@@ -68,7 +68,7 @@ class Settings(unittest.TestCase):
         agent = self.agents.start("--config", self.config)
         self.assertRegex(agent.text(), r"limits the name, tags and services of this member to 3\d\d bytes")
         self.config.write_text("max-datagram-size 1400\n")
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["max-datagram-size"]})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["max-datagram-size"], "warnings": []})
         credential = f"credential {Authority(self.agents.folder).issue('one')}"
         for settings, error in (
             ("499", "from 500 to 1400"),
@@ -84,7 +84,7 @@ class Settings(unittest.TestCase):
         agent = self.agents.start("--config", self.config)
         self.assertEqual(agent.json("info")["failed_after_s"], 7)
         self.config.write_text("failed-after 8s\n")
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["failed-after"]})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["failed-after"], "warnings": []})
         self.config.write_text("failed-after 999ms\n")
         limit = "--failed-after 999ms is too short: at least 1s is expected with this profile"
         self.assertIn(limit, agent.run("reload")[2])
@@ -103,7 +103,7 @@ class Settings(unittest.TestCase):
         self.assertEqual((propagation["every_s"], propagation["latest"]), (60, None))
         self.assertIsNone(self.agents.start("--propagation-every", "0").json("info")["propagation"]["every_s"])
         self.config.write_text("name one\npropagation-every 5m\n")
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["propagation-every"]})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["propagation-every"], "warnings": []})
         self.config.write_text("propagation-every 100ms\n")
         limit = "--propagation-every 100ms is too short: at least 1s is expected, or 0 for never"
         self.assertIn(limit, agent.run("reload")[2])
@@ -113,7 +113,7 @@ class Settings(unittest.TestCase):
         agent = self.agents.start("--config", self.config)
         self.config.write_text("name one\nreplay yes\n")
         for _ in range(2):  # the running value is kept, so the second reload reports it again
-            self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["replay"]})
+            self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["replay"], "warnings": []})
         self.config.write_text("name two\nreplay yes\ncluster other\nlog-level warning\n")
         self.assertCountEqual(agent.json("reload")["waiting_for_restart"], ["name", "replay", "cluster"])
 
@@ -198,7 +198,7 @@ class Settings(unittest.TestCase):
         self.config.write_text(good.replace("one", "two").replace("web", "db"))
         waiting = "name changed: restart the agent to apply it\n"
         self.assertEqual(agent.run("reload"), (0, waiting, ""))
-        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["name"]})
+        self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["name"], "warnings": []})
         self.assertEqual(agent.json("tags"), {"role": "db", "by": "hand"})
 
     def refused(self, *command, status=404, version="0.3.0"):
@@ -236,8 +236,8 @@ class Settings(unittest.TestCase):
         code, out, err = self.refused("stats", "--prometheus")
         self.assertEqual((code, out), (1, ""))  # a file of metrics must not get the complaint
         self.assertIn("the agent is older than this command", err)
-        for command in ("services", "leader", "monitor", "status"):
-            self.assertIn("the agent is older than this command", self.refused(command)[2])
+        for command in ("services", "leader db", "monitor", "status"):
+            self.assertIn("the agent is older than this command", self.refused(*command.split())[2])
 
     def test_sighup_forgets_hosts_that_were_only_joined_by_hand(self):
         agent = self.agents.start()

@@ -362,12 +362,6 @@ class Clients(Case):
         self.assertNotIn("evicting", self.agent.text())
         self.assertEqual(described(self.agent, "endpoint"), {"a": "web:2"})
 
-    def test_an_id_does_not_capture_the_drain_of_a_service_in_the_tags(self):
-        self.succeed(self.agent, "tags", "set", "service=db", "port=5432")
-        self.register(self.client, "web:1", id="db")
-        self.succeed(self.agent, "drain", "db")
-        self.assertEqual(instances(self.agent), {"db": "passing", "db:5432": "draining"})
-
     def test_records_count_against_a_budget(self):
         meta = {"a": "x" * 15000}
         for port in range(1, 5):

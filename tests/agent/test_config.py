@@ -57,19 +57,6 @@ class Sources(Files):
         self.assertEqual(re.findall(r"service (?:old|new):80 \w+", other.text()), ["service old:80 passing"])
         self.assertEqual(re.findall(r"service taken:80 \w+", other.text()), ["service taken:80 passing"])
 
-    def test_a_drained_service_in_the_tags_never_passes_while_a_reload_removes_or_replaces_it(self):
-        for lines in ["service w:80"], []:
-            self.write("conf.d/web.conf", "tag service=w", "tag port=80")
-            agent = self.agents.start("--config", self.directory)
-            self.assertEqual(agent.run("drain", "w")[0], 0)
-            other = self.agents.start(join=agent)
-            other.until_prints("draining", "services")
-            self.write("conf.d/web.conf", *lines)
-            self.assertEqual(agent.run("reload")[0], 0)
-            self.assertEqual(agent.run("register", "last:80")[0], 0)
-            self.assertEqual(other.until_prints("last", "services").count("draining"), len(lines))
-            self.assertNotRegex(other.text(), r"service w\S* passing")
-
     def test_a_reload_sees_added_and_removed_files(self):
         old = self.write("conf.d/old.conf", "tag old=1")
         agent = self.agents.start("--config", self.directory)
@@ -184,7 +171,6 @@ class Validate(Files):
         empty.chmod(0o600)
         for line, error in (
             ("bnid 127.0.0.1", "unknown setting"),
-            ("quorum 2", "add --lead"),
             ("check db=tcp:1", "no such service"),
             ("failed-after 500ms", "too short"),
             ("key /missing.key", "No such file"),

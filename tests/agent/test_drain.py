@@ -133,14 +133,6 @@ class Snapshot(Case):
             agent = self.start(*flags)
             self.assertEqual(instances(agent), dict.fromkeys(("web:80", "db:1", "api:2"), state))
 
-    def test_a_service_that_was_added_to_the_tags_keeps_its_drain(self):
-        for state in "passing", "draining":
-            agent = self.start()
-            request(agent, "PATCH", "tags", {"service": "web", "port": "80"})
-            self.assertEqual(instances(agent), {"web:80": state})
-            self.assertEqual(agent.run("drain", "web:80")[0], 0)
-            stop(agent)
-
     def test_another_file_at_its_path_is_never_overwritten(self):
         for content in (_selkie.run("keygen")[1].encode(), b"selkie\n", 2**21 * b"x"):
             self.snapshot.write_bytes(content)

@@ -255,16 +255,6 @@ class Instances(unittest.TestCase):
         resource.prlimit(agent.process.pid, resource.RLIMIT_NOFILE, usual)
         self.assertNotIn("failing", agent.text())
 
-    def test_tags_that_an_instance_would_hide_are_refused(self):
-        agent = self.agents.start("--service", "web:8080", "--tag", "service=web", "--tag", "port=1")
-        self.assertRegex(agent.text(), " warning .*the tag port has no effect")
-        code, _, err = agent.run("tags", "set", "service=web", "port=8081")
-        self.assertEqual(code, 1)
-        self.assertIn("this member has the instance web:8080", err)
-        self.assertEqual(agent.run("tags", "set", "role=a")[0], 0)
-        self.assertEqual(agent.run("tags", "set", "service=api", "port=8081")[0], 0)
-        self.assertEqual(set(states(agent)), {"web:8080", "api:8081"})
-
     def test_settings_and_registrations_leave_each_other_alone(self):
         config = self.agents.folder / "agent.conf"
         settings = "service web:80\ncheck web=failures=1 false\n"

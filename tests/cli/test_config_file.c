@@ -60,7 +60,7 @@ static const struct setting_group list[] = {{"Server", server_settings, offsetof
                                             {"Notes", note_settings, 0, false, NULL},
                                             {"Flags", flag_settings, 0, true, NULL},
                                             {"Buffers", indirect_settings, 0, false, "set"}};
-static const struct setting_groups groups = {"serve", list, 4};
+static const struct setting_groups groups = {"serve", list, 4, NULL};
 
 /* ---- Lines ---- */
 

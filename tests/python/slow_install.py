@@ -48,8 +48,6 @@ class Install(unittest.TestCase):
             self.skipTest("mypy is not installed")
         _install.find_python("aiohttp")
         run("mypy", "--strict", "--python-executable", python, *glob.glob(f"{EXAMPLES}/*.py"), cwd=self.output)
-        older = 'import selkie; c = selkie.Cluster(clear="send"); c.owners("k", most=2); c.raise_term(1)'  # deprecated
-        run("mypy", "--strict", "--python-executable", python, "-c", older, cwd=self.output)
 
     def test_a_source_distribution_has_all_sources(self):
         build = f"import setuptools.build_meta as backend; backend.build_sdist({self.output!r})"

@@ -15,9 +15,9 @@ NOT_THE_NODE = "basics bytes codec config inet schedule selkie stats".split()  #
 
 
 def read_headers(header, is_wanted):
-    """Returns the declarations of a header and of those that it includes, without the deprecated ones."""
+    """Returns the declarations of a header and of those that it includes."""
     include = _tree.SOURCE / "include"
-    code, text = _tree.run("cc", "-E", "-DSELKIE_NO_DEPRECATED", "-I", include, include / "selkie" / header)
+    code, text = _tree.run("cc", "-E", "-I", include, include / "selkie" / header)
     assert code == 0, text
     parts = re.split(r'^# \d+ "(.*)".*$', text, flags=re.M)
     files = [re.search(r"include/selkie/(\w+)\.h$", path) for path in parts[1::2]]
@@ -34,7 +34,7 @@ def fields_of(text, struct):
     body = re.search(rf"struct selkie_{struct} {{(.*?)}};", text, re.S)[1]
     body = re.sub(r"\(\*(\w+)\)\([^;]*", r"\1", body)
     names = re.findall(r"(\w+?)(?:_us)?(?:\[[^]]*\])?\s*[,;]", body)
-    return {name for name in names if name != "struct_size" and not name.startswith("deprecated_")}
+    return {name for name in names if name != "struct_size"}
 
 
 def options_of(text, *structs):
@@ -43,7 +43,7 @@ def options_of(text, *structs):
 
 def python_classes():
     package = _tree.SOURCE / "python" / "selkie"
-    modules = [ast.parse(path.read_text()) for path in package.glob("*.py") if path.name != "_deprecated.py"]
+    modules = [ast.parse(path.read_text()) for path in package.glob("*.py")]
     return {item.name: item for module in modules for item in module.body if isinstance(item, ast.ClassDef)}
 
 
@@ -60,7 +60,6 @@ def is_notification(name):
 def python_names(cluster, kv):
     arguments = methods_of("BaseCluster")["__init__"].args
     names = {f"{argument.arg}=" for argument in arguments.args[1:] + arguments.kwonlyargs}
-    names.remove("clear=")  # the deprecated name of plaintext=
     names |= {name for name in methods_of("BaseCluster", cluster) if not name.startswith("_")}
     names |= {f"kv_{name}" for name in methods_of("BaseKv", kv) if not name.startswith("_")}
     return names | {f"on.{name}" for name in CLASSES if is_notification(name) and name != "Incoming"}
@@ -78,7 +77,7 @@ thread_text = read_headers("thread.h", lambda name: name == "thread")
 node = {*calls_of(node_text), *options_of(node_text, "node", "uv")}
 node |= {f"host.{name}" for name in fields_of(node_text, "host")}
 thread = {*calls_of(thread_text), *options_of(thread_text, "thread")}
-thread |= {f"on.{kind}" for kind in re.findall(r"SELKIE_THREAD_NOTIFY_(?!DEPRECATED)(\w+) =", thread_text)}
+thread |= {f"on.{kind}" for kind in re.findall(r"SELKIE_THREAD_NOTIFY_(\w+) =", thread_text)}
 python = python_names("Cluster", "Kv")
 
 # A program with a thread passes the node's options in `node`, and calls the functions that need no node directly.

@@ -45,7 +45,7 @@ page = (_tree.SOURCE / "docs/from-foca.md").read_text()
 names = sorted(set(C_NAME.findall(page)))
 includes = '#include "selkie/codec.h"\n#include "selkie/queue.h"\n'
 source = includes + "void use(void) {\n" + "\n".join(map(use_of, names)) + "\n}\n"
-flags = ("-std=c11", "-DSELKIE_NO_DEPRECATED", "-I", _tree.SOURCE / "include", "-fsyntax-only", "-x", "c", "-")
+flags = ("-std=c11", "-I", _tree.SOURCE / "include", "-fsyntax-only", "-x", "c", "-")
 status, errors = _tree.run(compiler, *flags, input=source)
 complaints = [errors] if status != 0 else []
 complaints += [f"docs/from-foca.md lacks foca's {name}" for name in FOCA if f"`{name}`" not in page]

@@ -30,7 +30,7 @@ known |= {f"selkie_{name}{end}" for name in re.findall(r"^ +X\((\w+), ", counter
 metrics = text_of(_tree.SOURCE / "packaging/man/stats.mdoc")  # a test of the agent compares this list with /metrics
 known |= set(re.findall(r"^\.It Cm (selkie_\w+)", metrics, re.M))
 for path in files:
-    if path.suffix == ".md":
+    if path.suffix == ".md" and path.name != "CHANGELOG.md":  # the changelog also has removed names
         for name in sorted(set(re.findall(r"\bselkie_[a-z0-9_]*[a-z0-9]", text_of(path)))):
             if name not in known and name + "_" not in known:
                 complaints.append(f"{_tree.name_of(path)}: there is no {name}")

@@ -15,11 +15,10 @@ sys.path.insert(0, str(_selkie.SOURCE / "tests/agent"))
 from _agents import until  # noqa: E402
 from _browser import Browser  # noqa: E402
 
-HEADERS = [path for path in _selkie.SOURCE.glob("include/selkie/*.h") if not re.match("deprecated|leader", path.name)]
+HEADERS = list(_selkie.SOURCE.glob("include/selkie/*.h"))
 
 # The text of the reference.
 ABSENT = [
-    r"selkie_uv_complaint|selkie_node_leader\b|(?i:deprecated_\w+)|, (?:most|clear):|is_cut",
     r"See selkie_node_next\b",
     r"docs/[\w-]+\.md",
     r"[Cc]hapters?:? \d|\d Members",
@@ -75,7 +74,7 @@ class Site(unittest.TestCase):
         pages = "".join(path.read_text() for path in self.folder.glob("html/reference/c/*.html"))
         entries = set(re.findall(r'<dt class="sig[^>]* id="(selkie_\w+)"', pages))
         headers = "".join(f'#include "{path}"\n' for path in HEADERS)
-        command = ["cc", "-E", "-DSELKIE_NO_DEPRECATED", "-I", _selkie.SOURCE / "include", "-"]
+        command = ["cc", "-E", "-I", _selkie.SOURCE / "include", "-"]
         declared = subprocess.check_output(command, input=headers, text=True)
         functions = set(re.findall(r'visibility\("default"\)\)\)[^;(]*\b(selkie_\w+?)_?\(', declared))
         self.assertGreater(len(functions), 200)

@@ -229,6 +229,7 @@ class Snapshots(Case):
         """Its writer had raised that term. No term may fall after a rollback."""
         self.assertEqual(floors(sections("agent.snapshot")), {"": RAISED_TERM + 2})
         self.open_snapshot("agent.snapshot", "127.0.0.1:7946", KEYED, election="db")
+        self.assertGreater(self.term_of("db"), RAISED_TERM + 2)
         self.stop()
         rewritten = floors(sections("agent.snapshot"))
         self.assertGreaterEqual(max(rewritten.get(name, 0) for name in ("", "*")), RAISED_TERM + 2)

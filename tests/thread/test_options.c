@@ -28,9 +28,8 @@ static void assert_complains(const struct selkie_thread_options *options, const 
     assert_int_not_equal(selkie_thread_new(&thread, options, NULL), 0);
 }
 
-static bool warns_of_its_port(const char *bind, uint32_t quorum) {
-    const struct selkie_node_election_options election = {
-        .struct_size = sizeof election, .name = "db", .quorum = quorum};
+static bool warns_of_its_port(const char *bind) {
+    const struct selkie_node_election_options election = {.struct_size = sizeof election, .name = "db", .quorum = 1};
     struct selkie_thread_options options = options_with(NULL);
     options.bind = bind;
     selkie_thread *thread = start_with(&options);
@@ -49,19 +48,15 @@ static bool warns_of_its_port(const char *bind, uint32_t quorum) {
     return has_warned;
 }
 
-TEST(a_voter_without_a_quorum_does_not_warn_of_its_port) {
-    assert_false(warns_of_its_port("127.0.0.1:0", 0));
-}
-
 TEST(a_voter_warns_if_it_is_on_a_free_port) {
     char address[SELKIE_INET_TEXT_SIZE];
-    assert_true(warns_of_its_port("127.0.0.1:0", 1));
+    assert_true(warns_of_its_port("127.0.0.1:0"));
 
     /* The port is taken on 127.0.0.1, so no other test can get it for all addresses. */
     selkie_thread *holder = start(NULL);
     const struct selkie_inet held = inet_of(holder);
     snprintf(address, sizeof address, "127.0.91.1:%u", (unsigned)selkie_inet_port(&held));
-    assert_false(warns_of_its_port(address, 1));
+    assert_false(warns_of_its_port(address));
     (void)selkie_thread_stop(holder, ENOUGH);
 }
 

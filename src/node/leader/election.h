@@ -24,10 +24,10 @@ enum role { ROLE_FOLLOWER, ROLE_PRE_CANDIDATE, ROLE_CANDIDATE, ROLE_LEADER };
 /* The current campaign of this node, or the latest one. */
 struct campaign {
     enum role role;
-    uint64_t number; /* 0: this node has no quorum, and so needs no votes */
+    uint64_t number; /* random, and never 0 */
     uint64_t term;
     uint64_t led_term;    /* the latest term in which this node has led */
-    uint64_t lease_ends;  /* LEADER; NEVER without a quorum */
+    uint64_t lease_ends;  /* LEADER */
     bool is_stopping;     /* LEADER: it has resigned, and waits for its host */
     uint64_t gives_up_at; /* CANDIDATE, and a LEADER that is stopping */
     uint64_t retry_at;    /* FOLLOWER: starts no campaign before this time */

@@ -282,7 +282,7 @@ void handover_receive_transfer(selkie_node *node, struct election *election, con
 }
 
 /* Sends the Release. If it names a successor, it is repeated for as long as the other candidates let that successor go
- * first. With neither a successor nor votes to free (the campaign 0), nothing is sent. */
+ * first. */
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign) {
     struct handover *handover = &election->handover;
     /* The Release carries the highest term. If that is not our term, the voters would take our successor for the choice
@@ -298,10 +298,8 @@ void handover_release(selkie_node *node, struct election *election, uint64_t cam
         handover->release = (struct repeated_request){release, node->now + YIELD_US};
         timers_lower(node, election, ELECTION_TIMER_HANDOVER, node->now + HANDOVER_REPEAT_US);
     }
-    if (release.successor != 0 || campaign != 0) {
-        round_release_all(node, election, &release);
-    }
-    if (campaign != 0 && election->settings.extension_us != 0) {
+    round_release_all(node, election, &release);
+    if (election->settings.extension_us != 0) {
         /* P36.24: a loss would cost the whole of the longer lease, and our process may exit before any timer. */
         round_release_all(node, election, &release);
     }

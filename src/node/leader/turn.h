@@ -78,8 +78,7 @@ int handover_request(selkie_node *node, struct election *election, const struct 
 void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
                                bool is_own);
 
-/* Tells the voters that our campaign has ended, and the successor if there is one. A leader without a quorum has the
- * campaign 0. */
+/* Tells the voters that our campaign has ended, and the successor if there is one. */
 void handover_release(selkie_node *node, struct election *election, uint64_t campaign);
 
 /* The timer. */

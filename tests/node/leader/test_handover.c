@@ -251,7 +251,7 @@ static bool cut_off_the_leader(struct network *network, struct datagram *datagra
 
 /* Rules: P36.37 */
 ELECTION_TEST(a_superseded_handover_does_not_spoil_the_next) {
-    settle("db", 0, UINT64_MAX);
+    settle("db", 1, UINT64_MAX); /* this quorum lets both sides of the cut lead */
     assert_int_equal(transfer(LEADER, "db", 1), 0);
     cluster.on_election = NULL; /* it would fail the test, because there will be two leaders */
     cluster.on_datagram = cut_off_the_leader;

@@ -53,16 +53,13 @@ ELECTION_TEST(a_lease_lasts_from_3_to_60_s) {
     assert_int_equal(elected.terms, 1);
 }
 
-ELECTION_TEST(the_options_of_an_older_program_give_the_default_lease) {
-    const size_t older_size = offsetof(struct selkie_node_election_options, lease_us);
-    struct selkie_node_election_options options = {
-        .struct_size = older_size - 1, .name = ELECTION, .quorum = 1, .lease_us = LEASE_US};
+ELECTION_TEST(an_election_needs_a_name_and_a_quorum) {
     named_form(1, 1);
-    assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), SELKIE_NODE_E_INVALID);
-    options.struct_size = older_size;
-    assert_int_equal(selkie_node_join_election(election_node(LEADER), &options), 0);
-    network_run(&cluster, SELKIE_S(20));
-    assert_in_range(named_at(LEADER, ELECTION).lease_us, SELKIE_MS(2500), SELKIE_S(3));
+    selkie_node *node = election_node(LEADER);
+    assert_int_equal(vote_in(node, ELECTION, 0), SELKIE_NODE_E_INVALID);
+    assert_int_equal(vote_in(node, "", 1), SELKIE_NODE_E_INVALID);
+    assert_int_equal(vote_in(node, NULL, 1), SELKIE_NODE_E_INVALID);
+    assert_int_equal(vote_in(node, ELECTION, 1), 0);
 }
 
 static unsigned requests[TRANSFER + 1];

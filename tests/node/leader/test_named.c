@@ -7,6 +7,7 @@
 #include "common/test.h"
 
 #include "node/leader/wire.h"
+#include "node/members/instance_list.h"
 
 #define FAR_TERM UINT64_C(4000000000000000)
 #define LONGEST_NAME "a-name-of-sixty-three-characters-which-is-the-most-a-label-has0"
@@ -32,6 +33,20 @@ static void restart(unsigned member) {
 }
 
 /* ---- Several elections ---- */
+
+/* Rules: P36.28 */
+TEST(the_unnamed_election_of_version_0_14_hides_no_other_election) {
+    static const char start[] = "\1\0\0\xfb"; /* no name, no tags, the flags, and no services */
+    unsigned char data[100];
+    struct selkie_writer writer = {data, sizeof data, false};
+    selkie_put(&writer, start, sizeof start);
+    selkie_put_u64(&writer, 7); /* the term of the unnamed election */
+    selkie_put_u8(&writer, SECTION_ELECTIONS);
+    selkie_put_u16(&writer, 16 + 16 + 2);
+    entry_put(&writer, &(struct voter_entry){.name = "", .service = "", .quorum = 1});
+    entry_put(&writer, &(struct voter_entry){.name = "db", .service = "", .quorum = 2, .term = 9});
+    assert_int_equal(entry_find(data, sizeof data - writer.left, "db").term, 9);
+}
 
 /* Rules: P36.28, P36.29 */
 ELECTION_TEST(each_election_has_its_own_voters_leader_and_terms) {

@@ -175,7 +175,7 @@ NETWORK_TEST(the_right_to_some_elections_takes_neither_the_places_nor_the_terms_
         }
     }
     for (unsigned i = 0; i < VOTERS; i++) {
-        assert_in_range(node_of(i)->leader.named_count, 25, 32);
+        assert_in_range(node_of(i)->leader.election_count, 25, 32);
         assert_int_equal(join(i, "db"), 0);
     }
     wait_for_leader(0);

@@ -265,7 +265,7 @@ NETWORK_TEST(invalid_instances_are_refused) {
 
 /* Rules: P31.38 P31.43 P31.44 */
 NETWORK_TEST(the_format_of_instances_is_stable) {
-    char sample[] = "\1name\0\0\x8b"
+    char sample[] = "\1name\0\0\2"
                     "\0"
                     "\1\x17\0\1m\0"
                     "web\0\0\x50\0"

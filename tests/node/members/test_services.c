@@ -174,7 +174,7 @@ NETWORK_TEST(a_change_that_does_not_fit_changes_nothing) {
 
 /* Rules: P31.39 */
 NETWORK_TEST(the_format_of_services_is_stable) {
-    static const char sample[] = "\1name\0a=b\0\0\x8b"
+    static const char sample[] = "\1name\0a=b\0\0\2"
                                  "db\0\2\x15\x38web\0\1\x1f\x90";
     network_init(&network, 1, 8);
     network.options.name = "name";
@@ -194,6 +194,21 @@ NETWORK_TEST(the_format_of_services_is_stable) {
         assert_string_equal(tags_read(sample, cut).services, "");
         assert_string_equal(tags_read(sample, cut).tags, "a=b");
     }
+}
+
+/* Rules: P31.42 */
+NETWORK_TEST(tags_and_entries_without_a_port_are_no_instances) {
+    form(1, 8);
+    selkie_node *node = node_of(0);
+    assert_int_equal(selkie_node_set_tag(node, "service", "web"), SELKIE_NODE_E_RESERVED_TAG);
+    assert_int_equal(selkie_node_set_tags(node, "a=b\0service=web\0"), SELKIE_NODE_E_RESERVED_TAG);
+    assert_int_equal(selkie_node_set_tags(node, "service\0services=web\0port=80\0"), 0);
+    assert_int_equal(offer_service(node, "web", 0, true), SELKIE_NODE_E_INVALID);
+
+    /* A member of version 0.14 has drained the instance in its tags. */
+    const struct selkie_node_member old = {
+        .struct_size = sizeof old, .tags = "service=web\0port=80\0", .services = "db\0\0\0\1web\0\2\0\0"};
+    assert_string_equal(describe(&old), "db:1 passing");
 }
 
 /* Rules: P31.41 */

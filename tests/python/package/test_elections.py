@@ -30,7 +30,7 @@ class Elections(Case):
             for lease in -1, 0, 2.9, 60.1, math.inf, math.nan:
                 self.assertRaisesRegex(ValueError, "3 to 60", join, "jobs", quorum=2, lease=lease)
             self.assertRaisesRegex(TypeError, "lease", join, "jobs", quorum=2, lease="15s")
-            self.assertRaisesRegex(ValueError, "needs a quorum", join, "jobs", quorum=0, lease=15)
+            self.assertRaisesRegex(ValueError, "quorum is 0", join, "jobs", quorum=0)
 
     async def test_a_leader_gets_a_longer_lease(self):
         cluster = await self.start()

@@ -266,7 +266,7 @@ class Store(Case):
         for wrong in (None, 3):
             self.assertRaises(TypeError, kv.merge, wrong)
         kv.merge(path.with_suffix(".aside"))
-        self.assertFalse(kv.status.is_file_aside or kv.status.is_incomplete)
+        self.assertFalse(kv.status.is_file_aside)
         await until(lambda: other.kv.copy() == {"kept": b"old", "replaced": b"new"})
 
     async def test_a_wait_fails_if_the_file_cannot_grow(self):

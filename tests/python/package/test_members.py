@@ -24,6 +24,15 @@ class Members(Case):
         self.assertEqual(first.members[1].address, second.members[0].address)
         self.assertEqual(first.members[1].status, "alive")
 
+    async def test_the_tag_service_is_refused(self):
+        cluster = await self.start()
+        for change in lambda: cluster.set_tag("service", "web"), lambda: cluster.set_tags({"service": "web"}):
+            with self.assertRaises(selkie.Error) as caught:
+                change()
+            self.assertIs(caught.exception.code, selkie.ErrorCode.RESERVED_TAG)
+        with self.assertRaisesRegex(selkie.Error, "service=web.*reserved"):
+            await self.start(tags={"service": "web"})
+
     async def test_an_enum_in_a_tag_needs_its_value(self):
         role = enum.Enum("Role", {"CACHE": "cache"}, type=str).CACHE
         cluster = await self.start(tags={"value": role.value, "enum": role})
