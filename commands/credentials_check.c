@@ -164,12 +164,9 @@ static void check_size(struct migration *migration, const json_t *member) {
 }
 
 static void check_live_member(struct migration *migration, const json_t *member) {
-    const json_t *value = json_object_get(migration->answers, json_text_of(member, "address"));
     const char *answer = json_text_of(migration->answers, json_text_of(member, "address"));
     if (answer[0] == '\0') {
-        add_line(migration->blockers, member,
-                 value != NULL ? "does not answer: is it stopped, or of an older version?"
-                               : "runs a version of selkie without credentials: upgrade it");
+        add_line(migration->blockers, member, "does not answer: is it stopped?");
     } else if (migration->pass >= 2 && !has_fact(answer, "authority", migration->authority)) {
         add_line(migration->blockers, member, "does not trust the new authority");
     } else if (migration->pass == 3 && !has_fact(answer, "certificate", migration->authority)) {

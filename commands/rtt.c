@@ -90,10 +90,7 @@ static bool query_batch(const struct client_options *options, const json_t *orig
     bool is_silent = answer.line == NULL || strcmp(reply, "silent") == 0;
     bool good = !is_silent && parse_times(json_text_of(answer.line, "answer"), members, count);
     if (!good) {
-        error_set(error,
-                  is_silent ? "%s does not answer"
-                            : "%s did not report its round-trip times: its version of selkie is too old",
-                  name);
+        error_set(error, is_silent ? "%s does not answer" : "%s did not report its round-trip times", name);
         *code = EXIT_FAILURE;
     }
     json_decref(answer.line);

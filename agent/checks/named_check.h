@@ -10,8 +10,8 @@
 enum { NAMED_CHECKS_MAX = 1024, NAMED_TLS_MAX = 128 /* a handshake takes milliseconds */ };
 enum { CHECK_ID_MAX = 300, CHECK_OUTPUT_MAX = 4096 };
 
-/* A check with exactly these statuses follows redirects, as in Consul. A field of its own would make version 0.4 refuse
- * the stored registration after a rollback. */
+/* A check with exactly these statuses follows redirects, as in Consul. Stored registrations have no other field for
+ * that. */
 #define CHECK_FOLLOWING_STATUS "200-399"
 #define CHECK_FOLLOWING_WARNING_STATUS "429"
 

@@ -20,7 +20,7 @@ bool definition_read_from_file(struct definition *definition, json_t *object, en
 /* Returns the object that definition_read reads. */
 json_t *definition_describe(const struct definition *definition);
 
-/* The same for a reader of an earlier version, which refuses the field of a new option even if it is null. */
+/* The same without null fields. The previous release refuses the field of a new option even if it is null. */
 json_t *definition_describe_without_nulls(const struct definition *definition);
 
 /* Reads the field `ttl_s`, whose value may be missing or null. */

@@ -38,7 +38,7 @@ static json_t *describe_instance_tags(const char *tags) {
     return list;
 }
 
-/* "state" has only the values of version 0.2, for which a starting instance is failing. */
+/* "state" has no value for a starting instance, which counts as failing there. */
 json_t *describe_instance(const struct selkie_node_instance *instance) {
     static const char *const health_names[] = {[SELKIE_HEALTH_PASSING] = "passing",
                                                [SELKIE_HEALTH_FAILING] = "failing",

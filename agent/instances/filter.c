@@ -36,7 +36,7 @@ bool service_filter_wants_only_lost(const struct service_filter *filter) {
 
 const char *service_shown_state(const json_t *service) {
     const char *state = json_text_of(service, "state");
-    /* "state" has only the values of version 0.2, for which a starting instance is failing. */
+    /* "state" has no value for a starting instance, which counts as failing there. */
     if (strcmp(state, "failing") == 0 && strcmp(json_text_of(service, "health"), "starting") == 0) {
         return "starting";
     }

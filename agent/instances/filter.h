@@ -20,7 +20,7 @@ bool service_filter_add_state(struct service_filter *filter, const char *state, 
 /* Returns true if no instance of a live member can match. */
 bool service_filter_wants_only_lost(const struct service_filter *filter);
 
-/* A starting instance matches both "starting" and, as in version 0.2, "failing". */
+/* A starting instance matches both "starting" and "failing". */
 bool service_filter_matches(const struct service_filter *filter, const json_t *service);
 
 /* Parts of that test, which need no description of the instance. */

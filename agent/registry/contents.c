@@ -124,11 +124,10 @@ enum { FRAME_SIZE = 200 /* bytes of the file outside its lists and objects */ };
 #define ENTRY_SEPARATOR ",\n  "
 
 /* Returns the new end of the text. */
-static char *put_entries(char *end, const struct own_table *table, bool are_basic) {
-    end = stpcpy(end, are_basic ? " \"registrations\": [" : " \"definitions\": [");
+static char *put_entries(char *end, const struct own_table *table) {
+    end = stpcpy(end, " \"registrations\": [");
     OWN_ROWS_EACH (each, table) {
-        const bool is_stored = each->lifecycle == OWN_CURRENT && each->file_entry != NULL;
-        if (!is_stored || instance_spec_is_basic(&each->definition.spec) != are_basic) {
+        if (each->lifecycle != OWN_CURRENT || each->file_entry == NULL) {
             continue;
         }
         const bool is_first = end[-1] == '[';
@@ -165,8 +164,8 @@ char *registry_contents_format(struct own_table *table) {
     }
     char *text = memory_resize(NULL, size, 1);
     char *end = text + snprintf(text, size, "{\n \"version\": %d,\n", REGISTRY_VERSION);
-    end = put_entries(end, table, true);
-    end = put_entries(end, table, false);
+    end = put_entries(end, table);
+    end = stpcpy(end, " \"definitions\": [],\n"); /* see file.h */
     if (strcmp(inactive, "{}") != 0) {
         end = stpcpy(stpcpy(stpcpy(end, " \"inactive\": "), inactive), ",\n");
     }

@@ -6,10 +6,10 @@
  *
  * An entry that was registered through a client socket has that socket's path in `client_socket`.
  *
- * Entries that are not basic (instance_spec_is_basic) are in the list `definitions`, and have `definition` instead of
- * `instance`: the body of POST /v1/register as a string, so that no object within it can pass for an entry of a damaged
- * file. Version 0.4 refuses a definition with anything that it does not know, so `strict_implied` is a field of the
- * entry. instances/own_states.h has the other fields of the file.
+ * Entries that are not basic (instance_spec_is_basic) have `definition` instead of `instance`: the body of
+ * POST /v1/register as a string, so that no object within it can pass for an entry of a damaged file. `strict_implied`
+ * is a field of the entry. Up to version 0.14, such entries were in a second list, `definitions`.
+ * instances/own_states.h has the other fields of the file.
  *
  * Readers ignore fields that they do not know. The version changes only if that would be wrong. */
 #ifndef SELKIE_AGENT_REGISTRY_CONTENTS_H

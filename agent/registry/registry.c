@@ -395,11 +395,11 @@ static void retry_inactive(struct registry *registry, const struct instance_id *
 }
 
 /* A success frees the inactive row, and may evict others. So the IDs are copied first. */
-static void retry_list(struct registry *registry, bool are_basic, struct origins *origins) {
+void registry_retry_inactive(struct registry *registry, struct origins *origins) {
     struct instance_id *ids = NULL;
     size_t count = 0, capacity = 0;
     OWN_ROWS_EACH (each, table_of(registry)) {
-        if (each->is_inactive && instance_spec_is_basic(&each->definition.spec) == are_basic) {
+        if (each->is_inactive) {
             ids = memory_for_one_more(ids, count, &capacity, sizeof *ids);
             ids[count++] = *own_id(each);
         }
@@ -408,12 +408,6 @@ static void retry_list(struct registry *registry, bool are_basic, struct origins
         retry_inactive(registry, &ids[i], origins);
     }
     free(ids);
-}
-
-/* The order is that of the file's two lists, in which a start would try them. */
-void registry_retry_inactive(struct registry *registry, struct origins *origins) {
-    retry_list(registry, true, origins);
-    retry_list(registry, false, origins);
     own_states_drop_removed_settings(table_of(registry));
     registry_file_follow(registry->file);
 }

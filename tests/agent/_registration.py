@@ -37,4 +37,5 @@ class Case(unittest.TestCase):
         return answer
 
     def stored(self):
-        return [entry["instance"] for entry in json.loads(self.file.read_text())["registrations"]]
+        entries = json.loads(self.file.read_text())["registrations"]
+        return [entry["instance"] for entry in entries if "instance" in entry]

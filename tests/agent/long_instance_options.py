@@ -2,6 +2,7 @@
 `selkie help register`, which the table in agent/instances/instance_options.c generates."""
 
 import dataclasses
+import json
 import pathlib
 import re
 import unittest
@@ -185,14 +186,15 @@ class StoredByVersion06(_registration.Case):
         self.register(agent, "details:localhost:1", **self.DETAILS)
 
     def assert_file_is_that_of_06(self):
-        added_in_08 = ' "marks_undrained": true,\n'
-        self.assertEqual(self.file.read_text().replace(added_in_08, ""), self.FILE.read_text())
+        """That version had two lists."""
+        sample, written = (json.loads(path.read_text()) for path in (self.FILE, self.file))
+        self.assertCountEqual(written["registrations"], sample["registrations"] + sample["definitions"])
 
-    def test_the_same_registrations_give_the_same_bytes(self):
+    def test_the_same_registrations_give_the_same_entries(self):
         self.register_all(self.start())
         self.assert_file_is_that_of_06()
 
-    def test_the_file_is_read_and_written_again_with_the_same_bytes(self):
+    def test_the_file_is_read_and_written_again_with_the_same_entries(self):
         self.file.write_text(self.FILE.read_text())
         agent = self.start()
         self.register(agent, "another:1")

@@ -46,14 +46,12 @@ class Limits(unittest.TestCase):
         self.assertGreater(until_state(agent, "known", "succeeded", interval_s=3600)["first_seen"], before)
         self.assertIn('selkie_job_running{name="known"} 0', agent.run("stats", "--prometheus")[1])
 
-    def test_a_job_that_version_0_3_has_marked_is_unrecorded_only_if_a_member_has_no_store(self):
+    def test_a_job_that_version_0_3_has_marked_is_unrecorded_until_its_next_run(self):
         source, agent = self.agents.start(), self.agents.start("--tag", "store=on", *PATIENT)
         source.run("run", "--one", "backup", "true")
         export = source.run("kv", "export", "--stale")[1]
-        records = json.loads(export.replace(r'unrecorded\":false', r'unrecorded\":true'))
+        records = json.loads(export.replace(r'\"interval_s', r'\"unrecorded\":true,\"interval_s'))
         self.assertEqual(request(agent, "POST", "kv/import", {**records, "stale": True})[0], 200)
-        self.assertEqual(jobs(agent)["backup"]["state"], "succeeded")
-        self.agents.start("--kv", "off", *PATIENT, join=agent)
         until_state(agent, "backup", "unrecorded")
         agent.run("run", "--one", "backup", "--tag", "store=on", "true")
         self.assertEqual(jobs(agent)["backup"]["state"], "succeeded")

@@ -42,8 +42,7 @@ class Case(_registration.Case):
 
 class Conflicts(Case):
     def read_registrations(self):
-        contents = json.loads(self.file.read_text())
-        return contents["registrations"], contents["definitions"]
+        return json.loads(self.file.read_text())["registrations"]
 
     def assert_settings_win(self, agent, expected, unused):
         """After a reload and after a restart. The registrations return with the empty settings."""
@@ -66,7 +65,7 @@ class Conflicts(Case):
         self.register(agent, "other:1")
         self.write("service db:1 weight=2", services=[{"name": "web", "port": 2}])
         expected = {"web": "settings", "db:1": "settings", "other:1": "registration"}
-        self.assert_settings_win(agent, expected, ["db:1", "web"])
+        self.assert_settings_win(agent, expected, ["web", "db:1"])
 
     def test_by_another_spelling_of_the_server(self):
         agent = self.start(*self.flags)

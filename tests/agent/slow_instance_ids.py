@@ -20,8 +20,11 @@ def described(agent, field):
 
 
 def as_version_0_4(file, *keys):
-    """The text of a file of registrations, with the mark that 0.4 gives these drains."""
+    """The text of a file of registrations, with the two lists of 0.4, and the mark that it gives these drains."""
     contents = json.loads(file.read_text())
+    entries = contents["registrations"]
+    contents["registrations"] = [entry for entry in entries if "instance" in entry]
+    contents["definitions"] = [entry for entry in entries if "definition" in entry]
     for key in keys:
         contents["states"][key]["drain_in_snapshot"] = True
     return json.dumps(contents)
@@ -246,7 +249,7 @@ class Lifetimes(Case):
         self.succeed(agent, "drain", "a")
         stop(agent)
         self.assertEqual(self.stored(), ["plain:3"])
-        self.file.rename(self.copy)
+        self.copy.write_text(as_version_0_4(self.file))
         self.file.write_text('{"version": 1, "registrations": [{"instance": "db:1"}]}')
         for _ in range(2):
             agent = self.start()
@@ -376,7 +379,7 @@ class Clients(Case):
         self.assertEqual(described(self.agent, "name"), {"a": "web", "b": "web"})
         self.register(self.agent, "db:1", id="a", checks=[{"id": "service:b", "ttl_s": 600}])
         self.assertEqual(described(self.agent, "name"), {"a": "db"})
-        self.assertEqual(len(json.loads(self.file.read_text())["definitions"]), 1)
+        self.assertEqual(self.file.read_text().count('"definition"'), 1)
 
 
 if __name__ == "__main__":

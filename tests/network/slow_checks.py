@@ -171,9 +171,10 @@ class Named(Case):
             self.until_fails(f"s{number}", "link-local")
         request(self.agent, "POST", "register", {"service": "host:near.test:80", "check": "tcp", "check_failures": 1})
         self.until_fails("host", "link-local")
+        own = {"service": f"own:{LINK_LOCAL}:80", "check": "tcp", "check_failures": 1}
+        request(self.agent, "POST", "register", own)
+        self.until_fails("own", "link-local")
         self.assertEqual(server.connections, 0)
-        request(self.agent, "POST", "register", {"service": f"own:{LINK_LOCAL}:80", "check": "tcp"})
-        self.until_passes("own")  # as in version 0.3
 
 
 @unittest.skipUnless(shutil.which("openssl"), "no openssl here")

@@ -189,6 +189,12 @@ class Instances(Case):
         registrations = {"plain:2": registered(), "web:8080": registered(drained=True), "added:4": registered()}
         self.expect({**self.SETTINGS_OF_0_4, **registrations})
 
+    @reads("0.4", f"{FILES_OF_0_4} rolled-back.registrations>agent.snapshot.registrations")
+    @reads("0.4", "agent.snapshot.registrations-0.4")
+    def test_after_a_rollback_the_copy_of_version_0_4_has_what_was_dropped(self):
+        self.start_with_settings()
+        self.expect({**self.SETTINGS_OF_0_4, **self.REGISTRATIONS_OF_0_4, "added:4": registered()})
+
     @reads("0.5", "agent.conf agent.snapshot agent.snapshot.registrations")
     def test_version_0_5(self):
         """Its writer had the service legacy from `selkie tags`, and web:8080 from the client socket. It drained all

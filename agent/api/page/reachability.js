@@ -55,7 +55,7 @@ function drawMatrix(answers) {
     (limited > 0 ? ` Full-size packets from ${limited} of them are lost: run selkie reachability --all.` : ''));
 }
 
-/* Reachability is unknown for a member that did not respond or that runs an older version. */
+/* Reachability is unknown for a member that did not respond. */
 function makeCell(from, to, isUngrouped) {
   const known = from.filter(({misses}) => misses);
   const pairs = known.flatMap(({address, misses}) =>

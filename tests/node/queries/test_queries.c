@@ -199,7 +199,7 @@ static const char query_sample[] =
 static const char answer_sample[] = "\x27\0" NUMBER_OF_SAMPLE "\x0a\0\0\2\x1f\x0a\1\x8b\xcf\xe5\x6b\xe8"
                                     "1";
 static const char receipt_sample[] = "\x28" NUMBER_OF_SAMPLE;
-static const char message_sample[] = "\x0a\0\0\0\0\4\0\0\0\0" NUMBER_OF_SAMPLE "1";
+static const char message_sample[] = "\x0a\0\0\0\0\0\0\0\0\0" NUMBER_OF_SAMPLE "1";
 
 static unsigned answers_seen, receipts_seen, messages_seen;
 
