@@ -94,10 +94,6 @@ struct selkie_revocation {
     char line[304];                          /* the `revocation` line, with its newline */
     bool has_more;                           /* host.revoked: another call follows at once */
     bool is_repeat;                          /* host.revoked: it has had this line before, and did not store it */
-
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[2];
 };
 
 /* ---- Nodes ------------------------------------------------------------------------------------------------------- */

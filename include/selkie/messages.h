@@ -56,7 +56,7 @@ struct selkie_node_message {
     uint64_t timeout_us; /* of a request: how much longer its requester waits at most. 0: this is no request */
 
     /* The sender's name, which its certificate covers. NULL: it used a shared key. */
-    SELKIE_IN_RESERVED_(const char *certified_name, uint64_t reserved_numbers[1]);
+    const char *certified_name;
 };
 
 /* Send a message. It is copied, and queued when the call returns.

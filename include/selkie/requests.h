@@ -39,10 +39,6 @@ struct selkie_node_response {
     struct selkie_inet responder; /* the member that responded, or else the last that was asked; port 0: none */
     const void *payload;          /* binary data, followed by a zero byte; never NULL */
     size_t payload_size;          /* excludes the zero byte */
-
-    /* Reserved for future fields. Must be zero. */
-    const void *reserved_pointers[2];
-    uint64_t reserved_numbers[4];
 };
 
 /* Send a request. It is copied. Its name, key and payload take up to SELKIE_NODE_MESSAGE_MAX bytes together. timeout_us
