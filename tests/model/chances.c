@@ -52,7 +52,7 @@ static bool watch(struct watched *watched, uint32_t seed, uint32_t max_members, 
                                      .notify = on_notify,
                                      .send_to = on_send,
                                      .submit_after = on_submit};
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 8, .addr_size = 6};
+    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 8, .addr_size = 6, .generation_size = 2};
     struct selkie_config config = {.struct_size = sizeof config};
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &watched->self,

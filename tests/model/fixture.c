@@ -277,7 +277,7 @@ static void on_done(void *ctx, const void *key, enum selkie_broadcast_end end) {
 static bool on_renew(void *ctx, void *identity) {
     struct fixture *fixture = ctx;
     struct event *event = record(fixture, EVENT_RENEW);
-    struct selkie_identity_type plain = fixture->type;
+    const struct selkie_identity_type plain = fixture->type;
     event->id = given_id(fixture, identity);
     event->answer = true;
     uint32_t roll = rng_below(&fixture->rng, 100);
@@ -288,7 +288,7 @@ static bool on_renew(void *ctx, void *identity) {
         }
     } else {
         for (int steps = fixture->id_kind == ID_TIED ? 3 : 1; steps > 0; steps--) {
-            event->answer &= selkie_renew_by_one(&plain, identity);
+            event->answer &= model_add_one(&plain, identity);
         }
     }
     event->other = given_id(fixture, identity);
@@ -409,6 +409,22 @@ static void choose_codec(struct fixture *fixture) {
     }
 }
 
+/* Rules: P1.8 */
+static void choose_generation(struct fixture *fixture) {
+    struct selkie_identity_type *type = &fixture->type;
+    const uint32_t after_address = (uint32_t)(type->size - type->addr_size);
+    if (after_address == 0) {
+        fixture->codec.can &= ~(unsigned)SELKIE_CAN_SYNC;
+        return;
+    }
+    const bool may_be_like_foca = (fixture->codec.can & SELKIE_CAN_SYNC) == 0 && type->renew != NULL;
+    if (may_be_like_foca && rng_chance(&fixture->rng, 50)) {
+        return;
+    }
+    const bool has_own_field = after_address > 1 && rng_chance(&fixture->rng, 20); /* the last byte */
+    type->generation_size = (uint16_t)(has_own_field ? after_address - 1 : after_address);
+}
+
 static void choose_world(struct fixture *fixture) {
     struct rng *rng = &fixture->rng;
     uint32_t roll = rng_below(rng, 100);
@@ -440,6 +456,7 @@ static void choose_world(struct fixture *fixture) {
                                                   .renew = rng_chance(rng, 70) ? on_renew : NULL,
                                                   .wins = fixture->id_kind == ID_TIED ? world_tied_wins : NULL};
     choose_codec(fixture);
+    choose_generation(fixture);
     fixture->has_handler = rng_chance(rng, 80);
     fixture->broadcasts = (struct selkie_broadcasts){.struct_size = sizeof fixture->broadcasts,
                                                      .ctx = fixture,
@@ -448,6 +465,9 @@ static void choose_world(struct fixture *fixture) {
                                                      .invalidates = rng_chance(rng, 50) ? on_invalidates : NULL,
                                                      .wants = fixture->mixed || rng_chance(rng, 50) ? on_wants : NULL,
                                                      .done = rng_chance(rng, 70) ? on_done : NULL};
+    if (fixture->broadcasts.key_size == 0) {
+        fixture->broadcasts.invalidates = on_invalidates;
+    }
 }
 
 static void choose_bounds(struct fixture *fixture) {

@@ -122,6 +122,9 @@ void end_relay(struct model *model, const struct timer *timer) {
 
 int model_paused(struct model *model, uint64_t duration_us) {
     model_begin(model);
+    if (duration_us < SELKIE_MS(200)) {
+        return model_finish(model);
+    }
     model->stats.pauses++;
     model->pauses++;
     model->stats.probes_void += model->probe.on;

@@ -167,13 +167,27 @@ void expect_done(struct model *model, enum selkie_broadcast_end end) {
     }
 }
 
-bool expect_renew(struct model *model, const struct id *taken, struct id *renewed) {
-    if (!model->type.renew) {
+bool model_add_one(const struct selkie_identity_type *type, unsigned char *identity) {
+    const size_t end = type->generation_size > 0 ? (size_t)type->addr_size + type->generation_size : type->size;
+    size_t at = end;
+    while (at > type->addr_size && identity[at - 1] == 0xff) {
+        at--;
+    }
+    if (at == type->addr_size) {
         return false;
     }
+    identity[at - 1]++;
+    memset(identity + at, 0, end - at);
+    return true;
+}
+
+bool expect_renew(struct model *model, struct id *id) {
+    if (!model->type.renew) {
+        return model_add_one(&model->type, id->bytes);
+    }
     const struct event *event = take_event(model, EVENT_RENEW);
-    DEMAND(model, same_id(model, &event->id, taken), "asked to renew another identity");
-    *renewed = event->other;
+    DEMAND(model, same_id(model, &event->id, id), "asked to renew another identity");
+    *id = event->other;
     return event->answer;
 }
 
