@@ -26,8 +26,7 @@
 enum role { GATEWAY, WORKER };
 
 /* At most 255 bytes, with big-endian numbers. The engine compares all bytes, so those of an absent value must be zero.
- * Write a `renew` that does what Rust's does: selkie_renew_by_one would change the last field. If the generation can
- * be negative, write `wins` too. */
+ * Its type is SELKIE_IDENTITY_TYPE(struct id, addr, started). If the generation can be negative, add a `wins`. */
 struct id {
     uint8_t addr[18];   /* in C, the address comes first */
     uint8_t started[8]; /* the default `wins` compares the remaining bytes, unsigned, so the generation is next */

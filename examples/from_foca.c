@@ -1,6 +1,5 @@
 /* A program for foca 0.10, ported as docs/from-foca.md describes: its own identity, a broadcast handler and all
  * notifications. Two members run in one process, with a simulated clock and network. */
-#include "foca_bump.h"
 #include "selkie/codec.h"
 #include "selkie/queue.h"
 
@@ -9,11 +8,20 @@
 
 enum { MEMBERS = 2, PORT_LOW_BYTE = 17 };
 
+/* example: identity */
+struct id {                 /* struct ID { addr: SocketAddr, bump: u16 } */
+    unsigned char addr[18]; /* IPv6 or IPv4-mapped address, and port */
+    unsigned char bump[2];  /* the generation */
+};
+
+static const struct selkie_identity_type type = SELKIE_IDENTITY_TYPE(struct id, addr, bump);
+/* end: identity */
+
 static struct member {
     const char *name;
     selkie *engine;
     struct selkie_queue *queue;
-    unsigned char versions[256]; /* of each setting */
+    unsigned char runs[256]; /* the latest of each job */
 } members[MEMBERS] = {{.name = "alice"}, {.name = "bob"}};
 
 static uint64_t now_us;
@@ -22,22 +30,28 @@ static struct member *member_at(const void *identity) {
     return &members[((const struct id *)identity)->addr[PORT_LOW_BYTE] % MEMBERS];
 }
 
-static struct id identity_of(unsigned char index, unsigned char bump) {
-    return (struct id){.addr = {[10] = 0xff, 0xff, 127, 0, 0, 1, 0x20, index}, .bump = {0, bump}};
+static struct id identity_of(unsigned char index, unsigned bump) {
+    struct id identity = {.addr = {[10] = 0xff, 0xff, 127, 0, 0, 1, 0x20, index}};
+    selkie_set_generation(&type, &identity, bump);
+    return identity;
+}
+
+static int bump_of(const struct id *identity) {
+    return identity->bump[0] << 8 | identity->bump[1];
 }
 
 /* example: receive */
-/* A broadcast has three bytes: a setting, its version and its value. The setting is the key. */
+/* A broadcast has three bytes: a job, the number of its run, and its exit status. The job is the key. */
 static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
     struct member *self = ctx;
     const unsigned char *item = bytes;
     if (size != 3)
         return SELKIE_REFUSED;
-    if (item[1] <= self->versions[item[0]])
+    if (item[1] <= self->runs[item[0]])
         return SELKIE_KNOWN;
-    self->versions[item[0]] = item[1];
+    self->runs[item[0]] = item[1];
     if (sender != NULL)
-        printf("%s: setting %d is %d\n", self->name, item[0], item[2]);
+        printf("%s: job %d exited with %d\n", self->name, item[0], item[2]);
     memcpy(key, item, 1);
     return SELKIE_NEW;
 }
@@ -50,21 +64,12 @@ static bool start(struct member *self, struct id identity) {
     struct selkie_codec codec;
     if (selkie_codec_postcard(&codec, fields) != 0 || selkie_queue_new(&self->queue, NULL, sizeof identity, 0) != 0)
         return false;
-    struct selkie_identity_type type = {.struct_size = sizeof type,
-                                        .size = sizeof identity,
-                                        .addr_size = sizeof identity.addr,
-                                        .renew = renew,
-                                        .wins = wins};
     struct selkie_broadcasts handler = {.struct_size = sizeof handler, .ctx = self, .key_size = 1, .receive = receive};
-    struct selkie_config config;
-    selkie_config_simple(&config);
-    config.notify_down_members = true;
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &identity,
                                      .type = &type,
                                      .runtime = selkie_queue_runtime(self->queue),
                                      .codec = &codec,
-                                     .config = &config,
                                      .broadcasts = &handler};
     return selkie_seed(options.seed) && selkie_new(&self->engine, &options) == 0;
 }
@@ -73,7 +78,7 @@ static bool start(struct member *self, struct id identity) {
 static void stop(struct member *self) {
     selkie_free(self->engine);
     selkie_queue_free(self->queue);
-    memset(self->versions, 0, sizeof self->versions);
+    memset(self->runs, 0, sizeof self->runs);
 }
 
 static void send_to(const void *identity, const void *bytes, size_t size) {

@@ -11,13 +11,12 @@
 enum { NAME = 16, KEYS = 4 };
 
 /* example: identity */
-struct host {                    /* only byte arrays, so no padding */
-    char name[NAME];             /* the address, zero-padded */
-    unsigned char generation[4]; /* big-endian, as the default `wins` and selkie_renew_by_one expect */
+struct host {
+    char name[NAME]; /* the address, zero-padded */
+    unsigned char generation[4];
 };
 
-static const struct selkie_identity_type host_type = {
-    .struct_size = sizeof host_type, .size = sizeof(struct host), .addr_size = NAME, .renew = selkie_renew_by_one};
+static const struct selkie_identity_type host_type = SELKIE_IDENTITY_TYPE(struct host, name, generation);
 /* end: identity */
 
 /* example: codec */

@@ -12,9 +12,9 @@
 
 enum { MEMBERS = 3, PACKET_SIZE = 256, IN_FLIGHT_MAX = 32 };
 
-struct identity {          /* only bytes, so that it has no padding */
+struct identity {
     uint8_t address;       /* here an index; in your program an IP address and port, or the ID of a radio */
-    uint8_t generation[4]; /* big-endian. Of two identities with one address, the higher generation wins */
+    uint8_t generation[4]; /* another at each start: a boot counter, the time, or 31 random bits */
     char name[7];
 };
 
@@ -71,34 +71,16 @@ static void notify(void *ctx, const struct selkie_notification *notification) {
 /* ---- A member ---- */
 
 /* example: member */
-/* Gets the identity that ours has to beat. It may be that of an earlier member at our address, with another name. */
-static bool renew(void *ctx, void *identity) {
-    struct identity *renewed = identity;
-    memcpy(renewed->name, ((const struct member *)ctx)->identity.name, sizeof renewed->name);
-    for (int i = 3; i >= 0; i--)
-        if (++renewed->generation[i] != 0)
-            return true;
-    return false;
-}
-
 static bool start(struct identity identity) {
     struct member *self = &members[identity.address];
     self->identity = identity;
-    struct selkie_identity_type type = {
-        .struct_size = sizeof type, .ctx = self, .size = sizeof identity, .addr_size = 1, .renew = renew};
+    struct selkie_identity_type type = SELKIE_IDENTITY_TYPE(struct identity, address, generation);
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = self, .send_to = send_to, .submit_after = submit_after, .notify = notify};
     struct selkie_codec codec;
     selkie_codec_packed(&codec, sizeof identity);
     struct selkie_config config;
-#ifdef SELKIE_PLAIN /* the smallest build has no `lan`, and needs three settings to recover from outages */
-    selkie_config_simple(&config);
-    config.notify_down_members = true;
-    config.periodic_announce = (struct selkie_periodic){SELKIE_S(30), 1};
-    config.periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(65), 2};
-#else
     selkie_config_lan(&config, MEMBERS);
-#endif
     config.max_packet_size = PACKET_SIZE;
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &identity,
@@ -147,7 +129,7 @@ int main(void) {
     run_for(SELKIE_S(5));
     members[2].engine = NULL; /* carol crashes */
     run_for(SELKIE_S(15));
-    if (!start((struct identity){2, {0, 0, 0, 1}, "dave"})) /* with a lower generation, so renew is called */
+    if (!start((struct identity){2, {0, 0, 0, 1}, "dave"})) /* with a lower generation, which the engine raises */
         return 1;
     run_for(SELKIE_S(5));
     return 0;

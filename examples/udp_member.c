@@ -26,15 +26,11 @@ int main(int argc, char **argv) {
 
     struct selkie_codec codec;
     selkie_codec_packed(&codec, sizeof self);
-    struct selkie_config config;
-    selkie_config_lan(&config, 10); /* about 10 members */
-    config.max_packet_size = 1232;  /* fits into one packet on every IPv6 network */
     struct selkie_options options;
     SELKIE_INIT(&options);
     options.identity = &self;
     options.type = selkie_inet_type();
     options.codec = &codec;
-    options.config = &config;
     struct selkie_queue *queue;
     if (!selkie_seed(options.seed) || selkie_queue_new(&queue, NULL, sizeof self, 0) != 0) /* malloc, no limit */
         errx(1, "no entropy or no memory");

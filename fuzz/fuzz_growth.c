@@ -41,7 +41,8 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
 }
 
 static enum selkie_verdict receive(void *ctx, const void *bytes, size_t size, const void *sender, void *key) {
-    (void)ctx, (void)bytes, (void)size, (void)sender, (void)key;
+    (void)ctx, (void)bytes, (void)size, (void)sender;
+    *(unsigned char *)key = 0;
     return SELKIE_NEW;
 }
 
@@ -120,7 +121,8 @@ static void open_world(struct world *world, unsigned flags) {
     static const struct selkie_identity_type type = {.struct_size = sizeof type, .size = NAME, .addr_size = NAME};
     static const struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .send_to = send_to, .submit_after = submit_after};
-    static const struct selkie_broadcasts broadcasts = {.struct_size = sizeof broadcasts, .receive = receive};
+    static const struct selkie_broadcasts broadcasts = {
+        .struct_size = sizeof broadcasts, .key_size = 1, .receive = receive};
     *world = (struct world){.budget = SIZE_MAX};
     FUZZ_MUST(selkie_codec_postcard(&world->codec, fields) == SELKIE_OK);
     struct selkie_config config;

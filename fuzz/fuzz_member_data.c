@@ -199,7 +199,7 @@ static void must_hold_the_latest(struct world *world) {
 
 static void open_world(struct world *world, unsigned choice) {
     static const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = IDENTITY, .addr_size = 1, .renew = selkie_renew_by_one};
+        .struct_size = sizeof type, .size = IDENTITY, .addr_size = 1, .generation_size = IDENTITY - 1};
     unsigned char self[IDENTITY] = {0, 0};
     struct selkie_config config;
     struct selkie_codec codec;

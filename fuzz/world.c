@@ -321,8 +321,7 @@ static void choose_type(struct world *world, unsigned choice) {
     SELKIE_INIT(&world->type);
     world->type.size = WORLD_IDENTITY_MAX;
     world->type.addr_size = 1;
-    world->type.ctx = &world->type;
-    world->type.renew = choice & 2 ? NULL : selkie_renew_by_one;
+    world->type.generation_size = choice & 2 ? 1 : WORLD_IDENTITY_MAX - 1;
     if (choice & 4) {
         world->type.wins = world_wins;
         world->type.renew = world_renew;
@@ -330,12 +329,16 @@ static void choose_type(struct world *world, unsigned choice) {
     if (choice & 8) {
         world->type.size = 1;
         world->type.wins = NULL;
-        world->type.renew = choice & 2 ? NULL : selkie_renew_by_one;
+        world->type.renew = NULL;
     }
     if (choice & 128) {
         world_plain_codec(&world->codec, world->type.size);
     } else {
         selkie_codec_packed(&world->codec, world->type.size);
+    }
+    if (choice & 8 || (choice & 6) == 6) { /* a port from foca: only an address, or with its own `renew` */
+        world->type.generation_size = 0;
+        world->codec.can &= ~(unsigned)SELKIE_CAN_SYNC;
     }
 }
 

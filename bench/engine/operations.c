@@ -275,7 +275,7 @@ static uint64_t run_create_free(void) {
     uint32_t count = ENGINES / bench_divisor;
     for (uint32_t i = 0; i < count; i++) {
         bench_free(&world);
-        bench_create_engine(&world, NULL);
+        bench_create_engine(&world);
     }
     return count;
 }

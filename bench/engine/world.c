@@ -90,9 +90,11 @@ static void write_ack(struct bench_world *world) {
     world->ack_number = first_difference(&world->ack, &other);
 }
 
-void bench_create_engine(struct bench_world *world, const struct selkie_config *config) {
-    static const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = IDENTITY_BYTES, .addr_size = ADDRESS_BYTES, .renew = selkie_renew_by_one};
+void bench_create_engine(struct bench_world *world) {
+    static const struct selkie_identity_type type = {.struct_size = sizeof type,
+                                                     .size = IDENTITY_BYTES,
+                                                     .addr_size = ADDRESS_BYTES,
+                                                     .generation_size = IDENTITY_BYTES - ADDRESS_BYTES};
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = world, .send_to = send_to, .submit_after = submit_after};
     struct selkie_allocator allocator = {.struct_size = sizeof allocator, .ctx = world, .resize = resize};
@@ -103,7 +105,7 @@ void bench_create_engine(struct bench_world *world, const struct selkie_config *
                                      .type = &type,
                                      .runtime = &runtime,
                                      .codec = &world->codec,
-                                     .config = config,
+                                     .config = &world->config,
                                      .broadcasts = &handler,
                                      .max_broadcasts = QUEUED_MAX,
                                      .max_broadcast_bytes = QUEUED_BYTES_MAX,
@@ -114,7 +116,11 @@ void bench_create_engine(struct bench_world *world, const struct selkie_config *
 void bench_init(struct bench_world *world, const struct selkie_codec *codec, const struct selkie_config *config) {
     memset(world, 0, sizeof *world);
     world->codec = *codec;
-    bench_create_engine(world, config);
+    selkie_config_simple(&world->config);
+    if (config != NULL) {
+        world->config = *config;
+    }
+    bench_create_engine(world);
     write_ack(world);
 }
 

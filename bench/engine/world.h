@@ -28,6 +28,7 @@ struct bench_packet {
 
 struct bench_world {
     struct selkie_codec codec;
+    struct selkie_config config;
     selkie *engine;
     uint32_t members; /* that the engine knows */
     size_t allocated;
@@ -54,7 +55,7 @@ void bench_init(struct bench_world *world, const struct selkie_codec *codec, con
 void bench_free(struct bench_world *world);
 
 /* The part of bench_init that is the engine's work. It can follow bench_free, if the engine had no members. */
-void bench_create_engine(struct bench_world *world, const struct selkie_config *config);
+void bench_create_engine(struct bench_world *world);
 
 /* Adds members, BATCH per call, until the engine knows `count`. */
 void bench_populate(struct bench_world *world, uint32_t count, bool disseminate);

@@ -71,8 +71,10 @@ static void init_config(struct selkie_config *config) {
 }
 
 static selkie *start(uint8_t number) {
-    static const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = ADDRESS_SIZE, .renew = selkie_renew_by_one};
+    static const struct selkie_identity_type type = {.struct_size = sizeof type,
+                                                     .size = IDENTITY_SIZE,
+                                                     .addr_size = ADDRESS_SIZE,
+                                                     .generation_size = IDENTITY_SIZE - ADDRESS_SIZE};
     static const struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .notify = notify, .send_to = send_to, .submit_after = submit_after};
     static const struct selkie_broadcasts handler = {.struct_size = sizeof handler, .key_size = 1, .receive = receive};

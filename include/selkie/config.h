@@ -96,7 +96,8 @@ struct selkie_config {
 };
 
 /* Fill *config with a preset: `lan` for a local network, `wan` for slower ones, `simple` for clusters with foca.
- * `expected_members` is n in the table. With adapt_multiplier, it sets only the initial values.
+ * `expected_members` is n in the table. With adapt_multiplier, it sets only the initial values. With SELKIE_PLAIN, the
+ * fields from awareness_max on are off in all presets.
  *
  *   field                              simple  lan(n)                         wan(n)
  *   probe_period                       1.5 s   1 s                            2 s

@@ -43,12 +43,17 @@ static void on_violation(void *ctx, const struct selkie_sim_violation *violation
     }
 }
 
+static bool never_renew(void *ctx, void *identity) {
+    (void)ctx, (void)identity;
+    return false;
+}
+
 static void prepare_member(void *ctx, uint32_t member, struct selkie_options *options) {
     struct run *run = ctx;
     (void)member;
     if (!run->scenario->renews) {
         run->type = *options->type;
-        run->type.renew = NULL;
+        run->type.renew = never_renew;
         options->type = &run->type;
     }
 }

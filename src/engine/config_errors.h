@@ -25,6 +25,8 @@
     X(BAD_TYPE, "type is missing, or its struct_size is wrong")                                                        \
     X(BAD_TYPE_SIZE, "type.size is not from 1 to SELKIE_IDENTITY_MAX")                                                 \
     X(BAD_ADDR_SIZE, "type.addr_size is not from 1 to type.size")                                                      \
+    X(BAD_GENERATION_SIZE, "type.generation_size is above type.size - type.addr_size")                                 \
+    X(BAD_NO_GENERATION, "type.generation_size is 0: add a generation, and use SELKIE_IDENTITY_TYPE")                  \
     X(BAD_RUNTIME, "runtime is missing, or its struct_size is wrong")                                                  \
     X(BAD_RUNTIME_FUNCTIONS, "runtime.send_to or runtime.submit_after is missing")                                     \
     X(BAD_CODEC, "codec is missing, or its struct_size is wrong")                                                      \
@@ -34,6 +36,7 @@
     X(BAD_BROADCASTS, "broadcasts.struct_size is wrong")                                                               \
     X(BAD_RECEIVE, "broadcasts.receive is missing")                                                                    \
     X(BAD_KEY_SIZE, "broadcasts.key_size is above SELKIE_BROADCAST_KEY_MAX")                                           \
+    X(BAD_NO_KEY, "broadcasts.key_size is 0, so each broadcast would replace all others: set it to 1 or more")         \
     X(BAD_SEED, "seed is all zero")                                                                                    \
     X(BAD_LIMITS, "max_members, max_broadcasts or max_suspicions is above 2^30")                                       \
     X(BAD_DATA_SIZE, "max_data_size is above SELKIE_DATA_MAX")                                                         \

@@ -52,8 +52,8 @@ static inline bool identity_is_valid(const struct selkie_identity_type *type, co
     return !type->is_valid_address || identity_is_accepted(type, identity);
 }
 
-/* Replaces *identity with its successor (P8.6). Returns false, and changes nothing, if the type cannot renew
- * identities, or if the result does not win against the original. */
-bool identity_renew(const struct selkie_identity_type *type, struct identity *identity);
+/* Gives *ours a generation that wins against `rival`, which is its former value or another identity with its address
+ * (P8.6). Returns false if there is none, after which *ours is undefined. */
+bool identity_renew(const struct selkie_identity_type *type, struct identity *ours, const void *rival);
 
 #endif

@@ -24,10 +24,19 @@ void send_notice(selkie *engine, const void *identity) {
     }
 }
 
+static bool notifies_replaced(const selkie *engine, const void *identity) {
+    return engine->config.notify_down_members && members_find_identity(&engine->members, identity) == SELKIE_NO_SLOT;
+}
+
 void recovery_renew_replaced(selkie *engine, const void *identity) {
-    bool is_replaced = members_find_identity(&engine->members, identity) == SELKIE_NO_SLOT;
-    if (is_replaced && engine->config.notify_down_members) {
+    if (notifies_replaced(engine, identity)) {
         packet_send(engine, SELKIE_TURN_UNDEAD, identity, NULL, 0);
+    }
+}
+
+void recovery_name_winner(selkie *engine, const void *identity) {
+    if (notifies_replaced(engine, identity)) {
+        packet_send_notice(engine, identity);
     }
 }
 

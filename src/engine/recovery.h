@@ -31,6 +31,9 @@ void send_notice(selkie *engine, const void *identity);
  * takes the identity in a notice for a former one of its own, and only a TurnUndead makes it rejoin. */
 void recovery_renew_replaced(selkie *engine, const void *identity);
 
+/* Tells a sender which identity has replaced it, if one has, so that it can overtake that generation (P9.13). */
+void recovery_name_winner(selkie *engine, const void *identity);
+
 /* Like send_notice, but does nothing once RECOVERY_NOTICES_MAX such notices have been sent in this probe cycle
  * (P9.11). */
 void send_limited_notice(selkie *engine, const void *identity);

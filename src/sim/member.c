@@ -1,4 +1,5 @@
 /* Starts, joins, leaves, crashes and restarts members. */
+#include "base/generation.h"
 #include "sim/addresses.h"
 #include "sim/host.h"
 #include "sim/memory.h"
@@ -17,9 +18,8 @@ static void choose_identity(struct host *host) {
     selkie_sim *sim = host->sim;
     if (host->life == 0) {
         first_identity(sim, host->number, host->identity.bytes);
-    } else if (sim->type.renew != NULL) {
-        /* selkie_renew_by_one needs the type, any other renew the context of the type */
-        sim->type.renew(sim->type.renew == selkie_renew_by_one ? &sim->type : sim->type.ctx, host->identity.bytes);
+    } else {
+        generation_raise(&sim->type, host->identity.bytes);
     }
 }
 

@@ -35,7 +35,7 @@ static void live_through_an_hour(const struct selkie_codec *codec) {
     SELKIE_INIT(&type);
     type.size = sizeof(struct named);
     type.addr_size = offsetof(struct named, generation);
-    type.renew = selkie_renew_by_one;
+    type.generation_size = (uint16_t)(type.size - type.addr_size);
     struct selkie_sim_options options = {
         .struct_size = sizeof options, .members = MEMBERS, .type = &type, .codec = codec};
     options.make_identity = make_named;

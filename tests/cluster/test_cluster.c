@@ -198,7 +198,8 @@ static void make_name(void *ctx, uint32_t member, void *identity) {
 }
 
 TEST(members_may_have_names_instead_of_addresses) {
-    const struct selkie_identity_type names = {.struct_size = sizeof names, .size = 16, .addr_size = 16};
+    const struct selkie_identity_type names = {
+        .struct_size = sizeof names, .size = 16, .addr_size = 14, .generation_size = 2};
     selkie_sim *sim = selkie_sim_new(
         SELKIE_SIM_OPTIONS(.members = 12, .seed = scenario_seed(), .type = &names, .make_identity = make_name));
     check(sim, selkie_sim_form(sim) != SELKIE_SIM_NEVER);

@@ -90,7 +90,10 @@ static void restart_with(uint32_t number, uint64_t after_us) {
     struct selkie_config config = {.struct_size = sizeof config};
     struct selkie_stats stats = {.struct_size = sizeof stats};
     selkie_config_lan(&config, MEMBERS);
-    config.refutable_down = config.repair = false; /* foca knows neither */
+    struct selkie_codec codec;
+    selkie_codec_packed(&codec, type.size);
+    codec.can &= ~(unsigned)SELKIE_CAN_SYNC; /* as foca's codecs, so without refutable_down and repair */
+    options.codec = &codec;
     type.addr_size = sizeof restart.identity.addr;
     type.renew = renew;
     type.wins = wins;

@@ -176,8 +176,10 @@ static void make_identity(void *ctx, uint32_t n, void *identity) {
 
 /* This includes cut packets, random bytes, and a cluster. */
 TEST(the_codec_conforms_in_each_format) {
-    const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = sizeof sample, .addr_size = sizeof sample.addr};
+    const struct selkie_identity_type type = {.struct_size = sizeof type,
+                                              .size = sizeof sample,
+                                              .addr_size = sizeof sample.addr,
+                                              .generation_size = sizeof sample.started};
     const struct selkie_sim_conformance what = {.struct_size = sizeof what,
                                                 .type = &type,
                                                 .codec = &foca.codec,

@@ -12,7 +12,6 @@ struct identity {
 };
 
 static struct member {
-    struct identity identity;
     selkie *engine;
     struct selkie_queue *queue;
     bool is_off; /* it sends nothing */
@@ -21,21 +20,22 @@ static struct member {
 static uint64_t now_us;
 static struct identity given; /* to the latest call of renew */
 
-/* As selkie.h shows it. */
 static bool renew(void *ctx, void *identity) {
     struct identity *renewed = identity;
+    (void)ctx;
     given = *renewed;
-    memcpy(renewed->name, ((const struct identity *)ctx)->name, sizeof renewed->name);
     return ++renewed->generation != 0;
 }
 
 static void start_with(struct identity identity, const struct selkie_config *config) {
     struct member *self = &members[identity.address];
-    const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .ctx = &self->identity, .size = sizeof identity, .addr_size = 1, .renew = renew};
+    const struct selkie_identity_type type = {.struct_size = sizeof type,
+                                              .size = sizeof identity,
+                                              .addr_size = 1,
+                                              .generation_size = sizeof identity.generation,
+                                              .renew = renew};
     const struct identity seed = {0};
     struct selkie_codec codec;
-    self->identity = identity;
     self->is_off = false;
     selkie_codec_packed(&codec, sizeof identity);
     assert_int_equal(selkie_queue_new(&self->queue, NULL, sizeof identity, 0), 0);
@@ -81,7 +81,7 @@ static void run_for(uint64_t duration_us) {
 }
 
 /* Rules: P8.10 */
-TEST(renew_gets_the_winning_identity_and_can_restore_the_own_fields) {
+TEST(renew_gets_the_own_fields_with_the_winning_generation) {
     const struct identity former = {1, 50, "old"}, expected = {1, 51, "new"};
     struct selkie_member seen;
     start((struct identity){0, 1, "seed"});
@@ -91,7 +91,8 @@ TEST(renew_gets_the_winning_identity_and_can_restore_the_own_fields) {
     start((struct identity){1, 7, "new"});
     run_for(SELKIE_S(30));
 
-    assert_memory_equal(&given, &former, sizeof former);
+    assert_int_equal(given.generation, former.generation);
+    assert_string_equal(given.name, "new");
     assert_memory_equal(selkie_identity(members[1].engine), &expected, sizeof expected);
     assert_true(selkie_find(members[0].engine, &expected, &seen));
     assert_memory_equal(seen.identity, &expected, sizeof expected);
@@ -100,8 +101,7 @@ TEST(renew_gets_the_winning_identity_and_can_restore_the_own_fields) {
     crash(&members[1]);
 }
 
-/* Such a member takes the identity in a notice for a former one of its own, as foca does. */
-/* Rules: P9.12 */
+/* Rules: P8.10 */
 TEST(a_member_without_refutable_down_rejoins_and_the_other_keeps_its_identity) {
     const struct identity seed = {0, 1, "seed"};
     const uint64_t outages_us[] = {0, SELKIE_S(60)}; /* the former identity is still Alive, or already Down */

@@ -11,7 +11,7 @@ static void make_identity(void *ctx, uint32_t member, void *identity) {
 
 static selkie_sim *make_cluster(struct watch *watch, bool repair) {
     const struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = 6, .renew = selkie_renew_by_one};
+        .struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = 6, .generation_size = IDENTITY_SIZE - 6};
     struct selkie_config config = lan(MEMBERS);
     config.repair = repair;
     return watch_cluster(watch, SELKIE_SIM_OPTIONS(.members = MEMBERS, .config = &config, .type = &type,

@@ -73,6 +73,11 @@ static bool submit_nothing(void *ctx, const struct selkie_timer *timer, uint64_t
     return true;
 }
 
+static bool never_renew(void *ctx, void *identity) {
+    (void)ctx, (void)identity;
+    return false;
+}
+
 static void open_world(struct world *world, int format, const struct selkie_field *fields, const char *identity) {
     unsigned char us[IDENTITY_ROOM];
     const struct selkie_config *config = world->config;
@@ -82,13 +87,17 @@ static void open_world(struct world *world, int format, const struct selkie_fiel
     assert_int_equal(format_unhex(identity, us, sizeof us), world->codec.identity_size);
     struct selkie_identity_type type = {.struct_size = sizeof type, .size = world->codec.identity_size};
     type.addr_size = (uint16_t)(fields == agent_fields ? type.size - 8 : type.size - 2);
+    type.renew = never_renew;
     struct selkie_runtime runtime = {.struct_size = sizeof runtime, .ctx = world, .send_to = keep_packet};
     runtime.submit_after = submit_nothing;
-    struct selkie_broadcasts broadcasts = {.struct_size = sizeof broadcasts, .ctx = world, .receive = hear};
+    struct selkie_broadcasts broadcasts = {
+        .struct_size = sizeof broadcasts, .ctx = world, .key_size = 1, .receive = hear};
     struct selkie_options options = {.struct_size = sizeof options, .identity = us, .type = &type};
     options.runtime = &runtime;
     options.codec = &world->codec;
-    options.config = world->config;
+    struct selkie_config simple;
+    selkie_config_simple(&simple);
+    options.config = world->config != NULL ? world->config : &simple;
     options.broadcasts = &broadcasts;
     options.seed[0] = 1;
     shift_engine_seed(options.seed);
@@ -434,7 +443,7 @@ static void add_engine(selkie **engine, void *memory, size_t size, const struct 
     selkie_config_simple(&config);
     config.max_packet_size = 300;
     unsigned char us[IDENTITY_ROOM] = {0, number};
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 26, .addr_size = 18};
+    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 26, .addr_size = 18, .renew = never_renew};
     struct selkie_runtime runtime = {.struct_size = sizeof runtime, .ctx = pair, .send_to = hand_over};
     runtime.submit_after = submit_nothing;
     struct selkie_options options = {.struct_size = sizeof options, .identity = us, .type = &type, .codec = codec};

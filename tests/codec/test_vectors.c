@@ -307,10 +307,12 @@ static void feed_packet(const struct vector *vector) {
     unsigned char us[IDENTITY];
     assert_true(identity_of(vector, "to", us));
     struct heard heard = {.size = 0};
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = IDENTITY, .addr_size = IDENTITY - 2};
+    struct selkie_identity_type type = {
+        .struct_size = sizeof type, .size = IDENTITY, .addr_size = IDENTITY - 2, .generation_size = 2};
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .send_to = send_nothing, .submit_after = submit_nothing};
-    struct selkie_broadcasts broadcasts = {.struct_size = sizeof broadcasts, .ctx = &heard, .receive = hear};
+    struct selkie_broadcasts broadcasts = {
+        .struct_size = sizeof broadcasts, .ctx = &heard, .key_size = 1, .receive = hear};
     struct selkie_options options = {.struct_size = sizeof options, .identity = us, .type = &type, .runtime = &runtime};
     options.codec = &codec;
     options.broadcasts = &broadcasts;
@@ -354,7 +356,8 @@ static selkie *new_lan_engine(const char *identity, struct replies *replies) {
     struct selkie_codec codec = packed();
     struct selkie_config config;
     selkie_config_lan(&config, 4);
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = IDENTITY, .addr_size = IDENTITY - 2};
+    struct selkie_identity_type type = {
+        .struct_size = sizeof type, .size = IDENTITY, .addr_size = IDENTITY - 2, .generation_size = 2};
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = replies, .send_to = record_reply, .submit_after = submit_nothing};
     struct selkie_options options = {.struct_size = sizeof options, .identity = us, .type = &type, .runtime = &runtime};

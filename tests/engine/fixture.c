@@ -257,11 +257,25 @@ void restart_in_place(struct fixture *f, uint32_t max_members) {
     restart(f);
 }
 
+bool never_renew(void *ctx, void *identity) {
+    (void)ctx, (void)identity;
+    return false;
+}
+
+void restart_like_foca(struct fixture *f) {
+    f->type.generation_size = 0;
+    f->codec.can &= ~(unsigned)SELKIE_CAN_SYNC;
+    restart(f);
+}
+
 int fixture_setup(void **state) {
     struct fixture *f = calloc(1, sizeof *f);
     assert_non_null(f);
-    f->type = (struct selkie_identity_type){
-        .struct_size = sizeof f->type, .size = TEXT_ID_SIZE, .addr_size = TEXT_ADDRESS_SIZE, .renew = renew};
+    f->type = (struct selkie_identity_type){.struct_size = sizeof f->type,
+                                            .size = TEXT_ID_SIZE,
+                                            .addr_size = TEXT_ADDRESS_SIZE,
+                                            .renew = renew,
+                                            .generation_size = TEXT_ID_SIZE - TEXT_ADDRESS_SIZE};
     f->engine_allocator = (struct selkie_allocator){sizeof f->engine_allocator, f, resize};
     f->runtime = (struct selkie_runtime){
         .struct_size = sizeof f->runtime, .ctx = f, .notify = notify, .send_to = send_to, .submit_after = submit_after};

@@ -582,11 +582,11 @@ ENGINE_TEST(a_pause_is_a_debt_of_whole_milliseconds_that_comes_when_the_timer_is
         fire(f, TIMER_PROBE_RANDOM_MEMBER);
         know(f, "C1@0 alive, D1@0 alive, E1@0 alive, F1@0 alive");
         assert_int_equal(selkie_paused(f->engine, 5000001), SELKIE_OK);
-        assert_int_equal(selkie_paused(f->engine, 2000), SELKIE_OK);
+        assert_int_equal(selkie_paused(f->engine, 202000), SELKIE_OK);
         assert_int_equal(selkie_paused(f->engine, 0), SELKIE_OK);
         expect_nothing(f);
         fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
-        expect(f, "timer suspect in 5003 ms");
+        expect(f, "timer suspect in 5203 ms");
         assert_int_equal(state_of(f, "B1"), SELKIE_SUSPECT);
         fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
         expect(f, "timer remove in 86400000 ms", "member-down B1@3 down"); /* K was 0: we knew B1 alone */
@@ -598,9 +598,9 @@ ENGINE_TEST(a_debt_does_not_count_as_a_time_that_the_timer_was_due) {
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1");
-    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(10)), SELKIE_OK);
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
-    expect(f, "timer suspect in 10 ms");
+    expect(f, "timer suspect in 200 ms");
     know(f, "B1@0 suspect by D1, B1@0 suspect by E1, B1@0 suspect by F1"); /* its time is not over yet */
     assert_int_equal(state_of(f, "B1"), SELKIE_SUSPECT);
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
@@ -612,14 +612,14 @@ ENGINE_TEST(a_debt_is_paid_whatever_became_of_the_member_and_not_by_what_is_stal
     struct fixture *f = *state;
     agree(f);
     know(f, "B1@0 suspect by C1");
-    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(10)), SELKIE_OK);
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
     know(f, "B1@1 alive");
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
-    expect(f, "timer suspect in 10 ms");
+    expect(f, "timer suspect in 200 ms");
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     expect_nothing(f);
     raise_timer_epoch(f);
-    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(10)), SELKIE_OK); /* stale ones get none */
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK); /* stale ones get none */
     know(f, "");
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);
     fire(f, TIMER_CHANGE_SUSPECT_TO_DOWN);

@@ -336,7 +336,7 @@ ENGINE_TEST(a_notice_that_a_full_table_cannot_refute_gets_no_reply) {
     struct fixture *f = *state;
     f->config.refutable_down = false;
     f->options.max_members = 1;
-    restart(f);
+    restart_like_foca(f);
     know(f, "B1@0 alive");
     hear(f, "gossip from C1@0 (A2@0 alive)");
     expect_nothing(f);

@@ -18,7 +18,7 @@ ENGINE_TEST(a_turn_undead_from_a_down_member_is_applied_and_not_answered) {
     expect(f, "> gossip from A2@0 to C1 (A1@0 down)", "rejoin A1 to A2", "> turn-undead from A2@0 to B1");
     hear(f, "turn-undead from B1@0 to A1"); /* its answer was on its way to whom we were */
     expect_nothing(f);
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart(f);
     know(f, "B1@0 down, C1@0 alive");
     hear(f, "turn-undead from B1@0");

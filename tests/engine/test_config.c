@@ -424,6 +424,8 @@ ENGINE_TEST(every_part_of_the_options_is_checked) {
     WRONG(f->type.size = 256, "type.size");
     WRONG(f->type.addr_size = 0, "type.addr_size");
     WRONG(f->type.addr_size = 3, "type.addr_size");
+    WRONG(f->type.generation_size = 2, "type.generation_size is above");
+    WRONG(f->type.generation_size = 0, "type.generation_size is 0");
     WRONG(f->options.runtime = NULL, "runtime is missing");
     WRONG(f->runtime.send_to = NULL, "runtime.send_to");
     WRONG(f->runtime.submit_after = NULL, "runtime.send_to");
@@ -438,6 +440,7 @@ ENGINE_TEST(every_part_of_the_options_is_checked) {
     WRONG(f->codec.member_min = (uint16_t)(f->codec.member_max + 1), "codec.header_max");
     WRONG((f->options.broadcasts = &f->broadcasts, f->broadcasts.receive = NULL), "broadcasts.receive");
     WRONG((f->options.broadcasts = &f->broadcasts, f->broadcasts.key_size = 65), "broadcasts.key_size");
+    WRONG((f->options.broadcasts = &f->broadcasts, f->broadcasts.key_size = 0), "broadcasts.key_size is 0");
     WRONG(memset(f->options.seed, 0, 16), "seed");
     WRONG(f->options.max_members = (1u << 30) + 1, "max_members");
     WRONG(f->options.max_broadcasts = (1u << 30) + 1, "max_members");
@@ -509,12 +512,15 @@ ENGINE_TEST(a_codec_with_members_of_one_size_or_of_enormous_ones_is_not_tested) 
     expect_complaint(f, "config.max_packet_size is too small for this identity");
 }
 
-ENGINE_TEST(an_engine_without_a_configuration_uses_the_simple_preset) {
+/* Rules: P22.1 */
+ENGINE_TEST(an_engine_without_a_configuration_uses_lan_with_packets_for_any_path) {
     struct fixture *f = *state;
-    struct selkie_config simple, config;
+    struct selkie_config lan, config;
     f->options.config = NULL;
     restart(f);
-    selkie_config_simple(&simple);
+    selkie_config_lan(&lan, 1);
+    lan.max_packet_size = 1232;
+    lan.suspect_to_down_after_us = lan.confirmed_down_after_us; /* the lower limit of the adapted timeout */
     selkie_get_config(f->engine, &config);
-    assert_memory_equal(&config, &simple, sizeof config);
+    assert_memory_equal(&config, &lan, sizeof config);
 }

@@ -289,7 +289,7 @@ static void get_an_answer(struct fixture *f) {
 static void be_paused(struct fixture *f) {
     know(f, "B1@0 alive");
     fire(f, TIMER_PROBE_RANDOM_MEMBER);
-    assert_int_equal(selkie_paused(f->engine, 1), SELKIE_OK);
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
 }
 
 static void suspect_together(struct fixture *f) {

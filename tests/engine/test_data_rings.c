@@ -170,8 +170,9 @@ static void ignore_packet(void *ctx, const void *to, const void *bytes, size_t s
     (void)ctx, (void)to, (void)bytes, (void)size;
 }
 
-static void apply_state(struct fixture *f, uint16_t identity, uint8_t state) {
-    const struct selkie_member member = {.struct_size = sizeof member, .identity = &identity, .state = state};
+static void apply_state(struct fixture *f, uint16_t address, uint8_t state) {
+    const uint16_t identity[2] = {address, 0};
+    const struct selkie_member member = {.struct_size = sizeof member, .identity = identity, .state = state};
     assert_int_equal(selkie_apply_many(f->engine, &member, 1, false), SELKIE_OK);
 }
 
@@ -180,7 +181,8 @@ ENGINE_TEST(a_lost_neighbour_costs_only_its_ring_and_a_call_searches_1000_slots)
     struct fixture *f = *state;
     enum { MEMBERS = 2500 };
     f->type.addr_size = TEXT_ID_SIZE;
-    f->type.renew = NULL;
+    f->type.size = TEXT_ID_SIZE + 1;
+    selkie_codec_packed(&f->codec, f->type.size);
     f->runtime.send_to = ignore_packet; /* these identities are no text */
     f->runtime.notify = NULL;
     with_data(f);

@@ -209,7 +209,7 @@ ENGINE_TEST(only_an_active_member_can_be_evicted) {
     struct fixture *f = *state;
     static const char *const nobodies[] = {"X1", "C1", "B2", "B0", "A1"};
     restart_in_place(f, 8);
-    know(f, "B1@0 alive, C1@0 down, A2@0 alive");
+    know(f, "B1@0 alive, C1@0 down, A0@0 alive");
     for (size_t i = 0; i < sizeof nobodies / sizeof *nobodies; i++) {
         unsigned char *before = remember(f);
         assert_int_equal(selkie_evict(f->engine, nobodies[i]), SELKIE_E_UNKNOWN_MEMBER);

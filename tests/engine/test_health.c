@@ -155,15 +155,26 @@ ENGINE_TEST(a_pause_makes_it_worse_by_one_for_each_whole_period) {
     static const struct {
         uint64_t pause_us;
         unsigned score;
-    } cases[] = {
-        {0, 0},         {SELKIE_MS(1500) - 1, 0}, {SELKIE_MS(1500), 1}, {SELKIE_MS(3000) - 1, 1}, {SELKIE_MS(3000), 2},
-        {UINT64_MAX, 8}};
+    } cases[] = {{SELKIE_MS(200), 0},      {SELKIE_MS(1500) - 1, 0}, {SELKIE_MS(1500), 1},
+                 {SELKIE_MS(3000) - 1, 1}, {SELKIE_MS(3000), 2},     {UINT64_MAX, 8}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         doubt(f, 8);
         assert_int_equal(selkie_paused(f->engine, cases[i].pause_us), SELKIE_OK);
         assert_int_equal(score(f), cases[i].score);
         assert_int_equal(counted(f, pauses), 1);
     }
+}
+
+/* Rules: P21.18 */
+ENGINE_TEST(a_program_that_reports_every_late_wake_up_still_suspects_a_silent_member) {
+    struct fixture *f = *state;
+    know(f, "B1@0 alive");
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    fire(f, TIMER_SEND_INDIRECT_PROBE);
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200) - 1), SELKIE_OK);
+    fire(f, TIMER_PROBE_RANDOM_MEMBER);
+    expect_members(f, "B1@0 suspect");
+    assert_int_equal(counted(f, pauses), 0);
 }
 
 /* Rules: P21.18, P6.2, P20.8 */
@@ -177,7 +188,7 @@ ENGINE_TEST(a_pause_ends_the_probe_without_a_suspicion) {
         if (stage == 1) {
             fire(f, TIMER_SEND_INDIRECT_PROBE);
         }
-        assert_int_equal(selkie_paused(f->engine, 1), SELKIE_OK);
+        assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
         assert_int_equal(counted(f, probes_void), stage + 1);
         forget(f);
         assert_int_equal(fire(f, TIMER_PROBE_RANDOM_MEMBER), SELKIE_OK); /* not incomplete, either */
@@ -186,9 +197,9 @@ ENGINE_TEST(a_pause_ends_the_probe_without_a_suspicion) {
         fire(f, TIMER_SEND_INDIRECT_PROBE);
     }
     expect_members(f, "B1@0 alive");
-    assert_int_equal(selkie_paused(f->engine, 1), SELKIE_OK); /* an answered one is dropped as well */
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK); /* an answered one is dropped as well */
     assert_int_equal(counted(f, probes_void), 3);
-    assert_int_equal(selkie_paused(f->engine, 1), SELKIE_OK);
+    assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
     assert_int_equal(counted(f, probes_void), 3);
 }
 

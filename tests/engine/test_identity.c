@@ -28,7 +28,7 @@ ENGINE_TEST(an_identity_may_be_an_address_and_nothing_else) {
     struct fixture *f = *state;
     struct selkie_identity_type type = plain_type(2, 2);
     f->type = type;
-    restart(f);
+    restart_like_foca(f);
     know(f, "B1@0 alive, B2@0 alive");
     expect_members(f, "B1@0 alive, B2@0 alive");
 }
@@ -119,33 +119,94 @@ ENGINE_TEST(a_renewed_identity_must_win_against_ours) {
     assert_memory_equal(asked.b, "A1", 2);
 }
 
-TEST(renewing_by_one_counts_up_with_carry_to_the_end) {
-    struct selkie_identity_type type = plain_type(4, 2);
-    unsigned char identity[] = {'a', 'b', 0x00, 0xfe};
-    assert_true(selkie_renew_by_one(&type, identity));
-    assert_memory_equal(identity, "ab\x00\xff", 4);
-    assert_true(selkie_renew_by_one(&type, identity));
-    assert_memory_equal(identity, "ab\x01\x00", 4);
-    identity[2] = identity[3] = 0xff;
-    assert_false(selkie_renew_by_one(&type, identity));
-    assert_memory_equal(identity, "ab\xff\xff", 4);
+struct with_role {
+    unsigned char address[2], generation[2], role;
+};
+
+/* Rules: P8.6 */
+TEST(renewing_adds_one_with_carry_and_changes_only_the_generation) {
+    const struct selkie_identity_type type = SELKIE_IDENTITY_TYPE(struct with_role, address, generation);
+    struct identity ours = {{"ab..r"}};
+    selkie_set_generation(&type, &ours, 0x7700fe); /* the highest byte does not fit */
+    assert_memory_equal(&ours, "ab\x00\xfer", 5);
+    assert_true(identity_renew(&type, &ours, "ab\x00\xfer"));
+    assert_memory_equal(&ours, "ab\x00\xffr", 5);
+    assert_true(identity_renew(&type, &ours, "ab\x00\xffr"));
+    assert_memory_equal(&ours, "ab\x01\x00r", 5);
 }
 
-TEST(renewing_by_one_never_touches_the_address) {
-    struct selkie_identity_type type = plain_type(2, 2);
-    unsigned char identity[] = {'a', 'b'};
-    assert_false(selkie_renew_by_one(&type, identity));
-    assert_memory_equal(identity, "ab", 2);
+/* Rules: P8.10 */
+TEST(renewing_takes_only_the_generation_of_a_rival) {
+    const struct selkie_identity_type type = SELKIE_IDENTITY_TYPE(struct with_role, address, generation);
+    struct identity ours = {{"ab\x00\x01r"}};
+    assert_true(identity_renew(&type, &ours, "ab\x70\x05z"));
+    assert_memory_equal(&ours, "ab\x70\x06r", 5);
+    assert_false(identity_renew(&type, &ours, "ab\xff\xffz"));
 }
 
-ENGINE_TEST(the_engine_gives_renew_by_one_the_type_that_it_needs) {
+/* Rules: P1.8 */
+ENGINE_TEST(only_a_port_from_foca_may_lack_a_generation) {
     struct fixture *f = *state;
-    f->type.renew = selkie_renew_by_one;
-    f->type.ctx = NULL;
+    f->type.generation_size = 0;
+    assert_non_null(strstr(selkie_options_validate(&f->options), "SELKIE_IDENTITY_TYPE"));
+    f->codec.can &= ~(unsigned)SELKIE_CAN_SYNC;
+    assert_null(selkie_options_validate(&f->options));
+    f->type.renew = NULL;
+    assert_non_null(strstr(selkie_options_validate(&f->options), "SELKIE_IDENTITY_TYPE"));
+    f->type.addr_size = f->type.size;
+    assert_null(selkie_options_validate(&f->options));
+}
+
+/* Rules: P8.10, P8.6 */
+ENGINE_TEST(a_winning_identity_is_overtaken_in_one_step_without_refutable_down) {
+    struct fixture *f = *state;
+    f->type.renew = NULL;
     restart(f);
     know(f, "B1@0 alive");
-    learn(f, "A1@0 down");
-    assert_int_equal(count_lines(f, "rejoin A1 to A2"), 1);
+    hear(f, "announce from B1@0 to A8"); /* a destination proves nothing */
+    assert_memory_equal(selkie_identity(f->engine), "A1", 2);
+    forget(f);
+    hear(f, "gossip from B1@0 (A6@0 down)");
+    assert_int_equal(count_lines(f, "rejoin A1 to A7"), 1);
+}
+
+/* Rules: P9.13 */
+ENGINE_TEST(a_replaced_sender_learns_which_identity_has_won) {
+    struct fixture *f = *state;
+    f->config.notify_down_members = true;
+    restart(f);
+    know(f, "B6@0 alive");
+    hear(f, "ping 1 from B1@0");
+    expect(f, "> gossip from A1@0 to B1 (B6@0 alive)", "> turn-undead from A1@0 to B1");
+    hear(f, "gossip from B1@0 (A6@0 alive)"); /* each would answer the other's notice for ever */
+    expect(f, "> turn-undead from A1@0 to B1");
+
+    restart_like_foca(f);
+    know(f, "B6@0 alive");
+    hear(f, "ping 1 from B1@0");
+    expect(f, "> turn-undead from A1@0 to B1");
+}
+
+/* Rules: P8.9 */
+ENGINE_TEST(a_member_that_has_left_stays_out_without_refutable_down) {
+    struct fixture *f = *state;
+    know(f, "B1@0 alive");
+    assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
+    hear(f, "gossip from B1@0 (A1@0 down)");
+    hear(f, "gossip from B1@0 (A6@0 alive)");
+    hear(f, "turn-undead from B1@0");
+    assert_memory_equal(selkie_identity(f->engine), "A1", 2);
+    assert_int_equal(selkie_connection(f->engine), SELKIE_UNDEAD);
+}
+
+/* Rules: P8.12 */
+ENGINE_TEST(a_port_from_foca_takes_a_winning_identity_for_a_former_one) {
+    struct fixture *f = *state;
+    restart_like_foca(f);
+    know(f, "B1@0 alive");
+    hear(f, "gossip from B1@0 (A6@3 alive)");
+    assert_memory_equal(selkie_identity(f->engine), "A1", 2);
+    expect_members(f, "B1@0 alive, A6@0 down");
 }
 
 /* Z is no valid address. */

@@ -84,7 +84,8 @@ static void apply(struct many *many, uint32_t first, uint32_t count) {
 }
 
 static void make(struct many *many, bool own_decoder) {
-    static const struct selkie_identity_type type = {.struct_size = sizeof type, .size = SIZE, .addr_size = 6};
+    static const struct selkie_identity_type type = {
+        .struct_size = sizeof type, .size = SIZE, .addr_size = 6, .generation_size = SIZE - 6};
     struct name us = name_of(0);
     struct selkie_config config;
     struct selkie_runtime runtime = {

@@ -44,7 +44,7 @@ ENGINE_TEST(a_refutation_goes_to_as_many_as_helpers_are_asked) {
 /* Rules: P8.4, P1.6 */
 ENGINE_TEST(the_last_incarnation_can_be_used_and_not_refuted) {
     struct fixture *f = *state;
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart(f);
     know(f, "B1@0 alive");
     learn(f, "A1@65534 suspect");
@@ -120,7 +120,7 @@ static bool renew_to_a_loser(void *ctx, void *identity) {
 /* Rules: P8.6, P8.5, P5.7 */
 ENGINE_TEST(a_member_without_a_better_identity_does_not_rejoin) {
     struct fixture *f = *state;
-    bool (*const renews[])(void *, void *) = {NULL, renew_nothing, renew_refuses, renew_to_a_loser};
+    bool (*const renews[])(void *, void *) = {renew_nothing, renew_refuses, renew_to_a_loser};
     for (size_t i = 0; i < sizeof renews / sizeof *renews; i++) {
         f->type.renew = renews[i];
         restart(f);
@@ -129,13 +129,14 @@ ENGINE_TEST(a_member_without_a_better_identity_does_not_rejoin) {
         expect(f, "defunct");
         assert_memory_equal(selkie_identity(f->engine), "A1", 2);
         learn(f, "A1@0 down");
-        expect(f, "defunct");
+        expect_nothing(f);
     }
 }
 
 /* Rules: P8.12, P8.1 */
-ENGINE_TEST(a_defunct_member_can_rejoin_too) {
+ENGINE_TEST(a_defunct_port_from_foca_can_rejoin_too) {
     struct fixture *f = *state;
+    restart_like_foca(f);
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
     forget(f);
@@ -213,7 +214,7 @@ ENGINE_TEST(changing_to_our_present_identity_is_refused) {
 /* Rules: P21.8 */
 ENGINE_TEST(a_defunct_member_does_not_repeat_that_its_former_identity_is_down) {
     struct fixture *f = *state;
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart(f);
     know(f, "B1@0 alive");
     learn(f, "A1@0 down");
@@ -257,7 +258,7 @@ ENGINE_TEST(a_member_that_is_not_down_cannot_reuse_its_identity) {
 ENGINE_TEST(no_change_of_ours_empties_the_queues) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart(f);
     assert_int_equal(broadcast(f, "x"), 1);
     learn_and_tell(f, "B1@0 alive");

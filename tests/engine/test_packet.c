@@ -338,17 +338,17 @@ ENGINE_TEST(a_leave_update_is_sent_as_it_was_queued) {
     struct fixture *f = *state;
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
-    did(f, selkie_change_identity(f->engine, "A2"));
+    did(f, selkie_change_identity(f->engine, "A5"));
     forget(f);
     learn(f, "A1@0 alive"); /* the table comes to know our former self */
     expect_members(f, "B1@0 alive, A1@0 down");
     forget(f);
     assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
-    expect(f, "> gossip from A2@0 to B1 (A1@0 down left)");
+    expect(f, "> gossip from A5@0 to B1 (A1@0 down left)");
     learn_and_tell(f, "A3@0 alive"); /* a later update for the same address */
     forget(f);
     assert_int_equal(selkie_gossip(f->engine), SELKIE_OK);
-    expect(f, "> gossip from A2@0 to B1 (A3@0 down)");
+    expect(f, "> gossip from A5@0 to B1 (A3@0 down)");
 }
 
 /* Rules: P13.12 */

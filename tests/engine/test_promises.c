@@ -19,11 +19,11 @@ ENGINE_TEST(a_failed_creation_does_not_write_the_engine) {
     assert_ptr_equal(engine, f->engine);
 }
 
-ENGINE_TEST(without_renew_an_identity_is_never_renewed) {
+ENGINE_TEST(a_member_whose_renew_refuses_stays_down) {
     struct fixture *f = *state;
     static const char *const causes[] = {"turn-undead from B1@0", "gossip from B1@0 (A1@0 down)",
                                          "gossip from B1@0 (A1@65535 suspect)"};
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
         restart(f);
         know(f, "B1@0 alive");
@@ -33,8 +33,9 @@ ENGINE_TEST(without_renew_an_identity_is_never_renewed) {
     }
 }
 
-ENGINE_TEST(a_member_that_left_and_keeps_running_rejoins_without_refutable_down) {
+ENGINE_TEST(a_member_without_a_generation_that_left_and_keeps_running_rejoins) {
     struct fixture *f = *state;
+    restart_like_foca(f);
     know(f, "B1@0 alive");
     assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
     hear(f, "gossip from B1@0 (A1@0 down left)"); /* the echo of its own update */

@@ -361,7 +361,7 @@ ENGINE_TEST(updates_from_a_replaced_identity_are_ignored_and_it_is_told_so) {
     restart(f);
     know(f, "B2@0 alive");
     assert_int_equal(hear(f, "ping 1 from B1@9 (C1@0 alive)"), SELKIE_OK);
-    expect(f, "> turn-undead from A1@0 to B1");
+    expect(f, "> gossip from A1@0 to B1 (B2@0 alive)", "> turn-undead from A1@0 to B1");
     expect_members(f, "B2@0 alive");
 }
 
@@ -510,7 +510,7 @@ ENGINE_TEST(messages_that_only_carry_updates_are_not_answered) {
     hear(f, "gossip from B1@0 (D1@0 alive)");
     hear(f, "broadcast from B1@0 \"x\"");
     expect(f, "member-up C1@0 alive", "member-up D1@0 alive", "heard \"x\" from B1");
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart(f);
     know(f, "B1@0 alive");
     hear(f, "turn-undead from B1@0");
@@ -615,7 +615,7 @@ static size_t some_packet(unsigned char bytes[TEXT_PACKET_MAX]) {
 ENGINE_TEST(damaged_packets_do_no_harm) {
     struct fixture *f = *state;
     f->with_broadcasts = true;
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     restart_in_place(f, 16);
     for (int i = 0; i < 20000; i++) {
         unsigned char bytes[TEXT_PACKET_MAX] = {0};

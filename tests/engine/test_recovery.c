@@ -334,7 +334,7 @@ ENGINE_TEST(a_member_with_an_old_generation_learns_which_one_to_exceed) {
     expect_members(f, "B1@0 alive");
     know(f, "A3@0 alive"); /* one that loses is a former identity */
     expect_members(f, "B1@0 alive, A3@65535 down");
-    f->type.renew = NULL;
+    f->type.renew = never_renew;
     refute(f);
     know(f, "B1@0 alive");
     hear(f, "gossip from B1@0 (A6@2 alive)");

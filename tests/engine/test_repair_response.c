@@ -35,7 +35,7 @@ static bool crowd_submit(void *ctx, const struct selkie_timer *timer, uint64_t d
 }
 
 static void gather(struct crowd *crowd) {
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 4, .addr_size = 3};
+    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 4, .addr_size = 3, .generation_size = 1};
     struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = crowd, .send_to = crowd_send, .submit_after = crowd_submit};
     struct selkie_codec codec;

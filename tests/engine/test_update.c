@@ -171,13 +171,13 @@ ENGINE_TEST(an_update_of_our_exact_identity_is_about_us) {
 /* Rules: P8.11, P21.13 */
 ENGINE_TEST(our_address_under_another_identity_is_a_former_self_that_is_down) {
     struct fixture *f = *state;
-    static const char *const heard[] = {"A2@9 alive", "A2@9 suspect", "A2@9 down left"};
+    static const char *const heard[] = {"A0@9 alive", "A0@9 suspect", "A0@9 down left"};
     for (size_t i = 0; i < sizeof heard / sizeof *heard; i++) {
         restart(f);
         know(f, "B1@0 alive");
         learn(f, heard[i]);
         expect(f, "timer remove in 86400000 ms");
-        expect_members(f, "B1@0 alive, A2@0 down");
+        expect_members(f, "B1@0 alive, A0@0 down");
     }
     assert_int_equal(selkie_active_count(f->engine), 1);
 }
@@ -216,8 +216,8 @@ ENGINE_TEST(an_empty_batch_adjusts_the_connection_too) {
 /* Rules: P12.4 */
 ENGINE_TEST(a_batch_that_is_not_to_be_spread_queues_nothing) {
     struct fixture *f = *state;
-    f->type.renew = NULL;
-    restart(f);
+    f->type.renew = never_renew;
+    restart_like_foca(f);
     learn(f, "B1@0 alive, C1@0 suspect, D1@0 down, A2@0 alive");
     assert_int_equal(selkie_updates_backlog(f->engine), 0);
     forget(f);

@@ -13,13 +13,13 @@ class FromFoca(unittest.TestCase):
         return [line.split(": ")[1] for line in done.stdout.splitlines() if line.startswith(name)]
 
     def test_a_restart_is_a_rename_without_up_or_down(self):
-        expected = ["member-up bob 200", "active alice 7", "rename bob 102, was 200", "member-down bob 102"]
+        expected = ["member-up bob 200", "active alice 7", "rename bob 201, was 200", "member-down bob 201"]
         self.assertEqual(self.lines_of("alice"), [*expected, "idle alice 7"])
 
     def test_a_member_that_restarts_with_a_losing_number_rejoins(self):
-        first_run = ["member-up alice 7", "active bob 200", "setting 5 is 42"]
-        second_run = ["member-up alice 7", "active bob 101", "rejoin bob 102, was 101", "active bob 102"]
-        self.assertEqual(self.lines_of("bob"), [*first_run, *second_run, "defunct bob 102"])
+        first_run = ["member-up alice 7", "active bob 200", "job 5 exited with 42"]
+        second_run = ["member-up alice 7", "rejoin bob 201, was 101", "active bob 201"]
+        self.assertEqual(self.lines_of("bob"), [*first_run, *second_run, "defunct bob 201"])
 
 
 if __name__ == "__main__":

@@ -78,6 +78,8 @@ class Manual(unittest.TestCase):
     def test_icmp_errors_reveal_a_killed_process_without_probes(self):
         """The program follows the advice of inet.h, and never probes, so only a refusal can start a suspicion."""
         configure = """
+            struct selkie_config config;
+            selkie_config_lan(&config, 10);
             config.probe_period_us = SELKIE_S(3600);
             config.adapt_multiplier = 0; /* suspicions would otherwise last for several probe periods */
             config.periodic_announce.every_us = SELKIE_S(1); /* packets to be refused */
@@ -92,7 +94,7 @@ class Manual(unittest.TestCase):
                     selkie_unreachable(engine, found.identity);
         """
         source = pathlib.Path(SOURCE).read_text()
-        source = source.replace("struct selkie_options options;", configure + "struct selkie_options options;")
+        source = source.replace("options.codec = &codec;", f"options.codec = &codec; {configure} options.config = &config;")
         source = source.replace("for (;;) {", "for (;;) {" + report)
         first, second = self.start_both(Amalgamation(self).build(source))
         second.kill()

@@ -93,14 +93,14 @@ static void write_identity(const struct box *box, void *identity, uint32_t numbe
 }
 
 static void describe(struct box *box, uint32_t max_members, uint16_t identity_size) {
-    static const uint16_t address_sizes[256] = {[1] = 1, [8] = 6, [26] = 18, [255] = 100};
+    static const uint16_t address_sizes[256] = {[2] = 1, [8] = 6, [26] = 18, [255] = 100};
     memset(box, 0, sizeof *box);
     box->dice = seed + max_members * 1000 + identity_size;
-    box->type = (struct selkie_identity_type){.struct_size = sizeof box->type,
-                                              .ctx = &box->type,
-                                              .size = identity_size,
-                                              .addr_size = address_sizes[identity_size],
-                                              .renew = selkie_renew_by_one};
+    box->type =
+        (struct selkie_identity_type){.struct_size = sizeof box->type,
+                                      .size = identity_size,
+                                      .addr_size = address_sizes[identity_size],
+                                      .generation_size = (uint16_t)(identity_size - address_sizes[identity_size])};
     box->runtime = (struct selkie_runtime){.struct_size = sizeof box->runtime,
                                            .ctx = box,
                                            .notify = notify,
@@ -356,12 +356,12 @@ static void storm(struct box *box, uint32_t steps) {
 /* ---- every kind of engine ---- */
 
 static const uint32_t bounds[] = {1, 2, 3, 32, 255, 256, 257, 1000, 1024, 1028, 2100};
-static const uint16_t identity_sizes[] = {1, 8, 26, 255};
+static const uint16_t identity_sizes[] = {2, 8, 26, 255};
 static const struct {
     uint16_t key_size;
     bool by_equal_keys;
     uint32_t count, bytes;
-} handlers[] = {{0, true, 1, 1},       {0, false, 3, 100},    {1, true, 1, 300},     {7, true, 33, 700},
+} handlers[] = {{1, true, 1, 1},       {0, false, 3, 100},    {1, true, 1, 300},     {7, true, 33, 700},
                 {8, false, 256, 4000}, {64, true, 257, 5000}, {64, false, 40, 20000}};
 
 enum {

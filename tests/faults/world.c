@@ -240,6 +240,7 @@ void world_init(struct world *world, bool by_equal_keys) {
                                                 .ctx = world,
                                                 .size = IDENTITY_SIZE,
                                                 .addr_size = ADDRESS_SIZE,
+                                                .generation_size = IDENTITY_SIZE - ADDRESS_SIZE,
                                                 .renew = renew,
                                                 .wins = wins};
     world->runtime = (struct selkie_runtime){.struct_size = sizeof world->runtime,

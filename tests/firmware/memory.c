@@ -22,7 +22,8 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
 
 static size_t memory_for(uint32_t members) {
     static const unsigned char identity[IDENTITY_SIZE] = {1};
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = sizeof identity, .addr_size = 6};
+    struct selkie_identity_type type = {
+        .struct_size = sizeof type, .size = sizeof identity, .addr_size = 6, .generation_size = sizeof identity - 6};
     struct selkie_runtime runtime = {.struct_size = sizeof runtime, .send_to = send_to, .submit_after = submit_after};
     struct selkie_codec codec;
     selkie_codec_packed(&codec, sizeof identity);

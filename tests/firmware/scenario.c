@@ -149,7 +149,7 @@ static void start_member(uint8_t index, uint8_t boots) {
     const struct selkie_identity_type type = {.struct_size = sizeof type,
                                               .size = sizeof identity,
                                               .addr_size = offsetof(struct identity, generation),
-                                              .renew = selkie_renew_by_one};
+                                              .generation_size = sizeof identity.generation};
     const struct selkie_runtime runtime = {
         .struct_size = sizeof runtime, .ctx = self, .send_to = send_to, .submit_after = submit_after, .notify = notify};
     const struct selkie_broadcasts broadcasts = {

@@ -34,6 +34,7 @@ int main(void) {
     SELKIE_INIT(&type);
     type.size = 4;
     type.addr_size = 3;
+    type.generation_size = 1;
     SELKIE_INIT(&runtime);
     runtime.send_to = send_to;
     runtime.submit_after = submit_after;
@@ -87,6 +88,7 @@ int main(void) {
     SELKIE_INIT(&type);
     type.size = 4;
     type.addr_size = 3;
+    type.generation_size = 1;
     SELKIE_INIT(&conformance);
     conformance.type = &type;
     return selkie_sim_conforms(&conformance, complaint, sizeof complaint) ? 0 : 5;

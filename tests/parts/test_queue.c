@@ -169,7 +169,8 @@ TEST(an_item_stays_where_it_is_while_more_is_queued) {
 /* The queue was told too little, the right size, and too much. */
 TEST(an_engine_corrects_the_size_of_identities) {
     static const size_t sizes[] = {1, IDENTITY_SIZE, SELKIE_IDENTITY_MAX};
-    struct selkie_identity_type type = {.struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = IDENTITY_SIZE};
+    struct selkie_identity_type type = {
+        .struct_size = sizeof type, .size = IDENTITY_SIZE, .addr_size = IDENTITY_SIZE - 1, .generation_size = 1};
     struct selkie_options options = {.struct_size = sizeof options, .type = &type, .seed = {1}};
     struct selkie_codec codec;
     selkie_codec_packed(&codec, IDENTITY_SIZE);

@@ -42,6 +42,7 @@ void timers_collect(struct selkie_timer timers[TIMERS]) {
     struct selkie_codec codec;
     struct selkie_config config;
     selkie_codec_packed(&codec, 1);
+    codec.can &= ~(unsigned)SELKIE_CAN_SYNC; /* so that an address is enough as an identity */
     selkie_config_lan(&config, 10);
     struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &self,

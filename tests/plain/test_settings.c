@@ -28,7 +28,7 @@ static bool submit_nothing(void *ctx, const struct selkie_timer *timer, uint64_t
 static void setup_init(struct setup *setup, uint16_t identity_size) {
     *setup = (struct setup){
         .identity = {1},
-        .type = {.struct_size = sizeof setup->type, .size = identity_size, .addr_size = 1},
+        .type = {.struct_size = sizeof setup->type, .size = identity_size, .addr_size = 1, .generation_size = 1},
         .runtime = {.struct_size = sizeof setup->runtime, .send_to = send_nothing, .submit_after = submit_nothing},
         .options = {.struct_size = sizeof setup->options,
                     .identity = setup->identity,
@@ -75,13 +75,24 @@ TEST(each_field_of_an_extension_is_refused_at_the_start_and_later) {
     assert_int_equal(selkie_free(engine), SELKIE_OK);
 }
 
-TEST(the_presets_lan_and_wan_are_refused) {
+/* Rules: P22.1 */
+TEST(the_presets_lan_and_wan_are_accepted_and_lan_is_the_default) {
     struct setup setup;
     setup_init(&setup, 8);
     selkie_config_lan(&setup.config, 10);
-    assert_refused(&setup, "SELKIE_PLAIN has no extensions");
+    assert_null(selkie_options_validate(&setup.options));
     selkie_config_wan(&setup.config, 10);
-    assert_refused(&setup, "SELKIE_PLAIN has no extensions");
+    assert_null(selkie_options_validate(&setup.options));
+
+    selkie *engine = NULL;
+    setup.options.config = NULL;
+    assert_int_equal(selkie_new(&engine, &setup.options), SELKIE_OK);
+    struct selkie_config in_force;
+    selkie_get_config(engine, &in_force);
+    selkie_config_lan(&setup.config, 100);
+    setup.config.max_packet_size = 1232;
+    assert_memory_equal(&in_force, &setup.config, sizeof in_force);
+    assert_int_equal(selkie_free(engine), SELKIE_OK);
 }
 
 TEST(a_cluster_name_is_refused_unless_it_is_empty) {

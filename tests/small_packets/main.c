@@ -46,7 +46,7 @@ static bool setup_init(struct setup *setup, unsigned codec, uint16_t identity_si
     SELKIE_INIT(&setup->type);
     setup->type.size = identity_size;
     setup->type.addr_size = (uint16_t)(identity_size - 2);
-    setup->type.renew = selkie_renew_by_one;
+    setup->type.generation_size = 2;
     setup->fields[0] = (struct selkie_field){SELKIE_FIELD_BYTES, setup->type.addr_size};
     setup->fields[1] = (struct selkie_field){SELKIE_FIELD_U16, 0};
     selkie_config_lan(&setup->config, MEMBERS);

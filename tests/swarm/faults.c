@@ -255,8 +255,7 @@ static void strike_rename(struct world *world) {
         return;
     }
     memcpy(renewed, selkie_sim_identity(world->sim, member), world->type.size);
-    void *ctx = world->type.renew == selkie_renew_by_one ? (void *)&world->type : world->type.ctx;
-    if (!world->type.renew(ctx, renewed) ||
+    if (!identities_renew(&world->type, renewed) ||
         selkie_change_identity(selkie_sim_engine(world->sim, member), renewed) != SELKIE_OK) {
         world_found(world, "rename", "m%u could not change its identity", (unsigned)member);
     }

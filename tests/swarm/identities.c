@@ -47,8 +47,21 @@ void identities_type(const struct identity_kind *kind, struct selkie_identity_ty
     type->ctx = (void *)(uintptr_t)kind;
     type->size = (uint16_t)selkie_fields_size(kind->fields);
     type->addr_size = kind->addr_size;
-    type->renew = kind->falling ? renew_downwards : selkie_renew_by_one;
+    type->generation_size = (uint16_t)(type->size - type->addr_size);
+    type->renew = kind->falling ? renew_downwards : NULL;
     type->wins = kind->falling ? smaller_wins : NULL;
+}
+
+bool identities_renew(const struct selkie_identity_type *type, unsigned char *identity) {
+    if (type->renew != NULL) {
+        return type->renew(type->ctx, identity);
+    }
+    for (size_t i = type->size; i > type->addr_size; i--) {
+        if (++identity[i - 1] != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- Identities ---- */

@@ -21,6 +21,7 @@ const char *codec_kind_name(enum codec_kind kind);
 
 void identities_type(const struct identity_kind *kind, struct selkie_identity_type *type);
 void identities_make(const struct identity_kind *kind, uint32_t member, unsigned char *identity);
+bool identities_renew(const struct selkie_identity_type *type, unsigned char *identity); /* as an engine would */
 void identities_codec(const struct identity_kind *kind, enum codec_kind codec_kind, struct selkie_codec *codec);
 
 #endif

@@ -236,7 +236,7 @@ static void check_leave(struct world *world) {
     uint32_t member = world_any(world);
     world_watch_afresh(world);
     selkie_sim_leave(world->sim, member);
-    world_crash(world, member); /* its program ends. Otherwise it would renew its identity once it hears the news */
+    world_crash(world, member); /* its program ends. A port from foca would rejoin once it hears the update */
     uint64_t spread_us = plan_spread_us(world->plan);
     if (plan_is_talkative(world->plan) && (world->codec.can & SELKIE_CAN_LEFT) != 0) {
         if (selkie_sim_until_all_see(world->sim, member, SELKIE_SIM_SEES_DOWN, spread_us) == SELKIE_SIM_NEVER) {
@@ -260,7 +260,7 @@ static void check_rename(struct world *world) {
     uint32_t member = world_any(world);
     unsigned char renewed[SELKIE_IDENTITY_MAX];
     memcpy(renewed, selkie_sim_identity(world->sim, member), world->type.size);
-    world->type.renew(world->type.renew == selkie_renew_by_one ? (void *)&world->type : world->type.ctx, renewed);
+    identities_renew(&world->type, renewed);
     if (selkie_change_identity(selkie_sim_engine(world->sim, member), renewed) != SELKIE_OK) {
         world_found(world, "rename", "m%" PRIu32 " could not change its identity", member);
     }
@@ -310,6 +310,38 @@ static void check_sleep(struct world *world) {
                     bound_us / 1000);
     } else if (plan_refutes(plan) ? world->watch.rejoins == 0 : world->watch.rejoins != 1) {
         world_found(world, "rejoin", "m%" PRIu32 " was held for Down, and told so %" PRIu64 " times", member,
+                    world->watch.rejoins);
+    }
+}
+
+/* ---- A lost generation ---- */
+
+static bool overtakes(const struct plan *plan) {
+    return renews(plan) && roomy(plan) && !plan->identity->falling;
+}
+
+/* A device is replaced by one that starts thousands of generations lower. It needs no step for each of them. */
+static void check_replacement(struct world *world) {
+    enum { HIGH_BIT = 0x40, REJOINS_MAX = 40 }; /* each TurnUndead that overtakes its notice costs an identity */
+    const struct plan *plan = world->plan;
+    const uint32_t member = world_any(world);
+    unsigned char identity[SELKIE_IDENTITY_MAX];
+    memcpy(identity, selkie_sim_identity(world->sim, member), world->type.size);
+    identities_renew(&world->type, identity);
+    identity[world->type.addr_size] |= HIGH_BIT;
+    world->forced_identity = identity;
+    join_again(world, member);
+    if (draw_chance(&world->draw, 50)) { /* the others have time to declare it Down */
+        world_crash(world, member);
+        demand_detection(world, member, "detection");
+    }
+    identity[world->type.addr_size] &= (unsigned char)~HIGH_BIT;
+    world_watch_afresh(world);
+    world_restart(world, member);
+    world->forced_identity = NULL;
+    const uint64_t bound_us = 2 * plan_stretch(plan) * plan_round_us(plan) + 2 * plan_spread_us(plan) + SELKIE_S(3);
+    if (!world_agrees_within(world, bound_us) || world->watch.rejoins > REJOINS_MAX) {
+        world_found(world, "replacement", "m%" PRIu32 " is not back in time, or took %" PRIu64 " identities", member,
                     world->watch.rejoins);
     }
 }
@@ -512,6 +544,7 @@ static const struct liveness_check liveness_checks[] = {
     {"rename", roomy, check_rename},
     {"nap", suspicion_outlasts_news, check_nap},
     {"sleep", renews, check_sleep},
+    {"replacement", overtakes, check_replacement},
     {"broadcast", sends_broadcasts, check_broadcast},
     {"cut", has_helpers, check_cut},
     {"helpers", is_small, check_helpers},

@@ -6,6 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool never_renew(void *ctx, void *identity) {
+    (void)ctx, (void)identity;
+    return false;
+}
+
 /* Far above what the longest run sends: 200 members form with some hundred thousand. */
 #define MOST_PACKETS UINT64_C(6000000)
 
@@ -107,6 +112,9 @@ static void prepare(void *ctx, uint32_t member, struct selkie_options *options) 
     broadcast_load_prepare(world->load, member, &world->handler);
     options->broadcasts = &world->handler;
     options->type = &world->type_of_engines;
+    if (world->forced_identity != NULL) {
+        options->identity = world->forced_identity;
+    }
     options->max_members = world->plan->max_members;
     options->max_suspicions = world->plan->max_suspicions;
     options->max_broadcasts = world->plan->max_broadcasts;
@@ -136,7 +144,10 @@ void world_make(struct world *world, const struct plan *plan, FILE *trace, const
     identities_codec(plan->identity, plan->codec, &world->codec);
     world->type_of_engines = world->type;
     if (!plan->renews) {
-        world->type_of_engines.renew = NULL;
+        world->type_of_engines.renew = never_renew;
+    }
+    if (world->type_of_engines.renew != NULL && (world->codec.can & SELKIE_CAN_SYNC) == 0) {
+        world->type_of_engines.generation_size = 0; /* a port from foca */
     }
     world->sim =
         selkie_sim_new(SELKIE_SIM_OPTIONS(.members = plan->members, .seed = plan->seed, .config = &plan->config,

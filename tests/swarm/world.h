@@ -12,6 +12,7 @@ struct world {
     selkie_sim *sim;
     struct draw draw;
     struct selkie_identity_type type, type_of_engines;
+    const void *forced_identity; /* of a member that starts now; NULL: one that wins against its last */
     struct selkie_codec codec;
     struct broadcast_load *load;
     struct selkie_broadcasts handler; /* of whoever starts */

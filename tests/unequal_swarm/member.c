@@ -8,7 +8,7 @@ enum { IDENTITY_SIZE = 4, SMALL_DATA_SIZE = 8, LARGE_DATA_SIZE = 900, EXPECTED_M
 
 /* An identity is the member's number, and a generation of three bytes. */
 static const struct selkie_identity_type identity_type = {
-    .struct_size = sizeof identity_type, .size = IDENTITY_SIZE, .addr_size = 1, .renew = selkie_renew_by_one};
+    .struct_size = sizeof identity_type, .size = IDENTITY_SIZE, .addr_size = 1, .generation_size = IDENTITY_SIZE - 1};
 
 static void make_identity(void *ctx, uint32_t number, void *identity) {
     (void)ctx;

@@ -59,6 +59,7 @@ const struct selkie_identity_type *codec_identity_type(void) {
         .addr_size = SELKIE_INET_ADDR_SIZE,
         .renew = renew,
         .is_valid_address = is_valid_address,
+        .generation_size = sizeof(struct selkie_inet) - SELKIE_INET_ADDR_SIZE,
     };
     return &type;
 }

@@ -17,6 +17,7 @@
  * chance 1 - members / (D + 1). To miss 28 (D + 1) / members times in a row has a chance of 10^-12. Two members that do
  * not know each other hear of each other in a Feed: 20 Feeds are enough, and more if a Feed has no room for all
  * members. */
+#include "base/generation.h"
 #include "base/minmax.h"
 #include "sim/state.h"
 
@@ -146,7 +147,7 @@ uint64_t selkie_sim_convergence_bound_us(const selkie_sim *sim) {
     struct slowest slowest = slowest_of(sim);
     uint32_t feed = feed_least(sim, &slowest);
     if (!slowest.notifies || slowest.forgets || slowest.announce_us == 0 || slowest.announce_down_us == 0 ||
-        feed == 0 || sim->type.renew == NULL) {
+        feed == 0 || !generation_can_raise(&sim->type)) {
         return SELKIE_SIM_NEVER;
     }
     uint64_t ended = count_ended(sim);

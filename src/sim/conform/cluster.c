@@ -2,6 +2,8 @@
  * member comes back if its identity can be renewed. */
 #include "sim/conform/shared.h"
 
+#include "base/generation.h"
+
 #include <string.h>
 
 enum { MEMBERS_MAX = 5, BOUND_S = 600 };
@@ -44,7 +46,7 @@ static void violated(void *ctx, const struct selkie_sim_violation *violation) {
 static selkie_sim *make_cluster(struct trial *trial) {
     struct selkie_config config;
     selkie_config_lan(&config, trial->members);
-    config.notify_down_members = trial->conform->type.renew != NULL;
+    config.notify_down_members = generation_can_raise(&trial->conform->type);
     return selkie_sim_new(&(struct selkie_sim_options){.struct_size = sizeof(struct selkie_sim_options),
                                                        .members = trial->members,
                                                        .seed = trial->conform->order.seed,
@@ -60,7 +62,7 @@ static bool can_renew(struct conform *conform, uint32_t sample) {
     unsigned char *memory = conform->guarded[0];
     struct selkie_identity_type *type = &conform->type;
     memcpy(memory, conform_sample(conform, sample), type->size);
-    return type->renew != NULL && type->renew(type->renew == selkie_renew_by_one ? type : type->ctx, memory);
+    return generation_raise(type, memory);
 }
 
 static bool play(struct trial *trial, selkie_sim *sim) {

@@ -1,6 +1,7 @@
 /* The conformance test: copies the options, makes sample identities, and runs the parts. */
 #include "sim/conform/shared.h"
 
+#include "base/generation.h"
 #include "base/versioned.h"
 #include "sim/chance.h"
 #include "sim/memory.h"
@@ -104,6 +105,10 @@ static bool take_type(struct conform *conform) {
         return conform_wrong(conform, "type: addr_size is %u, and must be 1 to size, which is %u",
                              (unsigned)type->addr_size, (unsigned)type->size);
     }
+    if (type->generation_size > type->size - type->addr_size) {
+        return conform_wrong(conform, "type: generation_size is %u, but only %u bytes follow the address",
+                             (unsigned)type->generation_size, (unsigned)(type->size - type->addr_size));
+    }
     return true;
 }
 
@@ -128,6 +133,13 @@ static bool take_codec(struct conform *conform) {
     if (codec->header_max == 0 || codec->member_min == 0 || codec->member_min > codec->member_max) {
         return conform_wrong(conform, "codec: header_max (%u) or member_min (%u) is 0, or above member_max (%u)",
                              (unsigned)codec->header_max, (unsigned)codec->member_min, (unsigned)codec->member_max);
+    }
+    return true;
+}
+
+static bool has_generation(struct conform *conform) {
+    if (generation_is_missing(&conform->type, &conform->codec)) {
+        return conform_wrong(conform, "type: generation_size is 0: add a generation, and use SELKIE_IDENTITY_TYPE");
     }
     return true;
 }
@@ -159,7 +171,7 @@ bool selkie_sim_conforms(const struct selkie_sim_conformance *what, char *errmsg
     if (errmsg != NULL && size > 0) {
         errmsg[0] = 0;
     }
-    if (!take_type(&conform) || !take_codec(&conform)) {
+    if (!take_type(&conform) || !take_codec(&conform) || !has_generation(&conform)) {
         return false;
     }
     take_memory(&conform);

@@ -1,6 +1,8 @@
 /* Tests an identity type: `wins` orders the identities of an address, and `renew` makes one that wins. */
 #include "sim/conform/shared.h"
 
+#include "base/generation.h"
+
 #include <string.h>
 
 enum { RENEW_FILL = 0xc3 };
@@ -153,7 +155,7 @@ static bool try_renewal(struct conform *conform, unsigned char *identity, bool *
     unsigned char *memory = conform->guarded[0];
     conform_set_guard(memory, (size_t)type->size + CONFORM_GUARD, RENEW_FILL);
     memcpy(memory, identity, type->size);
-    *renewed = type->renew(type->renew == selkie_renew_by_one ? type : type->ctx, memory);
+    *renewed = generation_raise(type, memory);
     if (!conform_guard_holds(memory + type->size, CONFORM_GUARD, RENEW_FILL)) {
         return conform_wrong(conform, "renew: wrote past the %u bytes of the identity", (unsigned)type->size);
     }
@@ -185,12 +187,12 @@ static bool try_renewals(struct conform *conform, uint32_t sample, uint32_t time
 
 bool conform_type(struct conform *conform) {
     uint32_t made = conform->sample_count;
-    for (uint32_t i = 0; i < made && conform->type.renew != NULL; i++) {
+    for (uint32_t i = 0; i < made && generation_can_raise(&conform->type); i++) {
         if (!try_renewals(conform, i, CONFORM_RENEWALS, true)) {
             return false;
         }
     }
-    if (conform->type.renew != NULL && !try_renewals(conform, 0, conform->order.rounds, false)) {
+    if (generation_can_raise(&conform->type) && !try_renewals(conform, 0, conform->order.rounds, false)) {
         return false;
     }
     return try_order(conform);

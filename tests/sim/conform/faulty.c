@@ -100,8 +100,13 @@ static void make_identity(void *ctx, uint32_t n, void *identity) {
 
 bool faulty_type_conforms(enum faulty_type_fault fault, char text[300]) {
     struct faulty faulty = {.type_fault = fault};
-    struct selkie_identity_type type = {
-        .struct_size = sizeof type, .ctx = &faulty, .size = SIZE, .addr_size = ADDR_SIZE, .renew = renew, .wins = wins};
+    struct selkie_identity_type type = {.struct_size = sizeof type,
+                                        .ctx = &faulty,
+                                        .size = SIZE,
+                                        .addr_size = ADDR_SIZE,
+                                        .generation_size = SIZE - ADDR_SIZE,
+                                        .renew = renew,
+                                        .wins = wins};
     struct selkie_sim_conformance what = {
         .struct_size = sizeof what, .type = &type, .make_identity = make_identity, .ctx = &faulty};
     return selkie_sim_conforms(&what, text, 300);
@@ -297,7 +302,7 @@ static int decode_member(const struct selkie_codec *codec, struct selkie_reader 
 bool faulty_codec_conforms(enum faulty_codec_fault fault, char text[300]) {
     struct faulty faulty = {.codec_fault = fault};
     struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = SIZE, .addr_size = ADDR_SIZE, .renew = selkie_renew_by_one};
+        .struct_size = sizeof type, .size = SIZE, .addr_size = ADDR_SIZE, .generation_size = SIZE - ADDR_SIZE};
     struct selkie_codec codec = {.struct_size = sizeof codec,
                                  .ctx = &faulty,
                                  .can = SELKIE_CAN_LEFT | SELKIE_CAN_ACCUSER | SELKIE_CAN_NACK,

@@ -24,13 +24,14 @@ static void must_conform(const char *name, const struct selkie_sim_conformance *
 TEST(the_packed_codec_and_types_of_any_size_conform) {
     static const struct {
         uint16_t size, addr_size;
-    } sizes[] = {{1, 1}, {2, 1}, {8, 6}, {26, 18}, {64, 1}, {SELKIE_IDENTITY_MAX, 200}};
+    } sizes[] = {{2, 1}, {8, 6}, {26, 18}, {64, 1}, {SELKIE_IDENTITY_MAX, 200}};
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
-        for (int renewable = 0; renewable < 2; renewable++) {
+        for (int is_short = 0; is_short < 2; is_short++) {
             struct selkie_identity_type type = {.struct_size = sizeof type,
                                                 .size = sizes[i].size,
                                                 .addr_size = sizes[i].addr_size,
-                                                .renew = renewable ? selkie_renew_by_one : NULL};
+                                                .generation_size =
+                                                    is_short ? 1 : (uint16_t)(sizes[i].size - sizes[i].addr_size)};
             struct selkie_codec codec;
             selkie_codec_packed(&codec, type.size);
             must_conform("packed",
@@ -64,8 +65,7 @@ static void make_named(void *ctx, uint32_t n, void *identity) {
 }
 
 TEST(the_codecs_of_foca_conform) {
-    struct selkie_identity_type type = {
-        .struct_size = sizeof type, .size = 30, .addr_size = 22, .renew = selkie_renew_by_one};
+    struct selkie_identity_type type = {.struct_size = sizeof type, .size = 30, .addr_size = 22, .generation_size = 8};
     struct selkie_codec codecs[4];
     assert_int_equal(selkie_codec_bincode1(&codecs[0], fields), 0);
     assert_int_equal(selkie_codec_bincode1_fixed(&codecs[1], fields), 0);
@@ -184,6 +184,12 @@ TEST(wrong_sizes_and_missing_functions_are_named) {
     assert_false(selkie_sim_conforms(&what, text, sizeof text));
     assert_string_equal(text, "type: size is 0, and must be 1 to 255");
     type.size = 5;
+    assert_false(selkie_sim_conforms(&what, text, sizeof text));
+    assert_non_null(strstr(text, "type: generation_size is 0"));
+    type.generation_size = 1;
+    assert_false(selkie_sim_conforms(&what, text, sizeof text));
+    assert_string_equal(text, "type: generation_size is 1, but only 0 bytes follow the address");
+    type.addr_size = 4;
     selkie_codec_packed(&codec, 5);
     what.codec = &codec;
     codec.decode_member = NULL;
