@@ -18,6 +18,7 @@
 #include "engine/backlog.h"
 
 #include "base/inline.h"
+#include "base/panic.h"
 
 enum { TRANSMISSIONS_MAX = 255, PRIORITIES = 4, SIZE_MAX_16 = 65535 };
 
@@ -40,6 +41,10 @@ static uint32_t rank_size(uint32_t rank) {
 
 static unsigned rank_transmissions(uint32_t rank) {
     return TRANSMISSIONS_MAX - (rank >> 16 & 0xff);
+}
+
+static unsigned rank_priority(uint32_t rank) {
+    return PRIORITIES - (rank >> 24);
 }
 
 /* ---- groups ---- */
@@ -187,6 +192,27 @@ void backlog_add_transmissions(struct backlog *backlog, unsigned by) {
     for (uint32_t first = backlog->end.next; first != END; first = group_after(backlog, first)) {
         struct span group = group_at(backlog, first);
         mark_group(&group, group.head->rank - by * RANK_PER_TRANSMISSION);
+    }
+}
+
+/* ---- sending all items ---- */
+
+uint32_t backlog_after(struct backlog *backlog, uint32_t item) {
+    return entry_of(backlog, item)->next;
+}
+
+/* With one priority, the items that are on their last transmission are at the end. All other ranks change by the same
+ * amount, so nothing moves. */
+void backlog_count_all(struct backlog *backlog) {
+    SELKIE_ASSERT(rank_priority(entry_of(backlog, backlog->end.next)->rank) ==
+                  rank_priority(entry_of(backlog, backlog->end.previous)->rank));
+    while (backlog->count > 0 && rank_transmissions(entry_of(backlog, backlog->end.previous)->rank) == 1) {
+        backlog_remove(backlog, backlog->end.previous);
+    }
+    for (uint32_t first = backlog->end.next; first != END;) {
+        struct span group = group_at(backlog, first);
+        mark_group(&group, group.head->rank + RANK_PER_TRANSMISSION);
+        first = group.tail->next;
     }
 }
 

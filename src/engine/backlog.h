@@ -49,6 +49,12 @@ size_t backlog_first_size(struct backlog *backlog);
 /* Gives every entry `by` more transmissions. `by` is reduced if an entry would exceed 255. */
 void backlog_add_transmissions(struct backlog *backlog, unsigned by);
 
+/* For a backlog with one priority that is sent as a whole, which needs no fill. backlog_after returns the next item,
+ * from and up to BACKLOG_NONE. backlog_count_all counts a transmission for each item, and drops those that have none
+ * left, without telling the owner. */
+uint32_t backlog_after(struct backlog *backlog, uint32_t item);
+void backlog_count_all(struct backlog *backlog);
+
 /* An iterator that chooses the entries for one packet. A candidate is an entry that it offers. Get each candidate with
  * backlog_fill_next, and either take it or skip it. Then call backlog_fill_commit to count the transmissions. The
  * backlog must not be changed in any other way meanwhile. */
