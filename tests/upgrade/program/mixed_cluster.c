@@ -2,9 +2,12 @@
  *
  *     mixed_cluster OLD.so NEW.so [SEED]
  *
- * Every second member runs the old version. They join through the first one, some crash, the network splits in two and
- * heals, and one of each version leaves. Each time all that are live have to know it within a bound. The program calls
- * both versions through the same headers, which is what every program does that was not compiled again. */
+ * Every second member runs the old version, and each library can be the full or the plain build. They join through the
+ * first one, some crash, some restart with a lower generation, the network splits in two and heals, and one of each
+ * version leaves. Each time all that are live have to know it within a bound, and without a storm of packets.
+ *
+ * The program calls both versions through today's headers. The old one accepts that, because the fields that both know
+ * are in the same places. */
 #include "selkie/codec.h"
 #include "selkie/selkie.h"
 
@@ -13,20 +16,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MEMBERS = 12, PACKET = 1500 };
+enum { MEMBERS = 12, PACKET = 1500, PACKETS_PER_S_MAX = 300, PACKETS_AT_ONCE_MAX = 3000 };
 
 /* One version of the library. */
 struct version {
     int (*new_engine)(selkie **, const struct selkie_options *);
     int (*handle_data)(selkie *, const void *, size_t);
     int (*handle_timer)(selkie *, const struct selkie_timer *);
-    int (*announce)(selkie *, const void *);
     int (*leave)(selkie *);
-    int (*gossip)(selkie *);
+    const void *(*identity)(const selkie *);
     bool (*find)(const selkie *, const void *, struct selkie_member *, size_t);
     void (*config_lan)(struct selkie_config *, size_t, uint32_t);
     void (*codec_packed)(struct selkie_codec *, size_t, size_t);
-    bool (*renew_by_one)(void *, void *);
+    void (*config_simple)(struct selkie_config *, size_t);
+    const char *(*config_validate)(const struct selkie_config *);
+    int (*join)(selkie *, const void *, size_t);
+    bool (*renew_by_one)(void *, void *); /* NULL: the version renews by itself */
 };
 
 struct identity {
@@ -38,7 +43,6 @@ struct host {
     selkie *engine; /* NULL: it does not run */
     struct identity identity;
     uint32_t number, side;
-    bool left;
 };
 
 struct event {
@@ -55,7 +59,7 @@ static struct version versions[2]; /* the old and the new one */
 static struct host hosts[MEMBERS];
 static struct event **events;
 static size_t event_count, event_room;
-static uint64_t now_us, order, state;
+static uint64_t now_us, order, state, packets;
 
 static uint32_t below(uint32_t n) { /* splitmix64 */
     uint64_t x = state += UINT64_C(0x9e3779b97f4a7c15);
@@ -89,6 +93,7 @@ static struct event *add_event(struct host *host, uint64_t delay_us) {
 static void send_to(void *ctx, const void *identity, const void *bytes, size_t size) {
     const struct host *from = ctx;
     struct host *to = &hosts[((const struct identity *)identity)->address[3] % MEMBERS];
+    packets++;
     if (to->engine != NULL && to->side == from->side) {
         struct event *event = add_event(to, 1000 + below(2000));
         event->size = size;
@@ -104,30 +109,40 @@ static bool submit_after(void *ctx, const struct selkie_timer *timer, uint64_t d
     return true;
 }
 
-static void start(struct host *host) {
+static void configure(const struct version *version, struct selkie_config *config) {
+    version->config_lan(config, sizeof *config, MEMBERS);
+    if (version->config_validate(config) != NULL) { /* the old plain build, as its manual says */
+        version->config_simple(config, sizeof *config);
+        config->notify_down_members = true;
+        config->periodic_announce = (struct selkie_periodic){SELKIE_S(30), 1};
+        config->periodic_announce_to_down_members = (struct selkie_periodic){SELKIE_S(65), 2};
+    }
+}
+
+static void start(struct host *host, unsigned generation, const struct host *seed) {
     struct selkie_config config = {0};
     struct selkie_codec codec = {0};
-    host->version->config_lan(&config, sizeof config, MEMBERS);
+    configure(host->version, &config);
     host->version->codec_packed(&codec, sizeof codec, sizeof host->identity);
-    struct selkie_identity_type type = {.struct_size = offsetof(struct selkie_identity_type, wins) + sizeof(void *),
+    struct selkie_identity_type type = {.struct_size = sizeof type,
                                         .size = sizeof host->identity,
                                         .addr_size = 6,
+                                        .generation_size = sizeof host->identity.generation,
                                         .renew = host->version->renew_by_one};
-    struct selkie_runtime runtime = {.struct_size = offsetof(struct selkie_runtime, submit_after) + sizeof(void *),
-                                     .ctx = host,
-                                     .send_to = send_to,
-                                     .submit_after = submit_after};
-    struct selkie_options options = {.struct_size = offsetof(struct selkie_options, max_broadcast_bytes) + 4,
+    struct selkie_runtime runtime = {
+        .struct_size = sizeof runtime, .ctx = host, .send_to = send_to, .submit_after = submit_after};
+    struct selkie_options options = {.struct_size = sizeof options,
                                      .identity = &host->identity,
                                      .type = &type,
                                      .runtime = &runtime,
                                      .codec = &codec,
                                      .config = &config,
                                      .seed = {1, (uint8_t)below(256), (uint8_t)host->number}};
-    host->identity = (struct identity){{10, 0, 0, (unsigned char)host->number, 1, 1},
-                                       {0, (unsigned char)(host->identity.generation[1] + 1)}};
-    if (host->version->new_engine(&host->engine, &options) != 0) {
-        need(NULL, "selkie_new failed");
+    host->identity = (struct identity){.address = {10, 0, 0, (unsigned char)host->number, 1, 1}};
+    selkie_set_generation(&type, &host->identity, generation);
+    if (host->version->new_engine(&host->engine, &options) != 0 ||
+        host->version->join(host->engine, &seed->identity, 1) != 0) {
+        need(NULL, "selkie_new or selkie_join failed");
     }
 }
 
@@ -157,19 +172,23 @@ static void step(void) {
 }
 
 static bool is_live(const struct host *host) {
-    return host->engine != NULL && !host->left;
+    return host->engine != NULL;
 }
 
-/* Do all live members know exactly the other live members? */
+/* Do all live members know exactly the other live members, and by their current identities? */
 static bool is_agreed(void) {
     for (uint32_t a = 0; a < MEMBERS; a++) {
         for (uint32_t b = 0; b < MEMBERS; b++) {
-            struct selkie_member member = {.struct_size = offsetof(struct selkie_member, slot) + 4};
+            struct selkie_member member = {.struct_size = sizeof member};
             if (a == b || !is_live(&hosts[a])) {
                 continue;
             }
             bool known = hosts[a].version->find(hosts[a].engine, &hosts[b].identity, &member, member.struct_size);
             if ((known && member.state != SELKIE_DOWN) != is_live(&hosts[b])) {
+                return false;
+            }
+            if (is_live(&hosts[b]) &&
+                memcmp(member.identity, hosts[b].version->identity(hosts[b].engine), sizeof(struct identity)) != 0) {
                 return false;
             }
         }
@@ -185,13 +204,19 @@ static void run(uint64_t duration_us) {
 }
 
 static bool agree_within(const char *what, uint64_t bound_us) {
-    uint64_t begin_us = now_us;
+    const uint64_t begin_us = now_us, packets_before = packets;
     while (!is_agreed() && now_us - begin_us < bound_us) {
         step();
     }
     bool agreed = is_agreed();
     printf("%s: %s after %.1f s\n", what, agreed ? "all agree" : "NOT AGREED", (double)(now_us - begin_us) / 1e6);
-    return agreed;
+    run(SELKIE_S(10));
+    const bool is_storm =
+        packets - packets_before > PACKETS_AT_ONCE_MAX + (now_us - begin_us) / SELKIE_S(1) * PACKETS_PER_S_MAX;
+    if (is_storm) {
+        printf("%s: A STORM of %llu packets\n", what, (unsigned long long)(packets - packets_before));
+    }
+    return agreed && !is_storm;
 }
 
 static void *function(void *library, const char *name) {
@@ -205,17 +230,20 @@ static struct version load(const char *path) {
     *(void **)&version.new_engine = function(library, "selkie_new");
     *(void **)&version.handle_data = function(library, "selkie_handle_data");
     *(void **)&version.handle_timer = function(library, "selkie_handle_timer");
-    *(void **)&version.announce = function(library, "selkie_announce");
+    *(void **)&version.join = function(library, "selkie_join");
+    *(void **)&version.identity = function(library, "selkie_identity");
+    *(void **)&version.config_simple = function(library, "selkie_config_simple_");
+    *(void **)&version.config_validate = function(library, "selkie_config_validate");
     *(void **)&version.leave = function(library, "selkie_leave");
-    *(void **)&version.gossip = function(library, "selkie_gossip");
     *(void **)&version.find = function(library, "selkie_find_");
     *(void **)&version.config_lan = function(library, "selkie_config_lan_");
     *(void **)&version.codec_packed = function(library, "selkie_codec_packed_");
-    *(void **)&version.renew_by_one = function(library, "selkie_renew_by_one");
+    *(void **)&version.renew_by_one = dlsym(library, "selkie_renew_by_one");
     return version;
 }
 
 int main(int argc, char **argv) {
+    enum { GENERATION = 15000 };
     if (argc < 3) {
         fprintf(stderr, "usage: mixed_cluster OLD.so NEW.so [SEED]\n");
         return 2;
@@ -226,19 +254,20 @@ int main(int argc, char **argv) {
     for (uint32_t i = 0; i < MEMBERS; i++) {
         hosts[i].version = &versions[i % 2];
         hosts[i].number = i;
-        start(&hosts[i]);
-    }
-    for (uint32_t i = 1; i < MEMBERS; i++) {
-        hosts[i].version->announce(hosts[i].engine, &hosts[0].identity);
+        start(&hosts[i], GENERATION, &hosts[0]);
     }
     bool good = agree_within("joined", SELKIE_S(120));
     hosts[2].engine = hosts[3].engine = NULL;
     good &= agree_within("one of each version crashed", SELKIE_S(60));
     for (uint32_t i = 2; i < 4; i++) {
-        start(&hosts[i]);
-        hosts[i].version->announce(hosts[i].engine, &hosts[i + 3].identity);
+        start(&hosts[i], 2 * GENERATION, &hosts[i + 3]);
     }
     good &= agree_within("both restarted", SELKIE_S(120));
+    /* An old member may need a round trip for each generation that it lacks. */
+    start(&hosts[2], 2 * GENERATION - 10, &hosts[7]);
+    good &= agree_within("an old member restarted with a slightly lower generation", SELKIE_S(120));
+    start(&hosts[3], 1, &hosts[7]);
+    good &= agree_within("a new member restarted with a far lower generation", SELKIE_S(120));
     for (uint32_t i = 0; i < MEMBERS; i++) {
         hosts[i].side = i < MEMBERS / 2;
     }
@@ -249,7 +278,7 @@ int main(int argc, char **argv) {
     good &= agree_within("a partition healed", SELKIE_S(300));
     for (uint32_t i = 4; i < 6; i++) {
         hosts[i].version->leave(hosts[i].engine);
-        hosts[i].left = true;
+        hosts[i].engine = NULL; /* its program ends, as the old plain build requires */
     }
     good &= agree_within("one of each version left", SELKIE_S(60));
     return good ? 0 : 1;
