@@ -308,7 +308,10 @@ static void check_sleep(struct world *world) {
     if (!world_agrees_within(world, bound_us)) {
         world_found(world, "rejoin", "m%" PRIu32 " was held for Down, and is not back after %" PRIu64 " ms", member,
                     bound_us / 1000);
-    } else if (plan_refutes(plan) ? world->watch.rejoins == 0 : world->watch.rejoins != 1) {
+        return;
+    }
+    world_run(world, rtt_us(plan)); /* it may have refuted a waiting suspicion while the notice was still in flight */
+    if (plan_refutes(plan) ? world->watch.rejoins == 0 : world->watch.rejoins != 1) {
         world_found(world, "rejoin", "m%" PRIu32 " was held for Down, and told so %" PRIu64 " times", member,
                     world->watch.rejoins);
     }
