@@ -14,7 +14,7 @@ enum { MEMBERS = 3, PACKET_SIZE = 256, IN_FLIGHT_MAX = 32 };
 
 struct identity {
     uint8_t address;       /* here an index; in your program an IP address and port, or the ID of a radio */
-    uint8_t generation[4]; /* another at each start: a boot counter, the time, or 31 random bits */
+    uint8_t generation[4]; /* another at each start: the time, or 31 random bits */
     char name[7];
 };
 

@@ -472,7 +472,7 @@ struct selkie_sim_conformance {
  * has exactly the size that they may read.
  *
  * Of an identity type it tests:
- *   sizes           size is 1 to SELKIE_IDENTITY_MAX, addr_size 1 to size
+ *   sizes           size is 1 to SELKIE_IDENTITY_MAX, addr_size 1 to size, and the engine accepts generation_size
  *   make_identity   writes all bytes of an identity, none after it, and always the same
  *   wins            of two different identities with the same address exactly one wins; none wins over itself; there
  *                   are no cycles; the answer is always the same; the identities are not changed
