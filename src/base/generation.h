@@ -1,4 +1,4 @@
-/* The generation of an identity (P1.8, P8.6). The simulator needs these rules too, and cannot call a hidden function. */
+/* The generation of an identity (P1.8, P8.6). The simulator needs these rules, and cannot call a hidden function. */
 #ifndef SELKIE_BASE_GENERATION_H
 #define SELKIE_BASE_GENERATION_H
 

@@ -94,7 +94,7 @@ class Manual(unittest.TestCase):
                     selkie_unreachable(engine, found.identity);
         """
         source = pathlib.Path(SOURCE).read_text()
-        source = source.replace("options.codec = &codec;", f"options.codec = &codec; {configure} options.config = &config;")
+        source = source.replace("options.codec =", f"{configure} options.config = &config; options.codec =")
         source = source.replace("for (;;) {", "for (;;) {" + report)
         first, second = self.start_both(Amalgamation(self).build(source))
         second.kill()
