@@ -202,7 +202,6 @@ EXEMPT = {
     "agent/tls/name.c:tls_name_read": "a host that target.c or check_options.c has accepted",
     "agent/checks/http2.c:add_field": "headers that named_check.c has accepted",
     "agent/checks/dial.c:look_up": "a host and port that target.c has accepted",
-    "agent/registry/by_id.c:find_by_public_id": "it only copies an ID up to its colon, and compares texts",
     "agent/registry/by_id.c:view_tags": "tags that instance.c has accepted",
     "agent/consul/registration.c:is_default_check_id": "IDs that named_check.c has accepted",
     "agent/events/instance_views.c": "hosts that record.c has parsed",

@@ -410,6 +410,7 @@ TEST(the_retry_of_an_election_commits_its_evictions_at_once) {
     agent->options.elections.count = 3;
     for (unsigned i = 0; i < 3; i++) {
         snprintf(agent->options.elections.items[i].name, ELECTION_NAME_SIZE, "e%060u", i);
+        agent->options.elections.items[i].quorum = 1;
     }
     error_set(&agent->elections.join_error, "no room");
     agent->services.results_due_ms = uv_now(&agent->loop) + 3600000;

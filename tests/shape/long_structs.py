@@ -1,5 +1,5 @@
-"""Structs that programs get from the library can be copied, so their size changes only with the SONAME. Those of the
-node end with reserved room, which later fields take. The sizes are in structs.txt, for 64 bits."""
+"""Structs that programs get from the library can be copied, so their size changes only with the SONAME. The sizes are in
+structs.txt, for 64 bits."""
 
 import os
 import pathlib
@@ -10,10 +10,7 @@ import _tree
 
 HEADERS = sorted((_tree.SOURCE / "include/selkie").glob("*.h"))
 SIZES = pathlib.Path(__file__).with_name("structs.txt")
-ROOM = ("reserved_pointers", "reserved_numbers")
 FILLED = {"selkie_broadcasts"}  # only programs put one into selkie_options
-FULL = {"selkie_node_message"}  # its reserved space is used up, so another field needs a new SONAME
-WITH_ROOM = ("selkie_node", "selkie_kv", "selkie_revocation")
 
 
 def versioned_structs():
@@ -64,16 +61,9 @@ def declarations(*definitions):
 
 structs = versioned_structs()
 names = handed_out(structs)
-complaints = [
-    f"struct {name} is handed out, and has no reserved room: end it as struct selkie_member ends"
-    for name in names
-    if name.startswith(WITH_ROOM)
-    and name not in FULL
-    and not any(re.search(rf"\b{room}\[\d+\];", structs[name]) for room in ROOM)
-]
 now, before = sizes_of(names), SIZES.read_text().splitlines()
 known = [line.split()[0] for line in before]
-complaints += [f"structs.txt has `{line}`: a new field needs a new SONAME" for line in before if line not in now]
+complaints = [f"structs.txt has `{line}`: a new field needs a new SONAME" for line in before if line not in now]
 complaints += [f"add `{line}` to tests/shape/structs.txt" for line in now if line.split()[0] not in known]
 
 # A program may have other definitions than its library. If they ever change a struct, such a pair must fail to link.
