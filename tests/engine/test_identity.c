@@ -187,6 +187,20 @@ ENGINE_TEST(a_replaced_sender_learns_which_identity_has_won) {
     expect(f, "> turn-undead from A1@0 to B1");
 }
 
+/* Rules: P9.13 */
+ENGINE_TEST(a_member_that_has_left_does_not_answer_the_notice_of_a_replaced_sender) {
+    struct fixture *f = *state;
+    f->config.notify_down_members = true;
+    restart(f);
+    know(f, "B6@0 alive");
+    assert_int_equal(selkie_leave(f->engine), SELKIE_OK);
+    forget(f);
+    hear(f, "gossip from B1@0 (A6@0 alive)"); /* a TurnUndead would make B renew, and repeat that notice */
+    assert_int_equal(count_lines(f, "> turn-undead from A1@0 to B1"), 0);
+    hear(f, "ping 1 from B1@0");
+    assert_int_equal(count_lines(f, "> turn-undead from A1@0 to B1"), 1);
+}
+
 /* Rules: P8.9 */
 ENGINE_TEST(a_member_that_has_left_stays_out_without_refutable_down) {
     struct fixture *f = *state;
