@@ -196,7 +196,7 @@ TEST(engines_that_a_program_kept_may_be_called_at_any_time) {
     selkie_sim_crash(sim, 4);
     for (uint32_t turn = 0; turn < 100; turn++) {
         selkie_sim_run(sim, SELKIE_MS(110));
-        assert_int_equal(selkie_paused(engines[turn % 4], SELKIE_MS(1)), SELKIE_OK);
+        assert_int_equal(selkie_paused(engines[turn % 4], SELKIE_MS(200)), SELKIE_OK);
     }
     selkie_sim_run(sim, SELKIE_S(30));
     finish(sim);

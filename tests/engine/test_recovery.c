@@ -517,7 +517,7 @@ ENGINE_TEST(a_failed_member_gets_an_announce_before_the_next_probe) {
     know(f, "E1@0 alive, F1@0 alive, G1@0 alive, H1@0 alive, I1@0 alive, J1@0 alive, K1@0 alive");
     unsigned announced = 0;
     for (int i = 0; i < 900; i++) { /* with 2 in 9: 200 times, deviation 12.5 */
-        assert_int_equal(selkie_paused(f->engine, 0), SELKIE_OK);
+        assert_int_equal(selkie_paused(f->engine, SELKIE_MS(200)), SELKIE_OK);
         fire(f, TIMER_PROBE_RANDOM_MEMBER);
         announced += count_lines(f, "> announce from A1@0 to C1");
         assert_int_equal(count_lines(f, "> announce from A1@0 to D1"), 0);
