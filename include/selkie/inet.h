@@ -47,9 +47,9 @@ SELKIE_API void selkie_inet_set_port(struct selkie_inet *inet, uint16_t port);
 SELKIE_API uint64_t selkie_inet_generation(const struct selkie_inet *inet);
 SELKIE_API void selkie_inet_set_generation(struct selkie_inet *inet, uint64_t generation);
 
-/* Returns an initial generation: the wall-clock time in milliseconds since 1970. A member must start with a larger
- * generation than in its previous run, which fails if the clock went backwards. With selkie_config.refutable_down, the
- * engine corrects that within seconds. Without it, store the last generation in a file, and start with a larger one. */
+/* Returns an initial generation: the wall-clock time in milliseconds since 1970. If the clock went backwards, the
+ * engine raises the generation within seconds. Where it cannot, as section 2 of selkie/selkie.h describes, store the
+ * last generation in a file, and start with a larger one. */
 SELKIE_API uint64_t selkie_inet_generation_now(void);
 
 /* Returns true for an IPv4 address. */

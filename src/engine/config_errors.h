@@ -26,7 +26,7 @@
     X(BAD_TYPE_SIZE, "type.size is not from 1 to SELKIE_IDENTITY_MAX")                                                 \
     X(BAD_ADDR_SIZE, "type.addr_size is not from 1 to type.size")                                                      \
     X(BAD_GENERATION_SIZE, "type.generation_size is above type.size - type.addr_size")                                 \
-    X(BAD_NO_GENERATION, "type.generation_size is 0: add a generation, and use SELKIE_IDENTITY_TYPE")                  \
+    X(BAD_NO_GENERATION, "type.generation_size is 0: set it to the generation's bytes, or use SELKIE_IDENTITY_TYPE")   \
     X(BAD_RUNTIME, "runtime is missing, or its struct_size is wrong")                                                  \
     X(BAD_RUNTIME_FUNCTIONS, "runtime.send_to or runtime.submit_after is missing")                                     \
     X(BAD_CODEC, "codec is missing, or its struct_size is wrong")                                                      \

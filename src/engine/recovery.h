@@ -27,7 +27,8 @@ struct recovery {
  * cannot refute that, it gets a TurnUndead instead of a notice. */
 void send_notice(selkie *engine, const void *identity);
 
-/* Sends a TurnUndead to this inactive sender if another identity has replaced it (P9.12). Without refutable_down, it
+/* Sends a TurnUndead to this inactive sender if another identity has replaced it (P9.12). If its type names no
+ * generation, it
  * takes the identity in a notice for a former one of its own, and only a TurnUndead makes it rejoin. */
 void recovery_renew_replaced(selkie *engine, const void *identity);
 

@@ -139,7 +139,8 @@ static bool take_codec(struct conform *conform) {
 
 static bool has_generation(struct conform *conform) {
     if (generation_is_missing(&conform->type, &conform->codec)) {
-        return conform_wrong(conform, "type: generation_size is 0: add a generation, and use SELKIE_IDENTITY_TYPE");
+        return conform_wrong(
+            conform, "type: generation_size is 0: set it to the generation's bytes, or use SELKIE_IDENTITY_TYPE");
     }
     return true;
 }
