@@ -17,6 +17,10 @@ from _loopback import free_address
 from _selkie import SOURCE
 
 COMMIT = "cf85cbb8"  # version 0.14.1
+UPGRADE_STEPS = (  # those of the changelog: the file, the old text and the new one
+    ("three_members.c", ".addr_size = 1,", ".addr_size = 1, .generation_size = 4,"),
+    ("test_your_integration.c", ".renew = selkie_renew_by_one", ".generation_size = 4"),
+)
 SECONDS = 120  # far more than anything here takes
 
 
@@ -31,6 +35,9 @@ def examples():
     tree = unittest.enterModuleContext(tempfile.TemporaryDirectory())
     archive = subprocess.check_output([*git, "archive", COMMIT, "examples"])
     subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
+    for name, old, new in UPGRADE_STEPS:
+        source = pathlib.Path(tree, "examples", name)
+        source.write_text(source.read_text().replace(old, new))
     return pathlib.Path(tree, "examples")
 
 
