@@ -1,5 +1,5 @@
-"""Structs that programs get from the library can be copied, so their size changes only with the SONAME. The sizes are in
-structs.txt, for 64 bits."""
+"""Structs that programs get from the library can be copied, so their size changes only with the SONAME. The sizes are
+in structs.txt, for 64 bits."""
 
 import os
 import pathlib
