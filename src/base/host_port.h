@@ -50,7 +50,7 @@ static inline bool host_port_read_port(const char *text, uint16_t *port) {
     return true;
 }
 
-/* Parses only the host. Returns false if it is not an IP address. The port of the result is 1, which members can have. */
+/* Parses only the host. Returns false if it is not an IP address. Its port is 1, which members can have. */
 static inline bool host_port_read_ip(struct host_port parts, struct selkie_inet *address) {
     char text[SELKIE_INET_TEXT_SIZE] = "[";
     if (parts.host_length + sizeof "[]:1" > sizeof text) {

@@ -17,7 +17,8 @@ static inline bool text_has_mark_at(const char *at, const char *end) {
 }
 
 /* Finds the line at *at, and advances *at to the next line. Returns false at `end`. A line ends with LF, CRLF or a lone
- * CR. People concatenate files, of which the first may lack its last line ending, so a byte order mark begins a line. */
+ * CR. People concatenate files, of which the first may lack its last line ending, so a byte order mark begins a
+ * line. */
 static inline bool text_next_line(const char **at, const char *end, struct text_line *line) {
     const char *next = *at;
     if (next == end) {

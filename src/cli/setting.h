@@ -9,22 +9,22 @@
 #include "cli/value.h"
 
 enum setting_kind {
-    SETTING_DURATION,          /* "500ms"; microseconds */
-    SETTING_COUNT,             /* an integer */
-    SETTING_PERCENTAGE,        /* "2.5%"; parts per million */
-    SETTING_SIGNED_PERCENTAGE, /* "-2.5%"; parts per million, in an int32_t */
-    SETTING_PERCENT,           /* "25" or "25%"; whole percent */
-    SETTING_BYTES,             /* "20kB" */
-    SETTING_BYTE_RATE,         /* "20kB" or "20kB/s" */
-    SETTING_SWITCH,            /* "yes" or "no"; the name alone means yes */
-    SETTING_CHOICE,            /* one of `choices`; stored as its index */
-    SETTING_TEXT,              /* a char array */
-    SETTING_FUNCTION,          /* `read` receives a number, a name or a list of them, from words_join (words.h) */
-    SETTING_EXPRESSION_FUNCTION, /* likewise, for a value such as `10@20s,for=5s`, whose signs can have blanks around them */
+    SETTING_DURATION,            /* "500ms"; microseconds */
+    SETTING_COUNT,               /* an integer */
+    SETTING_PERCENTAGE,          /* "2.5%"; parts per million */
+    SETTING_SIGNED_PERCENTAGE,   /* "-2.5%"; parts per million, in an int32_t */
+    SETTING_PERCENT,             /* "25" or "25%"; whole percent */
+    SETTING_BYTES,               /* "20kB" */
+    SETTING_BYTE_RATE,           /* "20kB" or "20kB/s" */
+    SETTING_SWITCH,              /* "yes" or "no"; the name alone means yes */
+    SETTING_CHOICE,              /* one of `choices`; stored as its index */
+    SETTING_TEXT,                /* a char array */
+    SETTING_FUNCTION,            /* `read` receives a number, a name or a list of them, from words_join (words.h) */
+    SETTING_EXPRESSION_FUNCTION, /* likewise, for a value such as `10@20s,for=5s`, with blanks at its signs */
     SETTING_TEXT_FUNCTION,       /* `read` receives the value verbatim */
     SETTING_WORDS_FUNCTION,      /* likewise, for a value with options, which `read` splits into words */
     SETTING_PAIR_FUNCTION,       /* likewise, for `KEY=VALUE`; in files, each part can be quoted */
-    SETTING_COMMAND_FUNCTION /* likewise, for a program with arguments, which can have their own quotes */
+    SETTING_COMMAND_FUNCTION     /* likewise, for a program with arguments, which can have their own quotes */
 };
 
 struct setting {

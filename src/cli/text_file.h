@@ -8,9 +8,9 @@
 
 #define TEXT_FILE_LIMIT_TEXT "a text file has at most" /* in the error for a larger file */
 
-/* Reads a whole file with "\n" line endings and without byte order marks at the start of a line. The path "-" means standard input.
- * Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller frees the
- * result. */
+/* Reads a whole file with "\n" line endings and without byte order marks at the start of a line. The path "-" means
+ * standard input. Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller
+ * frees the result. */
 char *text_file_read(const char *path, struct error *error);
 
 /* Like text_file_read, with another limit than 64 MiB. */
