@@ -93,13 +93,14 @@ class Services(unittest.TestCase):
         browser.wait_for_text("role=db", "role=web", selector="#groups")
         browser.check_widths("services")
 
-        (agents.folder / "complaint").write_text(MARKUP)
-        third.run("drain", "--all", "--reason", "kernel update")
+        (agents.folder / "complaint").write_text("password=SECRET")
+        third.run("drain", "--all", "--reason", f"kernel update {MARKUP}")
         for agent in databases:
             agent.run("drain", "db")
         browser.wait_for_text("db has no instance in use: 2 draining.", "The election db has no leader")
         browser.wait_for_text("web is failing its health checks on web-2", "web-3 is in maintenance: kernel update")
         browser.wait_for_text("web: 1 of 3", "web-2 failing: ", MARKUP, "db-1 draining", selector="#services")
+        self.assertNotIn("SECRET", browser.text("#services"))
         self.assertRegex(browser.text("#services"), r"(?s)^db: 0 of 2.*in maintenance: kernel update.*cache: 1 of 1")
         self.assertEqual(browser.value("document.title"), "db down, no leader · selkie")
         browser.check_widths("services-broken")
