@@ -14,8 +14,8 @@ function usefulTags(all) {
     .map(({key}) => key);
 }
 
-/* The tags `port` and `weight` are numbers for selkie itself, and do not describe the member. */
-const groupingTag = (tags) => ui.groupBy ?? tags.find((tag) => tag !== 'port' && tag !== 'weight') ?? '';
+/* The tag `weight` is a number for selkie itself, and does not describe the member. */
+const groupingTag = (tags) => ui.groupBy ?? tags.find((tag) => tag !== 'weight') ?? '';
 
 function groupMembers(all, tag) {
   const titleOf = (member) => {

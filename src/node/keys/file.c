@@ -165,7 +165,7 @@ static struct block find_block(const char *text, const char *end, const unsigned
 }
 
 /* Copies lines, except those with the removed key. They all end with LF and lose their byte order marks, because
- * earlier releases misread a file with mixed line endings. */
+ * version 0.14 misreads a file with mixed line endings. */
 static void copy_lines(struct out *out, const char *at, const char *end, const unsigned char *removed) {
     struct line line;
     for (; next_line(&line, at, end); at = line.end) {
