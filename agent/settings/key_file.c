@@ -38,8 +38,10 @@ bool key_file_parse(const char *text, const char *path, struct cluster_keys *key
     int failed = selkie_keys_read(&found, text, strlen(text));
     *keys = (struct cluster_keys){.count = 0};
     if (failed != 0) {
-        return found.line > 0 ? error_set(error, "%s:%u: %s", path, found.line, found.error)
-                              : error_set(error, "%s: %s", path, found.error);
+        /* The package's empty file has the right owner and mode, so the advice writes into it. */
+        return found.line > 0
+                   ? error_set(error, "%s:%u: %s", path, found.line, found.error)
+                   : error_set(error, "%s: there is no key in it: create one with `selkie keygen >%s`", path, path);
     }
     memcpy(keys->bytes, found.bytes, sizeof keys->bytes);
     keys->count = found.count;
