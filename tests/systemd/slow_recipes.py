@@ -220,7 +220,8 @@ class Recipes(unittest.TestCase):
 
         def check(machine):
             machine.succeed(f"selkie wait --members 2 && runuser -u web -- sh -ec '{commands}'")
-            self.assertEqual(machine.succeed("selkie validate"), "the settings are valid\n")
+            lines = machine.succeed("selkie validate").splitlines()  # the container forbids its units to lock memory
+            self.assertEqual([line for line in lines if "cannot be locked" not in line], ["the settings are valid"])
 
         self.exercise("", check)
 
