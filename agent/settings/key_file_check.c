@@ -51,7 +51,8 @@ static bool are_equivalent(const struct cluster_keys *a, const struct cluster_ke
 static void on_read(void *context) {
     struct key_file_check *check = context;
     check->is_running = false;
-    check->differs = check->job.is_read && !are_equivalent(&check->job.keys, check->running_keys);
+    const bool is_valid = check->job.is_read && check->started_ms >= check->changing_until_ms;
+    check->differs = is_valid && !are_equivalent(&check->job.keys, check->running_keys);
     sodium_memzero(&check->job.keys, sizeof check->job.keys);
     free(check->job.path);
 }

@@ -12,6 +12,8 @@ struct key_file_check {
     bool is_running;
     bool differs;        /* the result of the latest check that has ended */
     uint64_t started_ms; /* in loop time */
+    /* `selkie keys` changes the file before the running keys, so a check that starts earlier proves nothing. */
+    uint64_t changing_until_ms;
     const struct cluster_keys *running_keys;
     struct {
         char *path;
