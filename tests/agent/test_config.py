@@ -174,7 +174,7 @@ class Validate(Files):
             ("check db=tcp:1", "no such service"),
             ("failed-after 500ms", "too short"),
             ("key /missing.key", "No such file"),
-            (f"key {empty}", f"selkie keygen >{empty}"),
+            (f"key {empty}", r"selkie keygen >\S*empty"),
             (f"http-token {empty}", "a token of"),
             ("bind 0.0.0.0:0", "there is no key"),
             ("advertise 192.0.2.1", "there is no key"),
