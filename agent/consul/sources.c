@@ -6,27 +6,22 @@
 enum { MEETING_MS = 10000 };
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
-static bool is_store_alone(const struct consul *consul, const struct selkie_kv_status *status) {
-    const struct catalog *catalog = consul->catalog;
-    if (catalog_has_been_joined_for(catalog, MEETING_MS)) {
+static bool is_store_alone(const struct consul *consul) {
+    const selkie_node *node = consul->context->member->node;
+    if (catalog_has_been_joined_for(consul->catalog, MEETING_MS) || selkie_node_kv_has_met_machine(node)) {
         return false;
     }
-    if (catalog_has_store_met_worker(catalog)) {
-        return true;
-    }
-    /* While the agent is searching, the member that its store has met is a worker whose data has not arrived. */
-    const bool has_met_cluster = status->has_met_member && !catalog_is_searching(catalog);
-    return !has_met_cluster && catalog_expects_members(catalog);
+    return selkie_node_census(node, NULL).expects_machine;
 }
 
 bool consul_store_awaits_cluster(const struct consul *consul) {
     const struct selkie_kv_status status = kv_status_of(consul->store);
     if (status.is_synced) {
-        return is_store_alone(consul, &status);
+        return is_store_alone(consul);
     }
     /* An agent without a seed expects nobody once it has joined, but its store still has to catch up. */
-    const bool has_members = selkie_active_count(selkie_node_engine(consul->context->member->node)) > 0;
-    return has_members || catalog_expects_members(consul->catalog);
+    const selkie_node *node = consul->context->member->node;
+    return selkie_active_count(selkie_node_engine(node)) > 0 || selkie_node_census(node, NULL).expects_machine;
 }
 
 const char *consul_store_unavailable(struct consul *consul) {
@@ -43,7 +38,7 @@ const char *consul_store_unavailable(struct consul *consul) {
     if (!status.is_synced) {
         return "the key-value store is not synced yet";
     }
-    if (is_store_alone(consul, &status)) {
+    if (is_store_alone(consul)) {
         return "this agent has not compared its store with another member yet";
     }
     (void)json_object_clear(consul->unread_keys);

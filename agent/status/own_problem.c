@@ -52,7 +52,7 @@ static void publish_code(struct own_problem *problem, struct agent *agent, uint8
     if (is_steady) {
         problem->steady_code = code;
     }
-    if (code != 0 && catalog_is_alone(agent->catalog)) {
+    if (code != 0 && !selkie_node_is_in_contact(agent->member.node)) {
         /* The others would get the code only after the outage, which is usually its cause. */
         problem->next_change_ms = max_u64(problem->next_change_ms, now_ms + PAUSE_AFTER_OUTAGE_MS);
     }

@@ -61,7 +61,7 @@ static struct phrase describe_seeds(const struct absent_seeds *seeds) {
 
 static void report_search(const struct agent *agent, struct findings *findings) {
     const struct absent_seeds seeds = find_absent_seeds(agent, 0);
-    const bool may_be_alone = !catalog_expects_members(agent->catalog);
+    const bool may_be_alone = !selkie_node_census(agent->member.node, NULL).expects_machine;
     const enum severity severity = may_be_alone ? SEVERITY_WARNING : SEVERITY_CRITICAL;
     findings_add(findings, FINDING_NOT_JOINED, severity,
                  "This agent has not found another member in the %s since its start: %s.%s",

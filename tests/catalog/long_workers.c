@@ -106,6 +106,10 @@ static void reboot_reader(unsigned off_s) {
     free(saved);
 }
 
+static enum selkie_contact contact(void) {
+    return selkie_node_census(node_of(READER), NULL).contact;
+}
+
 static bool is_kept(const char *name) {
     return service(name) != NULL && catalog_is_kept(catalog, service(name)->instances.items[0]);
 }
@@ -140,7 +144,7 @@ static void for_each_layout(void (*history)(struct layout layout)) {
 
 static void cut_off(struct layout layout) {
     set_up_site(layout);
-    assert_false(catalog_is_alone(catalog));
+    assert_int_equal(contact(), SELKIE_IN_CONTACT);
     is_cut = true;
     for (unsigned s = 0; s < 120; s++) {
         run_ms(1000);
@@ -148,7 +152,7 @@ static void cut_off(struct layout layout) {
     }
     assert_int_equal(view->readiness, CATALOG_CUT_OFF);
     assert_true(catalog_is_isolated(catalog) && catalog_may_be_isolated(catalog));
-    assert_true(catalog_is_alone(catalog));
+    assert_int_equal(contact(), SELKIE_CUT_OFF);
     if (layout.local > 0) {
         leave(LOCAL_WORKER); /* unlike the leave of another machine, a reload does not show that the cut is over */
         assert_int_equal(view->readiness, CATALOG_CUT_OFF);
@@ -192,7 +196,7 @@ SITE_TEST(workers_on_other_machines_show_that_the_agent_is_not_cut_off) {
     network_crash(&network, 1);
     network_crash(&network, LAST);
     expect_ready_for(60);
-    assert_false(catalog_may_be_isolated(catalog) || catalog_is_alone(catalog));
+    assert_false(catalog_may_be_isolated(catalog));
 }
 
 SITE_TEST(failed_workers_are_no_second_failure) {
@@ -234,28 +238,48 @@ SITE_TEST(after_a_cut_the_agent_waits_for_no_worker_that_was_killed_meanwhile) {
     RUN_UNTIL(view->readiness == CATALOG_READY, 1)
 }
 
-/* ---- Who is a worker at this agent's address ---- */
+/* ---- Crashes ---- */
 
-static void expect_company_in_a_cut(void) {
-    run_ms(3000);
-    is_cut = true;
-    expect_ready_for(60);
-    assert_true(member_at(1)->is_failed && member_at(LAST)->is_failed);
-    assert_false(catalog_is_alone(catalog));
+SITE_TEST(a_machine_that_crashes_with_its_workers_is_no_cut) {
+    set_up_site((struct layout){.local = 1, .remote = 2});
+    crash_machine(LAST);
+    RUN_UNTIL(!is_live("db"), 40)
+    RUN_UNTIL(!is_kept("db"), 10) /* until another machine has answered a probe */
+    for (unsigned s = 0; s < 40; s++) {
+        run_ms(1000);
+        assert_false(is_kept("db"));
+    }
 }
 
-SITE_TEST(a_local_program_without_the_option_is_company_in_a_cut) {
+SITE_TEST(a_local_worker_that_fails_is_no_second_failure) {
+    set_up_site((struct layout){.local = 1});
+    network_crash(&network, LOCAL_WORKER);
+    crash_machine(LAST);
+    run_ms(30000);
+    assert_false(is_live("db") || is_kept("db"));
+}
+
+/* ---- No program at this agent's address is company ---- */
+
+static void expect_to_notice_a_cut(void) {
+    run_ms(3000);
+    is_cut = true;
+    RUN_UNTIL(view->readiness == CATALOG_CUT_OFF, 60)
+    assert_true(are_both_services_served());
+}
+
+SITE_TEST(a_local_program_without_the_option_hides_no_cut) {
     set_up_site((struct layout){.local = 1});
     leave(LOCAL_WORKER);
     start_program(LOCAL_WORKER, 0);
-    expect_company_in_a_cut();
+    expect_to_notice_a_cut();
 }
 
-/* The node reports no change when a member begins to vote. */
-SITE_TEST(a_local_program_that_begins_to_vote_is_company_in_a_cut) {
+SITE_TEST(a_local_program_with_a_vote_and_an_instance_hides_no_cut) {
     set_up_site((struct layout){.local = 1});
     assert_int_equal(vote_in(node_of(LOCAL_WORKER), "cron", 1), 0);
-    expect_company_in_a_cut();
+    assert_int_equal(offer_service(node_of(LOCAL_WORKER), "api", 81, true), 0);
+    expect_to_notice_a_cut();
 }
 
 SITE_TEST(a_worker_that_moves_before_its_agent_is_still_local) {
@@ -304,8 +328,8 @@ SITE_TEST(an_agent_that_restarts_after_many_killed_workers_is_not_in_a_minority)
     RUN_UNTIL(view->readiness == CATALOG_READY, 3)
 }
 
-/* Two agents fail together, and the reader restarts. Only a worker on another machine is left of its cluster. */
-SITE_TEST(local_workers_make_no_majority_after_a_restart) {
+/* Two agents fail together, and the reader restarts. Only the workers of one of their machines are left. */
+SITE_TEST(a_machine_whose_worker_answers_is_not_behind_a_cut) {
     set_up_site((struct layout){.local = 3, .remote = 1});
     network_crash(&network, 1);
     crash_machine(LAST);
@@ -313,7 +337,7 @@ SITE_TEST(local_workers_make_no_majority_after_a_restart) {
     reboot_reader(0);
     run_ms(60000);
     assert_false(catalog_is_searching(catalog));
-    assert_int_equal(view->readiness, CATALOG_CUT_OFF);
+    assert_int_equal(view->readiness, CATALOG_READY);
 }
 
 static void expect_no_join(void) {

@@ -198,6 +198,7 @@ static void join_with_tags(unsigned member) {
 /* Rules: P33.8 */
 NETWORK_TEST(old_failures_displace_neither_live_members_nor_recent_failures_from_the_snapshot) {
     network_init(&network, SERVERS + WORKERS, 1);
+    network.options.runs_jobs = true; /* or the machines would not be missed */
     start(0, "");
     for (unsigned i = SERVERS; i < SERVERS + WORKERS; i++) {
         join_with_tags(i);
@@ -221,6 +222,7 @@ NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot) {
     enum { LEFT = 7500 }; /* 256 KiB do not hold them, even without names */
     struct selkie_inet identity = network_address("10.9.0.1:1");
     network_init(&network, 2, 1);
+    network.options.runs_jobs = true;
     start(0, "");
     for (uint16_t port = 1; port <= LEFT; port++) {
         selkie_inet_set_port(&identity, port);

@@ -3,6 +3,7 @@
 #ifndef SELKIE_NODE_JOIN_SEED_TARGETS_H
 #define SELKIE_NODE_JOIN_SEED_TARGETS_H
 
+#include "node/census/seed_count.h"
 #include "node/join/seeds.h"
 
 #define SEED_SNAPSHOT UINT32_MAX /* the seed of targets that come from the snapshot */
@@ -35,10 +36,6 @@ bool targets_has(const struct seeds *seeds, uint32_t seed, const struct selkie_i
 /* Returns one address of the seed. One that a member advertises comes first, because it is on the cluster's network.
  * IPv4 comes next, because not all machines have IPv6. */
 struct selkie_inet targets_preferred_address(const selkie_node *node, uint32_t seed);
-
-bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *address);
-
-bool target_is_missing(const selkie_node *node, const struct target *target);
 
 const char *targets_explain_silence(const selkie_node *node);
 

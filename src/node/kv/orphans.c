@@ -55,7 +55,8 @@ void kv_review(selkie_node *node) {
         hide_unlisted_members(node);
     }
     if (!kv_is_announced(node)) {
-        kv->sync.has_met_member = false; /* without the right store-read, our store falls behind */
+        /* Without the right store-read, our store falls behind. */
+        kv->sync.has_met_member = kv->sync.has_met_machine = false;
     }
 
     /* An update that we have refused, or that lost to what is now an orphan, may count now. */

@@ -38,17 +38,6 @@ void turn_clear_vacancy(struct election *election) {
 
 /* ---- Does this node know enough to tell that nobody leads? (P36.16) ---- */
 
-static bool has_other_seeds(const selkie_node *node) {
-    struct selkie_cursor cursor = {0};
-    struct selkie_node_seed seed;
-    while (selkie_node_next_seed(node, &cursor, &seed)) {
-        if (!seed.is_self) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static uint64_t time_since_first_seen(const selkie_node *node, const struct selkie_member *member) {
     const struct member_history *history = history_find(node, member->slot);
     return history != NULL ? node->now - history->known_since : NEVER;
@@ -71,7 +60,8 @@ static bool has_all_member_data(const selkie_node *node) {
 
 static bool knows_cluster(const selkie_node *node, const struct turn *turn) {
     if (node->leader.joined_at == NEVER) {
-        return node->now - turn->seed_wait_began >= (has_other_seeds(node) ? SEED_WAIT_US : JOIN_GRACE_US);
+        return node->now - turn->seed_wait_began >=
+               (selkie_node_census(node, NULL).has_other_seed ? SEED_WAIT_US : JOIN_GRACE_US);
     }
     return node->now - node->leader.joined_at >= JOIN_GRACE_US && has_all_member_data(node);
 }

@@ -106,15 +106,15 @@ static uint64_t count_blamed_timeouts(struct machine machine) {
 }
 
 /* Rules: P39.13 */
-STORES_TEST(an_agent_that_hears_only_its_local_workers_is_isolated) {
+STORES_TEST(a_member_that_hears_only_its_own_machine_is_isolated) {
     assert_int_equal(count_blamed_timeouts((struct machine){.has_agent = true, .forget_after_us = SELKIE_S(10)}), 0);
+    assert_int_equal(count_blamed_timeouts((struct machine){.has_agent = true, .forget_after_us = 0}), 0);
+    assert_int_equal(count_blamed_timeouts((struct machine){.has_agent = false}), 0);
 }
 
 /* Rules: P39.13 */
-STORES_TEST(other_programs_are_company_and_a_program_counts_all_members) {
+STORES_TEST(programs_on_other_machines_are_company) {
     const uint64_t time_us = SELKIE_S(10);
-    assert_true(count_blamed_timeouts((struct machine){.has_agent = true, .forget_after_us = 0}) > 0);
-    assert_true(count_blamed_timeouts((struct machine){.has_agent = false, .forget_after_us = time_us}) > 0);
     const struct machine remote = {.has_agent = true, .forget_after_us = time_us, .is_elsewhere = true};
     assert_true(count_blamed_timeouts(remote) > 0);
 }

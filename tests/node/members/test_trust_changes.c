@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/memory.h"
+#include "common/node_calls.h"
 #include "common/test.h"
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -254,6 +255,8 @@ NETWORK_TEST(data_from_the_snapshot_is_checked) {
 /* Member 2 misses that member 0 revokes member 1. Then member 0 stores its snapshot, and crashes. */
 static void revoke_behind_member_2(void) {
     signers_form(3, "all", 0);
+    assert_int_equal(offer_service(node_of(1), "web", 80, true), 0); /* or their machines would not be missed */
+    assert_int_equal(offer_service(node_of(2), "web", 80, true), 0);
     network_run(&network, SELKIE_S(15));
     network_crash(&network, 2);
     revoke(0, "m1", SERIAL + 1);

@@ -1,0 +1,398 @@
+/* Each member of the engine and of the snapshot becomes an *entry* with a set of traits. The entries are sorted by
+ * address, and a machine has the traits of all its entries. */
+#include "node/census/census.h"
+
+#include <stdlib.h>
+
+#include "node/census/absentees.h"
+#include "node/census/seed_count.h"
+#include "node/core/state.h"
+#include "node/snapshot/remembered.h"
+
+enum trait {
+    AGENT = 1 << 0,
+    SERVER = 1 << 1, /* it is known to be an agent or a server, and is not forgotten */
+    LIVE = 1 << 2,
+    AWAITED = 1 << 3, /* it is down or absent, and the filter selects it */
+    FAILED = 1 << 4,
+    RECENT = 1 << 5,     /* it has failed recently, and may be forgotten */
+    PERMANENT = 1 << 6,  /* it has failed, and is more than a disposable client */
+    FORGOTTEN = 1 << 7,  /* it is a forgotten agent or server */
+    NOT_CLIENT = 1 << 8, /* it is not forgotten, and may be an agent or a server */
+    ABSENT = 1 << 9,
+    VANISHED = 1 << 10
+};
+
+struct entry {
+    struct selkie_inet address;
+    unsigned traits;
+};
+
+struct survey {
+    const selkie_node *node;
+    struct selkie_census_filter filter;
+    bool has_agent;         /* the cluster has or had one */
+    bool has_local_program; /* that is live */
+    bool knows_machine;     /* with an agent or a server, in whatever status */
+    struct entry *entries;  /* NULL: there is no memory, and each entry counts as a machine */
+    size_t entry_count;
+    struct selkie_census count;
+};
+
+/* ---- Machines ---- */
+
+static void count_silent_machine(struct selkie_census *count, unsigned traits) {
+    if ((traits & AWAITED) != 0) {
+        count->missing++;
+    }
+    if ((traits & FAILED) != 0) {
+        count->failed++;
+    }
+    if ((traits & (FAILED | RECENT)) == (FAILED | RECENT)) {
+        count->recently_failed++;
+    }
+    if ((traits & PERMANENT) != 0) {
+        count->failed_permanent++;
+    }
+    if ((traits & FORGOTTEN) != 0) {
+        count->forgotten++;
+    }
+    if ((traits & (NOT_CLIENT | RECENT)) == RECENT) {
+        count->silent_clients++;
+    }
+    if ((traits & (ABSENT | VANISHED)) == ABSENT) {
+        count->failed_earlier++;
+    }
+}
+
+static void count_machine(struct selkie_census *count, unsigned traits) {
+    if ((traits & ABSENT) != 0) {
+        count->absent++;
+    }
+    if ((traits & VANISHED) != 0) {
+        count->vanished++;
+    }
+    if ((traits & LIVE) == 0) {
+        count_silent_machine(count, traits);
+        return;
+    }
+    count->live++;
+    if ((traits & SERVER) != 0) {
+        count->live_servers++;
+    }
+}
+
+static int compare_addresses(const void *one, const void *other) {
+    return memcmp(one, other, SELKIE_INET_ADDR_SIZE);
+}
+
+/* Joins the traits of the entries at the address of entries[*index], and advances past them. A member can have one entry
+ * from the engine, and one from the snapshot. */
+static unsigned join_member(const struct entry *entries, size_t count, size_t *index) {
+    const struct entry *first = &entries[*index];
+    unsigned traits = 0;
+    for (; *index < count && compare_addresses(first, &entries[*index]) == 0; ++*index) {
+        traits |= entries[*index].traits;
+    }
+    return traits;
+}
+
+/* The entries have one IP address. If several agents have it, a program could belong to any, and so counts for none. */
+static void count_ip(struct selkie_census *count, const struct entry *entries, size_t entry_count) {
+    unsigned all_traits = 0, agent_count = 0;
+    for (size_t i = 0; i < entry_count;) {
+        const unsigned traits = join_member(entries, entry_count, &i);
+        all_traits |= traits;
+        if ((traits & AGENT) != 0) {
+            agent_count++;
+        }
+    }
+    if (agent_count <= 1) {
+        count_machine(count, all_traits);
+        return;
+    }
+    for (size_t i = 0; i < entry_count;) {
+        const unsigned traits = join_member(entries, entry_count, &i);
+        if ((traits & AGENT) != 0) {
+            count_machine(count, traits);
+        }
+    }
+}
+
+static void count_entries(struct survey *survey) {
+    const struct entry *entries = survey->entries;
+    qsort(survey->entries, survey->entry_count, sizeof *entries, compare_addresses);
+    for (size_t first = 0, end = 0; first < survey->entry_count; first = end) {
+        while (end < survey->entry_count && machines_have_same_ip(&entries[first].address, &entries[end].address)) {
+            end++;
+        }
+        count_ip(&survey->count, entries + first, end - first);
+    }
+}
+
+/* ---- Entries ---- */
+
+static void add_entry(struct survey *survey, const struct selkie_inet *address, unsigned traits) {
+    if (survey->entries == NULL) {
+        count_machine(&survey->count, traits);
+    } else {
+        survey->entries[survey->entry_count++] = (struct entry){*address, traits};
+    }
+}
+
+static unsigned traits_of_kind(enum selkie_member_kind kind) {
+    switch (kind) {
+    case SELKIE_KIND_AGENT:
+        return AGENT | SERVER | NOT_CLIENT;
+    case SELKIE_KIND_SERVER:
+        return SERVER | NOT_CLIENT;
+    case SELKIE_KIND_UNKNOWN:
+        return NOT_CLIENT;
+    case SELKIE_KIND_CLIENT:
+        break;
+    }
+    return 0;
+}
+
+/* Spot machines vanish together, and must not stop the jobs and the writes of the permanent ones. */
+static bool is_more_disposable(const selkie_node *node, const void *data, size_t size) {
+    return forgetting_read_time(data, size) != 0 && forgetting_read_time(node->tags.data, node->tags.size) == 0;
+}
+
+static bool is_in_scope(const struct survey *survey, const void *data, size_t size) {
+    const enum selkie_member_kind kind = machines_read_kind(data, size);
+    const bool has_store = tags_read_section(data, size, SECTION_KV).left > 0;
+    const bool serves = kind != SELKIE_KIND_CLIENT || (has_store && !survey->has_agent);
+    switch (survey->filter.scope) {
+    case SELKIE_CENSUS_STORE:
+        return serves && has_store && !is_more_disposable(survey->node, data, size);
+    case SELKIE_CENSUS_JOBS:
+        return kind == SELKIE_KIND_AGENT && !is_more_disposable(survey->node, data, size);
+    case SELKIE_CENSUS_SERVERS:
+        break;
+    }
+    return serves;
+}
+
+static bool is_awaited(const struct survey *survey, const struct selkie_inet *address, const void *data, size_t size) {
+    if (!is_in_scope(survey, data, size)) {
+        return false;
+    }
+    if (survey->filter.awaits == NULL) {
+        return true;
+    }
+    const struct labels labels = tags_read(data, size);
+    const struct selkie_node_member member = {.struct_size = sizeof member,
+                                              .address = *address,
+                                              .status = SELKIE_MEMBER_FAILED,
+                                              .name = labels.name,
+                                              .tags = labels.tags,
+                                              .services = labels.services};
+    return survey->filter.awaits(survey->filter.ctx, &member);
+}
+
+/* A member that has left, or that the program does not see, has no traits. */
+static unsigned find_traits_of_down_member(const struct survey *survey, const struct selkie_member *member) {
+    const selkie_node *node = survey->node;
+    if (member_has_left(node, member) || member_is_hidden(node, member)) {
+        return 0;
+    }
+    const enum selkie_member_kind kind = machines_kind_of(node, member);
+    const unsigned recent = selkie_node_failure_age(node, member->identity) <= survey->filter.recent_us ? RECENT : 0;
+    if (forgetting_is_forgotten(node, member)) {
+        return recent | (kind != SELKIE_KIND_CLIENT ? FORGOTTEN : 0);
+    }
+    size_t size = 0;
+    const void *data = history_data(node, member, &size);
+    unsigned traits = FAILED | recent | traits_of_kind(kind);
+    if (!forgetting_is_worker(data, size)) {
+        traits |= PERMANENT;
+    }
+    if (is_awaited(survey, member->identity, data, size)) {
+        traits |= AWAITED;
+    }
+    return traits;
+}
+
+static void add_present_member(struct survey *survey, const struct selkie_member *member) {
+    const selkie_node *node = survey->node;
+    const enum selkie_member_kind kind = machines_kind_of(node, member);
+    if (selkie_inet_same_address(member->identity, node_self(node))) {
+        return; /* the engine may list our previous identity as down */
+    }
+    if (machines_is_local_kind(node, member->identity, kind)) {
+        if (member->state != SELKIE_DOWN && kind != SELKIE_KIND_UNKNOWN) {
+            survey->has_local_program = true;
+        }
+        return;
+    }
+    unsigned traits = 0;
+    if (member->state == SELKIE_DOWN) {
+        traits = find_traits_of_down_member(survey, member);
+    } else if (!absentee_is_only_suspected(node, member)) {
+        traits = LIVE | traits_of_kind(kind);
+    }
+    if (traits != 0) {
+        add_entry(survey, member->identity, traits);
+    }
+}
+
+/* A member that was alive at the stop is absent for 24 hours, but it is missing for as long as we list it. */
+static void add_former_member(struct survey *survey, const struct remembered *former) {
+    const selkie_node *node = survey->node;
+    const enum selkie_member_kind kind = machines_read_kind(former->data, former->data_size);
+    if (selkie_inet_same_address(&former->identity, node_self(node)) ||
+        machines_is_local_kind(node, &former->identity, kind)) {
+        return;
+    }
+    if (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_SERVER) {
+        survey->knows_machine = true;
+    }
+    if (former->status == SELKIE_MEMBER_LEFT || !absentee_is_missed(node, former)) {
+        return;
+    }
+    unsigned traits = traits_of_kind(kind);
+    if (is_awaited(survey, &former->identity, former->data, former->data_size)) {
+        const uint64_t age_ms = remembered_age_ms(node, former);
+        traits |= AWAITED;
+        if (former->status == SELKIE_MEMBER_ALIVE && age_ms < REMEMBERED_FOR_MS) {
+            traits |= ABSENT | VANISHED;
+        } else if (former->status == SELKIE_MEMBER_FAILED && age_ms < survey->filter.recent_us / 1000) {
+            traits |= ABSENT;
+        }
+    }
+    if (traits != 0) {
+        add_entry(survey, &former->identity, traits);
+    }
+}
+
+/* The entry of a member that has left does not tell its kind. */
+static bool knows_agent(const selkie_node *node) {
+    if (tags_is_agent(node)) {
+        return true;
+    }
+    struct selkie_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
+        if (machines_kind_of(node, &member) == SELKIE_KIND_AGENT && !member_has_left(node, &member)) {
+            return true;
+        }
+    }
+    struct remembered former;
+    for (size_t offset = 0; remembered_next_former(node, &offset, &former);) {
+        if (former.status != SELKIE_MEMBER_LEFT &&
+            machines_read_kind(former.data, former.data_size) == SELKIE_KIND_AGENT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void count_machines(struct survey *survey) {
+    const selkie_node *node = survey->node;
+    const size_t size = (selkie_member_count(node->engine) + node->snapshot.former.count) * sizeof *survey->entries;
+    if (size == 0) {
+        return;
+    }
+    survey->has_agent = knows_agent(node);
+    survey->entries = node_allocate(node, size);
+    struct selkie_member member;
+    for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
+        add_present_member(survey, &member);
+    }
+    struct remembered former;
+    for (size_t offset = 0; remembered_next_former(node, &offset, &former);) {
+        add_former_member(survey, &former);
+    }
+    if (survey->entries != NULL) {
+        count_entries(survey);
+        node_release(node, survey->entries, size);
+    }
+}
+
+/* ---- The state (P45.2) ---- */
+
+/* The seeds of the snapshot (P33.5) include members that it does not describe. */
+static bool has_snapshot_seed_elsewhere(const selkie_node *node) {
+    for (uint32_t i = 0; i < node->snapshot.count; i++) {
+        const struct selkie_inet *seed = &node->snapshot.members[i];
+        struct remembered former = {.data_size = 0};
+        const bool is_described = remembered_find_former(node, seed, &former);
+        const enum selkie_member_kind kind = machines_read_kind(former.data, is_described ? former.data_size : 0);
+        if (kind != SELKIE_KIND_CLIENT && !machines_is_local_kind(node, seed, kind) &&
+            !remembered_seed_has_left(node, seed)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum selkie_contact decide_contact(const selkie_node *node, const struct selkie_census *count,
+                                          const struct seed_count *seeds) {
+    if (machines_reach_another(node)) {
+        return SELKIE_IN_CONTACT;
+    }
+    if (count->missing >= 2) {
+        return SELKIE_CUT_OFF;
+    }
+    if (count->has_met_machine) {
+        return SELKIE_ALONE;
+    }
+    const bool has_lead = count->expects_machine || count->missing > 0 || seeds->has_lan;
+    return has_lead || has_snapshot_seed_elsewhere(node) ? SELKIE_SEARCHING : SELKIE_ALONE;
+}
+
+static struct selkie_census take_census(const selkie_node *node, const struct selkie_census_filter *filter) {
+    struct survey survey = {.node = node, .filter = *filter};
+    struct selkie_census *count = &survey.count;
+    const struct seed_count seeds = seed_count_take(node);
+    count_machines(&survey);
+    count->seeds = seeds.all;
+    count->answered_seeds = seeds.answered;
+    count->is_own_seed = seeds.has_own;
+    count->has_other_seed = seeds.has_remote || seeds.has_local || seeds.has_lan;
+    count->has_met_machine = node->machines.has_met_machine || machines_reach_another(node);
+    if (!count->has_met_machine && !survey.knows_machine) {
+        count->missing = max_u32(count->missing, seeds.silent);
+    }
+    /* A seed on this machine may be another agent. But if a program answers there, it may be all that there is. */
+    const bool has_only_local_programs = survey.has_local_program && !machines_reach_another(node);
+    count->expects_machine = seeds.has_remote || (seeds.has_local && !has_only_local_programs) || count->absent > 0;
+    count->contact = decide_contact(node, count, &seeds);
+    const bool are_clients_enough = count->missing < 2 || count->live >= count->missing + count->silent_clients;
+    count->has_witness = count->contact == SELKIE_IN_CONTACT && (count->live_servers > 0 || are_clients_enough);
+    return *count;
+}
+
+/* ---- Public calls ---- */
+
+struct selkie_census selkie_node_census(const selkie_node *node, const struct selkie_census_filter *given) {
+    struct selkie_census_filter filter = given != NULL ? *given : (struct selkie_census_filter){.recent_us = 0};
+    if (filter.recent_us == 0) {
+        filter.recent_us = LONG_AGO_US;
+    }
+    if (filter.awaits != NULL || node->depth > 0) {
+        return take_census(node, &filter);
+    }
+    struct census_cache *cache = (struct census_cache *)&node->census;
+    if (!cache->is_valid || cache->filter.scope != filter.scope || cache->filter.recent_us != filter.recent_us) {
+        *cache = (struct census_cache){.is_valid = true, .filter = filter, .count = take_census(node, &filter)};
+    }
+    return cache->count;
+}
+
+bool selkie_node_is_in_contact(const selkie_node *node) {
+    return machines_reach_another(node);
+}
+
+bool selkie_node_has_witness(const selkie_node *node) {
+    return machines_reach_server(node) || (machines_reach_another(node) && selkie_node_census(node, NULL).has_witness);
+}
+
+size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us) {
+    if (node->snapshot.former.count == 0) {
+        return 0;
+    }
+    const struct selkie_census_filter filter = {.recent_us = failed_within_us};
+    const struct selkie_census count = selkie_node_census(node, &filter);
+    return failed_within_us == 0 ? count.vanished : count.absent;
+}

@@ -1,0 +1,25 @@
+/* The part of the census that concerns seeds (P45.3). */
+#ifndef SELKIE_NODE_CENSUS_SEED_COUNT_H
+#define SELKIE_NODE_CENSUS_SEED_COUNT_H
+
+#include "selkie/node.h"
+
+struct target; /* an address of a seed: see join/seeds.h */
+
+bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *address);
+
+/* Returns true while no active member is known at the target. */
+bool target_is_missing(const selkie_node *node, const struct target *target);
+
+struct seed_count {
+    uint32_t all, answered; /* as in struct selkie_census */
+    uint32_t silent;        /* of the others, those that are on another machine, and whose member has not left */
+    bool has_remote;        /* a seed may lead to another machine */
+    bool has_local;         /* a seed leads to another address of this machine */
+    bool has_own;           /* an entry leads only to this node */
+    bool has_lan;
+};
+
+struct seed_count seed_count_take(const selkie_node *node);
+
+#endif
