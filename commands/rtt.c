@@ -5,6 +5,7 @@
 #include "commands/client.h"
 #include "commands/commands.h"
 #include "commands/member_list.h"
+#include "selkie/schedule.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,18 +31,23 @@ static const struct setting rtt_settings[] = {{"from", "MEMBER",
 
 enum { MEMBERS_ASKED = 15, PAYLOAD_SIZE = 1000 }; /* this many IPv6 addresses fit into the payload */
 
+/* The agent keeps a query open until all members have replied, or for 5 s. So in a large cluster, the earlier batches
+ * can use up its limit of open queries. */
+enum { BUSY_RETRY_US = 6000000, RETRY_MS = 200 };
+
 struct answer {
     const json_t *origin;
     json_t *line; /* NULL: it gave none */
 };
 
-/* Several members can have one name. */
+/* A query selects members by name, so it also goes to others with the origin's name, and to all members if the origin
+ * has none. The reading stops at the origin's reply, because a silent member would delay the end until the timeout. */
 static bool on_reply(void *context, const json_t *line) {
     struct answer *answer = context;
-    if (answer->line == NULL && strcmp(json_text_of(line, "address"), json_text_of(answer->origin, "address")) == 0) {
+    if (strcmp(json_text_of(line, "address"), json_text_of(answer->origin, "address")) == 0) {
         answer->line = json_deep_copy(line);
     }
-    return true;
+    return answer->line == NULL;
 }
 
 static json_t *describe_query(const json_t *origin, json_t **members, size_t count) {
@@ -81,8 +87,8 @@ static bool query_batch(const struct client_options *options, const json_t *orig
                         int *code, struct error *error) {
     struct answer answer = {.origin = origin};
     json_t *body = describe_query(origin, members, count);
-    if (!client_query(options, body, on_reply, &answer, code, error)) {
-        json_decref(answer.line);
+    const bool has_ended = client_query(options, body, on_reply, &answer, code, error);
+    if (!has_ended && answer.line == NULL) {
         return false;
     }
     const char *name = json_text_of(origin, "name"), *reply = json_text_of(answer.line, "reply");
@@ -102,15 +108,20 @@ static bool query_batch(const struct client_options *options, const json_t *orig
 static bool remote_rtt_get(const struct client_options *options, const json_t *origin, json_t **members, size_t count,
                            int *code, struct error *error) {
     size_t batch_max = MEMBERS_ASKED;
+    uint64_t retry_until_us = 0;
     for (size_t done = 0; done < count;) {
         const size_t batch_size = min_size(count - done, batch_max);
         bool was_too_large = false;
         struct client_options of_batch = *options;
         of_batch.was_too_large = &was_too_large;
+        of_batch.will_retry = selkie_clock_us() < retry_until_us;
         if (query_batch(&of_batch, origin, members + done, batch_size, code, error)) {
             done += batch_size;
+            retry_until_us = selkie_clock_us() + BUSY_RETRY_US;
         } else if (was_too_large && batch_size > 1) {
             batch_max = batch_size / 2;
+            error->text[0] = '\0';
+        } else if (*code == EXIT_NO_AGENT && client_pause_before(retry_until_us, RETRY_MS)) {
             error->text[0] = '\0';
         } else {
             return false;

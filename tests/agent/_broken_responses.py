@@ -17,7 +17,8 @@ from _certified import CertifiedCase, until_joined
 from _credentials import write_secret
 
 # The last `hints` requests only add a warning or a detail, so the command may succeed without them.
-Row = collections.namedtuple("Row", "line hints", defaults=[0])
+# With `ignores_end`, it stops reading before the last line of a query's response.
+Row = collections.namedtuple("Row", "line hints ignores_end", defaults=[0, False])
 
 WITH_KEY = [
     Row("status"),
@@ -51,7 +52,7 @@ WITH_KEY = [
     Row("query selkie:view"),
     Row("owner key"),
     Row("why b"),
-    Row("rtt --from b"),
+    Row("rtt --from b", ignores_end=True),
     Row("reachability"),
     Row("stats"),
     Row("stats --prometheus"),
@@ -203,6 +204,8 @@ class BrokenResponses(CertifiedCase):
     def find_fault(self, recording, index, size, outcome):
         """Returns a description, or None if the command did as it should."""
         may_succeed = index >= len(recording.exchanges) - recording.row.hints
+        if recording.row.ignores_end and recording.exchanges[index].route == "POST /v1/query":
+            may_succeed = size > recording.exchanges[index].response.rstrip(b"\n").rindex(b"\n")
         has_failed = outcome.status in (1, 4) and outcome.errors != ""
         if has_failed or (may_succeed and outcome.status == 0):
             return None
