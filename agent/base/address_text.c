@@ -40,6 +40,12 @@ bool address_text_read(const char *given, unsigned port, struct selkie_inet *add
                      given, port, port);
 }
 
+bool address_text_matches(const char *text, const struct selkie_inet *address) {
+    struct selkie_inet given = *address;
+    const bool has_host = host_port_split(text).host_length > 0;
+    return has_host && host_port_read_address(text, &given) && selkie_inet_same_address(&given, address);
+}
+
 bool address_text_is_filter(const char *text) {
     return strncmp(text, INTERFACE_MARK, strlen(INTERFACE_MARK)) == 0 || strchr(text, '/') != NULL;
 }

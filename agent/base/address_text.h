@@ -17,6 +17,9 @@ bool address_text_check(const char *address, unsigned min, struct error *error);
 /* Parses "10.0.0.5", "10.0.0.5:9746", "2001:db8::5", "[2001:db8::5]:9746" or ":9746". `port` is the default port. */
 bool address_text_read(const char *given, unsigned port, struct selkie_inet *address, struct error *error);
 
+/* Returns true if the text is this address in any spelling, or its IP address alone. */
+bool address_text_matches(const char *text, const struct selkie_inet *address);
+
 /* Returns true if a value of `advertise` is meant as "interface:NAME" or as a range, such as "10.0.0.0/8". */
 bool address_text_is_filter(const char *text);
 bool address_text_check_filter(const char *text, struct error *error);

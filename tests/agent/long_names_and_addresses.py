@@ -27,10 +27,15 @@ class QuerySize(unittest.TestCase):
 
 class IPv6(unittest.TestCase):
     @unittest.skipUnless(_loopback.has_ipv6(), "no IPv6 here")
-    def test_an_address_selects_its_member_with_and_without_brackets(self):
+    def test_an_address_selects_its_member_in_each_spelling(self):
         agent = self.enterContext(_agents.Agents()).start(bind="[::1]:0")
-        for address in "::1", "[::1]":
+        port = agent.address.rpartition(":")[2]
+        for address in "::1", "[::1]", "0:0:0:0:0:0:0:1", f"[0::0001]:{port}":
             self.assertIn(f"{agent.address} is alive", agent.run("force-leave", address)[2])
+            self.assertIn(f"{agent.address} alive since", agent.run("why", address)[1])
+        for address in "::2", "[::1]:1", f":{port}":
+            for command in "force-leave", "why":
+                self.assertIn("there is no member", agent.run(command, address)[2])
 
 
 if __name__ == "__main__":
