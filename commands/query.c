@@ -42,7 +42,8 @@ static const struct setting filters[] = {
 struct output {
     bool json;
     unsigned answers, cut;
-    json_t *missing; /* members that gave no answer */
+    bool is_for_programs; /* the query selects members, or a program has answered it */
+    json_t *missing;      /* members that gave no answer */
 };
 
 /* A one-line answer follows the name; a longer answer goes below it. Unprintable characters are escaped. */
@@ -67,6 +68,9 @@ static bool on_reply(void *context, const json_t *line) {
     bool is_cut = json_flag_of(line, "cut");
     output->answers += is_answer;
     output->cut += is_cut;
+    if (is_answer && json_flag_of(line, "program")) {
+        output->is_for_programs = true;
+    }
     if (output->json) {
         client_print_line(line);
     } else if (is_answer) {
@@ -82,6 +86,17 @@ static bool on_reply(void *context, const json_t *line) {
     }
     fflush(stdout);
     return !standard_output_has_failed();
+}
+
+/* A program replies "none" both if it has no handler and if its handler has failed. So such replies count only if the
+ * query is meant for programs. A silent program may still be running its handler, so it always counts. */
+static void drop_programs_without_answer(json_t *missing) {
+    for (size_t i = json_array_size(missing); i > 0; i--) {
+        const json_t *line = json_array_get(missing, i - 1);
+        if (json_flag_of(line, "program") && strcmp(json_text_of(line, "reply"), "none") == 0) {
+            (void)json_array_remove(missing, i - 1);
+        }
+    }
 }
 
 static void print_missing(const json_t *missing) {
@@ -131,11 +146,17 @@ static int judge_answers(const struct output *output, struct error *error) {
 
 static int query(void *values, const struct arguments *arguments, struct error *error) {
     struct query_options *options = values;
-    struct output output = {.json = options->common.json, .missing = json_array()};
+    struct output output = {.json = options->common.json,
+                            .is_for_programs = options->tags != NULL || options->names != NULL,
+                            .missing = json_array()};
     json_t *body = describe_request(options, arguments, error);
     int code = EXIT_USAGE;
     (void)client_start_timeout(&options->common, options->timeout_us, CLIENT_GRACE_SECONDS);
-    if (body != NULL && client_query(&options->common, body, on_reply, &output, &code, error)) {
+    const bool has_ended = body != NULL && client_query(&options->common, body, on_reply, &output, &code, error);
+    if (!output.is_for_programs) {
+        drop_programs_without_answer(output.missing);
+    }
+    if (has_ended) {
         code = judge_answers(&output, error);
     }
     if (!output.json) {
@@ -153,7 +174,8 @@ const struct command query_command = {
     .description =
         "Sends a query to members, prints each answer as it arrives, and then lists the members that did not\n"
         "answer. Agents answer with the handler --on query:NAME=PROGRAM. The exit status is 1 if an answer is\n"
-        "missing or truncated.\n",
+        "missing or truncated. A program that replies that it has no answer is missing only with --tag or --name, or\n"
+        "if another program has answered.\n",
     .flags = {.title = "Filters", .settings = filters},
     .least_words = 1,
     .most_words = 2,

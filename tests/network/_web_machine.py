@@ -44,7 +44,8 @@ class Machine:
             "cluster.conf": f"cluster prod\njoin {SEEDS}\n",
             "web.conf": "service web:8080\n",
             "consul.conf": _manual.file("docs/consul-api.md", "/etc/selkie/conf.d/consul.conf"),
-            "queries.conf": _manual.block("python/web-servers.md", "tag kind=agent"),
+            "queries.conf": _manual.block("python/web-servers.md", "on query:uptime"),
+            "tags.conf": "tag kind=agent\n",
         }
         for name, text in files.items():
             (self.folder / "conf.d" / name).write_text(text)

@@ -323,7 +323,7 @@ class Site(unittest.TestCase):
     # ---- Recipes ----
 
     def query(self):
-        self.assertEqual(self.attempt("selkie query uptime")[0], 1)
+        self.assertEqual(self.attempt("selkie query --tag role=wsgi uptime")[0], 1)
         command = _manual.block("python/web-servers.md", "selkie query")
         self.assertEqual(self.succeed(command).count("load average"), 3)
 
@@ -407,7 +407,7 @@ class Site(unittest.TestCase):
         preparation, trust, install, remove_key = map(_workstation.split_commands, blocks)
         check, define_issue, *_, endorse = install
         statement = re.search(r"(?ms)^import socket\n.*?^\)\n", self.PAGE)[0]
-        rights = "service:web,store:*," + re.search(r"`(tag:kind=agent.*?)`", self.PAGE)[1]
+        rights = "service:web,store:*,tag:kind=agent," + re.search(r"`(event:uptime)`", self.PAGE)[1]
         self.follow(*preparation, "hosts='host1 host2 host3'")
         with self.no_failed_request():
             self.deploy(remove_line("credential_file", statement))
