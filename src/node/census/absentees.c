@@ -52,7 +52,7 @@ bool absentee_is_expected_back(const selkie_node *node, const struct remembered 
 /* Returns true if the snapshot has data of the member, and no member of this run has its name. Otherwise the entry is
  * probably the former address of a member that now runs elsewhere. */
 static bool has_unused_name(const selkie_node *node, const struct remembered *member) {
-    return member->data_size > 0 && !duplicate_names_is_in_use(node, tags_read(member->data, member->data_size).name);
+    return member->data_size > 0 && !duplicate_names_is_in_use(node, member->data, member->data_size);
 }
 
 bool absentee_is_missed(const selkie_node *node, const struct remembered *member) {

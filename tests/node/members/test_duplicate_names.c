@@ -166,6 +166,50 @@ NETWORK_TEST(of_two_live_members_with_one_name_either_can_fail) {
     }
 }
 
+static void start_web_agent(unsigned member) {
+    network.options.runs_jobs = true;
+    start_web(member);
+    network.options.runs_jobs = false;
+}
+
+/* Rules: P31.50 */
+NETWORK_TEST(a_program_does_not_replace_an_agent) {
+    for (int starts_after_failure = 0; starts_after_failure < 2; starts_after_failure++) {
+        form(1, true);
+        start_web_agent(5);
+        network_run(&network, SELKIE_S(5));
+        network_crash(&network, 5);
+        network_run(&network, starts_after_failure ? SELKIE_S(60) : 0);
+        start_web(6);
+        network_run(&network, SELKIE_S(60));
+        expect_webs(1, 1);
+        if (!starts_after_failure) { /* otherwise the program has never heard of the agent */
+            assert_int_equal(network_status(&network, 6, 5), SELKIE_MEMBER_FAILED);
+        }
+        start_web_agent(7);
+        network_run(&network, SELKIE_S(10));
+        expect_webs(2, 0);
+        network_free(&network);
+    }
+}
+
+/* Rules: P33.8 */
+NETWORK_TEST(a_program_does_not_stand_for_an_agent_of_the_snapshot) {
+    form(1, true);
+    start_web_agent(5);
+    start_web(6);
+    network_run(&network, SELKIE_S(60));
+    network_crash(&network, 1);
+    network_crash(&network, 5);
+    network_run(&network, SELKIE_S(60));
+    network.options.name = "node 1";
+    network.on_change = NULL;
+    network_start(&network, 1, "10.0.0.1");
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(network_status(&network, 1, 6), SELKIE_MEMBER_ALIVE);
+    assert_int_equal(selkie_node_absent_count(network.members[1].node, UINT64_MAX), 1);
+}
+
 NETWORK_TEST(a_member_that_was_only_partitioned_returns) {
     form(1, true);
     start_web(11);
