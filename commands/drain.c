@@ -99,6 +99,7 @@ static int maintenance_begin(const struct client_options *options, const char *r
     if (before == NULL) {
         return code;
     }
+    rotation_add_services_of_programs(options, before);
     json_t *elections = client_request(options, "GET", "/v1/elections", NULL, &code, error);
     code = elections != NULL ? request_change(options, true, reason, error) : code;
     if (code == EXIT_SUCCESS) {

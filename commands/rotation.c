@@ -45,6 +45,14 @@ void rotation_warn_if_not_stored(const struct client_options *options, const cha
 
 /* ---- The last instance ---- */
 
+static void add_service_name(json_t *names, const json_t *instance) {
+    const char *name = json_text_of(instance, "name");
+    char lower[SERVICE_NAME_SIZE];
+    if (json_object_get(names, service_name_lower(name, lower)) == NULL) {
+        json_put(names, lower, json_text(name));
+    }
+}
+
 json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error) {
     json_t *own = get_list(options, "/v1/services?self=true&state=passing", code, error);
     if (own == NULL) {
@@ -52,14 +60,37 @@ json_t *rotation_passing_services(const struct client_options *options, int *cod
     }
     json_t *names = json_object();
     for (size_t i = 0; i < json_array_size(own); i++) {
-        const char *name = json_text_of(json_array_get(own, i), "name");
-        char lower[SERVICE_NAME_SIZE];
-        if (json_object_get(names, service_name_lower(name, lower)) == NULL) {
-            json_put(names, lower, json_text(name));
-        }
+        add_service_name(names, json_array_get(own, i));
     }
     json_decref(own);
     return names;
+}
+
+static void add_passing_services(json_t *names, const json_t *member) {
+    const json_t *instances = json_object_get(member, "services"), *instance;
+    size_t i;
+    json_array_foreach(instances, i, instance) {
+        if (strcmp(json_text_of(instance, "state"), "passing") == 0) {
+            add_service_name(names, instance);
+        }
+    }
+}
+
+void rotation_add_services_of_programs(const struct client_options *options, json_t *names) {
+    struct error ignored;
+    struct selkie_inet self, address;
+    int code;
+    size_t i;
+    json_t *members = member_list_get(options, &code, &ignored), *member;
+    const bool has_self = selkie_inet_parse(&self, json_text_of(json_array_get(members, 0), "address"));
+    json_array_foreach(members, i, member) {
+        const bool is_local = has_self && selkie_inet_parse(&address, json_text_of(member, "address")) &&
+                              memcmp(address.ip, self.ip, sizeof self.ip) == 0;
+        if (is_local && json_flag_of(member, "program") && member_has_status(member, "alive")) {
+            add_passing_services(names, member);
+        }
+    }
+    json_decref(members);
 }
 
 /* The name of a service needs no escaping in a URL or a pattern. */

@@ -9,7 +9,10 @@
  * case. The caller frees it. On error, it returns NULL and sets *code. */
 json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error);
 
-/* Warns on standard error of each service in `before`, a result of that function, that now has no passing instance
+/* Adds the services that have a passing instance in a program at the agent's IP address. It ignores errors. */
+void rotation_add_services_of_programs(const struct client_options *options, json_t *names);
+
+/* Warns on standard error of each service in `before`, a result of those functions, that now has no passing instance
  * anywhere. An isolated agent cannot tell, so there is no warning. */
 void rotation_warn_of_last(const struct client_options *options, json_t *before);
 

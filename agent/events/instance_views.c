@@ -111,7 +111,7 @@ static bool has_records(const struct catalog_member *member) {
 
 struct packed_instances packed_instances_make(const struct catalog *catalog, const struct catalog_member *member) {
     struct packer packer = {.bytes = NULL};
-    if (member != NULL && (catalog_is_degraded(member) || has_records(member))) {
+    if (member != NULL && (catalog_is_degraded(member) || member->is_machine_drained || has_records(member))) {
         for (size_t i = 0; i < member->instances.count; i++) {
             pack_instance(&packer, catalog, member->instances.items[i]);
         }

@@ -1,5 +1,6 @@
 #include "agent/events/views.h"
 
+#include "agent/catalog/machine_drain.h"
 #include "agent/events/describe.h"
 #include "agent/events/instance_views.h"
 #include "cli/memory.h"
@@ -41,7 +42,7 @@ json_t *view_service(const struct catalog *catalog, const struct catalog_instanc
     json_put(object, "member", json_text(member->has_name ? member->name : ""));
     json_put(object, "member_address", describe_address(&member->address));
     json_put(object, "self", json_boolean(member->is_self));
-    json_put(object, "maintenance", json_text_or_null(member->maintenance));
+    json_put(object, "maintenance", json_text_or_null(machine_drain_reason(member)));
     json_put(object, "origin", json_null());
     return object;
 }

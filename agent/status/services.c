@@ -1,5 +1,6 @@
 #include "agent/status/services.h"
 
+#include "agent/catalog/machine_drain.h"
 #include "agent/events/instance_views.h"
 #include "agent/status/roles.h"
 
@@ -83,14 +84,15 @@ static void add_to_set(json_t **set, const char *name) {
     }
 }
 
-/* A member in maintenance has a finding of its own. */
+/* A member in maintenance has a finding of its own, which also covers the programs of its machine. */
 static void add_affected(struct affected_services *affected, const struct catalog *catalog,
                          const struct catalog_service *service, enum instance_health health) {
     struct roles roles = {.catalog = catalog};
     bool is_affected = false;
     for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_member *member = service->instances.items[i]->member;
-        if (service->instances.items[i]->health != health || member->is_failed || member->maintenance != NULL) {
+        if (service->instances.items[i]->health != health || member->is_failed ||
+            machine_drain_reason(member) != NULL) {
             continue;
         }
         if (roles_is_in_other_role(&roles, service->instances.items[i])) {

@@ -1,0 +1,101 @@
+/* A program follows the agents at its IP address:
+ *
+ *     one agent    its instances are drained while that agent is in maintenance
+ *     several      they are not drained, because nothing says which agent is that of the program
+ *     none         they stay as they are, until the program restarts
+ *
+ * The last rule is for a reboot, in which the agent can stop before the programs. A live program counts only live
+ * agents. A failed program counts only failed agents: the end of the maintenance must not make the instances of a dead
+ * program pass, and a reader that restores both members after its own restart must find them drained. */
+#include "agent/catalog/machine_drain.h"
+
+#include "agent/catalog/state.h"
+
+const char *machine_drain_reason(const struct catalog_member *member) {
+    if (member->maintenance == NULL && member->is_machine_drained && member->instances.count > 0) {
+        return "set by the agent of its machine";
+    }
+    return member->maintenance;
+}
+
+static int order_by_ip(const void *member, const void *address) {
+    const struct selkie_inet *a = &((const struct catalog_member *)member)->address, *b = address;
+    return memcmp(a->ip, b->ip, sizeof a->ip);
+}
+
+static struct catalog_members find_members_at(const struct catalog *catalog, const struct selkie_inet *address) {
+    const struct sorted *all = &catalog->by_address;
+    const size_t first = sorted_search(all->items, all->count, order_by_ip, address, SORTED_AT);
+    const size_t end = sorted_search(all->items, all->count, order_by_ip, address, SORTED_AFTER);
+    return end > first ? (struct catalog_members){(void *)(all->items + first), end - first}
+                       : (struct catalog_members){0};
+}
+
+static bool is_drained(const struct catalog *catalog, const struct catalog_member *program, bool was_drained) {
+    const struct catalog_members machine = find_members_at(catalog, &program->address);
+    const struct catalog_member *agent = NULL;
+    for (size_t i = 0; i < machine.count; i++) {
+        const struct catalog_member *other = machine.items[i];
+        /* The index still has the previous state of the program, which may be that of an agent at the same port. */
+        const bool is_other = !selkie_inet_same_address(&other->address, &program->address);
+        if (!other->is_agent || other->is_failed != program->is_failed || !is_other) {
+            continue;
+        }
+        if (agent != NULL) {
+            return false;
+        }
+        agent = other;
+    }
+    return agent != NULL ? agent->maintenance != NULL : was_drained;
+}
+
+/* selkie_node_is_agent alone is also false for a member that the node has dropped since its report. */
+static bool is_program(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member found;
+    return !selkie_node_is_agent(node, address) && selkie_node_find(node, address, &found);
+}
+
+void machine_drain_update(const struct catalog *catalog, const struct catalog_member *before,
+                          const struct selkie_node_member *data, struct catalog_member *next) {
+    if (next->is_self) {
+        next->is_agent = true;
+    } else if (data != NULL && data->name[0] != '\0') {
+        /* Agents have names. A member that has restarted keeps its role until its new data arrives. */
+        next->is_agent = !is_program(catalog->options.node, &data->address);
+    }
+    const bool has_restarted = selkie_inet_generation(&before->address) != selkie_inet_generation(&next->address);
+    next->is_machine_drained =
+        !next->is_agent && is_drained(catalog, next, before->is_machine_drained && !has_restarted);
+}
+
+static bool has_same_effect(const struct catalog_member *before, const struct catalog_member *after) {
+    if (after == NULL || !after->is_agent) {
+        return !before->is_agent;
+    }
+    return before->is_agent && before->is_failed == after->is_failed &&
+           (before->maintenance != NULL) == (after->maintenance != NULL) && order_by_ip(before, &after->address) == 0;
+}
+
+static void review_programs_at(struct catalog *catalog, const struct selkie_inet *address) {
+    const struct catalog_members machine = find_members_at(catalog, address);
+    for (size_t i = 0; i < machine.count; i++) {
+        const struct catalog_member *member = machine.items[i];
+        if (!member->is_agent &&
+            is_drained(catalog, member, member->is_machine_drained) != member->is_machine_drained) {
+            set_in_list(&catalog->unmerged, &((struct tracked_member *)member)->unmerged_link, true);
+        }
+    }
+}
+
+void machine_drain_follow(struct catalog *catalog, const struct catalog_member *before,
+                          const struct catalog_member *after) {
+    if (has_same_effect(before, after)) {
+        return;
+    }
+    if (before->is_agent) {
+        review_programs_at(catalog, &before->address);
+    }
+    if (after != NULL) {
+        review_programs_at(catalog, &after->address); /* this agent can move to another IP address */
+    }
+}
