@@ -176,11 +176,35 @@ class SiteTests:
 
     # ---- Manage the services of a machine ----
 
-    def test_drain_takes_only_the_agent_s_instance_out_of_rotation(self):
+    def test_drain_takes_the_instances_of_the_machine_s_programs_out_too(self):
+        def expect_app_on(hosts):
+            passing = [endpoint(one) for one in self.instances("app") if one.host in hosts]
+            self.expect_addresses("app", hosts)
+            self.expect_items(read_targets, passing)
+            self.expect_consul_list("health/service/app?passing", describe, passing)
+            counted = f"{len(passing)} instances of app are passing\n"
+            self.expect(lambda: self.output(self.first, "wait", "--service", "app", "--instances", 1), counted)
+
+        def read_targets():
+            status, groups = request(self.first.agent, "GET", "targets?name=app")
+            self.assertEqual(status, 200, groups)
+            return [one["targets"][0] for one in groups if one["labels"]["__meta_selkie_state"] == "passing"]
+
+        def describe(entry):
+            return f"{entry['Node']['Address']}:{entry['Service']['Port']}"
+
         self.addCleanup(self.output, self.storeless, "undrain", "--all", *TIMEOUT)
         self.output(self.storeless, "drain", "--all", *TIMEOUT)
         self.expect_addresses("web", HOSTS[:2])
-        self.expect_addresses("app", HOSTS)
+        expect_app_on(HOSTS[:2])
+        self.output(self.storeless, "undrain", "--all", *TIMEOUT)
+        expect_app_on(HOSTS)
+
+    def test_drain_warns_of_a_service_that_only_programs_offered(self):
+        for machine in self.site.machines:
+            self.addCleanup(self.output, machine, "undrain", "--all", *TIMEOUT)
+            status, _, err = machine.agent.run("drain", "--all", *TIMEOUT)
+            self.assertEqual((status, "app has no passing instance" in err), (0, machine is self.storeless), err)
 
     def test_undrain_puts_an_instance_back(self):
         self.output(self.second, "drain", "web", *TIMEOUT)
@@ -358,6 +382,12 @@ class SiteTests:
 
         self.expect_items(read, [(one.address, "answer" if one.tags else "none") for one in self.site.members])
 
+    def test_query_that_no_program_answers_misses_only_agents(self):
+        def read():
+            return [row[0] for row in rows(self.first.agent.run("query", "deploy")[1])[1:]]
+
+        self.expect_items(read, [one.name for one in self.site.machines])
+
     def test_owner_ranks_the_programs_of_a_service_alike_on_all_agents(self):
         def check():
             command = "owner", "cart-17", "--service", "app", "--n", 16
@@ -439,7 +469,7 @@ class SiteTests:
                 self.expect(lambda: self.resolve(self.storeless, f"{member.name}.node.selkie"), [member.host])
         reverse = ".".join(reversed(self.second.host.split("."))) + ".in-addr.arpa"
         name = f"{self.second.name}.node.selkie"
-        self.eventually(lambda: self.assertIn(name, self.resolve(self.first, reverse, _dns.PTR)))
+        self.expect(lambda: self.resolve(self.first, reverse, _dns.PTR), [name])
 
     def test_prometheus_discovers_each_instance(self):
         def read():
