@@ -1,0 +1,222 @@
+#include "agent/discovery/lost_records.h"
+
+#include "agent/base/address_text.h"
+#include "agent/base/disposable.h"
+#include "agent/base/log.h"
+#include "agent/events/describe.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* lost->records has an object per service, which maps the key of each record to an array of these two. */
+enum { RECORD_TIME, RECORD_TEXT };
+
+/* ---- Keys and records ---- */
+
+const char *loss_format_key(char key[LOSS_KEY_SIZE], const struct selkie_inet *member, const struct instance_id *id) {
+    char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
+    struct instance_id lower = *id;
+    service_name_lower(id->service, lower.service);
+    const size_t length = (size_t)snprintf(key, LOSS_KEY_SIZE, LOSS_KEY_PREFIX "%s/%s/", lower.service,
+                                           selkie_inet_format(member, address));
+    snprintf(key + length, LOSS_KEY_SIZE - length, "%.*s", (int)(LOSS_KEY_SIZE - length - 1),
+             instance_id_format_endpoint(&lower, instance));
+    return key;
+}
+
+const char *loss_parse_key(const char *key, char service[SERVICE_NAME_SIZE]) {
+    if (strncmp(key, LOSS_KEY_PREFIX, strlen(LOSS_KEY_PREFIX)) != 0) {
+        return NULL;
+    }
+    const char *name = key + strlen(LOSS_KEY_PREFIX);
+    const size_t length = strcspn(name, "/");
+    snprintf(service, SERVICE_NAME_SIZE, "%.*s", (int)length, name);
+    if (length >= SERVICE_NAME_SIZE || !record_is_service_name(service)) {
+        return NULL;
+    }
+    return name + length;
+}
+
+bool loss_is_key_of_member(const char *key, const char *address) {
+    char service[SERVICE_NAME_SIZE];
+    const char *rest = loss_parse_key(key, service);
+    const size_t length = strlen(address);
+    if (rest == NULL || *rest != '/') {
+        return false;
+    }
+    return strncmp(rest + 1, address, length) == 0 && rest[1 + length] == '/';
+}
+
+char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
+                         const char *cause, bool is_client) {
+    char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE], ip[SELKIE_INET_TEXT_SIZE];
+    address_text_format_ip(selkie_inet_is_unspecified(&id->address) ? &member->address : &id->address, ip);
+    json_t *object = json_object();
+    json_put(object, "name", json_text(id->service));
+    json_put(object, "id", json_text(instance_id_format_endpoint(id, text)));
+    json_put(object, "address",
+             describe_host_and_port(id->host[0] != '\0' ? id->host : ip, selkie_inet_port(&id->address)));
+    json_put(object, "state", json_string("lost"));
+    json_put(object, "member", json_text(member->name));
+    json_put(object, "member_address", describe_address(&member->address));
+    json_put(object, "cause", json_string(cause));
+    json_put(object, "since", json_string(log_time(time)));
+    if (is_client) {
+        json_put(object, "client", json_true());
+    }
+    const uint64_t forget_after_s = disposable_seconds(node, &member->address);
+    if (forget_after_s != 0) {
+        json_put(object, FORGET_AFTER_FIELD, json_count(forget_after_s));
+    }
+    return json_line(object);
+}
+
+bool loss_is_of_client(const struct lost_instances *lost, const struct instance_id *id) {
+    return lost->is_of_client != NULL && lost->is_of_client(lost->context, id);
+}
+
+bool loss_is_protected(const char *text, bool by_client) {
+    if (!by_client || text == NULL) {
+        return false;
+    }
+    json_t *record = json_loads(text, 0, NULL);
+    const bool is_operators = record != NULL && !json_flag_of(record, "client") &&
+                              strcmp(json_text_of(record, "cause"), "member-failed") != 0;
+    json_decref(record);
+    return is_operators;
+}
+
+struct instance_id loss_identity_of(const struct catalog_instance *instance) {
+    struct instance_id id = record_identity(&instance->record);
+    return instance->has_record ? id : instance_id_endpoint(&id);
+}
+
+/* ---- Records in memory ---- */
+
+uint64_t loss_age_of(const struct lost_instances *lost, const json_t *record) {
+    return selkie_node_now(lost->node) - (uint64_t)json_integer_value(json_array_get(record, RECORD_TIME));
+}
+
+const char *loss_text_of(const json_t *record) {
+    return json_string_value(json_array_get(record, RECORD_TEXT));
+}
+
+void loss_remember(struct lost_instances *lost, const char *key, const char *text) {
+    char service[SERVICE_NAME_SIZE];
+    (void)loss_parse_key(key, service);
+    if (lost->records == NULL) {
+        lost->records = json_object();
+    }
+    if (json_object_get(lost->records, service) == NULL) {
+        json_put(lost->records, service, json_object());
+    }
+    json_t *record = json_array();
+    json_append(record, json_count(selkie_node_now(lost->node)));
+    json_append(record, json_string(text));
+    json_put(json_object_get(lost->records, service), key, record);
+}
+
+void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t age_us, bool by_client) {
+    json_t *records = json_object_get(lost->records, service), *record;
+    const char *key;
+    void *next;
+    json_object_foreach_safe(records, next, key, record) {
+        if (loss_age_of(lost, record) >= age_us && !loss_is_protected(loss_text_of(record), by_client)) {
+            (void)json_object_del(records, key);
+        }
+    }
+    if (json_object_size(records) == 0) {
+        (void)json_object_del(lost->records, service);
+    }
+}
+
+/* The node reports no change when a failed member is forced to leave, or is forgotten. */
+static bool has_member_left(const selkie_node *node, const char *key) {
+    char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
+    struct selkie_inet address;
+    struct selkie_node_member member;
+    const char *rest = loss_parse_key(key, service) + 1;
+    snprintf(text, sizeof text, "%.*s", (int)strcspn(rest, "/"), rest);
+    return selkie_inet_parse(&address, text) && selkie_node_find(node, &address, &member) &&
+           member.status == SELKIE_MEMBER_LEFT;
+}
+
+bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age_us) {
+    if (strstr(text, FORGET_AFTER_FIELD) == NULL) {
+        return false; /* saves the parsing */
+    }
+    struct selkie_inet address;
+    json_t *object = json_loads(text, 0, NULL);
+    const struct disposable_record record = {.address = &address,
+                                             .name = json_text_of(object, "member"),
+                                             .forget_after_s = json_count_of(object, FORGET_AFTER_FIELD),
+                                             .age_s = age_us / SELKIE_S(1)};
+    const bool has_address = selkie_inet_parse(&address, json_text_of(object, "member_address"));
+    const bool is_forgotten = has_address && disposable_is_left_behind(node, &record);
+    json_decref(object);
+    return is_forgotten;
+}
+
+void loss_prune_records(const struct lost_instances *lost) {
+    const char *service, *key;
+    json_t *records, *record;
+    void *next_service, *next_record;
+    json_object_foreach_safe(lost->records, next_service, service, records) {
+        json_object_foreach_safe(records, next_record, key, record) {
+            const uint64_t age_us = loss_age_of(lost, record);
+            if (age_us >= LOSS_KEPT_US || has_member_left(lost->node, key) ||
+                loss_is_left_behind(lost->node, loss_text_of(record), age_us)) {
+                (void)json_object_del(records, key);
+            }
+        }
+        if (json_object_size(records) == 0) {
+            (void)json_object_del(lost->records, service);
+        }
+    }
+}
+
+void lost_free(struct lost_instances *lost) {
+    json_decref(lost->records);
+    json_decref(lost->obsolete);
+    lost->records = lost->obsolete = NULL;
+}
+
+/* ---- Records in the store ---- */
+
+uint64_t loss_age_of_entry(const struct selkie_kv_entry *entry) {
+    return entry->ttl_us < LOSS_KEPT_US ? LOSS_KEPT_US - entry->ttl_us : 0;
+}
+
+bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text) {
+    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
+                                          .key = key,
+                                          .value = text,
+                                          .value_size = strlen(text),
+                                          .ttl_us = LOSS_KEPT_US,
+                                          .may_be_reserved = true};
+    return selkie_node_kv_set(lost->node, &entry) == 0;
+}
+
+bool loss_delete_entry(struct lost_instances *lost, const char *key) {
+    struct selkie_kv_entry entry;
+    return selkie_node_kv_get(lost->node, key, &entry) && selkie_node_kv_delete_reserved(lost->node, key, false) == 0;
+}
+
+void loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client) {
+    char key[SELKIE_KV_KEY_MAX + 1];
+    struct selkie_kv_entry entry;
+    for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(lost->node, prefix, at, &entry); at = &entry) {
+        snprintf(key, sizeof key, "%s", entry.key);
+        entry.key = key; /* a delete frees the original */
+        const bool is_selected = address == NULL || loss_is_key_of_member(key, address);
+        if (is_selected && !loss_is_protected(entry.value, by_client)) {
+            (void)loss_delete_entry(lost, key);
+        }
+    }
+}
+
+void loss_delete_service(struct lost_instances *lost, const char *name, bool by_client) {
+    char service[SERVICE_NAME_SIZE], prefix[LOSS_KEY_SIZE];
+    snprintf(prefix, sizeof prefix, LOSS_KEY_PREFIX "%s/", service_name_lower(name, service));
+    loss_delete_entries(lost, prefix, NULL, by_client);
+}

@@ -1,0 +1,60 @@
+/* The records of lost instances, in memory and in the store. Only for the files that implement lost.h. */
+#ifndef SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
+#define SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
+
+#include "agent/discovery/lost.h"
+
+#define LOSS_KEY_PREFIX "selkie/lost/"
+#define LOSS_KEPT_US SELKIE_S(UINT64_C(86400))
+
+enum { LOSS_KEY_SIZE = SELKIE_KV_KEY_MAX + 1 }; /* a long host name is cut off */
+
+/* ---- Keys and records ---- */
+
+const char *loss_format_key(char key[LOSS_KEY_SIZE], const struct selkie_inet *member, const struct instance_id *id);
+
+/* Returns the part of the key after the service, or NULL if the key is not ours. Any member can write any key. */
+const char *loss_parse_key(const char *key, char service[SERVICE_NAME_SIZE]);
+
+bool loss_is_key_of_member(const char *key, const char *address);
+
+/* The caller frees the text. */
+char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
+                         const char *cause, bool is_client);
+
+bool loss_is_of_client(const struct lost_instances *lost, const struct instance_id *id);
+
+/* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
+bool loss_is_protected(const char *text, bool by_client);
+
+struct instance_id loss_identity_of(const struct catalog_instance *instance);
+
+/* Returns true if the record is of a disposable member that is forgotten. */
+bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age_us);
+
+/* ---- Records in memory ---- */
+
+uint64_t loss_age_of(const struct lost_instances *lost, const json_t *record);
+const char *loss_text_of(const json_t *record);
+void loss_remember(struct lost_instances *lost, const char *key, const char *text);
+
+/* Drops the records of a service that have at least this age. */
+void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t age_us, bool by_client);
+
+/* Drops the records in memory that have ended, and the services that have none left. */
+void loss_prune_records(const struct lost_instances *lost);
+
+/* ---- Records in the store ---- */
+
+uint64_t loss_age_of_entry(const struct selkie_kv_entry *entry);
+bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text);
+
+/* Returns true if there was such an entry. A delete of a missing key would be remembered for a month. */
+bool loss_delete_entry(struct lost_instances *lost, const char *key);
+
+/* `address`: only the entries of this member; NULL: all with the prefix. */
+void loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client);
+
+void loss_delete_service(struct lost_instances *lost, const char *name, bool by_client);
+
+#endif
