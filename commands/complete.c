@@ -72,7 +72,7 @@ static const struct rule {
     {"agent", VALUE_OF, "consul-anonymous", CHOICES("none", "catalog", "register")},
     {"authority", SECOND_WORD, NULL, &files},
     {"credential", SECOND_WORD, "install", &files},
-    {"deregister", ANY_WORD, NULL, &services}, /* it also forgets the lost instances of other members */
+    {"deregister", ANY_WORD, NULL, &services}, /* --lost takes the services of other members too */
     {"drain", ANY_WORD, NULL, &own_services},
     {"force-leave", ANY_WORD, NULL, &silent_members},
     {"jobs", FIRST_WORD, NULL, CHOICES("forget")},

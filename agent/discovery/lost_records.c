@@ -202,21 +202,26 @@ bool loss_delete_entry(struct lost_instances *lost, const char *key) {
     return selkie_node_kv_get(lost->node, key, &entry) && selkie_node_kv_delete_reserved(lost->node, key, false) == 0;
 }
 
-void loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client) {
+size_t loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client) {
     char key[SELKIE_KV_KEY_MAX + 1];
     struct selkie_kv_entry entry;
+    size_t count = 0;
     for (const struct selkie_kv_entry *at = NULL; selkie_node_kv_next(lost->node, prefix, at, &entry); at = &entry) {
         snprintf(key, sizeof key, "%s", entry.key);
         entry.key = key; /* a delete frees the original */
         const bool is_selected = address == NULL || loss_is_key_of_member(key, address);
-        if (is_selected && !loss_is_protected(entry.value, by_client)) {
-            (void)loss_delete_entry(lost, key);
+        if (!is_selected || loss_is_protected(entry.value, by_client)) {
+            continue;
+        }
+        if (loss_delete_entry(lost, key)) {
+            count++;
         }
     }
+    return count;
 }
 
-void loss_delete_service(struct lost_instances *lost, const char *name, bool by_client) {
+size_t loss_delete_service(struct lost_instances *lost, const char *name, const char *address, bool by_client) {
     char service[SERVICE_NAME_SIZE], prefix[LOSS_KEY_SIZE];
     snprintf(prefix, sizeof prefix, LOSS_KEY_PREFIX "%s/", service_name_lower(name, service));
-    loss_delete_entries(lost, prefix, NULL, by_client);
+    return loss_delete_entries(lost, prefix, address, by_client);
 }

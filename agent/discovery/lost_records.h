@@ -52,9 +52,9 @@ bool loss_write_entry(struct lost_instances *lost, const char *key, const char *
 /* Returns true if there was such an entry. A delete of a missing key would be remembered for a month. */
 bool loss_delete_entry(struct lost_instances *lost, const char *key);
 
-/* `address`: only the entries of this member; NULL: all with the prefix. */
-void loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client);
+/* Deletes the entries with the prefix, and returns their number. `address`: only those of this member; NULL: all. */
+size_t loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client);
 
-void loss_delete_service(struct lost_instances *lost, const char *name, bool by_client);
+size_t loss_delete_service(struct lost_instances *lost, const char *name, const char *address, bool by_client);
 
 #endif

@@ -185,6 +185,7 @@ class Instances(Case):
         self.register(self.web, "web:1", ttl_s=1)
         until(lambda: request(agent, "GET", "services?stale=true")[1]["lost"], agent)
         self.refuse(self.web, "deregister", "web:1", "only the operator can clear it")
+        self.assertEqual(request(self.web, "POST", "deregister", {"service": "web", "lost": True})[0], 403)
         self.assertEqual(request(agent, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 1)
 
     def test_a_client_ends_only_the_losses_of_clients(self):

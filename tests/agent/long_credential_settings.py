@@ -154,6 +154,7 @@ class Refusals(Case):
             ("PATCH", "tags", {"role": "db"}, "tag:role=db"),
             ("POST", "register", {"service": "db:5432"}, "service:db"),
             ("POST", "deregister", {"service": "db"}, "service:db"),
+            ("POST", "deregister", {"service": "db", "lost": True}, "service:db"),
             ("POST", "transfer", {"election": "db"}, "operate"),
             ("POST", "raise-term", {"election": "db", "term": 9}, "operate"),
             ("POST", "jobs/announce", {"name": "backup"}, "job:backup"),

@@ -57,11 +57,11 @@ class LostInstances(Case):
         until(lambda: lost(late) == causes, late)
         second.run("register", "api:7001")
         err = second.run("deregister", "worker:9000")[2]
-        self.assertRegex(err, "lost instance of m0, .*/docs/monitoring.md#lost-instances")
-        self.assertEqual(second.run("deregister", "worker")[0], 0)
+        self.assertRegex(err, "lost instance of m0, .*deregister --lost worker`")
+        self.assertEqual(second.run("deregister", "--lost", "worker")[0], 0)
         until(lambda: list(lost(late)) == ["killed:1"] and counts(late, "api") == (1, 0), late)
         self.assertEqual(counts(late, "worker"), ())
-        self.assertEqual(second.run("deregister", "worker")[0], 1)
+        self.assertEqual(second.run("deregister", "--lost", "worker")[0], 1)
 
         address = first.address
         stop(first)
@@ -69,6 +69,22 @@ class LostInstances(Case):
         self.assertEqual(list(lost(second)), ["killed:1"])
         second.run("force-leave", address)
         until(lambda: not lost(late), late)
+
+    def test_deregister_ends_only_own_losses_and_with_lost_removes_no_instance(self):
+        first, second = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
+        second.run("register", "web:3")
+        crashing = self.wrap(first, "web:1"), self.wrap(second, "web:2")
+        for wrapper in crashing:
+            wrapper.kill()
+        until(lambda: len(lost(first)) == len(lost(second)) == 2, first, second)
+        self.assertEqual(first.run("deregister", "web")[0], 0)
+        self.assertEqual(list(lost(first)), ["web:2"])
+        self.assertEqual(first.run("deregister", "web")[0], 1)
+
+        for body in {"service": "web:2", "lost": True}, {"service": "web", "lost": "yes"}:
+            self.assertEqual(request(second, "POST", "deregister", body)[0], 400, body)
+        self.assertEqual(second.json("deregister", "--lost", "WEB"), {"removed": []})
+        until(lambda: counts(first, "web") == counts(second, "web") == (1, 0), first, second)
 
     def test_a_planned_end_is_no_loss_and_an_agent_without_a_store_remembers_its_own(self):
         agent = self.agents.start("--kv", "off")
@@ -98,7 +114,7 @@ class LostInstances(Case):
         self.assertEqual(code, 1)
         self.assertRegex(out, r"third \S+ has failed\n\d of 3 members reach all live members")
 
-        second.run("deregister", "old")
+        second.run("deregister", "--lost", "old")
         second.run("register", "web:4")
         until(lambda: list(lost(first)) == ["search:1"], first)
         second.run("force-leave", "third")

@@ -77,14 +77,13 @@ class Repairs(unittest.TestCase):
 
     def test_ending_a_loss_removes_no_working_instance(self):
         survivor, crashed, balancer = self.site
-        end_loss = block("docs/monitoring.md", "selkie services --name web")
+        end_loss = block("docs/monitoring.md", "selkie deregister --lost web")
         crash(crashed)
         for host in survivor, balancer:
             host.until("selkie services --state lost", "host2")
 
-        self.assertFalse(survivor.paste(end_loss), survivor.output)
+        self.assertTrue(survivor.paste(end_loss), survivor.output)
         survivor.run("selkie services --member host1", "web +passing")
-        self.assertTrue(balancer.paste(end_loss), balancer.output)
         for host in survivor, balancer:
             host.until("selkie services --json", lambda output: json.loads(output)["lost"] == [])
             host.until(DIG, rf"\A{WEB_1}\n\Z")

@@ -34,7 +34,7 @@ class LastInstance(_site.Case):
         self.until_passing("api")
         machine.run(f"kill -{signal.SIGKILL:d} $(cat {file})")
         self.assert_named("api", "lost")
-        self.app.run("selkie deregister api")
+        self.app.run("selkie deregister --lost api")
         self.assert_forgotten("api")
 
     def fail_check(self, machine):
@@ -57,7 +57,7 @@ class LastInstance(_site.Case):
         self.add_service(machine, "search", "service search:9200\n")
         machine.crash()
         self.assert_named("search", "lost")
-        self.app.run("selkie deregister search")
+        self.app.run("selkie deregister --lost search")
         self.prometheus.until_alerts("no alert for search", lambda alerts: "search" not in str(alerts))
         self.app.run(f"selkie force-leave {machine.name}")
         self.site.remove(machine)
