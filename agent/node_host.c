@@ -131,6 +131,7 @@ static void on_left(void *ctx, bool heard) {
     job_runs_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
     serve_stop(agent);
+    lost_file_close(&agent->lost_file);
     lost_free(&agent->lost);
     discovery_close(&agent->discovery);
     own_table_free(&agent->services.table);

@@ -1,18 +1,12 @@
 #include "agent/discovery/discovery.h"
 
-#include "agent/base/path.h"
-#include "agent/base/writer.h"
 #include "agent/catalog/catalog.h"
 #include "agent/settings/options.h"
 #include "base/fnv.h"
 #include "cli/memory.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum {
     INTERVAL_MS = 10000, /* between two writes, plus the time for the bytes */
@@ -21,52 +15,23 @@ enum {
 
 /* ---- The file ---- */
 
-/* Returns why the file is unusable, or NULL. A missing file is no problem. */
-static const char *load_file(struct discovery *discovery) {
-    struct stat about;
-    if (stat(discovery->path, &about) == 0 && !S_ISREG(about.st_mode)) {
-        return "it is not a regular file";
-    }
-    FILE *in = fopen(discovery->path, "re");
-    if (in == NULL) {
-        discovery->is_denied = errno == EACCES;
-        return errno == ENOENT ? NULL : strerror(errno);
-    }
-    char *text = NULL;
-    size_t capacity = 0;
-    const ssize_t result = getdelim(&text, &capacity, '\0', in);
-    const size_t size = result > 0 ? (size_t)result : 0; /* an empty file gives -1 */
-    const char *problem = ferror(in) ? strerror(errno) : catalog_load(discovery->catalog, text, size);
-    (void)fclose(in);
-    free(text);
-    return problem;
-}
-
-static void open_writer(struct discovery *discovery) {
-    if (discovery->is_denied) { /* a write would keep the owner and the mode that deny this agent access */
-        char *target = path_resolve(discovery->path);
-        (void)unlink(target);
-        free(target);
-    }
-    discovery->writer = writer_new(discovery->context->loop, discovery->path, discovery->context->log);
+static const char *load_catalog(void *catalog, const char *text, size_t size) {
+    return catalog_load(catalog, text, size);
 }
 
 static void save_changes(struct discovery *discovery) {
     const uint64_t version = catalog_view(discovery->catalog)->version;
-    if (discovery->path == NULL || version == discovery->version) {
+    if (discovery->file.path == NULL || version == discovery->version) {
         return;
     }
     char *text = catalog_save(discovery->catalog);
     if (text == NULL) {
         return; /* the file of the previous run is still needed */
     }
-    if (discovery->writer == NULL) {
-        open_writer(discovery);
-    }
     const size_t size = strlen(text);
     const uint64_t hash = fnv64_add(FNV64_INIT, text, size);
     if (hash != discovery->hash) { /* many changes of the catalog do not concern the file */
-        writer_set(discovery->writer, text);
+        saved_file_write(&discovery->file, text);
     } else {
         free(text);
     }
@@ -127,28 +92,18 @@ struct catalog *discovery_open(struct discovery *discovery, const struct agent_c
 
 void discovery_start(struct discovery *discovery) {
     const struct agent_context *context = discovery->context;
-    const struct agent_options *options = context->options;
-    if (options->snapshot[0] != '\0' && context->snapshot_conflict == NULL) {
-        discovery->path = path_with_suffix(options->snapshot, CATALOG_FILE_SUFFIX);
-        const char *problem = load_file(discovery);
-        if (problem != NULL) {
-            log_write(context->log, SELKIE_LOG_WARNING, "cannot use %s: %s", discovery->path, problem);
-        }
-    }
+    saved_file_open(&discovery->file, context, CATALOG_FILE_SUFFIX, load_catalog, discovery->catalog);
     catalog_start(discovery->catalog, context->remembers_members);
 }
 
 static void on_closed(uv_handle_t *timer) {
     struct discovery *discovery = timer->data;
     catalog_free(discovery->catalog);
-    free(discovery->path);
 }
 
 void discovery_close(struct discovery *discovery) {
     save_changes(discovery);
-    if (discovery->writer != NULL) {
-        writer_close(discovery->writer);
-    }
+    saved_file_close(&discovery->file);
     after_poll_close(&discovery->requested_tick);
     uv_close((uv_handle_t *)&discovery->timer, on_closed);
 }

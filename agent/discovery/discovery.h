@@ -4,6 +4,7 @@
 
 #include "agent/base/after_poll.h"
 #include "agent/base/context.h"
+#include "agent/discovery/saved_file.h"
 
 #define CATALOG_FILE_SUFFIX ".catalog" /* after the path of the snapshot */
 
@@ -12,9 +13,7 @@ struct discovery {
     struct catalog *catalog;
     uv_timer_t timer; /* for the periodic ticks */
     struct after_poll requested_tick;
-    char *path;             /* NULL: the agent has no snapshot */
-    bool is_denied;         /* the agent may not read the file */
-    struct writer *writer;  /* NULL: nothing has been saved */
+    struct saved_file file;
     uint64_t version, hash; /* of the catalog and the text that were saved last */
     uint64_t allowed_ms;    /* the earliest time of the next write */
 };

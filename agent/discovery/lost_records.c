@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* lost->records has an object per service, which maps the key of each record to an array of these two. */
-enum { RECORD_TIME, RECORD_TEXT };
+/* lost->records has an object per service, which maps the key of each record to an array of these three. */
+enum { RECORD_TIME, RECORD_TEXT, RECORD_GENERATION };
 
 /* ---- Keys and records ---- */
 
@@ -71,12 +71,22 @@ char *loss_format_record(const selkie_node *node, const struct selkie_node_membe
     return json_line(object);
 }
 
+bool loss_is_valid(const json_t *record) {
+    static const char *const fields[] = {"name", "id", "state", "member", "member_address", "cause", "since", NULL};
+    for (const char *const *field = fields; *field != NULL; field++) {
+        if (!json_is_string(json_object_get(record, *field))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool loss_is_of_client(const struct lost_instances *lost, const struct instance_id *id) {
     return lost->is_of_client != NULL && lost->is_of_client(lost->context, id);
 }
 
 bool loss_is_protected(const char *text, bool by_client) {
-    if (!by_client || text == NULL) {
+    if (!by_client || text == NULL || loss_is_claim(text)) {
         return false;
     }
     json_t *record = json_loads(text, 0, NULL);
@@ -101,7 +111,17 @@ const char *loss_text_of(const json_t *record) {
     return json_string_value(json_array_get(record, RECORD_TEXT));
 }
 
-void loss_remember(struct lost_instances *lost, const char *key, const char *text) {
+uint64_t loss_generation_of(const json_t *record) {
+    return (uint64_t)json_integer_value(json_array_get(record, RECORD_GENERATION));
+}
+
+void loss_notify_change(const struct lost_instances *lost) {
+    if (lost->changed != NULL) {
+        lost->changed(lost->changed_context);
+    }
+}
+
+void loss_remember(struct lost_instances *lost, const char *key, struct loss_record record) {
     char service[SERVICE_NAME_SIZE];
     (void)loss_parse_key(key, service);
     if (lost->records == NULL) {
@@ -110,19 +130,32 @@ void loss_remember(struct lost_instances *lost, const char *key, const char *tex
     if (json_object_get(lost->records, service) == NULL) {
         json_put(lost->records, service, json_object());
     }
-    json_t *record = json_array();
-    json_append(record, json_count(selkie_node_now(lost->node)));
-    json_append(record, json_string(text));
-    json_put(json_object_get(lost->records, service), key, record);
+    json_t *fields = json_array();
+    /* A restored loss can be older than the node's clock. */
+    json_append(fields, json_integer((json_int_t)selkie_node_now(lost->node) - (json_int_t)record.age_us));
+    json_append(fields, json_string(record.text));
+    json_append(fields, json_count(record.generation));
+    json_put(json_object_get(lost->records, service), key, fields);
+    loss_notify_change(lost);
 }
 
-void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t age_us, bool by_client) {
+bool loss_drop(struct lost_instances *lost, const char *key) {
+    char service[SERVICE_NAME_SIZE];
+    (void)loss_parse_key(key, service);
+    if (json_object_del(json_object_get(lost->records, service), key) != 0) {
+        return false;
+    }
+    loss_notify_change(lost);
+    return true;
+}
+
+void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t age_us) {
     json_t *records = json_object_get(lost->records, service), *record;
     const char *key;
     void *next;
     json_object_foreach_safe(records, next, key, record) {
-        if (loss_age_of(lost, record) >= age_us && !loss_is_protected(loss_text_of(record), by_client)) {
-            (void)json_object_del(records, key);
+        if (loss_age_of(lost, record) >= age_us) {
+            (void)loss_drop(lost, key);
         }
     }
     if (json_object_size(records) == 0) {
@@ -130,15 +163,21 @@ void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t 
     }
 }
 
-/* The node reports no change when a failed member is forced to leave, or is forgotten. */
-static bool has_member_left(const selkie_node *node, const char *key) {
+/* The node reports no change when a failed member is forced to leave, or is forgotten. And after a restart of this
+ * agent, the return of a process that had failed looks like any other join. */
+static bool has_member_left_or_returned(const selkie_node *node, const char *key, uint64_t failed_generation) {
     char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
     struct selkie_inet address;
     struct selkie_node_member member;
     const char *rest = loss_parse_key(key, service) + 1;
     snprintf(text, sizeof text, "%.*s", (int)strcspn(rest, "/"), rest);
-    return selkie_inet_parse(&address, text) && selkie_node_find(node, &address, &member) &&
-           member.status == SELKIE_MEMBER_LEFT;
+    if (!selkie_inet_parse(&address, text) || !selkie_node_find(node, &address, &member)) {
+        return false;
+    }
+    /* Gossip alone can name a member that is gone, but does not bring its name. */
+    const bool has_data = member.name[0] != '\0';
+    const bool is_same_process = selkie_inet_generation(&member.address) == failed_generation;
+    return member.status == SELKIE_MEMBER_LEFT || (member.status == SELKIE_MEMBER_ALIVE && has_data && is_same_process);
 }
 
 bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age_us) {
@@ -157,15 +196,21 @@ bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age
     return is_forgotten;
 }
 
+bool loss_has_ended(const struct lost_instances *lost, const char *key, const json_t *record) {
+    const uint64_t age_us = loss_age_of(lost, record);
+    return age_us >= LOSS_KEPT_US || has_member_left_or_returned(lost->node, key, loss_generation_of(record)) ||
+           loss_is_left_behind(lost->node, loss_text_of(record), age_us);
+}
+
 void loss_prune_records(const struct lost_instances *lost) {
     const char *service, *key;
     json_t *records, *record;
     void *next_service, *next_record;
     json_object_foreach_safe(lost->records, next_service, service, records) {
         json_object_foreach_safe(records, next_record, key, record) {
-            const uint64_t age_us = loss_age_of(lost, record);
-            if (age_us >= LOSS_KEPT_US || has_member_left(lost->node, key) ||
-                loss_is_left_behind(lost->node, loss_text_of(record), age_us)) {
+            if (loss_has_ended(lost, key, record)) {
+                /* The instance may follow its member's return only now, and must not count as new then. */
+                (void)json_object_set_new(json_object_get(lost->known, service), key, json_true());
                 (void)json_object_del(records, key);
             }
         }
@@ -177,8 +222,10 @@ void loss_prune_records(const struct lost_instances *lost) {
 
 void lost_free(struct lost_instances *lost) {
     json_decref(lost->records);
-    json_decref(lost->obsolete);
-    lost->records = lost->obsolete = NULL;
+    json_decref(lost->present);
+    json_decref(lost->known);
+    json_decref(lost->claims);
+    lost->records = lost->present = lost->known = lost->claims = NULL;
 }
 
 /* ---- Records in the store ---- */
@@ -187,19 +234,27 @@ uint64_t loss_age_of_entry(const struct selkie_kv_entry *entry) {
     return entry->ttl_us < LOSS_KEPT_US ? LOSS_KEPT_US - entry->ttl_us : 0;
 }
 
-bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text) {
+bool loss_is_claim(const char *value) {
+    static const char start[] = "{\"" LOSS_CLAIM_FIELD "\":";
+    return value != NULL && strncmp(value, start, strlen(start)) == 0;
+}
+
+bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text, uint64_t ttl_us) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = key,
                                           .value = text,
                                           .value_size = strlen(text),
-                                          .ttl_us = LOSS_KEPT_US,
+                                          .ttl_us = ttl_us,
                                           .may_be_reserved = true};
     return selkie_node_kv_set(lost->node, &entry) == 0;
 }
 
 bool loss_delete_entry(struct lost_instances *lost, const char *key) {
     struct selkie_kv_entry entry;
-    return selkie_node_kv_get(lost->node, key, &entry) && selkie_node_kv_delete_reserved(lost->node, key, false) == 0;
+    if (!selkie_node_kv_get(lost->node, key, &entry) || loss_is_claim(entry.value)) {
+        return false;
+    }
+    return selkie_node_kv_delete_reserved(lost->node, key, false) == 0;
 }
 
 size_t loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client) {

@@ -136,6 +136,20 @@ class Store(Case):
         self.clock.run(20 * 60)
         self.until_equal(lambda: self.api("services").get("lost", []), [])
 
+    @reads("0.15", "agent.snapshot.lost")
+    def test_the_saved_loss_of_version_0_15(self):
+        """web-1 and web-2 had web:80 in the cluster `prod`. web-2 had `forget-after 15m`, and failed."""
+        self.set_date(1799168930 + 60)  # a minute after the file was written
+        self.start("--bind 127.0.15.1:7946 --name web-1 --cluster prod --snapshot agent.snapshot --service web:80")
+        self.clock.run(20)  # the known instance of web-1 does not end the loss
+        (lost,) = self.api("services?stale=true")["lost"]
+        self.assertEqual(
+            pick(lost, "id address member member_address cause since"),
+            ("web:80", "127.0.15.2:80", "web-2", "127.0.15.2:7946", "member-failed", "2027-01-05T17:08:48.860Z"),
+        )
+        self.clock.run(14 * 60)
+        self.assertEqual(self.api("services?stale=true")["lost"], [])
+
 
 class Credentials(Case):
     """An authority of version 0.4 has issued three credentials, and revoked that of web-1."""

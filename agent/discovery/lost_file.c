@@ -1,0 +1,180 @@
+#include "agent/discovery/lost_file.h"
+
+#include "agent/discovery/replacements.h"
+#include "agent/settings/options.h"
+#include "base/minmax.h"
+#include "cli/json_density.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    FORMAT_VERSION = 1,
+    INTERVAL_MS = 1000, /* between two writes, plus the time for the bytes */
+    BYTES_PER_MS = 100
+};
+
+/* ---- Reading ---- */
+
+static bool is_key_of_instance(const char *key) {
+    char service[SERVICE_NAME_SIZE];
+    const char *rest = loss_parse_key(key, service);
+    return rest != NULL && *rest == '/' && strlen(key) < LOSS_KEY_SIZE;
+}
+
+static bool is_intact(const json_t *contents) {
+    json_t *losses = json_object_get(contents, "losses"), *known = json_object_get(contents, "known"), *value;
+    const char *key;
+    json_object_foreach(losses, key, value) {
+        if (!is_key_of_instance(key) || !loss_is_valid(json_object_get(value, "record"))) {
+            return false;
+        }
+    }
+    json_object_foreach(known, key, value) {
+        if (!is_key_of_instance(key)) {
+            return false;
+        }
+    }
+    return json_is_object(losses) && json_is_object(known);
+}
+
+static void restore_contents(struct lost_instances *lost, const json_t *contents) {
+    const uint64_t kept_ms = LOSS_KEPT_US / 1000;
+    const uint64_t now_ms = selkie_inet_generation_now(), saved_ms = json_count_of(contents, "saved_ms");
+    const uint64_t elapsed_ms = now_ms > saved_ms ? now_ms - saved_ms : 0; /* the clock may not be set yet */
+    const char *key;
+    json_t *value;
+    json_object_foreach(json_object_get(contents, "losses"), key, value) {
+        const uint64_t age_ms = min_u64(json_count_of(value, "age_ms"), kept_ms) + elapsed_ms;
+        if (age_ms >= kept_ms) {
+            continue;
+        }
+        char *text = json_line(json_incref(json_object_get(value, "record")));
+        loss_remember(lost, key,
+                      (struct loss_record){
+                          .text = text, .age_us = 1000 * age_ms, .generation = json_count_of(value, "generation")});
+        free(text);
+    }
+    json_object_foreach(json_object_get(contents, "known"), key, value) {
+        replacements_mark_known(lost, key);
+    }
+}
+
+/* The store's file can be newer than ours, as after a rollback, and the node has reported its entries already. */
+static void apply_forgotten_services(struct lost_instances *lost) {
+    char key[LOSS_KEY_SIZE];
+    struct selkie_kv_entry entry;
+    const char *service;
+    json_t *records, *services = json_copy(lost->records);
+    json_object_foreach(services, service, records) {
+        snprintf(key, sizeof key, LOSS_KEY_PREFIX "%s", service);
+        if (selkie_node_kv_get(lost->node, key, &entry)) {
+            lost_follow_entry(lost, &entry);
+        }
+    }
+    json_decref(services);
+}
+
+static const char *load_losses(void *context, const char *text, size_t size) {
+    struct lost_file *file = context;
+    if (json_is_too_dense(text, size)) {
+        return "it is damaged (" JSON_TOO_DENSE_TEXT ")";
+    }
+    json_t *contents = json_loadb(text, size, JSON_REJECT_DUPLICATES, NULL);
+    const char *problem = NULL;
+    if (contents == NULL) {
+        problem = "it is damaged (not valid JSON)";
+    } else if (json_count_of(contents, "version") != FORMAT_VERSION) {
+        problem = "it has an unknown version";
+    } else if (!is_intact(contents)) {
+        problem = "it is damaged (a field is missing or invalid)";
+    } else if (strcmp(json_text_of(contents, "cluster"), file->file.context->options->cluster) == 0) {
+        restore_contents(file->lost, contents);
+        apply_forgotten_services(file->lost);
+    }
+    json_decref(contents);
+    return problem;
+}
+
+/* ---- Writing ---- */
+
+static json_t *describe_losses(const struct lost_instances *lost) {
+    json_t *losses = json_object(), *records, *record;
+    const char *service, *key;
+    json_object_foreach(lost->records, service, records) {
+        json_object_foreach(records, key, record) {
+            json_t *loss = json_object();
+            json_put(loss, "age_ms", json_count(loss_age_of(lost, record) / 1000));
+            json_put(loss, "generation", json_count(loss_generation_of(record)));
+            json_put(loss, "record", json_loads(loss_text_of(record), 0, NULL));
+            json_put(losses, key, loss);
+        }
+    }
+    return losses;
+}
+
+static json_t *describe_known(const struct lost_instances *lost) {
+    json_t *known = json_object(), *keys;
+    const char *service;
+    json_object_foreach(lost->known, service, keys) {
+        (void)json_object_update(known, keys);
+    }
+    return known;
+}
+
+static void save_losses(struct lost_file *file) {
+    loss_prune_records(file->lost);
+    replacements_prune(file->lost);
+    json_t *contents = json_object(), *losses = describe_losses(file->lost), *known = describe_known(file->lost);
+    json_put(contents, "version", json_count(FORMAT_VERSION));
+    json_put(contents, "cluster", json_text(file->file.context->options->cluster));
+    json_put(contents, "saved_ms", json_count(selkie_inet_generation_now()));
+    json_put(contents, "losses", losses);
+    json_put(contents, "known", known);
+    if (!file->file.exists && json_object_size(losses) == 0 && json_object_size(known) == 0) {
+        json_decref(contents);
+        return;
+    }
+    char *text = json_line(contents);
+    file->allowed_ms = uv_now(file->timer.loop) + INTERVAL_MS + strlen(text) / BYTES_PER_MS;
+    saved_file_write(&file->file, text);
+}
+
+static void on_timer(uv_timer_t *timer) {
+    save_losses(timer->data);
+}
+
+static void on_changed(void *context) {
+    struct lost_file *file = context;
+    const uint64_t now_ms = uv_now(file->timer.loop);
+    if (!uv_is_active((uv_handle_t *)&file->timer)) {
+        (void)uv_timer_start(&file->timer, on_timer, max_u64(file->allowed_ms, now_ms) - now_ms, 0);
+    }
+}
+
+void lost_file_open(struct lost_file *file, struct lost_instances *lost, const struct agent_context *context) {
+    *file = (struct lost_file){.lost = lost};
+    saved_file_open(&file->file, context, LOST_FILE_SUFFIX, load_losses, file);
+    if (file->file.path == NULL) {
+        return;
+    }
+    (void)uv_timer_init(context->loop, &file->timer);
+    file->timer.data = file;
+    lost->changed = on_changed;
+    lost->changed_context = file;
+    const bool has_restored = lost->records != NULL || lost->known != NULL;
+    if (file->file.exists && !has_restored) {
+        on_changed(file); /* replaces a damaged file, which would cause a warning at each start */
+    }
+}
+
+void lost_file_close(struct lost_file *file) {
+    if (file->file.path == NULL) {
+        return;
+    }
+    save_losses(file);
+    file->lost->changed = NULL;
+    saved_file_close(&file->file);
+    uv_close((uv_handle_t *)&file->timer, NULL);
+}
