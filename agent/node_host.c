@@ -5,6 +5,7 @@
 #include "agent/base/systemd.h"
 #include "agent/catalog/catalog.h"
 #include "agent/discovery/lost.h"
+#include "agent/http/pending.h"
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
@@ -16,6 +17,7 @@
 #include "agent/runtime/agent_state.h"
 #include "agent/runtime/notify.h"
 #include "agent/serve.h"
+#include "agent/status/earlier_failures.h"
 #include "cli/platform/processes.h"
 
 #include <stdlib.h>
@@ -46,7 +48,9 @@ static void on_asked(void *ctx, const struct selkie_node_incoming_query *questio
 }
 
 static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
-    api_replied(agent_of(ctx), reply);
+    if (!earlier_failures_replied(agent_of(ctx), reply)) {
+        api_replied(agent_of(ctx), reply);
+    }
 }
 
 static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
@@ -130,7 +134,9 @@ static void on_left(void *ctx, bool heard) {
     job_quorum_stop(&agent->jobs);
     job_runs_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
+    pending_refuse_all(&agent->status_waits, 503, "the agent is stopping");
     serve_stop(agent);
+    earlier_failures_free(agent);
     lost_file_close(&agent->lost_file);
     lost_free(&agent->lost);
     discovery_close(&agent->discovery);

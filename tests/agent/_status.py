@@ -1,6 +1,10 @@
 """The findings of `selkie status`, and the alerts that go with them."""
 
-from _agents import request, until
+import contextlib
+import json
+import select
+
+from _agents import Connection, until
 
 # The finding for each alert that one agent can judge.
 FINDING_OF = {
@@ -93,8 +97,14 @@ WITHOUT_ALERT = {
 
 def findings(agent):
     """By kind, in their order."""
-    status, response = request(agent, "GET", "status")
-    assert status == 200, response
+    with contextlib.closing(Connection(agent)) as connection:
+        connection.request("GET", "/v1/status")
+        # An agent may wait for the answer of an older agent, so virtual time has to pass.
+        while hasattr(agent, "clock") and not select.select([connection.sock], [], [], 0.05)[0]:
+            agent.clock.run(0.01)
+        reply = connection.getresponse()
+        response = json.loads(reply.read())
+    assert reply.status == 200, response
     return {finding["kind"]: finding for finding in response["findings"]}
 
 

@@ -88,6 +88,7 @@ class Cluster:
         flags = "--name", name, "--key", key or self.key, "--join", SEEDS, *flags
         environment = self.clock.environment(wall_clock or name)
         self.running.append(self.agents.start(*flags, name=name, bind=ip, environment=environment, **options))
+        self.running[-1].clock = self.clock  # for _status.findings
         return self.running[-1]
 
     def end_agents(self, agents, number):
