@@ -1,5 +1,5 @@
-/* What the node's census means for this agent's answers. The census has the counts. This file adds what only the catalog
- * has seen: whether the agent has joined, whether the last member left or failed, and which failures came together. */
+/* What the node's census means for this agent's answers. The census has the counts. This file adds what only the
+ * catalog has seen: whether the agent has joined, whether the last member left, and which failures came together. */
 #include "agent/catalog/state.h"
 
 /* ---- Joining ---- */
@@ -71,8 +71,8 @@ static bool may_be_behind_cut(const void *catalog, const struct selkie_node_memb
     return !gossip_cut_failed_alone_earlier(catalog, &member->address);
 }
 
-/* Returns true if this agent is not in a minority. Only machines that it saw fail together before its restart are a sign
- * of a cut. The others had failed alone, or have vanished while this agent was down, probably in a common shutdown. */
+/* Returns true if this agent is not in a minority. Only machines that it saw fail together before its restart are a
+ * sign of a cut. The others had failed alone, or have vanished while it was down, probably in a common shutdown. */
 static bool are_most_back(const struct catalog *catalog) {
     if (!isolation_has_absent_machine(catalog)) {
         return true;
@@ -101,7 +101,7 @@ const char *isolation_explain_cut_off(struct catalog *catalog) {
     return NULL;
 }
 
-/* The snapshot does not keep disposable clients, so the saved file has to say how many of their machines were silent. */
+/* The snapshot does not keep disposable clients, so the saved file says how many of their machines were silent. */
 size_t isolation_count_silent_clients(const struct catalog *catalog) {
     const size_t earlier_count = catalog->readiness.earlier_silent_clients;
     if (catalog->counts.failed == 0) {

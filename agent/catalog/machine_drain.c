@@ -18,21 +18,8 @@ const char *machine_drain_reason(const struct catalog_member *member) {
     return member->maintenance;
 }
 
-static int order_by_ip(const void *member, const void *address) {
-    const struct selkie_inet *a = &((const struct catalog_member *)member)->address, *b = address;
-    return memcmp(a->ip, b->ip, sizeof a->ip);
-}
-
-static struct catalog_members find_members_at(const struct catalog *catalog, const struct selkie_inet *address) {
-    const struct sorted *all = &catalog->by_address;
-    const size_t first = sorted_search(all->items, all->count, order_by_ip, address, SORTED_AT);
-    const size_t end = sorted_search(all->items, all->count, order_by_ip, address, SORTED_AFTER);
-    return end > first ? (struct catalog_members){(void *)(all->items + first), end - first}
-                       : (struct catalog_members){0};
-}
-
 static bool is_drained(const struct catalog *catalog, const struct catalog_member *program, bool was_drained) {
-    const struct catalog_members machine = find_members_at(catalog, &program->address);
+    const struct catalog_members machine = index_find_ip(catalog, &program->address);
     const struct catalog_member *agent = NULL;
     for (size_t i = 0; i < machine.count; i++) {
         const struct catalog_member *other = machine.items[i];
@@ -73,11 +60,12 @@ static bool has_same_effect(const struct catalog_member *before, const struct ca
         return !before->is_agent;
     }
     return before->is_agent && before->is_failed == after->is_failed &&
-           (before->maintenance != NULL) == (after->maintenance != NULL) && order_by_ip(before, &after->address) == 0;
+           (before->maintenance != NULL) == (after->maintenance != NULL) &&
+           memcmp(before->address.ip, after->address.ip, sizeof after->address.ip) == 0;
 }
 
 static void review_programs_at(struct catalog *catalog, const struct selkie_inet *address) {
-    const struct catalog_members machine = find_members_at(catalog, address);
+    const struct catalog_members machine = index_find_ip(catalog, address);
     for (size_t i = 0; i < machine.count; i++) {
         const struct catalog_member *member = machine.items[i];
         if (!member->is_agent &&

@@ -22,10 +22,10 @@ const char *aged_member_name(const struct world *world, unsigned number) {
 }
 
 const struct disposal *aged_disposal(const struct world *world, unsigned number) {
-    static const struct disposal of_workers = {.forget_after_us = WORKER_FORGET_AFTER_US};
+    static const struct disposal disposable = {.forget_after_us = WORKER_FORGET_AFTER_US}, lasting = {0};
     const struct aged *aged = &world->guest->aged;
     if (number >= FIRST_WORKER) {
-        return &of_workers;
+        return world->guest->workers.items[number - FIRST_WORKER].kind == WORKER_DISPOSABLE ? &disposable : &lasting;
     }
     if (number >= ADDRESSES_MAX) {
         return &aged->visitors[number - ADDRESSES_MAX];

@@ -147,8 +147,7 @@ static bool claim_failed_first(const struct process *reader, unsigned machine) {
 
 /* ---- The crashed are out ---- */
 
-/* Returns true if no machine or path has had another fault since that time. */
-static bool was_only_fault_since(const struct process *reader, const struct machine *crashed, uint64_t since_us) {
+bool absence_was_only_fault_since(const struct process *reader, const struct machine *crashed, uint64_t since_us) {
     struct world *world = reader->world;
     if (world->guest->sites[crashed->index].troubled_us > since_us) {
         return false;
@@ -234,7 +233,7 @@ static void check_crashed_are_out(struct process *reader) {
     for (const struct machine *dead = world->machines; dead < world->machines + world->plan->machine_count; dead++) {
         const uint64_t crashed_us = world->guest->sites[dead->index].stopped_us;
         const bool is_due = dead->process == NULL && crashed_us >= CALM_US && world->now_us >= crashed_us + OUT_US;
-        if (!is_due || !was_only_fault_since(reader, dead, crashed_us - CALM_US)) {
+        if (!is_due || !absence_was_only_fault_since(reader, dead, crashed_us - CALM_US)) {
             continue;
         }
         const struct selkie_inet address = network_inet(world, dead->address);

@@ -27,6 +27,9 @@
 #define ABSENCE_STORED_US SELKIE_S(15) /* until it is also in their files, which are written every 10 s */
 #define ABSENCE_CUT_US MINUTES(14)     /* after 15 minutes, an agent takes the members behind a cut to be gone */
 
+/* Returns true if no machine or path has had another fault since that time. */
+bool absence_was_only_fault_since(const struct process *reader, const struct machine *crashed, uint64_t since_us);
+
 void absence_check_process(struct process *process);
 
 #endif

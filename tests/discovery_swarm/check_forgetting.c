@@ -76,17 +76,25 @@ static void note_contact(struct process *process) {
     struct selkie_stats stats;
     selkie_get_stats(selkie_node_engine(process->node), &stats);
     const uint64_t answer_count = stats.probes_acked + stats.probes_forwarded;
-    const bool is_alone = selkie_active_count(selkie_node_engine(process->node)) == 0;
+    const uint64_t remote_answer_count = selkie_node_remote_answer_count(process->node);
+    const bool is_alone = !selkie_node_is_in_contact(process->node);
     const bool was_left_alone = view->is_left_alone;
     view->is_left_alone = is_alone && (was_left_alone || has_peer_just_left(process));
 
     /* The last peer may have answered and then left since the previous sample. That answer counts too (P31.63). */
     if (!was_left_alone && answer_count != view->answer_count) {
-        view->contact_us += smaller(now_us - view->answered_us, PROVEN_US);
+        view->unconfirmed_us += smaller(now_us - view->answered_us, PROVEN_US);
         view->answered_us = now_us;
     } else if (was_left_alone || view->is_left_alone) {
         view->contact_us += now_us - view->sampled_us;
     }
+    if (remote_answer_count != view->remote_answer_count) {
+        view->contact_us += view->unconfirmed_us;
+    }
+    if (remote_answer_count != view->remote_answer_count || is_alone) {
+        view->unconfirmed_us = 0;
+    }
+    view->remote_answer_count = remote_answer_count;
     view->answer_count = answer_count;
     view->sampled_us = now_us;
 }
@@ -141,7 +149,10 @@ static void check_forgotten(struct process *process, const struct subject *subje
     }
 
     const uint64_t contact_us = view->contact_us - observed->contact_us + SAMPLE_US;
-    const uint64_t age_us = smaller(contact_us, world->now_us - process->kv.created_us); /* no contact before that */
+    const bool is_local =
+        is_worker(&subject->address) && network_address(&subject->address) == process->machine->address;
+    const uint64_t down_us = is_local ? world->now_us - observed->active_us : contact_us;
+    const uint64_t age_us = smaller(down_us, world->now_us - process->kv.created_us); /* no contact before that */
     count_check(world, NEVER_FORGOTTEN_EARLY);
     if (age_us + age_us / DRIFT_DIVISOR < time_us) {
         violate(world, NEVER_FORGOTTEN_EARLY, NO_SUBJECTS, "%s has forgotten %s after %.1f s of contact, not %.0f s",

@@ -3,8 +3,9 @@
  *
  *   only-disposable-forgotten  A forgotten member has the setting, and is no voter. If its data has never arrived, some
  *                              member has the setting, and the longest time that the agent has seen applies.
- *   never-forgotten-early      Since the agent last saw the member active, its probes have been answered for that time,
- *                              or its last peer has left. So an agent that is cut off alone forgets nobody.
+ *   never-forgotten-early      Since the agent last saw the member active, other machines have answered its probes for
+ *                              that time, or its last peer has left. So an agent that is cut off alone forgets only
+ *                              the programs of its own machine.
  *   forgotten-in-time          An agent that has had a healthy neighbour for that time and 10 s more no longer lists
  *                              the member as failed. It does not expect a member back that left so long ago. Its
  *                              catalog has no member that the node has listed as left for 3 s.
@@ -27,9 +28,10 @@ struct forgetting_view {
         uint64_t down_since_us;         /* listed with its data as failed or left; 0: it is not */
         uint64_t gone_since_us;         /* listed as left, but still in the catalog; 0: it is not */
     } members[MEMBERS_MAX];
-    uint64_t contact_us;  /* at least as long as the process was in contact with its cluster */
-    uint64_t answered_us; /* the latest sample after an answer to a probe */
-    uint64_t answer_count, sampled_us;
+    uint64_t contact_us;     /* at least as long as the process was in contact with its cluster */
+    uint64_t answered_us;    /* the latest sample after an answer to a probe */
+    uint64_t unconfirmed_us; /* the time of the answers since the latest from another machine */
+    uint64_t answer_count, remote_answer_count, sampled_us;
     uint64_t longest_us;         /* of the settings that it has seen */
     uint64_t earlier_longest_us; /* the same when all members were last looked at */
     unsigned sample_count;

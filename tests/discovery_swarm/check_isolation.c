@@ -23,18 +23,6 @@ static bool has_active_member_elsewhere(const struct process *process) {
     return false;
 }
 
-/* The answers of its own workers let the time of disposable machines run (P31.63). One failure is no sign of a cut. */
-static bool has_forgotten_cut_beside_workers(const struct process *process) {
-    const struct world *world = process->world;
-    unsigned remembered = 0;
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        if ((world->guest->episode.sides[1] & bit(i)) != 0 && !forgetting_has_forgotten(process, i)) {
-            remembered++;
-        }
-    }
-    return remembered < 2 && world->guest->workers.planned[process->machine->index] > 0;
-}
-
 void isolation_check_process(struct process *process) {
     struct world *world = process->world;
     uint64_t *since_us = &process->guest->alone_since_us;
@@ -50,12 +38,7 @@ void isolation_check_process(struct process *process) {
     if (workers_count_running(world, process->machine) > 0) {
         count(world, SAW_CUT_OFF_WITH_WORKERS);
     }
-    if (catalog_unavailable(process->guest->catalog, NULL) != NULL) {
-        return;
-    }
-    if (has_forgotten_cut_beside_workers(process)) {
-        count(world, EXCUSE_FORGOTTEN_CUT);
-    } else {
+    if (catalog_unavailable(process->guest->catalog, NULL) == NULL) {
         violate(world, CUT_OFF_REFUSES, NO_SUBJECTS,
                 "%s (up for %.0f s) serves its catalog %.0f s after it was cut off", process->name,
                 seconds(world->now_us - process->started_us), seconds(world->now_us - world->guest->episode.cut_us));

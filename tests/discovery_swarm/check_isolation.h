@@ -1,4 +1,4 @@
-/* The invariant about an agent that a cut leaves alone. It applies in episodes. README.md has its exception.
+/* The invariant about an agent that a cut leaves alone. It applies in episodes.
  *
  *   cut-off-refuses  One machine loses two or more others at once. Once its engine has had no active member on another
  *                    machine for 3 s, the agent refuses to serve its catalog. That holds for 14 minutes, however often

@@ -23,7 +23,7 @@ static void expect_success(const struct worker *worker, const char *what, int er
 /* ---- Keys and credentials ---- */
 
 static const char *make_credential(const struct worker *worker, char text[CREDENTIAL_TEXT_SIZE]) {
-    struct machine files = {.trust = worker->trust, .rights = "tag:role=*"};
+    struct machine files = {.trust = worker->trust, .rights = "tag:role=*,service:program"};
     memcpy(files.trust.signer.name, worker->name, NAME_SIZE);
     files.trust.signer.serial = 1;
     return operator_credential(&files, text);
@@ -104,6 +104,10 @@ static struct selkie_inet inet_of(struct world *world, unsigned member) {
         selkie_inet_set_port(&inet, (uint16_t)(FIRST_GUEST_PORT + member - FIRST_WORKER));
     }
     return inet;
+}
+
+struct selkie_inet workers_inet(const struct worker *worker) {
+    return inet_of(worker->world, FIRST_WORKER + worker->number);
 }
 
 static bool is_assigned(const struct world *world, unsigned address) {
@@ -285,29 +289,33 @@ static void create_node(struct worker *worker) {
                                      .resolve = resolve_seed,
                                      .random = draw_random,
                                      .left = on_left};
-    struct selkie_node_options options = {.struct_size = sizeof options,
-                                          .host = &host,
-                                          .address = inet_of(worker->world, FIRST_WORKER + worker->number),
-                                          .name = worker->name,
-                                          .keys = keys,
-                                          .key_count = worker->key_count,
-                                          .seed_port = selkie_inet_port(&agent),
-                                          .max_datagram_size = plan->max_datagram_size,
-                                          .failed_after_us = plan->failed_after_us,
-                                          .credential = make_credential(worker, credential),
-                                          .forget_after_us = WORKER_FORGET_AFTER_US};
+    struct selkie_node_options options = {
+        .struct_size = sizeof options,
+        .host = &host,
+        .address = workers_inet(worker),
+        .name = worker->name,
+        .keys = keys,
+        .key_count = worker->key_count,
+        .seed_port = selkie_inet_port(&agent),
+        .max_datagram_size = plan->max_datagram_size,
+        .failed_after_us = plan->failed_after_us,
+        .credential = make_credential(worker, credential),
+        .forget_after_us = aged_disposal(worker->world, FIRST_WORKER + worker->number)->forget_after_us};
     selkie_inet_set_generation(&options.address, read_wall_clock(worker) / 1000);
     if (selkie_node_new(&worker->node, &options) != 0) {
         selkie_panic("a worker cannot start");
     }
 }
 
-static void start_worker(struct world *world, struct machine *machine) {
+/* `number` is that of an earlier worker that returns, or else the next one. */
+static void start_worker(struct world *world, struct machine *machine, enum worker_kind kind, unsigned number) {
     struct workers *workers = &world->guest->workers;
-    struct worker *worker = &workers->items[workers->count];
-    *worker = (struct worker){.world = world,
+    struct worker *worker = &workers->items[number];
+    workers->count = (unsigned)larger(workers->count, number + 1);
+    *worker = (struct worker){.kind = kind,
+                              .world = world,
                               .machine = machine,
-                              .number = workers->count++,
+                              .number = number,
                               .address = machine->address,
                               .wake_us = NEVER,
                               .trust = machine->trust};
@@ -316,11 +324,17 @@ static void start_worker(struct world *world, struct machine *machine) {
     trace(world, TOPIC_FAULTS, NULL, "%s starts at %s", worker->name, network_name(world, worker->address));
     world->guest->aged.has_setting = true;
     create_node(worker);
+    if (kind == WORKER_SERVER) {
+        struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "program"};
+        selkie_inet_set_port(&instance.address, 81);
+        expect_success(worker, "offer its instance", selkie_node_set_instance(worker->node, &instance));
+    }
     expect_success(worker, "join", selkie_node_join(worker->node, "cluster.test"));
 }
 
 static void end_worker(struct worker *worker, const char *how) {
     trace(worker->world, TOPIC_FAULTS, NULL, "%s %s", worker->name, how);
+    worker->world->guest->workers.killed_us[worker->machine->index] = worker->world->now_us;
     free_node(worker);
 }
 
@@ -347,6 +361,18 @@ static void end_workers_at_former_address(struct world *world, const struct mach
     }
 }
 
+/* Returns the number of the machine's worker that is not disposable, or the next number if it has none yet. */
+static unsigned find_lasting_worker(const struct workers *workers, const struct machine *machine) {
+    unsigned number = 0;
+    for (; number < workers->count; number++) {
+        const struct worker *worker = &workers->items[number];
+        if (worker->machine == machine && worker->address == machine->address && worker->kind != WORKER_DISPOSABLE) {
+            break;
+        }
+    }
+    return number;
+}
+
 /* Visitors cannot reach workers, so an aged run gets its workers after the past. */
 void workers_start(struct process *agent) {
     struct world *world = agent->world;
@@ -356,8 +382,19 @@ void workers_start(struct process *agent) {
         return;
     }
     end_workers_at_former_address(world, machine);
-    while (workers_count_running(world, machine) < workers->planned[machine->index] && workers->count < WORKERS_MAX) {
-        start_worker(world, machine);
+    const enum worker_kind first_kind = workers->first_kinds[machine->index];
+    unsigned wanted = workers->planned[machine->index];
+    if (wanted > 0 && first_kind != WORKER_DISPOSABLE) {
+        const unsigned number = find_lasting_worker(workers, machine);
+        if (number < WORKERS_MAX && workers->items[number].node == NULL) {
+            start_worker(world, machine, first_kind, number);
+        }
+        if (number < WORKERS_MAX && workers->items[number].is_leaving) {
+            wanted--; /* its successor has to wait for the port */
+        }
+    }
+    while (workers_count_running(world, machine) < wanted && workers->count < WORKERS_MAX) {
+        start_worker(world, machine, WORKER_DISPOSABLE, workers->count);
     }
 }
 
@@ -479,6 +516,10 @@ void workers_adapt_plan(struct plan *plan) {
 void workers_init(struct world *world) {
     struct workers *workers = &world->guest->workers;
     workers->draw = plan_workers(world->plan, workers->planned);
+    for (unsigned i = 0; i < MACHINES_MAX; i++) {
+        workers->first_kinds[i] =
+            (enum worker_kind)DRAW_ONE_OF(&workers->draw, WORKER_DISPOSABLE, WORKER_PERMANENT, WORKER_SERVER);
+    }
 }
 
 void workers_free(struct world *world) {

@@ -1,6 +1,5 @@
-/* A *worker* is a disposable program without instances, as python/web-servers.md puts them beside an agent. It is a
- * real node at a port that nobody had before, and shares the address, the power, the links, the wall clock and the keys
- * of its machine. With credentials, it has its own certificate from the authority of its machine.
+/* A *worker* is a program beside an agent. It is a real node, and shares the address, the power, the links, the wall
+ * clock and the keys of its machine. With credentials, it has its own certificate from the authority of its machine.
  *
  * The oracle does not know of workers, so the invariants say that they do no harm. */
 #ifndef DISCOVERY_SWARM_WORKERS_H
@@ -14,7 +13,14 @@
 
 enum { WORKERS_MAX = 400 /* in a run */ };
 
+enum worker_kind {
+    WORKER_DISPOSABLE, /* as in python/web-servers.md: at a port that nobody had before, and without instances */
+    WORKER_PERMANENT,  /* without forget-after and instances. It returns at its port */
+    WORKER_SERVER      /* the same, with an instance of a service that no agent has */
+};
+
 struct worker {
+    enum worker_kind kind;
     struct world *world;
     struct machine *machine;
     unsigned number;
@@ -32,7 +38,9 @@ struct worker {
 
 struct workers {
     struct draw draw;
-    unsigned planned[MACHINES_MAX]; /* how many run on each machine */
+    unsigned planned[MACHINES_MAX];             /* how many run on each machine */
+    enum worker_kind first_kinds[MACHINES_MAX]; /* of one of them; the others are disposable */
+    uint64_t killed_us[MACHINES_MAX];           /* when one last ended without leaving; 0: never */
     struct worker items[WORKERS_MAX];
     unsigned count;
 };
@@ -44,6 +52,8 @@ static inline bool is_worker(const struct selkie_inet *address) {
 static inline unsigned workers_number(const struct selkie_inet *address) {
     return selkie_inet_port(address) - (unsigned)FIRST_GUEST_PORT;
 }
+
+struct selkie_inet workers_inet(const struct worker *worker);
 
 void workers_adapt_plan(struct plan *plan);
 void workers_init(struct world *world);

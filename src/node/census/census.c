@@ -86,8 +86,8 @@ static int compare_addresses(const void *one, const void *other) {
     return memcmp(one, other, SELKIE_INET_ADDR_SIZE);
 }
 
-/* Joins the traits of the entries at the address of entries[*index], and advances past them. A member can have one entry
- * from the engine, and one from the snapshot. */
+/* Joins the traits of the entries at the address of entries[*index], and advances past them. A member can have one
+ * entry from the engine, and one from the snapshot. */
 static unsigned join_member(const struct entry *entries, size_t count, size_t *index) {
     const struct entry *first = &entries[*index];
     unsigned traits = 0;

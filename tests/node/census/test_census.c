@@ -271,6 +271,25 @@ NETWORK_TEST(the_answers_of_local_programs_let_no_other_machine_be_forgotten) {
     assert_int_equal(status_of(OTHER_PROGRAM), SELKIE_MEMBER_LEFT); /* no cut can hide that one */
 }
 
+/* Rules: P31.63 */
+NETWORK_TEST(many_local_programs_do_not_delay_forgetting) {
+    enum { WITH_PROGRAMS = AGENTS + 16 };
+    network_init(&network, WITH_PROGRAMS, 1);
+    for (unsigned i = 0; i < WITH_PROGRAMS; i++) {
+        if (i < AGENTS) {
+            start_agent(i, ALL_SEEDS);
+        } else {
+            start_program(i, OBSERVER);
+        }
+    }
+    assert_int_equal(selkie_node_set_forget_after(node_of(THIRD), SELKIE_S(120)), 0);
+    settle();
+    network_crash(&network, THIRD);
+    RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_FAILED, SELKIE_S(60));
+    /* The last answer of the second machine can take a round of probes. */
+    RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_LEFT, SELKIE_S(120 + 4 * WITH_PROGRAMS));
+}
+
 static void start_on_free_port(unsigned member, unsigned machine) {
     start_program(member, machine);
     selkie_node_announce_free_port(node_of(member));
