@@ -26,6 +26,7 @@ struct dns {
     struct catalog *catalog;
     dns_port_user *find_port_user;
     void *host;
+    struct standbys *standbys; /* NULL: the server has stopped */
     bool has_responder;
     struct dns_responder responder;
     struct dns_reply reply;
@@ -60,7 +61,7 @@ static bool is_warning_due(const struct dns *dns, uint64_t *warned_at_ms) {
 static void warn_all_failing(const struct dns *dns, struct directory_entry *service) {
     if (is_warning_due(dns, &service->warned_at_ms)) {
         log_write(dns->context->log, SELKIE_LOG_WARNING,
-                  "all instances of the service %.*s are failing their health checks, so DNS returns all of them",
+                  "all instances of the service %.*s are failing their health checks, so DNS returns failing instances",
                   (int)strcspn(service->key, "."), service->key);
     }
 }
@@ -119,6 +120,10 @@ struct dns_counts dns_counts(const struct dns *dns) {
         counts.dropped_clients = dns->tcp.dropped;
     }
     return counts;
+}
+
+const struct standbys *dns_standbys(const struct dns *dns) {
+    return dns != NULL ? dns->standbys : NULL;
 }
 
 /* ---- Listeners ---- */
@@ -302,6 +307,7 @@ struct dns *dns_new(const struct agent_context *context, struct catalog *catalog
     struct dns *dns = memory_zeroed(1, sizeof *dns);
     dns->context = context;
     dns->catalog = catalog;
+    dns->standbys = standbys_new(catalog, context->member->node);
     dns->find_port_user = find_port_user;
     dns->host = host;
     dns->tcp =
@@ -326,6 +332,7 @@ bool dns_open(struct dns *dns, const struct agent_options *options, struct error
             dns_responder_init(&dns->responder, dns->catalog, dns->context->member->node,
                                &dns->context->options->dns_settings, uv_hrtime());
             dns->responder.datacenter = dns->context->options->consul.datacenter;
+            dns->responder.hosts.standbys = dns->standbys;
             dns->has_responder = true;
         }
         good = is_open(dns, &wanted) || open_one(dns, settings->domain, text, &wanted, error);
@@ -350,10 +357,15 @@ void dns_close_others(struct dns *dns) {
 
 /* The rest is released when the process exits, because clients are still being disconnected. */
 void dns_stop(struct dns *dns) {
-    if (dns != NULL && dns->has_responder) {
+    if (dns == NULL || dns->standbys == NULL) {
+        return;
+    }
+    if (dns->has_responder) {
         close_all_but(dns, "");
         dns_tcp_stop(&dns->tcp);
         dns_responder_free(&dns->responder);
         dns->has_responder = false;
     }
+    standbys_free(dns->standbys);
+    dns->standbys = NULL;
 }

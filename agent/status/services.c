@@ -16,11 +16,11 @@ struct instance_counts {
     bool has_kept, has_kept_in_dns; /* in a gossip cut */
 };
 
-static struct instance_counts count_instances(const struct catalog *catalog, struct catalog_instances instances) {
+static struct instance_counts count_instances(const struct service_tally *tally, struct catalog_instances instances) {
     struct instance_counts counts = {0};
     for (size_t i = 0; i < instances.count; i++) {
         const struct catalog_instance *instance = instances.items[i];
-        if (catalog_is_kept(catalog, instance)) {
+        if (catalog_is_kept(tally->catalog, instance)) {
             counts.has_kept = true;
             counts.has_kept_in_dns |= view_is_in_dns(&instance->record);
         }
@@ -33,7 +33,7 @@ static struct instance_counts count_instances(const struct catalog *catalog, str
         }
         if (instance->record.is_strict) {
             counts.has_strict = true;
-        } else if (instance->health != INSTANCE_DRAINING) {
+        } else if (instance->health != INSTANCE_DRAINING && !standbys_include(tally->standbys, instance)) {
             counts.has_fallback = true;
         }
     }
@@ -112,7 +112,7 @@ static void add_affected(struct affected_services *affected, const struct catalo
 }
 
 static void add_service(struct service_tally *tally, const struct catalog_service *service) {
-    struct instance_counts counts = count_instances(tally->catalog, service->instances);
+    struct instance_counts counts = count_instances(tally, service->instances);
     counts.lost = json_count_of(tally->lost.counts, service->name);
     (void)json_object_del(tally->lost.counts, service->name);
     if (counts.by_health[INSTANCE_PASSING] == 0) {

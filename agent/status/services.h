@@ -2,7 +2,7 @@
 #ifndef SELKIE_AGENT_STATUS_SERVICES_H
 #define SELKIE_AGENT_STATUS_SERVICES_H
 
-#include "agent/catalog/catalog.h"
+#include "agent/catalog/standbys.h"
 #include "agent/discovery/lost.h"
 #include "agent/status/findings.h"
 #include "agent/status/phrases.h"
@@ -14,10 +14,11 @@ struct affected_services {
     json_t *missing_tags; /* likewise, for the roles that no server has: "primary (db)" */
 };
 
-/* Set the first two fields, and leave the rest zero. */
+/* Set the first three fields, and leave the rest zero. */
 struct service_tally {
     const struct catalog *catalog;
-    struct lost_summary lost; /* the tally owns it, and removes the count of each service that it has read */
+    const struct standbys *standbys; /* may be NULL, and may change between two steps */
+    struct lost_summary lost;        /* the tally owns it, and removes the count of each service that it has read */
 
     struct catalog_bookmark bookmark;
     struct names down;

@@ -44,10 +44,10 @@ class Dns(_dns_case.Case):
 
     def test_all_members_are_named_if_their_checks_fail(self):
         agent, address = self.start("--service", "web:8080", "--check", "web=false", "--check-every", "100ms")
-        until(lambda: _dns.ask(address, "web.service.selkie") and "DNS returns all" in agent.text(), agent)
+        until(lambda: _dns.ask(address, "web.service.selkie") and "DNS returns failing" in agent.text(), agent)
         for _ in range(2):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
-        message = "all instances of the service web are failing their health checks, so DNS returns all of them\n"
+        message = "all instances of the service web are failing their health checks, so DNS returns failing instances\n"
         self.assertEqual(agent.text().count(message), 1)
 
     def test_off_removes_the_addresses_of_earlier_files_also_in_a_reload(self):

@@ -2,11 +2,7 @@
 #include "agent/status/services.h"
 #include "reader.h"
 
-/* The service's only instance is lost in a gossip cut. */
-static void expect_finding_in_cut(const char *name, const char *expected) {
-    crash(2);
-    crash(3);
-    struct service_tally tally = {.catalog = catalog, .lost.counts = json_pack("{s:i}", name, 1)};
+static void expect_finding(struct service_tally tally, const char *expected) {
     struct findings findings = {0};
     while (service_tally_continue(&tally)) {
     }
@@ -14,6 +10,23 @@ static void expect_finding_in_cut(const char *name, const char *expected) {
     assert_string_equal(findings.items[FINDING_SERVICE_DOWN].text, expected);
     findings_free(&findings);
     service_tally_free(&tally);
+}
+
+/* The service's only instance is lost in a gossip cut. */
+static void expect_finding_in_cut(const char *name, const char *expected) {
+    crash(2);
+    crash(3);
+    expect_finding((struct service_tally){.catalog = catalog, .lost.counts = json_pack("{s:i}", name, 1)}, expected);
+}
+
+CLUSTER_TEST(dns_does_not_hand_out_a_standby) {
+    OFFER(2, "db");
+    OFFER(3, "db", .health = SELKIE_HEALTH_FAILING);
+    struct standbys *standbys = standbys_new(catalog, node_of(READER));
+    crash(2);
+    expect_finding((struct service_tally){.catalog = catalog, .standbys = standbys},
+                   "db has no instance in use: 1 failing.");
+    standbys_free(standbys);
 }
 
 CLUSTER_TEST(dns_still_hands_out_a_kept_instance) {

@@ -2,9 +2,11 @@
 
 #include <stdlib.h>
 
+uint64_t made_up_now_us = SELKIE_S(1);
+
 static uint64_t now(void *context) {
     (void)context;
-    return SELKIE_S(1);
+    return made_up_now_us;
 }
 
 static int send_nothing(void *context, const struct selkie_inet *to, const void *bytes, size_t size) {

@@ -4,7 +4,9 @@
 
 #include "agent/catalog/catalog.h"
 
-/* A node that sends nothing, and whose clock stands still. */
+extern uint64_t made_up_now_us;
+
+/* A node that sends nothing, and whose clock is made_up_now_us. */
 selkie_node *made_up_node(const char *name, const char *address);
 
 struct catalog *made_up_catalog(const selkie_node *node);

@@ -1,0 +1,243 @@
+/* Counts the passing instances of each service, and keeps the history of each endpoint where an instance does not pass
+ * or has ceased to pass. A change visits only the instances that differ, unless it takes the last passing instance of a
+ * service. In both tables, a hash is the only key. */
+#include "agent/catalog/standbys.h"
+
+#include "base/fnv.h"
+#include "base/hash_table.h"
+#include "base/panic.h"
+#include "cli/memory.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RECENT_PASS_US SELKIE_S(60) /* checks that break together fail within this time */
+#define UNUSED_US SELKIE_S(15 * 60)
+
+enum { UNUSED_MAX = 16384 };
+
+/* It exists while its count is above 0. */
+struct passing_service {
+    struct hash_link link;
+    size_t count;
+};
+
+struct history {
+    struct hash_link link;
+    struct list_link unused_link;
+    size_t user_count; /* the instances at the endpoint that do not pass */
+    uint64_t unused_since_us;
+    uint64_t recently_passed_until_us;
+    bool is_standby;
+};
+
+struct standbys {
+    struct catalog *catalog;
+    const selkie_node *node;
+    struct catalog_observer observer;
+    struct hash_table services, histories;
+    struct list unused; /* the histories without users, oldest first */
+    size_t unused_count, standby_count;
+    uint64_t now_us; /* of the change that is being applied */
+};
+
+/* ---- Histories ---- */
+
+static uint64_t hash_service(const struct catalog_instance *instance) {
+    uint64_t hash = FNV64_INIT;
+    for (const char *at = instance->record.service; *at != '\0'; at++) {
+        const char lower = (char)tolower((unsigned char)*at);
+        hash = fnv64_add(hash, &lower, 1);
+    }
+    return hash;
+}
+
+/* The member's IP address tells instances on loopback apart. Its port can change when it restarts. */
+static uint64_t hash_endpoint(const struct catalog_member *member, const struct catalog_instance *instance) {
+    uint64_t hash = fnv64_add(hash_service(instance), member->address.ip, sizeof member->address.ip);
+    hash = fnv64_add(hash, &instance->record.port, sizeof instance->record.port);
+    return fnv64_add(hash, instance->address, strlen(instance->address));
+}
+
+static struct history *find_history(const struct standbys *standbys, uint64_t hash) {
+    return CONTAINER_OF(hash_table_find(&standbys->histories, hash), struct history, link);
+}
+
+static void set_is_standby(struct standbys *standbys, struct history *history, bool is_standby) {
+    if (history->is_standby != is_standby) {
+        history->is_standby = is_standby;
+        standbys->standby_count = is_standby ? standbys->standby_count + 1 : standbys->standby_count - 1;
+    }
+}
+
+static void remove_from_unused(struct standbys *standbys, struct history *history) {
+    list_remove(&standbys->unused, &history->unused_link);
+    standbys->unused_count--;
+}
+
+/* Finds or creates the history, and adds a user. */
+static struct history *acquire_history(struct standbys *standbys, uint64_t hash) {
+    struct history *history = find_history(standbys, hash);
+    if (history == NULL) {
+        history = memory_zeroed(1, sizeof *history);
+        hash_table_add(&standbys->histories, &history->link, hash, NULL);
+    } else if (history->user_count == 0) {
+        remove_from_unused(standbys, history);
+    }
+    history->user_count++;
+    return history;
+}
+
+static void release_history(struct standbys *standbys, struct history *history) {
+    SELKIE_ASSERT(history != NULL && history->user_count > 0);
+    history->user_count--;
+    if (history->user_count == 0) {
+        history->unused_since_us = standbys->now_us;
+        list_append(&standbys->unused, &history->unused_link);
+        standbys->unused_count++;
+    }
+}
+
+static void drop_old_histories(struct standbys *standbys) {
+    LIST_EACH_SAFE (history, &standbys->unused, struct history, unused_link) {
+        if (standbys->unused_count <= UNUSED_MAX && standbys->now_us - history->unused_since_us < UNUSED_US) {
+            return;
+        }
+        set_is_standby(standbys, history, false);
+        remove_from_unused(standbys, history);
+        hash_table_remove(&standbys->histories, &history->link, NULL);
+        free(history);
+    }
+}
+
+/* ---- Changes ---- */
+
+static bool is_passing(const struct catalog_member *member, const struct catalog_instance *instance) {
+    return instance->health == INSTANCE_PASSING && !member->is_failed;
+}
+
+static struct passing_service *find_service(const struct standbys *standbys, uint64_t hash) {
+    return CONTAINER_OF(hash_table_find(&standbys->services, hash), struct passing_service, link);
+}
+
+static void mark_standbys(struct standbys *standbys, const char *service_name) {
+    const struct catalog_service *service = catalog_find_service(standbys->catalog, service_name);
+    for (size_t i = 0; service != NULL && i < service->instances.count; i++) {
+        const struct catalog_instance *instance = service->instances.items[i];
+        if (instance->health != INSTANCE_FAILING) {
+            continue;
+        }
+        struct history *history = find_history(standbys, hash_endpoint(instance->member, instance));
+        SELKIE_ASSERT(history != NULL);
+        if (standbys->now_us >= history->recently_passed_until_us) {
+            set_is_standby(standbys, history, true);
+        }
+    }
+}
+
+static void add_instance(struct standbys *standbys, const struct catalog_member *member,
+                         const struct catalog_instance *instance) {
+    if (!is_passing(member, instance)) {
+        (void)acquire_history(standbys, hash_endpoint(member, instance));
+        return;
+    }
+    struct history *history = find_history(standbys, hash_endpoint(member, instance));
+    if (history != NULL) {
+        set_is_standby(standbys, history, false);
+    }
+    struct passing_service *service = find_service(standbys, hash_service(instance));
+    if (service == NULL) {
+        service = memory_zeroed(1, sizeof *service);
+        hash_table_add(&standbys->services, &service->link, hash_service(instance), NULL);
+    }
+    service->count++;
+}
+
+static void remove_instance(struct standbys *standbys, const struct catalog_member *member,
+                            const struct catalog_instance *instance) {
+    if (!is_passing(member, instance)) {
+        release_history(standbys, find_history(standbys, hash_endpoint(member, instance)));
+        return;
+    }
+    struct history *history = acquire_history(standbys, hash_endpoint(member, instance));
+    history->recently_passed_until_us = standbys->now_us + RECENT_PASS_US;
+    release_history(standbys, history);
+
+    struct passing_service *service = find_service(standbys, hash_service(instance));
+    SELKIE_ASSERT(service != NULL);
+    service->count--;
+    if (service->count == 0) {
+        hash_table_remove(&standbys->services, &service->link, NULL);
+        free(service);
+        mark_standbys(standbys, instance->record.service);
+    }
+}
+
+/* Returns the instances of `member` that `other` lacks, or that count differently there. The caller frees `items`. */
+static struct catalog_instances find_differences(const struct catalog_member *member,
+                                                 const struct catalog_member *other) {
+    const struct catalog_instances none = {0};
+    if (member == NULL) {
+        return none;
+    }
+    const bool counts_alike = other != NULL && other->is_failed == member->is_failed &&
+                              selkie_inet_same_address(&other->address, &member->address);
+    return catalog_instances_without(member->instances, counts_alike ? other->instances : none);
+}
+
+/* Adding comes first, so that a passing instance that is only replaced is no loss. */
+static void on_changed(void *context, const struct catalog_change *change) {
+    struct standbys *standbys = context;
+    const struct catalog_instances added = find_differences(change->after, change->before);
+    const struct catalog_instances removed = find_differences(change->before, change->after);
+    standbys->now_us = selkie_node_now(standbys->node);
+    drop_old_histories(standbys);
+    for (size_t i = 0; i < added.count; i++) {
+        add_instance(standbys, change->after, added.items[i]);
+    }
+    for (size_t i = 0; i < removed.count; i++) {
+        remove_instance(standbys, change->before, removed.items[i]);
+    }
+    free((void *)added.items);
+    free((void *)removed.items);
+}
+
+/* ---- Life cycle, and reading ---- */
+
+struct standbys *standbys_new(struct catalog *catalog, const selkie_node *node) {
+    struct standbys *standbys = memory_zeroed(1, sizeof *standbys);
+    standbys->catalog = catalog;
+    standbys->node = node;
+    standbys->observer = (struct catalog_observer){.changed = on_changed, .context = standbys};
+    const struct catalog_members members = catalog_view(catalog)->members;
+    for (size_t i = 0; i < members.count; i++) {
+        on_changed(standbys, &(struct catalog_change){.after = members.items[i]});
+    }
+    catalog_observe(catalog, &standbys->observer);
+    return standbys;
+}
+
+/* Each item begins with its link. */
+static void free_table(struct hash_table *table) {
+    for (struct hash_link *link = hash_table_next(table, NULL), *next; link != NULL; link = next) {
+        next = hash_table_next(table, link);
+        free(link);
+    }
+    hash_table_free(table, NULL);
+}
+
+void standbys_free(struct standbys *standbys) {
+    catalog_unobserve(standbys->catalog, &standbys->observer);
+    free_table(&standbys->services);
+    free_table(&standbys->histories);
+    free(standbys);
+}
+
+bool standbys_include(const struct standbys *standbys, const struct catalog_instance *instance) {
+    if (standbys == NULL || standbys->standby_count == 0 || instance->health == INSTANCE_PASSING) {
+        return false;
+    }
+    const struct history *history = find_history(standbys, hash_endpoint(instance->member, instance));
+    return history != NULL && history->is_standby;
+}
