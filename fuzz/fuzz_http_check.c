@@ -36,8 +36,11 @@ static void try_redirect(const uint8_t *bytes, size_t size) {
     char *path = redirect_path(&target, http_message_status(response.message), response.location);
     FUZZ_MUST(path == NULL || (path[0] == '/' && strpbrk(path, " \t\r\n#") == NULL));
     free(path);
-    const uint16_t tls_port = redirect_tls_port(&target, http_message_status(response.message), response.location);
-    FUZZ_MUST(tls_port == 0 || strpbrk(response.location, "aA") == response.location + strlen("https://"));
+    struct target next;
+    path = redirect_to_other_origin(&target, http_message_status(response.message), response.location, &next);
+    FUZZ_MUST(path == NULL || (path[0] == '/' && strpbrk(path, " \t\r\n#") == NULL));
+    FUZZ_MUST(path == NULL || (next.port != 0 && next.host[0] != '\0' && strpbrk(next.host, " \t\r\n/@") == NULL));
+    free(path);
     http_message_free(response.message);
 }
 

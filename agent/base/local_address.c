@@ -45,3 +45,11 @@ struct selkie_inet local_address_find(const struct selkie_inet *advertised) {
     bool is_known = !selkie_inet_is_placeholder(advertised) && find_source(advertised, &source);
     return is_known ? source : loopback;
 }
+
+bool local_address_is_local(const struct selkie_inet *address) {
+    struct selkie_inet source;
+    if (selkie_inet_is_loopback(address) || selkie_inet_is_unspecified(address)) {
+        return true;
+    }
+    return find_source(address, &source) && memcmp(source.ip, address->ip, sizeof source.ip) == 0;
+}

@@ -8,4 +8,7 @@
  * often does not support hairpinning. In that case this returns the local address that routes to the router. */
 struct selkie_inet local_address_find(const struct selkie_inet *advertised);
 
+/* Returns true if a connection to the address would stay on this machine. */
+bool local_address_is_local(const struct selkie_inet *address);
+
 #endif

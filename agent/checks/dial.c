@@ -1,6 +1,7 @@
 #include "agent/checks/dial.h"
 
 #include "agent/base/background.h"
+#include "agent/base/local_address.h"
 #include "agent/checks/budget.h"
 #include "agent/programs/program.h"
 #include "base/minmax.h"
@@ -40,6 +41,8 @@ struct dial {
     unsigned next;                               /* of the addresses */
     uv_timer_t timer;
     bool is_resolving, is_stopped;
+    bool is_redirect, has_found_machine;
+    struct sockaddr_storage machine; /* of a redirect */
     struct dial_result result;
 };
 
@@ -62,8 +65,13 @@ static uv_tcp_t *take_candidate(struct dial *dial, unsigned index) {
     return &candidate->tcp;
 }
 
+bool dial_is_elsewhere(const struct dial *dial) {
+    return dial->is_redirect && !dial->has_found_machine;
+}
+
 static void on_closed(uv_handle_t *timer) {
     struct dial *dial = timer->data;
+    dial->result.is_elsewhere = dial_is_elsewhere(dial);
     dial->ended(dial->context, &dial->result);
     free(dial);
 }
@@ -139,8 +147,21 @@ static void on_connected(uv_connect_t *connect, int status) {
     finish_dial(dial);
 }
 
+static bool is_same_machine(const struct sockaddr_storage *one, const struct sockaddr_storage *other) {
+    struct selkie_inet a, b;
+    if (!selkie_inet_from_sockaddr(&a, (const struct sockaddr *)one, sizeof *one) ||
+        !selkie_inet_from_sockaddr(&b, (const struct sockaddr *)other, sizeof *other)) {
+        return false;
+    }
+    return memcmp(a.ip, b.ip, sizeof a.ip) == 0 || (local_address_is_local(&a) && local_address_is_local(&b));
+}
+
 static bool start_candidate(struct dial *dial, unsigned index) {
     const struct sockaddr_storage *address = &dial->found.addresses[index];
+    if (dial->is_redirect && !is_same_machine(&dial->machine, address)) {
+        return false;
+    }
+    dial->has_found_machine = true;
     if (dial->target->is_restricted && target_refuses_address(address)) {
         note_failure(dial, TARGET_REFUSAL);
         return false;
@@ -276,21 +297,41 @@ static void start_resolver(struct dial *dial) {
     }
 }
 
-struct dial *dial_start(uv_loop_t *loop, const struct target *target, const struct sockaddr_storage *address,
-                        dial_ended *ended, void *context) {
+static struct dial *new_dial(uv_loop_t *loop, const struct target *target, dial_ended *ended, void *context) {
     struct dial *dial = memory_zeroed(1, sizeof *dial);
     dial->target = target;
     dial->ended = ended;
     dial->context = context;
     (void)uv_timer_init(loop, &dial->timer);
     dial->timer.data = dial;
-    if (address != NULL) {
-        dial->found.addresses[dial->found.count++] = *address;
-    }
-    if (address != NULL || is_known(&dial->found, target)) {
+    return dial;
+}
+
+static void dial_host(struct dial *dial) {
+    if (is_known(&dial->found, dial->target)) {
         try_next_address(dial);
     } else {
         start_resolver(dial);
     }
+}
+
+struct dial *dial_start(uv_loop_t *loop, const struct target *target, const struct sockaddr_storage *address,
+                        dial_ended *ended, void *context) {
+    struct dial *dial = new_dial(loop, target, ended, context);
+    if (address != NULL) {
+        dial->found.addresses[dial->found.count++] = *address;
+        try_next_address(dial);
+    } else {
+        dial_host(dial);
+    }
+    return dial;
+}
+
+struct dial *dial_redirect(uv_loop_t *loop, const struct target *target, const struct sockaddr_storage *machine,
+                           dial_ended *ended, void *context) {
+    struct dial *dial = new_dial(loop, target, ended, context);
+    dial->is_redirect = true;
+    dial->machine = *machine;
+    dial_host(dial);
     return dial;
 }

@@ -13,6 +13,7 @@ struct dial_result {
     /* Without a connection: */
     const char *failure; /* a static string */
     bool is_shortage;    /* the agent lacked resources */
+    bool is_elsewhere;   /* see dial_is_elsewhere */
 };
 
 /* Called once, later. */
@@ -22,6 +23,14 @@ typedef void dial_ended(void *context, const struct dial_result *result);
  * `ended` is called. The caller has taken one descriptor from the budget. */
 struct dial *dial_start(uv_loop_t *loop, const struct target *target, const struct sockaddr_storage *address,
                         dial_ended *ended, void *context);
+
+/* Connects to the host of the target too, but only at addresses of the same machine as `machine`: that IP address, and
+ * if it belongs to the agent's machine, all others that do. */
+struct dial *dial_redirect(uv_loop_t *loop, const struct target *target, const struct sockaddr_storage *machine,
+                           dial_ended *ended, void *context);
+
+/* Returns true if a dial of dial_redirect has found no such address so far, also because the name has not resolved. */
+bool dial_is_elsewhere(const struct dial *dial);
 
 /* The result has no connection then. Only a name resolution in progress delays `ended`. */
 void dial_stop(struct dial *dial);

@@ -66,20 +66,6 @@ static bool is_redirect(unsigned status) {
     return (status >= 301 && status <= 303) || status == 307 || status == 308;
 }
 
-uint16_t redirect_tls_port(const struct target *target, unsigned status, const char *location) {
-    const size_t scheme_length = strlen("https://");
-    if (!is_redirect(status) || target->uses_tls || strncasecmp(location, "https://", scheme_length) != 0) {
-        return 0;
-    }
-    /* target_read would refuse a path that is not encoded, and would read options after a blank. */
-    char *origin = memory_copy_part(location, scheme_length + strcspn(location + scheme_length, "/?#"));
-    struct target next;
-    struct error ignored;
-    const bool is_valid = strpbrk(origin, " \t") == NULL && target_read(&next, origin, &ignored);
-    free(origin);
-    return is_valid && strcasecmp(next.host, target->host) == 0 ? next.port : 0;
-}
-
 char *redirect_path(const struct target *target, unsigned status, const char *location) {
     if (!is_redirect(status) || location[0] == '\0') {
         return NULL;
@@ -103,4 +89,41 @@ char *redirect_path(const struct target *target, unsigned status, const char *lo
     }
     remove_dot_segments(path);
     return path;
+}
+
+/* Reads the scheme, the host and the port. target_read would refuse a path that is not encoded, and would read options
+ * after a blank. */
+static bool read_origin(struct target *origin, const struct target *target, const char *location) {
+    const size_t scheme_length = strcspn(location, "/");
+    if (strncmp(location + scheme_length, "//", 2) != 0) {
+        return false;
+    }
+    const char *implied_scheme = target->uses_tls ? "https:" : "http:";
+    const size_t length = scheme_length + 2 + strcspn(location + scheme_length + 2, "/?#");
+    char text[sizeof "https://" + TARGET_AUTHORITY_SIZE];
+    struct error ignored;
+    const int size =
+        snprintf(text, sizeof text, "%s%.*s", scheme_length == 0 ? implied_scheme : "", (int)length, location);
+    const bool is_url =
+        strncasecmp(text, "http://", strlen("http://")) == 0 || strncasecmp(text, "https://", strlen("https://")) == 0;
+    if (!is_url || (size_t)size >= sizeof text || strpbrk(text, " \t") != NULL) {
+        return false;
+    }
+    return target_read(origin, text, &ignored) && origin->host[0] != '\0';
+}
+
+char *redirect_to_other_origin(const struct target *target, unsigned status, const char *location,
+                               struct target *next) {
+    struct target origin;
+    if (!read_origin(&origin, target, location) || (target->uses_tls && !origin.uses_tls && target->headers != NULL)) {
+        return NULL;
+    }
+    *next = *target;
+    if (strcasecmp(origin.host, target->host) != 0) {
+        memcpy(next->host, origin.host, sizeof next->host);
+        next->options.host[0] = '\0'; /* the server has asked for another name */
+    }
+    next->port = origin.port;
+    next->uses_tls = origin.uses_tls;
+    return redirect_path(next, status, location);
 }

@@ -1,5 +1,6 @@
 /* Where a redirect leads an HTTP check. A service must not be able to send the agent, and the secrets in the check's
- * headers, to another server. So a redirect can change only the path and the query. */
+ * headers, to another machine. This file only reads the URL, and dial_redirect decides whether its host is the same
+ * machine. */
 #ifndef SELKIE_AGENT_CHECKS_REDIRECT_H
 #define SELKIE_AGENT_CHECKS_REDIRECT_H
 
@@ -9,7 +10,9 @@
  * the response redirects to the same scheme, and to the host and port of the URL or of the Host header. */
 char *redirect_path(const struct target *target, unsigned status, const char *location);
 
-/* Returns the port if a plain HTTP check is sent to HTTPS on the host of its URL, and otherwise 0. */
-uint16_t redirect_tls_port(const struct target *target, unsigned status, const char *location);
+/* For a redirect that redirect_path has refused. Sets *next to the target with the scheme, host and port of the
+ * location, and returns the path as redirect_path does. Returns NULL if the location is no HTTP or HTTPS URL, or would
+ * have the check's headers sent without the TLS that they had. */
+char *redirect_to_other_origin(const struct target *target, unsigned status, const char *location, struct target *next);
 
 #endif

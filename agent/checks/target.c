@@ -289,6 +289,7 @@ bool target_read(struct target *target, const char *text, struct error *error) {
 void target_resolve(struct target *target, const struct target_instance *instance) {
     uint16_t port = selkie_inet_port(&instance->address);
     bool is_other_port = target->is_port_only && target->port != port;
+    target->instance_port = port;
     target->port = target->port != 0 ? target->port : port;
     if (target->host[0] != '\0') {
         return;

@@ -1,8 +1,9 @@
-"""HTTP checks of Consul's clients follow redirects within their server."""
+"""HTTP checks of Consul's clients follow redirects within their machine."""
 
 import contextlib
 import http.server
 import shutil
+import socket
 import ssl
 import subprocess
 import threading
@@ -69,18 +70,23 @@ class Redirects(_consul_api.Case):
 
     def check_redirects(self, context):
         agent, server, other = self.start("m0", *_consul_api.EVERYTHING), self.serve(context), self.serve(context)
-        passing = ["/301?/200", f"/302?{other.url}/503?hunter2"]
-        self.expect(agent, server, passing, ["/301?/503", f"/308?{server.url}/503?{1500 * 'x'}"])
-        self.assertEqual(ask(agent, "agent/checks").text.count("HTTP 503"), 2)
-        until(lambda: len(server.keys) > 14)
-        self.assertEqual((set(server.keys), other.keys), ({"hunter2"}, []))
+        by_address = other.url.replace("localhost", "127.0.0.1")
+        refusing = self.enterContext(socket.socket())
+        refusing.bind(("127.0.0.1", 0))
+        passing = ["/301?/200", "/302?ftp://localhost/503?hunter2", f"/302?{other.url}/200", f"/302?{by_address}/200"]
+        failing = ["/301?/503", f"/308?{server.url}/503?{1500 * 'x'}", f"/302?{other.url}/503?hunter2"]
+        failing += [f"/302?{by_address}/503", f"/302?https://localhost:{refusing.getsockname()[1]}/"]
+        self.expect(agent, server, passing, failing)
+        self.assertEqual(ask(agent, "agent/checks").text.count("HTTP 503"), 4)
+        until(lambda: len(server.keys) > 24)
+        self.assertEqual(set(server.keys + other.keys), {"hunter2"})
         self.assertEqual(agent.text().count("passes, but it got a redirect"), 1)
         self.assertNotIn("hunter2", agent.text())
         self.put(agent, "agent/service/deregister/web")
         passing, failing = ([f"/{kind}?/{status}" for kind in UNCLEAN] for status in (200, 503))
         self.expect(agent, server, passing, failing, Interval="1h", Timeout="1h")
 
-    def test_the_page_behind_a_redirect_decides_unless_another_server_has_it(self):
+    def test_the_page_behind_a_redirect_decides_at_any_name_and_port_of_the_machine(self):
         self.check_redirects(None)
 
     def make_context(self):

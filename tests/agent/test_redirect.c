@@ -2,6 +2,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "agent/checks/redirect.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/test.h"
@@ -40,26 +41,42 @@ TEST(references_resolve_as_in_rfc_3986) {
     expect_path("http://a?q", 303, "#s", "/?q");
 }
 
-static uint16_t tls_port(const char *url, unsigned status, const char *location) {
-    struct target target;
+static void expect_origin(const char *url, const char *location, const char *expected) {
+    struct target target, next;
     struct error error;
+    char text[1000] = "none";
     assert_true(target_read(&target, url, &error));
-    return redirect_tls_port(&target, status, location);
-}
-
-TEST(a_check_switches_to_https_only_on_the_host_of_its_url) {
-    static const char *const others[] = {"/g",          "http://a:443/", "https://b/",      "https://a@b/",
-                                         "https://:1/", "https://a:0/",  "https://a host=b"};
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        assert_int_equal(tls_port("http://a/ host=b", 301, others[i]), 0);
+    assert_null(redirect_to_other_origin(&target, 304, location, &next));
+    char *path = redirect_to_other_origin(&target, 301, location, &next);
+    if (path != NULL) {
+        snprintf(text, sizeof text, "%s %s %u %s host=%s", next.uses_tls ? "https" : "http", next.host, next.port, path,
+                 next.options.host);
     }
-    assert_int_equal(tls_port("http://a/", 304, "https://a/"), 0);
-    assert_int_equal(tls_port("https://a/", 301, "https://a:8443/"), 0);
-    assert_int_equal(tls_port("http://a:8080/", 301, "HTTPS://A/not encoded"), 443);
-    assert_int_equal(tls_port("http://[::1]/", 308, "https://[::1]:8443?q"), 8443);
+    assert_string_equal(text, expected);
+    free(path);
 }
 
-TEST(a_redirect_never_leaves_the_server) {
+TEST(another_origin_is_a_plain_http_or_https_url) {
+    static const char *const others[] = {
+        "/g",           "https://a@b/", "https://:1/", "https://a:0/", "https://a host=b",
+        "grpc://a:1/b", "ftp://a/",     "./x//y",      "///g",         "http:/a"};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        expect_origin("http://a/", others[i], "none");
+    }
+    expect_origin("http://a:8080/ host=shop", "HTTPS://A/not encoded", "https a 443 /not%20encoded host=shop");
+    expect_origin("http://a:8080/ host=shop", "http://b:81/g", "http b 81 /g host=");
+    expect_origin("https://a/", "//b", "https b 443 / host=");
+    expect_origin("https://a/", "http://a", "http a 80 / host=");
+    expect_origin("http://[::1]/", "https://[::1]:8443?q", "https ::1 8443 /?q host=");
+}
+
+TEST(headers_never_lose_their_tls) {
+    struct target target = {.host = "a", .port = 443, .uses_tls = true, .path = "", .headers = json_object()}, next;
+    assert_null(redirect_to_other_origin(&target, 301, "http://a/", &next));
+    json_decref(target.headers);
+}
+
+TEST(a_path_alone_never_leaves_the_server) {
     static const char *const others[] = {
         "", "//b/", "///g", "http://a:81/", "http://a.b/", "http://a:80@b/", "https://a:80/", "g:h"};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {

@@ -84,10 +84,10 @@ class Server:
     """Each connection gets the next of `responses`, and later ones the last. A response is bytes, or a function of the
     socket. Unless that function closes the connection, it stays open."""
 
-    def __init__(self, context, *responses, host="127.0.0.1"):
+    def __init__(self, context, *responses, host="127.0.0.1", port=0):
         self.context, self.responses, self.requests, self.names = context, list(responses), [], []
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
-        self.listener = socket.create_server((host, 0), family=family, backlog=1024)
+        self.listener = socket.create_server((host, port), family=family, backlog=1024)
         self.port = self.listener.getsockname()[1]
         threading.Thread(target=self.accept_clients, daemon=True).start()
 

@@ -84,26 +84,27 @@ class Case(unittest.TestCase):
     def certify(self, *arguments, **options):
         return _tls.certify(FOLDER / f"c{next(self.numbers)}", *arguments, **{"by": CA, **options})
 
-    def serve_plain(self, *responses, host="127.0.0.1"):
-        server = _tls.Server(None, *responses or [OK], host=host)
+    def serve_plain(self, *responses, host="127.0.0.1", port=0):
+        server = _tls.Server(None, *responses or [OK], host=host, port=port)
         self.addCleanup(server.close)
         return server
 
-    def serve(self, *responses, certificate=None, host="127.0.0.1", **options):
-        server = self.serve_plain(*responses, host=host)
+    def serve(self, *responses, certificate=None, host="127.0.0.1", port=0, **options):
+        server = self.serve_plain(*responses, host=host, port=port)
         server.context = _tls.context_for(certificate or GOOD, **options)
         return server
 
     def serve_http2(self, *responses, **options):
         return self.serve(*responses, protocols=["h2"], **options)
 
-    def register(self, port, at="https://127.0.0.1", count=1, host=None, **options):
+    def register(self, port, at="https://127.0.0.1", count=1, host=None, offered=80, **options):
         """Returns the name of a service whose checks run once."""
         if host:
             options["headers"] = {"Host": [host], **options.get("headers", {})}
         name, kind = f"s{next(self.numbers)}", at.split(":")[0].removesuffix("s")
         check = {kind: f"{at.removeprefix('tcp:')}:{port}", "failures": 1, "every_s": 3600, "timeout_s": 60, **options}
-        response = request(self.agent, "POST", "register", {"service": f"{name}:80", "checks": count * [check]})
+        definition = {"service": f"{name}:{offered}", "checks": count * [check]}
+        response = request(self.agent, "POST", "register", definition)
         self.assertEqual(response[0], 200, response)
         return name
 
@@ -368,19 +369,40 @@ class RedirectsToHttps(CaseWithAgent):
         self.expect_behind(PASSES, server.port, timeout_s=4)
         self.assertLessEqual(len(server.requests), 9)  # two timeouts, instead of all ten redirects
 
-    def test_nothing_else_does(self):
-        for response in head(401), head(404), head(429), head(302, location="/a"), head(302, location="//other.test"):
-            self.expect_behind(PASSES, self.serve_http2(response).port)
-        self.expect_behind(PASSES, self.serve(verify_mode=ssl.CERT_REQUIRED).port)
-        self.expect_behind(PASSES, self.serve_http2(head(503), certificate=self.certify(by=None)).port)
-        refusing = self.enterContext(socket.socket())
-        refusing.bind(("127.0.0.1", 0))
-        self.expect_behind(PASSES, refusing.getsockname()[1])
+    def test_any_other_failure_counts_too(self):
+        self.expect_behind("HTTP 404", self.serve_http2(head(404)).port)
+        self.expect_behind(UNTRUSTED, self.serve(certificate=self.certify(by=None)).port)
+        self.expect_behind("connection refused, after a redirect to port 8443", 8443)
+        self.expect_behind("connection refused", 443, offered=443)
+
+    def test_at_the_port_of_a_proxy_only_an_error_of_the_server_counts(self):
+        self.expect_behind(PASSES, 443)
+        proxy = self.serve_http2(head(502), port=443)
+        self.expect_behind("HTTP 502", 443)
+        for response in head(401), head(404), head(429), head(302, location="/a"):
+            proxy.responses[:] = [response]
+            self.expect_behind(PASSES, 443)
+        proxy.context = _tls.context_for(GOOD, verify_mode=ssl.CERT_REQUIRED)
+        self.expect_behind(PASSES, 443)
+        proxy.context = _tls.context_for(self.certify(by=None))
+        self.expect_behind(PASSES, 443)
         for cause in "HTTP 404", UNTRUSTED, "connection refused":
             until(lambda: f"redirect to HTTPS, where it cannot check ({cause}" in self.agent.text(), self.agent)
 
+    def test_only_the_addresses_and_names_of_the_machine_are_followed(self):
+        _network.run("ip", "address", "add", "192.0.2.1/32", "dev", "lo")
+        self.addCleanup(_network.run, "ip", "address", "del", "192.0.2.1/32", "dev", "lo")
+        with (self.etc / "hosts").open("a") as hosts:
+            hosts.write("192.0.2.1 own.test\n192.0.2.2 far.test\n")
+        failing = self.serve_plain(OK.replace(b"200", b"503"), host="192.0.2.1")
+        for reason, hosts in ("HTTP 503", ["192.0.2.1", "own.test"]), (PASSES, ["192.0.2.2", "far.test", "no.test"]):
+            for host in hosts:
+                moved = f"HTTP/1.1 302 Found\r\nContent-Length: 0\r\nLocation: http://{host}:{failing.port}/\r\n\r\n"
+                self.expect(reason, self.serve_plain(moved.encode()), "http://127.0.0.1", **AS_IN_CONSUL)
+        until(lambda: self.agent.text().count("does not lead to the same machine") == 3, self.agent)
+
     def test_a_filtered_port_does_not_take_the_whole_timeout(self):
-        filtered = self.serve()
+        filtered = self.serve(port=443)
         self.addCleanup(_network.drop)
         _network.drop(f"tcp dport {filtered.port}")
         began = time.monotonic()
@@ -396,12 +418,12 @@ class RedirectsToHttps(CaseWithAgent):
         self.assertLess(time.monotonic() - began, every_s - 1, "no second run has moved forward")
 
     def test_a_redirect_whose_body_outlasts_the_timeout_passes(self):
-        moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % self.serve().port
+        moved = b"HTTP/1.1 301 Moved\r\nLocation: https://127.0.0.1:%d\r\n\r\n" % self.serve(port=443).port
         name = self.register(self.serve_plain(moved).port, "http://127.0.0.1", timeout_s=0.2, every_s=1, **AS_IN_CONSUL)
         until(lambda: self.instance(name)["checks"][0]["status"] == "passing", self.agent)
 
     def test_a_timeout_before_the_request_passes(self):
-        filtered, names = self.serve(), []
+        filtered, names = self.serve(port=443), []
         self.addCleanup(_network.drop)
         _network.drop(f"tcp dport {filtered.port}")
         for server in filtered, self.serve_plain(b""):  # one never connects, and one never ends the handshake
