@@ -22,6 +22,9 @@ enum check_trust { TRUST_OF_CLIENTS, TRUST_OF_STORED, TRUST_OF_SETTINGS };
 /* Validates a list, which may be NULL or null. The result does not depend on the machine; see checks_admit. */
 bool named_checks_validate(json_t *list, enum check_trust trust, struct error *error);
 
+/* The same for one object. */
+bool named_check_validate(json_t *object, enum check_trust trust, struct error *error);
+
 /* For all named checks of an agent. */
 bool named_checks_are_within_limits(size_t count, size_t tls_count, struct error *error);
 

@@ -184,20 +184,26 @@ static void list_own_maintenance(struct listed_checks *list) {
     }
 }
 
+/* `service` is NULL for a check of the whole machine. */
+static void list_running_check(struct listed_checks *list, const struct instance_record *service,
+                               const struct check *check) {
+    const struct check_view view = check_describe(check);
+    list_own_check(list, service,
+                   (struct consul_check){.id = view.id,
+                                         .name = view.name,
+                                         .status = check_status_name(view.state),
+                                         .type = view.type,
+                                         .notes = view.notes,
+                                         .output = view.output,
+                                         .interval_ms = view.every_ms,
+                                         .timeout_ms = view.timeout_ms});
+}
+
 static void list_own_checks(struct listed_checks *list, const struct own_view *own) {
     const struct instance_record *record = &own->record;
     char id[CONSUL_DRAIN_ID_SIZE];
     for (const struct check *check = NULL; (check = checks_next(own->checks, check)) != NULL;) {
-        const struct check_view view = check_describe(check);
-        list_own_check(list, record,
-                       (struct consul_check){.id = view.id,
-                                             .name = view.name,
-                                             .status = check_status_name(view.state),
-                                             .type = view.type,
-                                             .notes = view.notes,
-                                             .output = view.output,
-                                             .interval_ms = view.every_ms,
-                                             .timeout_ms = view.timeout_ms});
+        list_running_check(list, record, check);
     }
     if (record->is_draining) {
         list_own_check(list, record, consul_drain_check(id, record->id, record->drain_reason));
@@ -210,6 +216,10 @@ static bool step_checks(const struct consul_call *call, void *cursor, struct con
     (void)cursor;
     answer_raw(answer, "{");
     list_own_maintenance(&checks);
+    const struct checks *of_machine = by_id_machine_checks(call->consul->services);
+    for (const struct check *check = NULL; (check = checks_next(of_machine, check)) != NULL;) {
+        list_running_check(&checks, NULL, check);
+    }
     while (by_id_next(call->consul->services, NULL, &own)) {
         list_own_checks(&checks, &own);
     }
@@ -227,6 +237,10 @@ static size_t list_own_health(const struct consul_call *call, const struct own_v
     write_own_service(answer, "{\"Service\":", call, own);
     answer_raw(answer, ",\"Checks\":[");
     list_own_maintenance(&checks);
+    const struct check *failure_of_machine = by_id_machine_failure(call->consul->services);
+    if (failure_of_machine != NULL) {
+        list_running_check(&checks, NULL, failure_of_machine);
+    }
     list_own_checks(&checks, own);
     answer_string(answer, "],\"AggregatedStatus\":", aggregates[checks.worst].name);
     answer_raw(answer, "}");

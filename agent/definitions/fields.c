@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <string.h>
 
-enum { EMPTY_DEPTH_MAX = 4 };
+enum { EMPTY_DEPTH_MAX = 4, MISSPELLING_EDITS = 2 };
 
 bool consul_field_name_is(const char *written, const char *name) {
     for (;; written++, name++) {
@@ -162,4 +162,29 @@ json_t *consul_fields_read(json_t *object, const struct consul_field *fields, st
         }
     }
     return result;
+}
+
+static bool is_block_or_blocks(const json_t *value) {
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        if (!json_is_object(json_array_get(value, i))) {
+            return false;
+        }
+    }
+    return json_is_object(value) || json_array_size(value) > 0;
+}
+
+const char *consul_find_misspelt_section(const char *key, const json_t *value) {
+    static const char *const sections[] = {"service", "services", "check", "checks"};
+    char plain[sizeof "services" + MISSPELLING_EDITS + 1] = ""; /* a key that fills it is too long to match */
+    for (size_t length = 0; *key != '\0' && length + 1 < sizeof plain; key++) {
+        if (*key != '_') {
+            plain[length++] = (char)tolower((unsigned char)*key);
+        }
+    }
+    for (size_t i = 0; i < sizeof sections / sizeof *sections; i++) {
+        if (is_block_or_blocks(value) && suggestion_is_within(plain, sections[i], MISSPELLING_EDITS)) {
+            return sections[i];
+        }
+    }
+    return NULL;
 }

@@ -34,4 +34,8 @@ json_t *consul_unwrap_block(json_t *value);
  * refused field, the error's code is the position, from 1, of the first field in the table with that refusal. */
 json_t *consul_fields_read(json_t *object, const struct consul_field *fields, struct error *error);
 
+/* For an unknown key at the top of a file: returns the section of services or checks that it probably stands for, or
+ * NULL. All other keys may be Consul's own settings, of which each release adds some. */
+const char *consul_find_misspelt_section(const char *key, const json_t *value);
+
 #endif

@@ -29,7 +29,8 @@ enum consul_syntax { CONSUL_ONLY_JSON, CONSUL_JSON_OR_HCL };
 
 /* The same for one of several files. Returns an object with the list "services"; the list "checks", for those outside
  * a service, as from consul_translate_check; and the object "skipped", with Consul's other settings. With the trust of
- * the settings, a check of the whole machine is no error, and is null in "checks". */
+ * the settings, a check of the whole machine is no error, and has no "service_id". If selkie cannot run that
+ * check, it is {"problem": TEXT} instead. */
 json_t *consul_translate_sections(const char *text, enum consul_syntax syntax, enum check_trust trust,
                                   struct error *error);
 

@@ -235,6 +235,9 @@ static int apply_difference(const struct own_table *table, const struct own_inst
     }
     set_entry_health(row, scope, &wanted);
     set_entry_tags(row, scope, &tag_buffer, &wanted);
+    if (table->failing_machine_check != NULL) {
+        wanted.health = SELKIE_HEALTH_FAILING;
+    }
     if (has_published_entry(row) && own_table_find_entry(table, own_id(row), &actual)) {
         return change_entry(table, row, &actual, &wanted);
     }

@@ -41,6 +41,10 @@ json_t *by_id_get(struct registry *registry, const char *id);
 /* Returns the running checks of any instance, or NULL. It takes logarithmic time. */
 const struct checks *by_id_checks(struct services *services, const char *id);
 
+/* Return the checks of the whole machine, and the one that makes all instances fail or NULL. */
+const struct checks *by_id_machine_checks(const struct services *services);
+const struct check *by_id_machine_failure(const struct services *services);
+
 /* Returns the ID of the instance that has this check, as a JSON string, or NULL. */
 json_t *by_id_find_check(struct registry *registry, const char *check_id);
 

@@ -1,6 +1,7 @@
 #include "agent/status/own_state.h"
 
 #include "agent/runtime/agent_state.h"
+#include "agent/services/machine_checks.h"
 #include "agent/status/phrases.h"
 #include "base/minmax.h"
 
@@ -125,7 +126,12 @@ static void report_settings(const struct agent *agent, struct findings *findings
                      agent->has_rejected_settings ? "its settings" : "the files in Consul's directory");
     }
     const struct service_settings *services = &agent->options.services;
-    if (services->skipped_count > 0) {
+    const struct check *ignored = machine_checks_find_ignored(&agent->services.machine);
+    if (ignored != NULL) {
+        findings_add(findings, FINDING_DEFINITIONS_SKIPPED, SEVERITY_NOTICE,
+                     "This agent skips the failing check %s of the machine, which has not passed since the start.",
+                     check_describe(ignored).id);
+    } else if (services->skipped_count > 0) {
         findings_add(findings, FINDING_DEFINITIONS_SKIPPED, SEVERITY_NOTICE,
                      "This agent skips %s of Consul's directory, %s %s.",
                      phrase_count(services->skipped_count, "definition").text,

@@ -34,6 +34,11 @@ static unsigned edit_distance(const char *a, const char *b) {
     return costs[height][width];
 }
 
+bool suggestion_is_within(const char *written, const char *name, unsigned edits) {
+    return strlen(written) <= NAME_LENGTH_MAX && strlen(name) <= NAME_LENGTH_MAX &&
+           edit_distance(written, name) <= edits * EDIT_COST;
+}
+
 struct suggestion suggestion_for(const char *written) {
     const unsigned most_edits = 1 + (unsigned)strlen(written) / 4;
     return (struct suggestion){.written = written, .distance = most_edits * EDIT_COST};

@@ -14,6 +14,9 @@ struct suggestion {
 struct suggestion suggestion_for(const char *written);
 void suggestion_add(struct suggestion *suggestion, const char *name);
 
+/* Returns true if so many edits turn one name into the other. Each adds, removes or replaces a letter, or swaps two. */
+bool suggestion_is_within(const char *written, const char *name, unsigned edits);
+
 /* Appends ": did you mean --crash?" to an error such as `unknown flag "--crsh"`. `dashes` is printed before the name.
  * If no name is close, appends `otherwise` instead. Always returns false. */
 bool suggestion_complete(const struct suggestion *suggestion, const char *dashes, const char *otherwise,

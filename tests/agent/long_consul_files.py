@@ -374,8 +374,49 @@ class Files(_consul_api.Case):
         until(lambda: instances(self.agent) == {"new": "passing"}, self.agent)
         self.assertNotIn(SECRET, self.agent.text())
 
-    def test_a_check_of_the_whole_machine_is_skipped_with_a_warning(self):
-        machine = [script("exit 2", name="disk"), {"name": "ntp", "udp": "127.0.0.1:1", "service_id": ""}]
+    def test_a_check_of_the_whole_machine_applies_to_all_instances_once_it_has_passed(self):
+        def expect(state):
+            until(lambda: instances(self.agent) == dict.fromkeys(("web", "named", "plain:81"), state), self.agent)
+            for name in "web", "named":
+                self.assertEqual(len(ask(self.agent, f"health/service/{name}?passing").json), state == "passing")
+            self.assertEqual(ask(self.agent, "agent/health/service/id/web").status, 200 if state == "passing" else 503)
+
+        space = self.directory / ".space"
+        checks = [script(f"test -e {space} || exit 2", name="disk"), {"name": "beat", "ttl": "1s", "status": "passing"}]
+        self.write("all.json", {**service("web"), "checks": checks})
+        self.start_with_files("--service", "plain:81")
+        self.put(self.agent, "agent/service/register", {"Name": "named", "Address": "db.test", "Port": 82})
+        self.agent.until_prints("failing check disk of the machine", "status")
+        until(lambda: self.statuses() == {"disk": "critical", "beat": "critical"}, self.agent)
+        expect("passing")  # neither check has passed: an initial status is no result
+        space.touch()
+        until(lambda: self.statuses()["disk"] == "passing", self.agent)
+        space.unlink()
+        expect("failing")
+        self.assertIn("/bin/sh: exit code 2", self.agent.run("services")[1])
+        self.put(self.agent, "agent/reload")  # the check has still passed in this run
+        expect("failing")
+        space.touch()
+        expect("passing")
+        self.put(self.agent, "agent/check/pass/beat")
+        expect("failing")  # when the TTL expires
+        self.write("all.json", service("web"))
+        self.put(self.agent, "agent/reload")
+        expect("passing")
+
+    def test_a_misspelt_block_is_an_error_but_an_unknown_setting_is_not(self):
+        def validate(text):
+            self.write("web.hcl", text)
+            return _selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)
+
+        for text in 'servce { name = "a" }', 'Sevrices = [{ name = "a" }]', "chk {}", 'checkers { name = "a" }':
+            self.assertRegex(validate(text)[2], r"web\.hcl: unknown block .* did you mean (service|check)")
+        for text in "server = true", "servce = 1", 'checker = ["a"]', "cache { a = 1 }", "service_mesh { a = 1 }":
+            self.assertEqual(validate(text)[0], 0, text)
+
+    def test_a_check_of_the_whole_machine_that_cannot_run_is_skipped_with_a_warning(self):
+        machine = [{"name": "login", "http": f"http://a:{SECRET}@localhost/"}, {"name": "own", **TTL}]
+        machine += [{"name": "empty"}, {"name": "ntp", "udp": "127.0.0.1:1", "service_id": ""}]
         machine.append({**script("exit 0", name="container"), "docker_container_id": "a"})
         self.write("web.json", {**service("web"), "checks": [*machine, {"name": "own", "service_id": "web", **TTL}]})
         self.start_with_files()
@@ -383,12 +424,13 @@ class Files(_consul_api.Case):
         self.assertRegex(self.agent.text(), r"warning .*/web\.json: check 1 is skipped")
         self.write("db.json", service("db"))
         status, answer = request(self.agent, "POST", "reload", {})
-        self.assertEqual((status, len(answer["warnings"]), set(instances(self.agent))), (200, 3, {"web", "db"}))
+        self.assertEqual((status, len(answer["warnings"]), set(instances(self.agent))), (200, 5, {"web", "db"}))
+        self.assertNotIn(SECRET, self.agent.text())
         self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 0)
 
         # Nothing would keep reminding the operator of a check that a registration has dropped.
         self.write("db.json", {**service("other"), "check": {"name": "memory", **TTL}})
-        self.assertIn("no checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
+        self.assertIn("checks of a whole machine", self.agent.run("register", self.directory / "db.json")[2])
 
     def test_skipped_settings_get_a_warning_only_if_they_steer_clients(self):
         watch = {"type": "service", "service": "db", "args": ["repoint", SECRET]}
