@@ -34,6 +34,15 @@ void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t po
     }
 }
 
+void hosts_shuffle(struct hosts *hosts) {
+    for (uint32_t count = hosts->count; count > 1; count--) {
+        const uint32_t chosen = random_below(&hosts->random, count);
+        const struct host last = hosts->list[count - 1];
+        hosts->list[count - 1] = hosts->list[chosen];
+        hosts->list[chosen] = last;
+    }
+}
+
 static void read_host(struct hosts *hosts, const char *word, size_t length) {
     char text[HOST_SIZE + sizeof "[]:65535"] = "";
     if (length >= sizeof text) {

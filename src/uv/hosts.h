@@ -1,5 +1,5 @@
 /* A list of seed hosts from DNS or from a program's output. Beyond HOSTS_MAX, the list keeps a random sample (reservoir
- * sampling). Each member then contacts different hosts, so the cluster forms with few packets. */
+ * sampling). */
 #ifndef SELKIE_UV_HOSTS_H
 #define SELKIE_UV_HOSTS_H
 
@@ -8,13 +8,14 @@
 
 #include "base/random.h"
 
-enum { HOSTS_MAX = 32, HOST_SIZE = 256 };
+enum { HOSTS_MAX = 1024, HOST_SIZE = 256 };
 
 struct host {
     char name[HOST_SIZE]; /* a host name or an IP address */
     uint16_t port;        /* 0 if not given */
 };
 
+/* It is too large for the stack of a resolver thread. */
 struct hosts {
     struct host list[HOSTS_MAX];
     uint32_t count;
@@ -26,6 +27,9 @@ void hosts_init(struct hosts *hosts);
 
 /* Adds a host. Ignores a name that is too long. */
 void hosts_add(struct hosts *hosts, const char *name, size_t length, uint16_t port);
+
+/* Puts the hosts into a random order. */
+void hosts_shuffle(struct hosts *hosts);
 
 /* Parses and adds hosts of the form `host`, `host:port` or `[IPv6]:port`, separated by white space or commas, or given
  * as a JSON array. # starts a comment that runs to the end of the line. */

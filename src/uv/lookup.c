@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "base/list.h"
+#include "base/minmax.h"
 #include "platform/threads.h"
 #include "uv/address.h"
 #include "uv/background.h"
@@ -17,7 +18,12 @@
 
 #define SRV "srv:"
 
-enum { ADDRESSES_MAX = 128 /* more than a node contacts */, REASON_SIZE = 400 };
+/* Of a long list, each member resolves a different sample, so the cluster forms with few queries and packets. If the
+ * first sample has no member, a lookup in the first seconds is *thorough*: it resolves as many hosts as it has time
+ * for, and the node asks them in turns. */
+enum { SAMPLE_HOSTS = 32, THOROUGH_AFTER_MS = 1000, THOROUGH_UNTIL_MS = 30000, THOROUGH_LIMIT_MS = 2000 };
+
+enum { ADDRESSES_MAX = 1024, JOINED_ADDRESSES_MAX = 128 /* more than a node contacts */, REASON_SIZE = 400 };
 
 struct lookup {
     struct lookups *lookups;
@@ -28,6 +34,7 @@ struct lookup {
     size_t count;
     const char *error; /* why no address was found */
     char reason[REASON_SIZE];
+    bool is_thorough;
     bool is_list; /* `hosts` is a program's output, so errors must name the host */
     char hosts[]; /* input for hosts_read, or srv:NAME */
 };
@@ -38,6 +45,7 @@ struct lookups {
     unsigned references;
     struct selkie_uv_inner *inner; /* NULL once the handle is closing */
     struct list done;
+    uint64_t opened_us;
 };
 
 /* Drops a reference. The caller holds the lock, and this function releases it. */
@@ -97,20 +105,36 @@ static void drop_unroutable(struct lookup *lookup) {
     lookup->count = kept > 0 ? kept : lookup->count;
 }
 
-static void resolve_all(struct lookup *lookup) {
-    struct hosts hosts;
-    hosts_init(&hosts);
-    if (strncmp(lookup->hosts, SRV, strlen(SRV)) == 0) {
-        lookup->error = srv_look_up(&hosts, lookup->hosts + strlen(SRV));
-    } else {
-        hosts_read(&hosts, lookup->hosts);
+static void resolve_hosts(struct lookup *lookup, struct hosts *hosts) {
+    const uint64_t end_us = selkie_clock_us() + SELKIE_MS(THOROUGH_LIMIT_MS);
+    if (hosts->count > SAMPLE_HOSTS) {
+        hosts_shuffle(hosts);
     }
-    if (hosts.count == 0 && lookup->error == NULL) {
+    for (uint32_t i = 0; i < hosts->count && lookup->count < ADDRESSES_MAX; i++) {
+        if (i >= SAMPLE_HOSTS && (!lookup->is_thorough || selkie_clock_us() >= end_us)) {
+            return;
+        }
+        resolve_host(lookup, &hosts->list[i]);
+    }
+}
+
+static void resolve_all(struct lookup *lookup) {
+    struct hosts *hosts = malloc(sizeof *hosts);
+    if (hosts == NULL) {
+        lookup->error = "no memory for the hosts";
+        return;
+    }
+    hosts_init(hosts);
+    if (strncmp(lookup->hosts, SRV, strlen(SRV)) == 0) {
+        lookup->error = srv_look_up(hosts, lookup->hosts + strlen(SRV));
+    } else {
+        hosts_read(hosts, lookup->hosts);
+    }
+    if (hosts->count == 0 && lookup->error == NULL) {
         lookup->error = "no host is named";
     }
-    for (uint32_t i = 0; i < hosts.count; i++) {
-        resolve_host(lookup, &hosts.list[i]);
-    }
+    resolve_hosts(lookup, hosts);
+    free(hosts);
     drop_unroutable(lookup);
 }
 
@@ -131,6 +155,27 @@ static void *run_resolver(void *argument) {
 
 /* ---- On the loop thread ---- */
 
+/* Returns true if no seed has led to a member, and one has been silent for at least this long. */
+static bool are_seeds_silent(const selkie_node *node, uint64_t duration_us) {
+    struct selkie_node_seed seed;
+    bool is_any_silent = false;
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_seed(node, &cursor, &seed);) {
+        if (seed.is_member) {
+            return false;
+        }
+        if (seed.silent_for_us >= duration_us) {
+            is_any_silent = true;
+        }
+    }
+    return is_any_silent;
+}
+
+static bool needs_thorough_lookup(const struct selkie_uv_inner *inner) {
+    const selkie_node *node = inner->handle->node;
+    const bool has_just_started = selkie_clock_us() - inner->lookups->opened_us < SELKIE_MS(THOROUGH_UNTIL_MS);
+    return has_just_started && node != NULL && are_seeds_silent(node, SELKIE_MS(THOROUGH_AFTER_MS));
+}
+
 static void on_found(uv_async_t *async) {
     struct selkie_uv_inner *inner = async->data;
     struct list done = {0};
@@ -140,7 +185,8 @@ static void on_found(uv_async_t *async) {
     LIST_EACH_SAFE (lookup, &done, struct lookup, link) {
         selkie_node *node = inner->handle->node; /* NULL after a start that has failed, and after closing */
         if (node != NULL && lookup->count > 0) {
-            selkie_node_resolved(node, lookup->number, lookup->addresses, lookup->count);
+            const size_t count_max = are_seeds_silent(node, 0) ? ADDRESSES_MAX : JOINED_ADDRESSES_MAX;
+            selkie_node_resolved(node, lookup->number, lookup->addresses, min_size(lookup->count, count_max));
         } else if (node != NULL) {
             selkie_node_resolve_failed(node, lookup->number, lookup->error);
         }
@@ -165,6 +211,7 @@ int lookups_open(struct selkie_uv_inner *inner) {
     inner->found.data = inner;
     pthread_mutex_init(&lookups->lock, NULL);
     lookups->references = 1;
+    lookups->opened_us = selkie_clock_us();
     lookups->inner = inner;
     inner->lookups = lookups;
     return 0;
@@ -185,6 +232,7 @@ void lookup_start(struct selkie_uv_inner *inner, uint32_t number, const char *ho
     struct lookup *lookup = malloc(sizeof *lookup + size);
     if (lookup != NULL) {
         *lookup = (struct lookup){.lookups = inner->lookups, .number = number, .is_list = is_list};
+        lookup->is_thorough = needs_thorough_lookup(inner);
         lookup->family = inner->family == AF_INET ? AF_INET : AF_UNSPEC;
         memcpy(lookup->hosts, hosts, size);
         pthread_mutex_lock(&inner->lookups->lock);

@@ -38,6 +38,16 @@ class SeedCommands(unittest.TestCase):
         self.assertIn("exec:cat: found 127.0.0.1:", agent.text())
         self.assertIn("exec:cat ...: ", agent.run("info")[1])
 
+    def test_each_newcomer_finds_the_only_member_of_a_long_list(self):
+        """Random samples of 32 would take each of them longer than 15 s with a chance of one in two."""
+        silent = [self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) for _ in range(200)]
+        for one in silent:
+            one.bind(("127.0.0.1", 0))
+        self.hosts.write_text(" ".join([self.first.address, *(f"127.0.0.1:{one.getsockname()[1]}" for one in silent)]))
+        for _ in range(6):
+            self.start("--join", f"exec:cat {self.hosts}")
+        self.assertEqual(self.first.run("wait", "--members", "7", "--timeout", "15s")[0], 0)
+
     def test_it_runs_again_until_it_works(self):
         agent = self.start("--join", f"exec:cat {self.hosts}")
         until(lambda: "No such file" in (self.seed(agent)["error"] or ""), agent)

@@ -57,7 +57,7 @@ struct network {
     unsigned partition; /* members from this number on are cut off from those before; 0: none */
     struct name {
         const char *name;
-        struct selkie_inet addresses[128];
+        struct selkie_inet addresses[512];
         size_t count;
         const char *complaint; /* the resolver's error */
     } names[NETWORK_NAMES];    /* the names that resolve */

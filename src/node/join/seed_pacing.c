@@ -5,11 +5,13 @@
 #define PAUSE_PER_TARGET_US SELKIE_MS(100)
 #define PAUSE_MAX_US SELKIE_S(4) /* ARP has given up by then */
 
+#define SWEEP_PAUSE_US SELKIE_MS(800) /* so the requests of four steps wait for ARP at a time */
+
 #define LOOKUP_PAUSE_MAX_US SELKIE_S(15 * 60)
 #define URGENT_LOOKUP_PAUSE_MAX_US SELKIE_S(30) /* a seed counts as no member until a lookup drops its lost targets */
 
 /* The default send buffer of Linux holds 160 Hellos, but only 90 if the certificate is large. */
-enum { UNPACED_MAX = 6, SMALL_CERTIFICATE_MAX = 350, LARGE_HELLOS_MAX = 64 };
+enum { UNPACED_MAX = 6, SMALL_CERTIFICATE_MAX = 350, LARGE_HELLOS_MAX = 64, SWEEP_STEP = 32 };
 
 _Static_assert(LARGE_HELLOS_MAX >= SELKIE_NODE_SEEDS_MAX, "each seed has a share");
 
@@ -46,4 +48,21 @@ uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed) {
         }
     }
     return budget;
+}
+
+/* A sweep fills the send buffer as much as a full table of targets would. So it slows down by the part that other seeds
+ * have, and with a second port, which doubles its datagrams. */
+struct sweep_pace seed_pacing_sweep(const selkie_node *node, uint32_t seed, uint32_t available) {
+    const struct seeds *seeds = &node->seeds;
+    if (seed_pacing_budget(node, seed) != UINT32_MAX) {
+        return (struct sweep_pace){LARGE_HELLOS_MAX / seeds->count, PAUSE_MAX_US};
+    }
+    uint64_t pause_us = 0;
+    for (uint32_t i = 0; i < seeds->count; i++) {
+        if (seeds->list[i].sweep.list != NULL) {
+            pause_us += seeds->list[i].second_port != 0 ? 2 * SWEEP_PAUSE_US : SWEEP_PAUSE_US;
+        }
+    }
+    pause_us = pause_us * SEED_TARGETS_MAX / max_u32(available, 1);
+    return (struct sweep_pace){SWEEP_STEP, min_u64(pause_us, PAUSE_MAX_US)};
 }

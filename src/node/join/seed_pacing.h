@@ -18,4 +18,13 @@ uint64_t seed_pacing_lookup_pause(const selkie_node *node, const struct target_s
 /* Returns how many targets of the seed with this index may be asked now. */
 uint32_t seed_pacing_budget(const selkie_node *node, uint32_t seed);
 
+/* How many addresses a step of a sweep asks, and how long the next step waits. */
+struct sweep_pace {
+    uint32_t count;
+    uint64_t pause_us;
+};
+
+/* `available` is the number of targets that the other seeds leave to the seed with this index. */
+struct sweep_pace seed_pacing_sweep(const selkie_node *node, uint32_t seed, uint32_t available);
+
 #endif

@@ -25,3 +25,11 @@ void seed_ports_note_own(const selkie_node *node, struct target *target) {
         target->member = *node_self(node);
     }
 }
+
+struct selkie_inet seed_ports_complete(const struct seed *seed, const struct selkie_inet *found) {
+    struct selkie_inet address = *found;
+    if (!seed->is_source || selkie_inet_port(found) == 0) {
+        selkie_inet_set_port(&address, seed->port);
+    }
+    return address;
+}

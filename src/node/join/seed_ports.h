@@ -13,4 +13,8 @@ void seed_ports_ask(selkie_node *node, const struct target *target);
  * first port is then only asked in the occasional recheck of a seed that leads to this node. */
 void seed_ports_note_own(const selkie_node *node, struct target *target);
 
+/* Returns a resolved address with the seed's port. Only a source (`srv:` or `find:`) can resolve to an address with its
+ * own port, which is then kept. */
+struct selkie_inet seed_ports_complete(const struct seed *seed, const struct selkie_inet *found);
+
 #endif

@@ -51,7 +51,7 @@ static void name_dead_addresses(unsigned count, unsigned subnet) {
     char text[SELKIE_INET_TEXT_SIZE];
     network.names[0] = (struct name){.name = "peers", .count = count + 1};
     for (unsigned i = 0; i < count; i++) {
-        snprintf(text, sizeof text, "10.0.%u.%u:7946", subnet, 1 + i);
+        snprintf(text, sizeof text, "10.0.%u.%u:7946", subnet + i / 250, 1 + i % 250);
         network.names[0].addresses[i] = network_address(text);
     }
     network.names[0].addresses[count] = network.members[0].address;
@@ -73,14 +73,65 @@ NETWORK_TEST(dead_addresses_neither_fill_the_socket_nor_delay_the_join) {
     }
 }
 
-/* Rules: P31.54 */
-NETWORK_TEST(fewer_hellos_wait_if_the_certificate_is_large) {
+static uint64_t count_silence_reports(unsigned member) {
+    struct selkie_node_stats stats;
+    selkie_node_get_stats(node_of(member), &stats);
+    return stats.seeds_silent;
+}
+
+static void init_with_large_certificate(void) {
     char rights[400] = "owner";
     for (unsigned i = 0; i < 14; i++) {
         snprintf(rights + strlen(rights), sizeof rights - strlen(rights), ",service:some-long-name-%u", i);
     }
     signers_init(2, 1, false);
     signers_issue(1, 0, rights);
+}
+
+/* Rules: P31.72 */
+NETWORK_TEST(the_only_member_of_a_long_list_is_found_within_15_seconds) {
+    for (unsigned seed = 0; seed < 12; seed++) {
+        seed % 2 == 0 ? network_init(&network, 2, seed) : signers_init(2, seed, false);
+        name_dead_addresses(500, 9);
+        watch(1);
+        network_start(&network, 0, "");
+        network_start(&network, 1, "peers");
+        assert_true(network_until_agreed(&network, SELKIE_S(14)) <= SELKIE_S(14));
+        expect_space_in_the_socket();
+        fixture_free(state);
+    }
+}
+
+/* Rules: P31.72 */
+NETWORK_TEST(long_lists_without_a_member_share_the_socket_and_are_logged) {
+    network_init(&network, 2, 1);
+    name_dead_addresses(500, 9);
+    network.names[1] = network.names[0];
+    network.names[1].name = "others";
+    watch(1);
+    network_start(&network, 1, "peers,others,10.0.8.1,10.0.8.2");
+    network_run(&network, SELKIE_S(60));
+    expect_space_in_the_socket();
+    assert_int_equal(selkie_node_join(node_of(1), "peers"), 0);
+    const uint64_t reports = count_silence_reports(1);
+    network_run(&network, SELKIE_S(30));
+    assert_true(count_silence_reports(1) > reports);
+}
+
+/* Rules: P31.72 */
+NETWORK_TEST(a_long_list_takes_longer_if_the_certificate_is_large) {
+    init_with_large_certificate();
+    name_dead_addresses(500, 9);
+    watch(1);
+    network_start(&network, 0, "");
+    network_start(&network, 1, "peers");
+    assert_true(network_until_agreed(&network, SELKIE_S(45)) <= SELKIE_S(45));
+    assert_in_range(arp.most_waiting, 1, 64);
+}
+
+/* Rules: P31.54 */
+NETWORK_TEST(fewer_hellos_wait_if_the_certificate_is_large) {
+    init_with_large_certificate();
     name_dead_addresses(DEAD, 9);
     watch(1);
     network_start(&network, 0, "");
