@@ -293,11 +293,14 @@ unsigned http_message_refusal(const struct http_message *message, char reason[HT
         reason[strcspn(reason, "\"\\\r\n")] = '\0'; /* the text is the library's, and goes into JSON as it is */
         return message->refusal;
     }
+    if (message->refusal == 413) {
+        snprintf(reason, HTTP_REASON_SIZE, "the body is too large: the limit is %zu bytes", message->body_max);
+        return message->refusal;
+    }
     static const struct {
         unsigned status;
         const char *reason;
-    } refusals[] = {{413, "the body is too large"},
-                    {414, "the path is too long"},
+    } refusals[] = {{414, "the path is too long"},
                     {431, "the request headers are too large"},
                     {501, "unknown HTTP method"},
                     {503, "out of memory: try again later"}};

@@ -50,8 +50,10 @@ static bool add(const struct agent_context *context, char *list, const char *see
     }
     while (!has_capacity(list, length)) {
         if (!drop_member(context, list, false) && !drop_member(context, list, true)) {
-            return error_set(error, "too many seeds: the agent is still trying to join %u others",
-                             address_text_count(list));
+            return error_set(error,
+                             "too many seeds: the agent is still trying to join %u others, and the limit is %u, with "
+                             "%d characters in total",
+                             address_text_count(list), SELKIE_NODE_SEEDS_MAX, SEEDS_SIZE - 1);
         }
     }
     return seed_list_append(list, seed, length);
@@ -61,6 +63,10 @@ bool seed_list_add(const struct agent_context *context, char list[SEEDS_SIZE], c
     const char *seed;
     size_t length;
     bool good = true;
+    if (address_text_count(seeds) > SELKIE_NODE_SEEDS_MAX) {
+        return error_set(error, "too many seeds: there are %u, and the limit is %u", address_text_count(seeds),
+                         SELKIE_NODE_SEEDS_MAX);
+    }
     while (good && (seed = address_text_next(&seeds, &length)) != NULL) {
         good = add(context, list, seed, length, error);
     }
