@@ -238,6 +238,13 @@ class Snapshots(Case):
     def test_version_0_14_1_alone(self):
         self.open_snapshot("tagged.snapshot", "127.0.0.1:7947", KEYED)
 
+    @reads("0.15", "pair.snapshot")
+    def test_version_0_15_has_the_peak_of_voters(self):
+        """Its writer and web-2 had run together as voters of the election db, with the quorum 1. Both were killed."""
+        members = {"web-2": ("127.0.0.1:7948", "failed", {})}
+        self.open_snapshot("pair.snapshot", "127.0.0.1:7947", "", ["127.0.0.1:7948"], members, election="db")
+        self.assertEqual(pick(self.api("leader?election=db"), "leader peak_voters votes_needed"), (None, 2, 2))
+
 
 if __name__ == "__main__":
     _network.main()

@@ -43,9 +43,8 @@ static uint64_t time_since_first_seen(const selkie_node *node, const struct selk
     return history != NULL ? node->now - history->known_since : NEVER;
 }
 
-/* Returns false while an active member's data has not arrived, because that member may be the leader. We wait at most
- * DATA_WAIT_US for each member. */
-static bool has_all_member_data(const selkie_node *node) {
+/* We wait at most DATA_WAIT_US for each member. */
+bool turn_has_all_member_data(const selkie_node *node) {
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
@@ -63,7 +62,7 @@ static bool knows_cluster(const selkie_node *node, const struct turn *turn) {
         return node->now - turn->seed_wait_began >=
                (selkie_node_census(node, NULL).has_other_seed ? SEED_WAIT_US : JOIN_GRACE_US);
     }
-    return node->now - node->leader.joined_at >= JOIN_GRACE_US && has_all_member_data(node);
+    return node->now - node->leader.joined_at >= JOIN_GRACE_US && turn_has_all_member_data(node);
 }
 
 /* ---- The order (P36.32) ---- */

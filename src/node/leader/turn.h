@@ -45,6 +45,9 @@ void turn_note_successor(selkie_node *node, struct election *election, const str
 /* Returns true while this node lets another member go first, as the successor. */
 bool turn_is_yielding(const selkie_node *node, const struct election *election);
 
+/* Returns false while the data of a new or restarted member is awaited. That member may be a voter, or the leader. */
+bool turn_has_all_member_data(const selkie_node *node);
+
 /* Notes that there is a vacancy, and returns whether this node has waited long enough to start a campaign. */
 bool turn_has_come(selkie_node *node, struct election *election);
 
