@@ -10,8 +10,8 @@
 #define HANDOVER_LATENCY_MAX_US SELKIE_MS(40)
 
 static struct leadership from_election(const struct selkie_node_election *election) {
-    return (struct leadership){election->term, election->leader, election->is_self, election->must_stop,
-                               election->lease_us};
+    return (struct leadership){election->term,      election->leader,   election->is_self,
+                               election->must_stop, election->lease_us, election->peak_voters};
 }
 
 /* Returns the leader that a process would name now. */
@@ -121,10 +121,27 @@ static void check_eligible(struct process *process, unsigned election, const str
     }
 }
 
+/* An intruder is one more voter. */
+static void check_peak(struct process *process, unsigned election, const struct leadership *leader) {
+    const struct plan *plan = process->world->plan;
+    if (elections_have_majority_quorum(plan, election) && !plan->credentials.is_on) {
+        count_check(process->world, LEADER_PEAK);
+        if (leader->peak_voters != 0) {
+            violate(process->world, LEADER_PEAK, NO_SUBJECTS, "[%s] %s has counted %" PRIu32 " voters",
+                    elections_name(election), process->name, leader->peak_voters);
+        }
+    }
+}
+
+static bool is_exclusive(const struct world *world, unsigned election) {
+    return elections_have_majority_quorum(world->plan, election) ||
+           (election == PLAIN && world->leaders.have_run_together);
+}
+
 static void check_leadership(struct process *process, unsigned election, const struct leadership *leader) {
     struct election_view *view = &process->leader.of[election];
     uint64_t term = leader->is_self ? leader->term : 0;
-    if (term != 0 && elections_have_majority_quorum(process->world->plan, election)) {
+    if (term != 0 && is_exclusive(process->world, election)) {
         if (follow_lease(process, election, leader)) {
             check_lease(process, election);
             check_work(process, election);
@@ -135,6 +152,7 @@ static void check_leadership(struct process *process, unsigned election, const s
     }
     view->leading_term = term;
     check_eligible(process, election, leader);
+    check_peak(process, election, leader);
 }
 
 /* ---- Notifications ---- */

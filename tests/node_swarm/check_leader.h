@@ -5,6 +5,7 @@
  *   leader-terms         With a majority quorum, each leadership has a higher term than all before it, as long as all
  *                        snapshots or all wall clocks were right. A leader may regain its term if nobody led since.
  *   leader-work          With a majority quorum, no process leads while the work of another still runs (elections.h).
+ *   leader-peak          With a majority quorum and without intruders, no process ever has a peak of voters.
  *   leader-eligible      A process that its program has hindered leads only while it is told to stop.
  *   leader-notified      host.election reports every change of the leader, and nothing else.
  *   leader-elected       After the faults, if a quorum is left, exactly one process leads, and all know it and its term.
@@ -23,6 +24,7 @@ struct leadership {
     struct selkie_inet address;
     bool is_self, must_stop;
     uint64_t lease_us;
+    uint32_t peak_voters;
 };
 
 /* What one process knows. */
@@ -44,7 +46,8 @@ struct leader_history {
     } of[ELECTIONS_MAX];
     const struct process *latest; /* in any election */
     bool snapshot_was_wrong, wall_clock_was_wrong;
-    struct draw draw; /* of elections.c */
+    bool have_run_together; /* the voters of the plain election: leader-lease and leader-work need no majority quorum */
+    struct draw draw;       /* of elections.c */
 };
 
 void leader_on_election(struct process *process, unsigned election, const struct selkie_node_election *given);
