@@ -5,7 +5,10 @@ import signal
 import unittest
 
 import _agents
+import _dns
+import _loopback
 import _manual
+import _selkie
 from _agents import until
 
 # `runs` lists what all members do, in order. The files `fail-NAME`, `hang-NAME`, `slow-NAME` and
@@ -136,6 +139,41 @@ class Names(Case):
         self.refused(first, ["db", "--transfer", "m2"], "m2 is not a live candidate: it does not vote, ")
         self.refused(second, ["db", "--transfer", "m9"], 'there is no live member "m9"')
         self.refused(second, ["db", "--all"], "use only one of", status=2)
+
+
+class Roles(Case):
+    ROLES = [f"service db:5432 id=db-{role} tag={role} check-ttl=1h" for role in ("replica", "primary")]
+
+    def set_role(self, member, role, other):
+        self.assertEqual(member.run("report", f"db-{other}", "failing")[0], 0)
+        self.assertEqual(member.run("report", f"db-{role}", "passing")[0], 0)
+
+    def test_a_voter_leads_only_while_its_server_has_the_role(self):
+        line = _manual.block("docs/leader.md", "election vacuum").strip()
+        dns = _loopback.free_address()
+        member = self.start("m1", line, *self.ROLES, on="leader:vacuum")
+        witness = self.start("w", "election vacuum quorum=2 witness", f"dns {dns}")
+        self.set_role(member, "replica", "primary")
+        member.until_prints("passing.*db-replica", "services")
+        self.assertEqual(self.election(member, "vacuum")["state"], "unhealthy")
+        self.set_role(member, "primary", "replica")
+        self.wait_for("m1 vacuum start")
+        until(lambda: _dns.ask(dns, "vacuum.leader.selkie", _dns.SRV) == ("NOERROR", 1), witness)
+        self.set_role(member, "replica", "primary")
+        self.wait_for("m1 vacuum stop")
+        self.assertNotIn("must match exactly one", member.text())
+
+    def test_a_service_that_names_no_single_role_is_reported(self):
+        for service, more, code, text in (
+            ("db", [], 2, "service=TAG.NAME"),
+            ("primary.db", ["service db:5433"], 2, "the same address and port"),
+            (".db", [], 2, "not the name of a tag"),
+            ("primry.db", [], 0, "no service primry.db"),
+        ):
+            path = self.configure("m1", f"election db quorum=2 service={service}", *self.ROLES, *more)
+            result = _selkie.run("validate", "--bind", "127.0.0.1", "--config", path)
+            self.assertEqual(result[0], code, result)
+            self.assertIn(text, result[2])
 
 
 class Handover(Case):

@@ -119,7 +119,7 @@ ELECTION_TEST(an_election_is_listed_while_it_has_voters) {
 }
 
 ELECTION_TEST(invalid_calls_are_refused) {
-    static const char *const invalid[] = {"a.b", "a b", "*", LONGEST_NAME "x"};
+    static const char *const invalid[] = {"a.b.c", "a b", "*", LONGEST_NAME "x"};
     named_form(1, 4);
     selkie_node *node = election_node(0);
     for (unsigned i = 0; i < 4; i++) {
@@ -399,6 +399,30 @@ ELECTION_TEST(a_candidate_needs_exactly_one_healthy_instance) {
     assert_int_equal(named_wait("db", 0, SELKIE_S(2)), 0);
     set_instance(0, 6380, SELKIE_HEALTH_PASSING);
     assert_candidacy(0, "several-instances");
+}
+
+static void set_role(unsigned member, const char *tags) {
+    struct selkie_node_instance instance = {.struct_size = sizeof instance, .service = "redis", .tags = tags};
+    selkie_inet_set_port(&instance.address, 6379);
+    assert_int_equal(selkie_node_set_instance(election_node(member), &instance), 0);
+}
+
+/* Rules: P36.31 */
+ELECTION_TEST(a_candidate_needs_the_role_that_its_service_names) {
+    static const char *const invalid[] = {".redis", "primary.", "a b.redis", LONGEST_NAME "x.redis"};
+    named_form(4, 9);
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 2, .service = invalid[i]), SELKIE_NODE_E_INVALID);
+    }
+    join_by_priority("db", "Primary.redis");
+    set_role(0, "replica");
+    assert_candidacy(0, "failing");
+    set_role(0, "v2,primary");
+    assert_candidacy(0, "candidate");
+    /* Readers of version 0.14 would refuse an entry with the tag. */
+    assert_string_equal(named_at(OBSERVER, "db").service, "redis");
+    set_role(0, "replica");
+    assert_candidacy(0, "failing");
 }
 
 static void assert_backoff_after_failure(uint64_t expected_us) {
