@@ -51,7 +51,7 @@ static void stop_work(void) {
 /* example: election */
 static void on_election(void *ctx, const struct selkie_node_election *election) { /* host.election */
     const selkie_uv *member = ctx;
-    if (strcmp(election->name, "db") != 0)
+    if (strcmp(election->name, "scheduler") != 0)
         return;
     if (election->is_self && !election->must_stop)
         start_work(member->node, election->term);
@@ -60,7 +60,8 @@ static void on_election(void *ctx, const struct selkie_node_election *election) 
 }
 
 static int join_election(selkie_node *node) {
-    const struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "db", .quorum = 2};
+    const struct selkie_node_election_options options = {
+        .struct_size = sizeof options, .name = "scheduler", .quorum = 2};
     return selkie_node_join_election(node, &options);
 }
 /* end: election */

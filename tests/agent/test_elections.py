@@ -68,7 +68,7 @@ class Case(unittest.TestCase):
 
 class Witness(Case):
     def test_a_witness_gives_its_vote_and_never_leads(self):
-        line = _manual.block("docs/leader.md", "election db quorum=2 witness").strip()
+        line = _manual.block("docs/leader.md", "election scheduler quorum=2 witness").strip().replace("scheduler", "db")
         witness = self.start("w", line)
         first = self.start("m1", "election db quorum=2")
         self.wait_for("m1 db start")

@@ -49,14 +49,14 @@ def use_supervisor(machine):
 
 def use_handler(machine):
     machine.write("/etc/systemd/system/scheduler.service", "[Service]\nExecStart=/usr/local/bin/scheduler\n")
-    settings = _manual.block("docs/leader.md", "election db") + _manual.block("docs/leader.md", "on leader:db")
-    machine.write("/etc/selkie/conf.d/db.conf", f"service db:5432\n{settings}")
+    settings = _manual.block("docs/leader.md", "election scheduler") + _manual.block("docs/leader.md", "on leader:")
+    machine.write("/etc/selkie/conf.d/web.conf", f"service web:8080\n{settings}")
     machine.install(
         _manual.file("docs/leader.md", "/etc/selkie/scheduler"),
         _manual.file("docs/leader.md", "/etc/polkit-1/rules.d/scheduler.rules"),
     )
     machine.succeed("systemctl reload selkie")
-    return "db"
+    return "scheduler"
 
 
 class Voters:
