@@ -15,4 +15,7 @@ if(SELKIE_BUILD_AGENT)
     selkie_reach(selkie_program agent)
     target_link_libraries(selkie_program PRIVATE selkie_commands)
     target_compile_definitions(selkie_program PRIVATE SELKIE_AGENT)
+    if(NOT APPLE) # Lazy binding saves the registers on the stack, where a key in them would stay for a core dump.
+        target_link_options(selkie_program PRIVATE LINKER:-z,now)
+    endif()
 endif()

@@ -100,6 +100,7 @@ class LockedMemory(CertifiedCase):
         self.succeed(agent.run("reload"))
         self.assert_protected(agent, key)
 
+    @unittest.skipIf(_selkie.PORTABLE, "only Linux can disable the core dumps of a single process")
     def test_a_rotation_disables_core_dumps_of_the_agents_but_not_of_their_handlers(self):
         program = self.folder / "selkie"  # as root, the agents get another group, which shows in /proc
         launcher = "setpriv --regid 65534 --clear-groups" if os.geteuid() == 0 else ""
