@@ -18,7 +18,7 @@ LINES = [
 class SimulatedCache(_page.Page, unittest.TestCase):
     page = "lab/docs/simulator.md"
     program = "simulated_cache"
-    timeout = 600
+    timeout = None  # its phase has the lowest priority, and its own time limit
 
     def test_each_question_is_answered_and_a_seed_repeats_its_run(self):
         self.assert_prints([1], LINES)
