@@ -12,7 +12,7 @@ bool departure_is_recent(const selkie_node *node, uint64_t since_us) {
 
 static void add_subject(struct names *names, const char *subject, const struct selkie_node_member *member) {
     names_add(names,
-              phrase_format("%s (%s)", phrase_truncate(subject, 40).text, phrase_truncate(member->name, 36).text).text);
+              phrase_format("%s (%s)", phrase_truncate(subject, 63).text, phrase_truncate(member->name, 63).text).text);
 }
 
 /* Member data lists the instances of one service together, so each service is named once. */

@@ -7,7 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { NAMES_SHOWN = 3, SHOWN_NAME_SIZE = 81 };
+/* Names often differ only at the end, so two DNS labels of 63 bytes fit, as in "service (member)". */
+enum { NAMES_SHOWN = 3, SHOWN_NAME_SIZE = 130 };
 
 struct phrase {
     char text[400];
