@@ -18,6 +18,17 @@
     "Content-Security-Policy: frame-ancestors 'none'\r\n"                                                              \
     "Cross-Origin-Resource-Policy: same-origin\r\n"
 
+#define BASIC_CHALLENGE "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n"
+#define BEARER_CHALLENGE "WWW-Authenticate: Bearer realm=\"selkie\"\r\n"
+
+static bool field_begins(const struct http_request *request, enum http_field field, const char *beginning) {
+    return strncasecmp(http_request_field(request, field), beginning, strlen(beginning)) == 0;
+}
+
+static bool is_from_browser(const struct http_request *request) {
+    return field_begins(request, HTTP_USER_AGENT, "Mozilla/");
+}
+
 static bool has_name(struct host_port host, const char *name) {
     return host.host_length == strlen(name) && strncasecmp(host.host, name, host.host_length) == 0;
 }
@@ -65,16 +76,30 @@ static bool has_token(const struct http_request *request, const char *token) {
     return http_token_matches(token, http_request_field(request, HTTP_AUTHORIZATION));
 }
 
+bool access_lacks_token(const struct http_tokens *tokens, const struct http_request *request) {
+    return http_tokens_are_set(tokens) && !has_token(request, tokens->full) && !has_token(request, tokens->view);
+}
+
+/* After a Basic challenge, a browser opens its login dialog and withholds the response. The web UI must see the status
+ * of its own requests, so that it can hide the cluster. */
+static void add_challenge(struct http_request *request) {
+    const bool is_from_web_ui = strcmp(http_request_field(request, HTTP_X_REQUESTED_WITH), "selkie") == 0;
+    request->fields = is_from_web_ui ? COMMON_FIELDS BEARER_CHALLENGE : COMMON_FIELDS BASIC_CHALLENGE;
+}
+
 static bool authenticate(const struct http_tokens *tokens, bool is_loopback, struct http_request *request) {
-    if (http_tokens_are_set(tokens)) {
-        if (has_token(request, tokens->full) || has_token(request, tokens->view)) {
-            return true;
+    if (access_lacks_token(tokens, request)) {
+        add_challenge(request);
+        if (strcmp(request->path, "/") == 0 && is_from_browser(request)) {
+            return true; /* the page itself holds no data, and says how to log in */
         }
-        request->fields = COMMON_FIELDS "WWW-Authenticate: Basic realm=\"selkie\", charset=\"UTF-8\"\r\n";
         respond_error(request, 401,
                       "authentication required: send the token of --http-token or --http-view-token as a password or "
                       "as \"Bearer TOKEN\"");
         return false;
+    }
+    if (http_tokens_are_set(tokens)) {
+        return true;
     }
     if (!is_loopback) {
         respond_error(request, 403,
@@ -90,10 +115,6 @@ static bool authenticate(const struct http_tokens *tokens, bool is_loopback, str
 }
 
 /* ---- Cross-site requests ---- */
-
-static bool field_begins(const struct http_request *request, enum http_field field, const char *beginning) {
-    return strncasecmp(http_request_field(request, field), beginning, strlen(beginning)) == 0;
-}
 
 /* These requests make all members send packets. */
 static bool is_costly(const struct http_request *request) {
@@ -113,8 +134,7 @@ bool access_is_cross_site(const struct http_request *request) {
     if (*origin != '\0') {
         return origin_host == NULL || strcasecmp(origin_host + 3, http_request_field(request, HTTP_HOST)) != 0;
     }
-    return is_costly(request) && field_begins(request, HTTP_AUTHORIZATION, "Basic ") &&
-           field_begins(request, HTTP_USER_AGENT, "Mozilla/") &&
+    return is_costly(request) && field_begins(request, HTTP_AUTHORIZATION, "Basic ") && is_from_browser(request) &&
            *http_request_field(request, HTTP_X_REQUESTED_WITH) == '\0';
 }
 

@@ -5,9 +5,13 @@
 #include "agent/http/server.h"
 #include "agent/http/token.h"
 
-/* Returns true if the client is authorized. Otherwise it sends an error response, and returns false. */
+/* Returns true if the client is authorized. Otherwise it sends an error response, and returns false. A browser may load
+ * the web UI without a token: that route sends the status 401 itself. */
 bool access_authorize(const struct http_tokens *tokens, const struct http_listener *listeners, size_t count,
                       struct http_request *request);
+
+/* Returns true if the agent has a token, and the client sent none that is valid. */
+bool access_lacks_token(const struct http_tokens *tokens, const struct http_request *request);
 
 /* Returns true if the client sent the token of --http-token. */
 bool access_may_read_store(const struct http_tokens *tokens, const struct http_request *request);

@@ -28,6 +28,24 @@ FLAGS = (
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",  # no DNS queries
 )
 ERROR_EVENTS = ("Runtime.exceptionThrown", "Runtime.consoleAPICalled", "Log.entryAdded")
+KEY_CODES = {"Enter": {"windowsVirtualKeyCode": 13, "text": "\r"}, "Tab": {"windowsVirtualKeyCode": 9}}
+# The elements that hide a part of their text. The matrix scrolls instead.
+CUT_OFF = """[...document.querySelectorAll('body *:not(.visually-hidden, input, select, #matrix-frame)')]
+    .filter((e) => getComputedStyle(e).overflowX !== 'visible' && e.scrollWidth > e.clientWidth)
+    .map((e) => e.textContent)"""
+# It drops the request's timeout, which a busy machine could reach.
+HOLD = """{
+    const [path, isAnswered] = %s, realFetch = fetch, released = new Promise((resolve) => window.release = resolve);
+    const hold = () => (window.isHolding = true, released.then(() => window.fetch = realFetch));
+    window.isHolding = false;
+    window.fetch = async (url, options) => {
+        if (!url.endsWith(path)) return realFetch(url, options);
+        if (!isAnswered) await hold();
+        const response = await realFetch(url, {headers: options.headers});
+        await hold();
+        return response;
+    };
+}"""
 
 
 class Browser:
@@ -63,6 +81,8 @@ class Browser:
         self.unread = b""
         self.session = {}
         self.errors = []
+        self.password = None  # for the next login dialog; without one, the user cancels
+        self.dialogs = []  # the URLs for which the browser has opened that dialog
 
     def __enter__(self):
         target = self.call("Target.createTarget", url="about:blank")
@@ -87,17 +107,37 @@ class Browser:
         message, _, self.unread = self.unread.partition(b"\0")
         return json.loads(message)
 
-    def call(self, method, **parameters):
+    def send(self, method, **parameters):
         self.number += 1
         message = {"id": self.number, "method": method, "params": parameters, **self.session}
         os.write(self.commands, json.dumps(message).encode() + b"\0")
-        while (answer := self.read()).get("id") != self.number:
+        return self.number
+
+    def call(self, method, **parameters):
+        number = self.send(method, **parameters)
+        while (answer := self.read()).get("id") != number:
+            if answer.get("method") == "Fetch.requestPaused":
+                self.send("Fetch.continueRequest", requestId=answer["params"]["requestId"])
+            if answer.get("method") == "Fetch.authRequired":
+                self.answer_dialog(answer["params"])
             # The kernel removes the interfaces of an earlier test in the background, and Chromium then aborts requests.
             if answer.get("method") in ERROR_EVENTS and "net::ERR_NETWORK_CHANGED" not in str(answer):
                 self.errors.append(answer["params"])
         if "error" in answer:
             raise AssertionError(f"{method}: {answer['error']}")
         return answer["result"]
+
+    def enable_login_dialog(self):
+        """A headless browser has no dialog of its own. Requests then proceed only during calls."""
+        self.call("Fetch.enable", handleAuthRequests=True)
+
+    def answer_dialog(self, request):
+        self.dialogs.append(request["request"]["url"])
+        response = {"response": "CancelAuth"}
+        if self.password is not None:
+            response = {"response": "ProvideCredentials", "username": "anybody", "password": self.password}
+        self.password = None
+        self.send("Fetch.continueWithAuth", requestId=request["requestId"], authChallengeResponse=response)
 
     def open(self, url):
         self.call("Page.navigate", url=url)
@@ -118,6 +158,49 @@ class Browser:
         self.value(f"document.querySelector({json.dumps(selector)}).focus()")
         self.call("Input.insertText", text=text)
 
+    def search(self, text):
+        """Replace the search of the web UI, and return the names in its table."""
+        self.value("document.getElementById('search').select()")
+        self.type("#search", text)
+        return self.texts("#table tbody th a")
+
+    def focus(self, selector, text=""):
+        """Focus the first visible element that contains the text, as soon as there is one."""
+        script = f"""{{
+            const element = [...document.querySelectorAll({json.dumps(selector)})]
+                .find((e) => e.offsetParent && e.textContent.includes({json.dumps(text)}));
+            element?.focus();
+            Boolean(element);
+        }}"""
+        until(lambda: self.value(script))
+
+    def press(self, key):
+        for kind in "keyDown", "keyUp":
+            self.call("Input.dispatchKeyEvent", type=kind, key=key, **KEY_CODES[key])
+
+    def activate(self, selector, text=""):
+        """Follow a link or press a button, with the keyboard."""
+        self.focus(selector, text)
+        self.press("Enter")
+
+    def reload(self):
+        self.value("window.isOld = true")
+        self.call("Page.reload")
+        until(lambda: self.value("!window.isOld && document.readyState === 'complete'"))
+
+    def hold(self, path, is_answered=False):
+        """Delay the page's requests for this path, or their responses, until `release`."""
+        self.value(HOLD % json.dumps([path, is_answered]))
+
+    def wait_until_holding(self):
+        until(lambda: self.value("isHolding"))
+
+    def release(self):
+        self.value("release()")
+
+    def texts(self, selector):
+        return self.value(f"[...document.querySelectorAll({json.dumps(selector)})].map((e) => e.textContent)")
+
     def text(self, selector):
         return self.value(f"(document.querySelector({json.dumps(selector)}) || {{}}).innerText || ''")
 
@@ -134,12 +217,16 @@ class Browser:
             raise AssertionError(f"{selector} lacks {parts}: {self.text(selector)}") from None
 
     def check_widths(self, step):
-        """Check that the page does not overflow horizontally on a phone or a desktop."""
-        for width, height in ((390, 844), (1440, 900)):
+        """Check that the page neither overflows horizontally nor cuts a text, on a phone or a desktop."""
+        for width, height in ((360, 780), (1920, 1080), (1280, 900)):
             self.resize(width, height)
             if self.value("document.documentElement.scrollWidth") > width:
                 raise AssertionError(f"{step}: the page is wider than {width} pixels")
-            self.screenshot(f"{step}-{width}", captureBeyondViewport=True)
+            if cut := self.value(CUT_OFF):
+                raise AssertionError(f"{step}: at {width} pixels, these texts are cut: {cut}")
+            for scheme in ("dark", "light") if PICTURES else ():
+                self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
+                self.screenshot(f"{step}-{width}-{scheme}", captureBeyondViewport=True)
 
     def screenshot(self, name, **options):
         """Save a screenshot if SELKIE_PICTURES is set."""

@@ -5,16 +5,22 @@ import http.client
 import json
 import signal
 import subprocess
+import time
 import unittest
 
 import _agents
 import _browser
 import _jobs
+import _loopback
 from _agents import _selkie, until
 from _credentials import Authority, write_secret
 
 MARKUP = '<img src=x onerror="document.title=1">'
 TOKEN = "0123456789abcdef"
+RECORD_OVERVIEWS = """window.overviews = [];
+    const read = (id) => document.getElementById(id).textContent;
+    new MutationObserver(() => overviews.push([read('summary'), read('counts')]))
+        .observe(document.querySelector('.overview'), {subtree: true, childList: true})"""
 
 
 def get(agent, path, **headers):
@@ -39,6 +45,18 @@ class Page(unittest.TestCase):
         self.assertIn("</html>", text)
         self.assertNotRegex(text, r"@[a-z]+\.(js|css)@|https?://")  # self-contained
         self.assertEqual(get(agent, "/", Host="pages.example")[0], 403)
+
+    def test_a_browser_without_the_token_gets_the_page_and_no_data(self):
+        agents = self.enterContext(_agents.Agents())
+        agent = agents.start("--http", "127.0.0.1:0", "--http-token", write_secret(agents.folder / "token", TOKEN))
+        browser = {"User-Agent": "Mozilla/5.0"}
+        status, head, text = get(agent, "/", **browser)
+        self.assertEqual((status, head["WWW-Authenticate"].split()[0]), (401, "Basic"))
+        self.assertEqual(head["Content-Security-Policy"], "frame-ancestors 'none'")
+        self.assertEqual(get(agent, "/", Authorization=f"Bearer {TOKEN}")[::2], (200, text))
+        for path, fields in ("/", {}), ("/v1/members", browser), ("/v1/members", {"X-Requested-With": "selkie"}):
+            status, _, text = get(agent, path, **fields)
+            self.assertEqual((status, list(json.loads(text))), (401, ["error"]))
 
     def test_members_report_their_views(self):
         agents = self.enterContext(_agents.Agents())
@@ -169,7 +187,7 @@ class InBrowser(unittest.TestCase):
         browser.open(f"http://{first.json('info')['http']}/")
         browser.wait_for_text("Healthy: all 2 members are alive")
         browser.wait_for_text("host1 db-primary (primary)", "host2 db-replica (replica)", selector="#services .dots")
-        browser.wait_for_text("db-replica on host1", "db-primary on host2", selector="#services p")
+        browser.wait_for_text("db-replica on host1", "db-primary on host2", selector="#services .quiet")
         marks = "document.querySelectorAll('#services :is(.failed, .warning, .is-warning)').length"
         browser.check_widths("pair")
         self.assertEqual(browser.value(marks), 0)
@@ -188,7 +206,7 @@ class InBrowser(unittest.TestCase):
         agent.run("register", "api:7000", "--", "false")
         agent.run("run", "--one", "backup", "--", "false")
         _jobs.import_record(agent, "reports", interval_s=3600, started_ago_s=2 * 3600)
-        browser.resize(1440, 900)  # a phone omits the advice
+        browser.resize(360, 780)  # a phone shows the advice too
         browser.open(f"http://{agent.json('info')['http']}/")
         browser.wait_for_text(
             "api has no instance in use: 1 lost.", "The job backup has failed.", "The job reports is overdue."
@@ -197,18 +215,19 @@ class InBrowser(unittest.TestCase):
             without_path = line.partition(": ")[2].partition(" See /")[0]
             self.assertIn(without_path.replace("`", ""), " ".join(browser.text("#summary").split()))
         browser.wait_for_text("api: 0 of 1", "its command failed", selector="#services")
-        browser.wait_for_text("api on web-1 is removed", selector="#events")
+        browser.wait_for_text("api on web-1 is lost", "its command failed", selector="#events")
         browser.wait_for_text("backup", "failed", "started on web-1", "exit status 1", selector="#jobs")
         browser.wait_for_text("reports", "succeeded, overdue", "2 h ago · expected every 60 min", selector="#jobs")
         agent.run("run", "--one", "archive", "--", "true")
-        titles = "[...document.querySelectorAll('#jobs .state')].map((job) => `${job.innerText}: ${job.className}`)"
-        expected = ["backup: state failed", "reports: state warning", "archive: state alive"]
+        titles = "[...document.querySelectorAll('#jobs .state')].map((job) => `${job.innerText}: ${job.classList[2]}`)"
+        expected = ["backup: failed", "reports: warning", "archive: alive"]
         until(lambda: browser.value(titles) == expected, agent)
         browser.check_widths("lost")
 
         agent.run("register", "node.exporter:9100")
         browser.wait_for_text("node.exporter: 1 of 1", "not in DNS", selector="#services")
         agent.run("deregister", "node.exporter")
+        browser.wait_for_text("node.exporter on web-1 is removed", selector="#events")
         agent.run("deregister", "api")
         agent.run("drain", "--all")
         browser.wait_for_text("web has no instance in use: 1 draining.")
@@ -241,10 +260,6 @@ class InBrowser(unittest.TestCase):
             _jobs.import_record(agent, name, interval_s=3600, started_ago_s=60)
         browser.open(f"http://{agent.json('info')['http']}/")
         browser.wait_for_text("eu-west-1", selector="#jobs")
-        cut = "[...document.querySelectorAll('#jobs b, #jobs bdi')].filter((e) => e.scrollWidth > e.clientWidth).length"
-        for size in ((1440, 900), (390, 844)):
-            browser.resize(*size)
-            self.assertEqual(browser.value(cut), 0)
         browser.check_widths("long-job")
 
     def test_commands_are_formatted_in_advice_but_not_in_names(self):
@@ -253,7 +268,6 @@ class InBrowser(unittest.TestCase):
         name = "`reboot`<b>"
         agent = agents.start("--name", name, "--http", "127.0.0.1:0", "--service", "web:80")
         agent.run("drain", "--all")
-        browser.resize(1440, 900)
         browser.open(f"http://{agent.json('info')['http']}/")
         browser.wait_for_text(name, "selkie undrain --all", selector="#summary")
         texts = "[...document.querySelectorAll('#summary %s')].map((element) => element.textContent)"
@@ -299,6 +313,10 @@ class InBrowser(unittest.TestCase):
         triangles = "[...document.querySelectorAll('.suspect')].filter((mark) => !mark.closest('#counts')).length"
         self.assertEqual(browser.value(triangles), 0)  # no member is suspect
         browser.check_widths("local-problem")
+        browser.activate("#summary a", "web-2")
+        browser.wait_for_text("web-2", "reload-failed", "selkie status", selector="#subject-banner")
+        browser.activate("#back")
+        browser.wait_for_text("web-2", selector="#table")
         browser.type("#search", "problem")
         browser.wait_for_text("1 of 2 members", selector="#found")
         self.assertEqual(browser.errors, [])  # an agent without a store is not asked for jobs
@@ -340,14 +358,148 @@ class InBrowser(unittest.TestCase):
         browser.wait_for_text("web-1 is revoked.", "This agent has refused")
         browser.check_widths("credentials")
         for word, name in (("revoked", "web-1"), ("trusts the key", "db-1")):
-            browser.value("document.getElementById('search').value = ''")
-            browser.type("#search", word)
+            browser.search(word)
             browser.wait_for_text("1 of 3 members", selector="#found")
             browser.wait_for_text(name, word, selector="#table")
         self.assertEqual(browser.errors, [])
         revoke("ops-1")
         browser.wait_for_text("The credential of this agent is revoked")
         self.assertEqual([error for error in browser.errors if "status of 403" not in str(error)], [])  # its queries
+
+
+class Truthful(unittest.TestCase):
+    """The page says nothing that is not so, also while things change under it."""
+
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.browser = self.enterContext(_browser.Browser())
+
+    def open(self, agent):
+        self.browser.open(f"http://{agent.json('info')['http']}/")
+
+    def test_a_replaced_token_hides_the_cluster_until_the_next_login(self):
+        browser, token = self.browser, write_secret(self.agents.folder / "token", TOKEN)
+        agent = self.agents.start("--name", "vault-1", "--http", "127.0.0.1:0", "--http-view-token", token)
+        url = f"http://{agent.json('info')['http']}/"
+        browser.enable_login_dialog()
+        browser.password = "a-wrong-token-0123"
+        self.open(agent)
+        browser.wait_for_text("refused", "any user name", "http-view-token", selector="#login")
+        browser.check_widths("login")
+        browser.password = TOKEN
+        browser.activate("#log-in")
+        browser.wait_for_text("Healthy")
+        browser.activate("#table a", "vault-1")
+
+        for number, is_paused in enumerate((False, True)):
+            browser.wait_for_text("vault-1", selector="#subject")
+            browser.wait_for_text("live", selector="#connection")
+            if is_paused:
+                browser.activate("#pause")
+            browser.dialogs.clear()
+            token.write_text(f"{TOKEN}-{number}")
+            agent.run("reload")
+            browser.wait_for_text("has refused the token", selector="#login")
+            self.assertNotIn("vault-1", browser.value("document.documentElement.outerHTML"))
+            self.assertEqual(browser.dialogs, [])  # a dialog would keep the page waiting, with all its data
+            browser.password = token.read_text()
+            browser.activate("#log-in")
+            browser.wait_for_text("vault-1", selector="#subject")
+            self.assertEqual([dialog.partition("#")[0] for dialog in browser.dialogs], [url])
+        self.assertEqual([error for error in browser.errors if "exceptionDetails" in error], [])
+
+    def test_the_headline_and_the_counts_change_together(self):
+        browser = self.browser
+        first = self.agents.start("--name", "web-1", "--http", "127.0.0.1:0", "--profile", "local")
+        second = self.agents.start("--name", "web-2", "--profile", "local", join=first)
+        self.open(first)
+        browser.wait_for_text("Healthy: all 2 members")
+        browser.value(RECORD_OVERVIEWS)
+        browser.hold("v1/members")  # the findings of this refresh are then older than its member list
+        browser.wait_until_holding()
+        second.signal(signal.SIGKILL)
+        until(lambda: "failed" in first.members().values(), first)
+        browser.release()
+        browser.wait_for_text("web-2 failed")
+        overviews = browser.value("overviews")
+        self.assertTrue(overviews)
+        for headline, counts in overviews:
+            self.assertEqual("web-2 failed" in headline, "1failed" in counts, (headline, counts))
+
+        browser.activate("#summary a", "web-2")
+        browser.wait_for_text("Failed since", "suspected by web-1", selector="#subject-state")
+        browser.wait_for_text("Joined", "Became suspect", "Failed", "suspected by web-1", selector="#history")
+        printed = first.json("why", "web-2")["events"]
+        self.assertEqual(len(browser.texts("#history li")), len(printed))
+        browser.check_widths("failed-member")
+
+    def test_a_reachability_test_counts_each_member_once_and_leaves_nothing_if_it_fails(self):
+        browser = self.browser
+        names = [f"gke-prod-europe-west1-default-pool-3f9a1c2e-{end}" for end in ("m2zd", "x7kq", "z5hb")]
+        first = self.agents.start("--name", names[0], "--http", "127.0.0.1:0")
+        _, third = (self.agents.start("--name", name, join=first) for name in names[1:])
+        self.open(first)
+        browser.wait_for_text("Healthy: all 3 members")
+        browser.hold("from=all", is_answered=True)
+        third.signal(signal.SIGKILL)
+        browser.activate("#test-reachability")
+        browser.wait_until_holding()
+        browser.wait_for_text("1\nfailed", selector="#counts")
+        browser.release()
+        browser.wait_for_text("2 of 3 members can reach all live members; 1 failed", selector="#paths")
+        self.assertNotIn("did not report", browser.text("#paths"))
+        self.assertEqual(browser.texts("#matrix a"), names[:2])
+        browser.check_widths("matrix")
+        self.assertEqual(browser.value("document.activeElement.id"), "test-reachability")
+
+        first.signal(signal.SIGKILL)
+        first.exit_code()
+        browser.press("Enter")
+        browser.wait_for_text("The test failed", selector="#reached")
+        self.assertNotRegex(browser.text("[aria-labelledby=reach-title]"), "Probing|gke-|can reach")
+
+    def test_a_pause_holds_through_sorting_searching_and_opening_a_member(self):
+        browser = self.browser
+        first = self.agents.start("--name", "web-1", "--http", "127.0.0.1:0", "--service", "web:80", *_jobs.PATIENT)
+        self.open(first)
+        browser.wait_for_text("web: 1 of 1", selector="#services")
+        browser.activate("#pause")
+        self.assertEqual(browser.value("document.title"), "paused · selkie")
+        before = browser.text("header") + browser.text("#home")
+        self.agents.start("--name", "web-2", *_jobs.PATIENT, join=first)
+        first.run("drain", "web")
+        first.run("event", "deploy")
+        time.sleep(2)  # longer than the page needs to show a change, and enough for its clocks to move
+        browser.activate("#table thead button", "Member")
+        self.assertEqual(browser.search("web"), ["web-1"])
+        browser.activate("#table a", "web-1")
+        browser.wait_for_text("healthy", selector="#instances")
+        browser.activate("#back")
+        browser.wait_for_text("1 of 1 members", selector="#found")
+        after = browser.text("header") + browser.text("#home")
+        self.assertEqual(after.replace("1 of 1 members", "").split(), before.split())
+        browser.activate("#pause")
+        browser.wait_for_text("web-2 joined", "deploy", selector="#events")
+        browser.wait_for_text("web-1 draining", selector="#services")
+        self.assertEqual(browser.errors, [])
+
+    def test_other_members_do_not_join_when_the_agent_restarts(self):
+        browser = self.browser
+        seed = self.agents.start("--name", "db-1", *_jobs.PATIENT)
+        flags = "--name", "web-1", "--http", _loopback.member_address(), *_jobs.PATIENT
+        address = _loopback.member_address()
+        agent = self.agents.start(*flags, bind=address, join=seed)
+        self.open(agent)
+        browser.wait_for_text("Healthy: all 2 members")
+        self.agents.start("--name", "db-2", *_jobs.PATIENT, join=seed)
+        browser.wait_for_text("db-2 joined", selector="#events")
+        agent.signal(signal.SIGTERM)
+        agent.exit_code()
+        self.agents.start(*flags, bind=address, join=seed)
+        browser.wait_for_text("members found by this agent", selector="#events")
+        self.assertEqual(browser.text("#events").count("joined"), 1)
+        browser.activate("#table a", "db-2")
+        browser.wait_for_text("Found by this agent", selector="#history")
 
 
 if __name__ == "__main__":

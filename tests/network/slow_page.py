@@ -64,7 +64,7 @@ class Partition(unittest.TestCase):
         network.divide(network.members[0::3], network.members[2::3])
         larger.wait_for_text("All members are alive, but all 3 members with zone=c are unreachable from this agent")
         larger.value("document.getElementById('test-reachability').click()")
-        larger.wait_for_text("all 3 members with zone=c did not respond", selector="#reached")
+        larger.wait_for_text("the 3 members with zone=c did not respond", selector="#reached")
         larger.wait_for_text("3 of 9 members can reach all others. 3 did not report results.", selector="#paths")
         larger.check_widths("paths")
 
@@ -158,7 +158,9 @@ class Mock(http.server.ThreadingHTTPServer):
             "buckets": [{"up_to_s": limit, "count": count} for limit, count in counts.items()],
             "latest": {"count": 5, "slowest_s": 0.042, "age_s": 20},
         }
-        about = {"cluster": "mock", "impairment": 0, "members": {"left": 0}, "propagation": propagation}
+        states = [member["status"] for member in self.members]
+        members = {state: states.count(state) for state in ("alive", "suspect", "failed", "left")}
+        about = {"cluster": "mock", "impairment": 0, "members": members, "propagation": propagation}
         return {**self.members[0], **about}
 
     def describe_finding(self):
@@ -256,10 +258,11 @@ class Large(unittest.TestCase):
 
     def test_a_third_of_1000_members_fails(self):
         mock, browser = self.open(1000)
-        self.assertEqual(browser.value("document.querySelectorAll('#groups i').length"), 1000)
+        self.assertEqual(browser.value("document.querySelectorAll('#groups .dots a').length"), 1000)
         browser.value("document.getElementById('test-reachability').click()")
         browser.wait_for_text("666 of 1000 members can reach all others.", selector="#paths")
         browser.wait_for_text("zone=a", "all", "none", selector="#matrix")
+        browser.wait_for_text("334 members with zone=a cannot reach the 333 members with zone=c", selector="#broken")
         browser.wait_for_text("within 42 ms", "p50 up to 25 ms", "p99 up to 2.5 s", selector="#propagation")
         browser.wait_for_text("more than 2.5 s: 1", selector="#latency")
         browser.check_widths("thousand")

@@ -1,32 +1,23 @@
 /* Membership convergence. Each reachable member reports its view, which is a digest of its member list. */
 
 const MAX_VIEWS = 6;              /* there can be many views for a second after a change */
+const VIEWS_CACHED_MS = 5500;     /* a poll within this time gets the previous answers again */
 const views = new Map();           /* digests by address, all from the same poll */
 const disagreements = new Map();   /* by address: consecutive polls in which its view differed from ours */
 const missedPolls = new Map();        /* by address: consecutive polls that it did not answer */
-let viewsTimer = null;
-let viewsDue = Infinity;
 
 /* Every member responds to a poll, so larger clusters are polled less often. */
 const viewPollInterval = () => 15000 + 50 * members.size;
 
-function scheduleViewPoll(milliseconds) {
-  const due = Date.now() + milliseconds;
-  if (due >= viewsDue) return;
-  clearTimeout(viewsTimer);
-  viewsDue = due;
-  viewsTimer = setTimeout(pollViews, milliseconds);
-}
+const scheduleViewPoll = repeat(pollViews, viewPollInterval);
+const pollViewsSoon = () => scheduleViewPoll(Math.max(VIEWS_CACHED_MS, viewPollInterval() / 5));
 
 async function pollViews() {
-  const answers = document.hidden || lostAt ? null : await get('v1/views').catch(() => null);
-  if (answers) {
-    updateViews(answers.members);
-    drawSoon();
-    pollVersions();
-  }
-  viewsDue = Infinity;
-  scheduleViewPoll(viewPollInterval());
+  const answers = await poll('v1/views');
+  if (!answers) return;
+  updateViews(answers.members);
+  drawSoon();
+  pollVersions();
 }
 
 function updateViews(answers) {

@@ -1,8 +1,9 @@
-/* Formatting of times and member lists. */
+/* Formatting of times, lists and texts. */
 
 const clock = new Intl.DateTimeFormat('en', {hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'});
 const day = new Intl.DateTimeFormat('en', {month: 'short', day: 'numeric'});
-const timeText = (time) => Date.now() - time < 72000e3 ? clock.format(time) : day.format(time);
+const now = () => ui.pausedAt || Date.now();
+const timeText = (time) => now() - time < 72000e3 ? clock.format(time) : day.format(time);
 
 function duration(seconds) {
   if (seconds < 100) return `${seconds} s`;
@@ -10,26 +11,43 @@ function duration(seconds) {
   return seconds < 172800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86400)} days`;
 }
 
-const age = (since) => since ? duration(Math.max(0, Math.round((Date.now() - since) / 1000))) : '';
-const ago = (since) => Date.now() - since < 2000 ? 'just now' : `${age(since)} ago`;
+const age = (since) => since ? duration(Math.max(0, Math.round((now() - since) / 1000))) : '';
+const ago = (since) => now() - since < 2000 ? 'just now' : `${age(since)} ago`;
 
 function milliseconds(seconds) {
   if (seconds === null || seconds === undefined) return '';
   return `${Number((1000 * seconds).toPrecision(2))} ms`;
 }
 
-const nameElement = (member) => make('bdi', '', nameOf(member));
-const nameElementAt = (address) => nameElement(members.get(address) || {address});
-
-/* a; a and b; a, b and c; a, b and 7 others */
-function formatList(names) {
-  const shown = names.length > 3 ? names.slice(0, 2) : names;
-  const last = names.length > 3 ? `${names.length - 2} others` : null;
-  const all = last ? [...shown, last] : shown;
-  return all.flatMap((name, i) => i === 0 ? [name] : [i === all.length - 1 ? ' and ' : ', ', name]);
+/* a; a and b; a, b and c; a, b and 7 others, which is a button. `describe` returns the part or parts of one item. */
+function formatList(items, describe) {
+  const join = (list) =>
+    list.flatMap((item, i) => [i === 0 ? [] : i === list.length - 1 ? ' and ' : ', ', describe(item)].flat());
+  if (items.length <= 3) return join(items);
+  const others = makeExpander(`and ${items.length - 2} others`, () => ['and ', ...join(items.slice(2))]);
+  return [describe(items[0]), ', ', describe(items[1]), ' ', others].flat();
 }
 
-const reporters = (member) => [...new Set([member.suspected_by, ...(member.confirmed_by || [])])].filter(Boolean);
+/* The spaces are for screen readers and the clipboard. */
+const formatTags = (tags) => tags.flatMap((tag) => [make('bdi', 'tag', tag), ' ']);
+
+/* A payload can be thousands of bytes long, so the rest of a long text follows on request. It begins at a space if
+ * possible, which keeps a name in one piece. */
+function formatLongText(text, describe = (part) => [part]) {
+  if (text.length <= 240) return make('bdi', '', ...describe(text));
+  const space = text.lastIndexOf(' ', 200), end = space > 100 ? space : 200;
+  const rest = makeExpander('… show all', () => describe(text.slice(end)));
+  return make('bdi', '', ...describe(text.slice(0, end)), rest);
+}
+
+/* "suspected by a; confirmed by b and c; first reported by d" */
+function describeAccusers({suspected_by: first, confirmed_by: confirmers = [], reported_by: reporter}) {
+  const others = confirmers.filter((address) => address !== first);
+  const clauses = [...first ? [['suspected by ', memberLinkAt(first)]] : [],
+    ...others.length > 0 ? [['confirmed by ', ...formatList(others, memberLinkAt)]] : [],
+    ...reporter ? [['first reported by ', make('bdi', '', ...linkMentions(reporter))]] : []];
+  return clauses.flatMap((clause, i) => i === 0 ? clause : ['; ', ...clause]);
+}
 
 /* Returns up to two values of a tag that select exactly these members, or null. Such a tag, for example the zone, often
  * points to the cause of an outage. */
@@ -48,8 +66,8 @@ function sharedTag(subset) {
 /* "all 4 members with zone=c", or their names, or "7 of 12 members" */
 function describeMembers(subset) {
   const pairs = subset.length < presentMembers().length && sharedTag(subset);
-  if (pairs) return [`all ${subset.length} members with `, ...formatList(pairs.map((pair) => make('bdi', '', pair)))];
-  if (subset.length <= 3) return formatList(subset.map(nameElement));
+  if (pairs) return [`all ${subset.length} members with `, ...formatList(pairs, (pair) => make('bdi', '', pair))];
+  if (subset.length <= 3) return formatList(subset, memberLink);
   return [`${subset.length} of ${presentMembers().length} members`];
 }
 

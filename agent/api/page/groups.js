@@ -14,15 +14,20 @@ function usefulTags(all) {
     .map(({key}) => key);
 }
 
-/* The tag `weight` is a number for selkie itself, and does not describe the member. */
-const groupingTag = (tags) => ui.groupBy ?? tags.find((tag) => tag !== 'weight') ?? '';
+/* The user's choice holds while members have that tag. The tag `weight` is a number for selkie itself, and does not
+ * describe the member. */
+function groupingTag(tags) {
+  if (ui.groupBy === '' || tags.includes(ui.groupBy)) return ui.groupBy;
+  return tags.find((tag) => tag !== 'weight') ?? '';
+}
 
 function groupMembers(all, tag) {
   const titleOf = (member) => {
     const value = tagOf(member, tag);
     return !tag ? 'all' : value === undefined ? `no ${tag}` : `${tag}=${value}`;
   };
-  const groups = groupBy(all, titleOf).map(([title, group]) => ({title, group}));
+  const searchFor = (title) => !tag ? '' : title === `no ${tag}` ? `no:${tag}` : title;
+  const groups = groupBy(all, titleOf).map(([title, group]) => ({title, search: searchFor(title), group}));
   return groups.sort((a, b) => compare(sortKey(a.title), sortKey(b.title)));
 }
 
@@ -39,9 +44,9 @@ function makeOption(tag) {
   return option;
 }
 
-function makeGroup({title}) {
+function makeGroup({title, search}) {
   const button = make('button', '', title);
-  button.onclick = () => setSearch(title.includes('=') ? title : '');
+  button.onclick = () => setSearch(search);
   /* Hide the dots from screen readers: there can be a thousand, and the text and the table have the same
    * information. */
   const dots = make('div', 'dots');
@@ -60,24 +65,29 @@ function summarize(group) {
   return ['failed', 'suspect', 'left', 'alive'].flatMap((state) => {
     const subset = group.filter((member) => member.status === state);
     if (subset.length === 0) return [];
-    const subject = subset.length === 1 && state !== 'alive' ? nameElement(subset[0]) : `${subset.length}`;
+    const subject = subset.length === 1 && state !== 'alive' ? memberLink(subset[0]) : `${subset.length}`;
     return [subject, ` ${state}`, ', '];
   }).slice(0, -1);
 }
 
 function makeDot(member) {
-  const dot = make('i');
-  dot.onclick = () => setSearch(nameOf(member));
-  return dot;
+  return Object.assign(make('a'), {href: memberHref(member), tabIndex: -1});
 }
 
 const memberNotes = (member) => [...inMaintenance(member) ? ['in maintenance'] : [],
-  ...member.impaired ? ['impaired'] : [], ...problemLabels(member)];
+  ...member.impaired ? ['impaired'] : [], ...member.problem ? [`problem: ${member.problem}`] : []];
+
+function markOf(member) {
+  if (member.status !== 'alive') return member.status;
+  if (member.impaired || member.problem) return 'warning';
+  return inMaintenance(member) ? 'draining' : 'alive';
+}
 
 function drawDot(dot, member) {
+  if (dot.member === member) return;
+  dot.member = member;
   const title = sanitize(`${nameOf(member)}: ${[member.status, ...memberNotes(member)].join(', ')}`);
-  const state = member.status === 'alive' && (member.impaired || member.problem) ? 'warning' : member.status;
-  setClass(dot, `state ${state === 'alive' && inMaintenance(member) ? 'draining' : state}`);
+  setClass(dot, `state ${markOf(member)}`);
   if (dot.title !== title) dot.title = title;
   setText(dot, members.size <= 40 ? nameOf(member) : '');
 }

@@ -14,12 +14,13 @@ function jobState({state, failing, overdue, allowed}) {
 /* No event announces a run. An agent without a store has no job records. */
 async function pollJobs() {
   if (!agent.kv) jobs = [];
-  if (!agent.kv || document.hidden || lostAt) return;
-  if (jobPoll.isPending || Date.now() - jobPoll.startedAt < REFRESH_MS) return;
+  if (!agent.kv || jobPoll.isPending || Date.now() - jobPoll.startedAt < REFRESH_MS) return;
   Object.assign(jobPoll, {startedAt: Date.now(), isPending: true});
-  const answer = await get(`v1/jobs?brief=${!ui.allJobs}`).catch(() => ({jobs: []}));
-  jobs = answer.jobs;
-  omittedJobCount = answer.omitted || 0;
+  const answer = await poll(`v1/jobs?brief=${!ui.allJobs}`);
+  if (answer) {
+    jobs = answer.jobs;
+    omittedJobCount = answer.omitted || 0;
+  }
   jobPoll.isPending = false;
   drawSoon();
 }
@@ -29,19 +30,17 @@ function drawJobs() {
     .sort((a, b) => stateOrder[jobState(a)] - stateOrder[jobState(b)]);
   $('jobs-section').hidden = sorted.length === 0;
   reconcile($('jobs'), sorted, ({name}) => name, makeJob, drawJob);
-  $('more-jobs').hidden = omittedJobCount === 0;
-  setText($('more-jobs'), `Show ${omittedJobCount} more`);
+  drawMoreButton($('more-jobs'), omittedJobCount);
 }
 
 function makeJob({name}) {
-  const title = make('b', '', make('bdi', 'free', name));
-  return make('li', '', title, make('p'));
+  return make('li', '', make('p', '', make('bdi', '', name)), make('p'));
 }
 
 /* " · started on db-1 3 min ago · exit status 2" */
 function describeRun({member, address, started, signal, exit_status: exitStatus}) {
   const result = signal ? ` · signal ${signal}` : exitStatus ? ` · exit status ${exitStatus}` : '';
-  return [' · started on ', make('bdi', '', member || address), ` ${ago(localTime(started))}${result}`];
+  return [' · started on ', memberLink({name: member, address}), ` ${ago(localTime(started))}${result}`];
 }
 
 function drawJob(item, job) {
@@ -51,6 +50,6 @@ function drawJob(item, job) {
   if (success && job.state !== 'succeeded') details.push(` · last success ${ago(localTime(success.started))}`);
   if (interval) details.push(` · expected every ${duration(interval)}`);
   setClass(item, `is-${state}`);
-  setClass(item.firstChild, `state ${state}`);
+  setClass(item.firstChild, `title state ${state}`);
   setContent(item.lastChild, [make('b', '', words.join(', ')), make('span', 'quiet', ...details)]);
 }

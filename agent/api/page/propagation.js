@@ -27,7 +27,7 @@ function drawPropagation() {
   $('propagation').hidden = !latest && (!every || presentMembers().length < 2);
   $('latency').hidden = $('latency-unit').hidden = !latest;
   if (!latest) {
-    if (every) setText($('latency-text'), `No samples yet. Expect one within ${age(Date.now() - 3000 * every)}.`);
+    if (every) setText($('latency-text'), `No samples yet. Expect one within ${age(now() - 3000 * every)}.`);
     return;
   }
   const bars = buckets.map(labelBucket), highest = Math.max(...bars.map(({count}) => count));

@@ -1,10 +1,13 @@
 /* Rendering helpers shared by all parts of the UI. */
 
 const $ = (id) => document.getElementById(id);
+const PAGE_ROWS = 50;
 const ui = {
-  search: '', sort: 1, descending: false, rows: 50, incidents: 7, services: 12, expanded: new Set(), paused: false,
-  allJobs: false,
+  search: '', sort: 1, descending: false, rows: PAGE_ROWS, instances: PAGE_ROWS, incidents: 7, services: 12,
+  expanded: new Set(), allJobs: false,
   groupBy: null,    /* the tag that the user chose; '' is none */
+  pausedAt: null,   /* during a pause, the model and the time stand still */
+  pausedEvents: null,
 };
 let drawing = false;
 
@@ -12,9 +15,17 @@ function setClass(element, className) {
   if (element.className !== className) element.className = className;
 }
 
+/* Compares with the previous call and not with the document, so a text that the user has expanded stays expanded. */
 function setContent(element, parts) {
-  const text = parts.map((part) => part.textContent === undefined ? part : part.textContent).join('');
-  if (element.textContent !== text) element.replaceChildren(...parts);
+  const signature = parts.map((part) => part.outerHTML ?? part).join('\0');
+  if (element.signature === signature) return;
+  element.signature = signature;
+  element.replaceChildren(...parts.map(sanitizePart));
+}
+
+function drawMoreButton(button, rest) {
+  button.hidden = rest <= 0;
+  setText(button, `Show ${rest} more`);
 }
 
 /* Reconciles the children of `parent` with `items`. Elements are reused by key, so the browser repaints only
@@ -35,22 +46,34 @@ function reconcile(parent, items, keyOf, create, update) {
 
 /* Coalesces bursts of events into at most five renders per second. */
 function drawSoon() {
-  if (drawing || ui.paused) return;
+  if (drawing || ui.pausedAt) return;
   drawing = true;
   /* Not requestAnimationFrame: it does not fire in a background tab, whose title must still show failures. */
   setTimeout(() => {
     drawing = false;
-    if (!ui.paused) draw();
+    draw();
   }, 200);
 }
 
 function draw() {
-  const start = performance.now(), all = [...members.values()].sort((a, b) => compare(a.rank, b.rank));
-  const present = all.filter((member) => member.status !== 'left'), services = listServices(present);
-  pollReasons(services);
+  if (isLoggedOut) return;
+  const start = performance.now(), all = [...members.values()];
+  pollReasons();
   pollJobs();
-  drawOverview(all, diagnoseAll(present));
-  drawServices(services);
+  if (!ui.pausedAt) markLosses();
+  keepFocus(() => {
+    $('home').hidden = showsDetail();
+    $('detail').hidden = !showsDetail();
+    drawOverview(all, diagnoseAll(presentMembers()));
+    if (route.member) drawMemberView();
+    else if (route.service) drawServiceView();
+    else drawSections(all);
+  });
+  performance.measure('selkie: draw', {start});
+}
+
+function drawSections(all) {
+  drawServices();
   drawElections();
   drawJobs();
   drawStore();
@@ -59,17 +82,17 @@ function draw() {
   drawEvents();
   drawViews(all);
   drawPropagation();
-  performance.measure('selkie: draw', {start});
 }
 
-/* Names, tags and payloads are untrusted. They enter the DOM only through make() and setText(): as text, never as
- * markup, and without bidirectional control characters, which could be used to spoof another name. */
+/* Names, tags and payloads are untrusted. They enter the DOM only through make(), setContent() and setText(): as text,
+ * never as markup, and without bidirectional control characters, which could be used to spoof another name. */
 const sanitize = (text) => text.replace(/[\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
+const sanitizePart = (part) => typeof part === 'string' ? sanitize(part) : part;
 
 function make(tag, className, ...content) {
   const element = document.createElement(tag);
   if (className) element.className = className;
-  element.append(...content.map((part) => typeof part === 'string' ? sanitize(part) : part));
+  element.append(...content.map(sanitizePart));
   return element;
 }
 

@@ -2,11 +2,11 @@
 
 const severityStates = {critical: 'failed', warning: 'warning', notice: 'left', ok: 'alive'};
 const noticeStates = {'member-suspect': 'suspect', maintenance: 'draining', draining: 'draining'};
+const SERVICE_KINDS = ['service-down', 'instances-lost', 'instances-failing', 'draining'];
 const TIMES = /just now|\d+ (s|min|h|days)( ago)?/g;
 
 /* `topic` does not change when only a time in the sentence does, so screen readers announce each condition once. */
 const diagnosis = (state, topic, ...sentence) => ({state, topic, sentence});
-const withStatus = (subset, status) => subset.filter((member) => member.status === status);
 
 /* Advice can end with a page of the manual. That is a file on the agent's machine, which a browser cannot open. */
 function withoutPath(advice) {
@@ -16,7 +16,8 @@ function withoutPath(advice) {
 function showFinding({kind, severity, text, advice, brief}) {
   const state = severity === 'notice' && noticeStates[kind] || severityStates[severity];
   const topic = `${kind} ${text.replace(TIMES, '')}`;
-  return {...diagnosis(state, topic, sanitize(text)), advice: advice && withoutPath(advice), brief};
+  const sentence = linkMentions(text, SERVICE_KINDS.includes(kind));
+  return {state, topic, sentence, advice: advice && withoutPath(advice), brief};
 }
 
 /* A network problem comes first, because it is the cause of the others. */

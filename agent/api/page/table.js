@@ -1,24 +1,30 @@
-/* The member table. The search box is its only filter: clicking a count, group or dot fills in the search box. */
+/* The member table. */
 
+const versionOf = ({address}) => versions.get(address) || '';
+
+/* A column has a `text`, which can change at any time, or `parts`, which change only with the member. */
 const columns = [
-  {title: 'Member', text: nameOf, order: (member) => member.rank},
+  {title: 'Member', parts: describeName, order: (member) => member.rank},
   {title: 'State', text: (member) => member.status, order: (member) => stateOrder[member.status]},
   {title: 'Since', text: (member) => age(member.since), order: (member) => -(member.since || 0)},
   {title: 'RTT', text: (member) => member.self ? 'self' : milliseconds(member.rtt_s),
     order: (member) => member.rtt_s || 0},
   {title: 'Address', text: (member) => member.address, order: (member) => sortKey(member.address)},
-  {title: 'Version', text: (member) => member.version || '', order: (member) => sortKey(member.version || '')},
-  {title: 'Services', text: (member) => member.serviceLabels.join(', '),
-    order: (member) => member.serviceLabels.join()},
-  {title: 'Tags', text: (member) => member.pairs.join('  '), order: (member) => member.pairs.join()},
+  {title: 'Version', text: versionOf, order: (member) => sortKey(versionOf(member))},
+  {title: 'Services', parts: describeInstances, order: (member) => labelInstances(member).map(({id}) => id).join()},
+  {title: 'Tags', parts: (member) => formatTags(member.pairs), order: (member) => member.pairs.join()},
 ];
 
-/* Exact matches win, so zone=a does not match zone=ab. Without an exact match, search for substrings. */
-function filterMembers(all) {
-  const text = ui.search.trim().toLowerCase();
-  if (!text) return all;
-  const exact = all.filter((member) => member.words.includes(text));
-  return exact.length ? exact : all.filter((member) => member.words.some((word) => word.includes(text)));
+function describeName(member) {
+  const notes = [...memberNotes(member), ...credentialLabels(member)].join(', ');
+  return [memberLink(member), ...notes ? [make('small', 'quiet', notes)] : []];
+}
+
+function describeInstances(member) {
+  return labelInstances(member).flatMap(({name, id, state}, i) => {
+    const label = make('span', 'whole', serviceLink(name, id), ...state ? [' ', make('b', '', state)] : []);
+    return i === 0 ? [label] : [', ', label];
+  });
 }
 
 function sortMembers(subset) {
@@ -29,12 +35,11 @@ function sortMembers(subset) {
 }
 
 function drawTable(all) {
-  const subset = filterMembers(all), rest = subset.length - ui.rows;
+  const subset = searchMembers(all);
   reconcile($('table').tHead.rows[0], columns, ({title}) => title, makeHeading, drawHeading);
   reconcile($('table').tBodies[0], sortMembers(subset).slice(0, ui.rows), (member) => member.address, makeRow, drawRow);
   setText($('found'), ui.search ? `${subset.length} of ${all.length} members` : '');
-  $('more').hidden = rest <= 0;
-  setText($('more'), `Show ${rest} more`);
+  drawMoreButton($('more'), subset.length - ui.rows);
 }
 
 function makeHeading(column) {
@@ -58,7 +63,7 @@ function makeRow() {
   const row = make('tr', '', ...columns.map((_, i) => make(i === 0 ? 'th' : 'td')));
   row.setAttribute('role', 'row');
   [...row.cells].forEach((cell, i) => cell.setAttribute('role', i === 0 ? 'rowheader' : 'cell'));
-  row.cells[0].append(make('bdi'), make('small', 'quiet'));
+  row.cells[0].append(make('span'));
   /* On a phone, each cell shows the title of its column. */
   [...row.cells].slice(1).forEach((cell, i) => {
     cell.dataset.label = columns[i + 1].title;
@@ -68,11 +73,12 @@ function makeRow() {
 }
 
 function drawRow(row, member) {
-  columns.forEach((column, i) => {
-    const text = column.text(member);
-    setText(row.cells[i].firstChild, text);
-    setClass(row.cells[i], text ? '' : 'empty');
+  columns.forEach(({text, parts}, i) => {
+    const content = row.cells[i].firstChild;
+    if (text) setText(content, text(member));
+    else if (row.member !== member) setContent(content, parts(member));
+    setClass(row.cells[i], content.firstChild ? '' : 'empty');
   });
-  setText(row.cells[0].lastChild, [...memberNotes(member), ...credentialLabels(member)].join(', '));
   setClass(row.cells[1].firstChild, `state ${member.status}`);
+  row.member = member;
 }

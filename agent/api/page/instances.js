@@ -1,0 +1,39 @@
+/* The instances in the view of a member or a service, each in full. */
+
+function drawInstances(instances, kind) {
+  const rest = instances.length - ui.instances;
+  const makeInstance = () => make('li', '', make('p'), make('div', '', make('p'), make('p', 'advice'), make('p')));
+  reconcile($('instances'), instances.slice(0, ui.instances), instanceKey, makeInstance,
+    (item, instance) => drawInstance(item, instance, kind));
+  drawMoreButton($('more-instances'), rest);
+}
+
+function drawInstance(item, instance, kind) {
+  const {state} = conditions[instance.condition], [what, why] = explainCondition(instance);
+  const [result, advice, facts] = item.lastChild.children;
+  setClass(item, `is-${state}`);
+  setClass(item.firstChild, `title state ${state}`);
+  setContent(item.firstChild, [kind === 'member' ? serviceLink(instance.name) : memberLink(instance.member)]);
+  setContent(result, [make('b', '', what), ...why ? [': ', make('bdi', '', why)] : [], ...describeRemarks(instance)]);
+  setContent(advice, formatAdvice(adviseOnInstance(instance)));
+  setContent(facts, describeIdentity(instance));
+}
+
+function describeRemarks(instance) {
+  const {condition, since, warning, in_dns: isInDns} = instance;
+  const failsUnnoticed = condition === 'draining' && instance.health === 'failing';
+  return [...condition === 'lost' ? [`, ${ago(localTime(since))}`] : [],
+    ...failsUnnoticed ? [', and failing: ', make('bdi', '', reasonOf(instance) || 'no reason yet')] : [],
+    ...warning ? [', with a warning'] : [], ...isInDns === false ? [', not in DNS'] : []];
+}
+
+function adviseOnInstance(instance) {
+  const lacksReason = instance.condition === 'failing' && !reasonOf(instance);
+  return lacksReason ? 'The member has given no reason yet. `selkie services` there has the reason.' : '';
+}
+
+function describeIdentity({id, address, tags = []}) {
+  const fact = (label, ...value) => make('span', 'fact', make('span', 'quiet', `${label} `), ...value);
+  return [fact('ID', make('bdi', '', id)), ...address ? [' ', fact('address', make('bdi', '', address))] : [],
+    ...tags.length > 0 ? [' ', fact('tags', ...formatTags(tags))] : []];
+}
