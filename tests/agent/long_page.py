@@ -441,7 +441,7 @@ class Truthful(unittest.TestCase):
         self.open(first)
         browser.wait_for_text("Healthy: all 3 members")
         browser.hold("from=all", is_answered=True)
-        third.signal(signal.SIGKILL)
+        third.signal(signal.SIGSTOP)  # a closed port would make it fail before the test has asked it
         browser.activate("#test-reachability")
         browser.wait_until_holding()
         browser.wait_for_text("1\nfailed", selector="#counts")
