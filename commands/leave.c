@@ -1,4 +1,5 @@
 /* `selkie leave`: the agent leaves the cluster, and exits. */
+#include "agent/elections/elections.h"
 #include "commands/client.h"
 #include "commands/commands.h"
 
@@ -33,5 +34,5 @@ const struct command leave_command = {
     .description =
         "Makes the local agent leave the cluster gracefully and exit. Waits until other members have confirmed it.\n"
         "A leader first stops its work, and the command fails if a handler could not do that.\n",
-    .options = &(struct client_options){.takes_long = true},
+    .options = &(struct client_options){.takes_long = true, .extra_wait_s = STOP_TIMEOUT_MAX_US / SELKIE_S(1)},
     .run = leave};

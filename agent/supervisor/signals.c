@@ -59,6 +59,14 @@ void signals_restore_defaults(void) {
     unblock_all();
 }
 
+void signal_restore_default(int number) {
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, number);
+    (void)signal(number, SIG_DFL);
+    (void)sigprocmask(SIG_UNBLOCK, &one, NULL);
+}
+
 /* ---- Receiving ---- */
 
 static void on_signal(int number, siginfo_t *info, void *context) {

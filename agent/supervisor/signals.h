@@ -23,9 +23,10 @@ bool signal_is_suspension(int number);
 void signals_record_inherited(void);
 bool signal_was_ignored(int number);
 
-/* These two prepare for exec. */
+/* These prepare for exec. */
 void signals_restore_inherited(void);
 void signals_restore_defaults(void);
+void signal_restore_default(int number);
 
 /* Queues all signals from now on, also ignored ones: a command may install a handler for them. The exceptions are
  * SIGKILL, SIGSTOP and the signals of a crash. A forked process calls this again to get its own queue. */

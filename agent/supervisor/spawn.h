@@ -14,6 +14,7 @@ struct launch {
     char **words;       /* the program and its arguments; ends with NULL */
     char **environment; /* ends with NULL. NULL: inherited */
     const int *streams; /* standard input, output and error. NULL: inherited */
+    int reset_signal;   /* is neither ignored nor blocked, whatever the parent's caller did with it. 0: none */
 };
 
 /* A forked process that waits to execute its command. */

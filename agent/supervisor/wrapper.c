@@ -99,7 +99,8 @@ bool wrapper_start(struct wrapper *wrapper, struct error *error) {
         supervisor->policy.group = GROUP_SHARED;
     }
     warn_if_unprotected(wrapper);
-    int why = supervisor_start(supervisor, &(struct launch){.words = wrapper->words});
+    int why = supervisor_start(supervisor,
+                               &(struct launch){.words = wrapper->words, .reset_signal = supervisor->stop_signal});
     if (why != 0) {
         return fail_to_start(wrapper, why, error);
     }
@@ -137,9 +138,9 @@ void wrapper_forward_stop(struct wrapper *wrapper) {
     forward(wrapper, SIGCONT);
 }
 
-void wrapper_terminate(struct wrapper *wrapper) {
-    sigaddset(&wrapper->forwarded, SIGTERM);
-    supervisor_stop(&wrapper->supervisor, SUPERVISOR_NO_TIMEOUT);
+void wrapper_terminate(struct wrapper *wrapper, int grace_ms) {
+    sigaddset(&wrapper->forwarded, supervisor_stop_signal(&wrapper->supervisor));
+    supervisor_stop(&wrapper->supervisor, grace_ms);
 }
 
 /* Such as SIGPIPE after a message to a closed log, and the guard's SIGCONT. */

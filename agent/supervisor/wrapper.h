@@ -51,9 +51,9 @@ void wrapper_exec(struct wrapper *wrapper, struct error *error);
 /* Forwards signals until the next event, also while no command runs. `file` and `timeout_ms` may be -1. */
 enum wrapper_event wrapper_wait(struct wrapper *wrapper, int file, int timeout_ms);
 
-/* Two ways to act on a stop request: pass its signal on to the command, or send SIGTERM to the group. */
+/* Two ways to act on a stop request: pass its signal on to the command, or stop the group as supervisor_stop does. */
 void wrapper_forward_stop(struct wrapper *wrapper);
-void wrapper_terminate(struct wrapper *wrapper);
+void wrapper_terminate(struct wrapper *wrapper, int grace_ms);
 
 /* The signal that killed the command, or 0. */
 int wrapper_fatal_signal(const struct wrapper *wrapper);

@@ -27,10 +27,10 @@ class Election:
         self.test, self.folder, self.name = test, folder, name
         (folder / f"{name}.runs").touch()
 
-    def supervise(self, agent, setup=POLITE, name=None, stderr=None, program=_selkie.SELKIE):
+    def supervise(self, agent, setup=POLITE, name=None, stderr=None, program=_selkie.SELKIE, flags=()):
         """Start a supervisor. `setup`: shell code that the command runs first."""
         name = name or agent.log.stem
-        command = ["run", "--socket", agent.socket, "--leader", self.name, "--", "sh", "-c", COMMAND]
+        command = ["run", "--socket", agent.socket, "--leader", self.name, *flags, "--", "sh", "-c", COMMAND]
         with open(self.folder / f"{self.name}.log", "ab") as log:
             process = subprocess.Popen(
                 [str(word) for word in (program, *command, "sh", self.folder, name, setup)],

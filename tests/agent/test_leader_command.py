@@ -54,6 +54,17 @@ class OneMember(unittest.TestCase):
             self.assertEqual((code, out, err.count("\n")), (status, "", 1), err)
             self.assertIn(complaint, err)
 
+    def test_wrong_stop_flags_are_refused(self):
+        for flags, complaint in (
+            (("--leader", "exit", "--stop-signal", "SIGSTOP"), "is not a stop signal"),
+            (("--leader", "exit", "--stop-timeout", "11m"), "--stop-timeout"),
+            (("--one", "job", "--stop-signal", "SIGINT"), "need --leader"),
+            (("--one", "job", "--stop-timeout", "1s"), "need --leader"),
+        ):
+            code, _, err = self.agent.run("run", *flags, "--", "true")
+            self.assertEqual(code, 2, err)
+            self.assertIn(complaint, err)
+
     def test_it_waits_for_an_agent_that_starts_later(self):
         socket = self.agents.folder / "later.link"
         early, mistyped, stopped = (Election(self, self.agents.folder, name) for name in ("early", "erly", "stopped"))

@@ -16,14 +16,14 @@ class Failover(unittest.TestCase):
         flags = ("--name", f"m{number}", "--election", "db quorum=2 supervised", "--join", ",".join(self.addresses))
         return self.agents.start(*flags, "--profile", "local", name=f"m{number}", bind=self.addresses[number])
 
-    def begin(self, setup):
+    def begin(self, setup, *flags):
         """The third member only votes. Returns the numbers of the leader and of the other candidate."""
         self.agents = self.enterContext(_agents.Agents())
         self.addresses = [_loopback.free_address() for _ in range(3)]
         self.members = [self.start(number) for number in range(3)]
         self.election = Election(self, self.agents.folder, "db")
         for member in self.members[:2]:
-            self.election.supervise(member, setup)
+            self.election.supervise(member, setup, flags=flags)
         leader = int(until(self.election.runs, *self.members)[0][1][1:])
         return leader, 1 - leader
 
@@ -36,6 +36,27 @@ class Failover(unittest.TestCase):
         self.members[2].until_prints(r"db +m\d +\S+ +\d+ +2 ", "leader", "--all")
         self.assertEqual(self.members[2].json("leader", "db", "--transfer")["leader"]["name"], f"m{new}")
         self.expect(f"start m{old}", f"stop m{old}", f"start m{new}")
+
+    def transfer(self, old):
+        """Returns what the command prints to stderr."""
+        self.members[old].until_prints(r"db +m\d +\S+ +\d+ +2 ", "leader", "--all")
+        code, _, err = self.members[old].run("leader", "db", "--transfer")
+        self.assertEqual(code, 0, err)
+        return err
+
+    def test_a_handover_uses_the_stop_signal_and_reports_only_a_command_that_had_to_be_killed(self):
+        """The first command survives both signals, and later ones stop on SIGINT."""
+        first = "touch ran; trap 'note sigint' INT"
+        later = "trap 'note stop; kill -KILL $!; exit 0' INT"
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.SIG_IGN))  # as after `&`
+        setup = f"{STUBBORN}; if [ -e ran ]; then {later}; else {first}; fi"
+        old, new = self.begin(setup, "--stop-signal", "int", "--stop-timeout", "3s")
+        self.assertIn("was killed", self.transfer(old))
+        self.expect(f"start m{old}", f"sigint m{old}", f"start m{new}")
+        for leader in (new, old):
+            until(lambda leader=leader: self.election.actions()[-1] == f"start m{leader}", *self.members)
+            self.assertEqual(self.transfer(leader), "")
+            self.assertIn(f"stop m{leader}", self.election.actions())
 
     def test_a_command_is_killed_in_time_when_its_agent_is_frozen_or_killed(self):
         old, new = self.begin(STUBBORN)
