@@ -85,25 +85,26 @@ void process_list_add_descendants(struct process_list *list) {
 struct orphan_search {
     struct process_list *list;
     pid_t owner;
+    enum orphans orphans;
 };
 
 static void add_if_marked(void *context, pid_t process) {
     const struct orphan_search *search = context;
-    const bool is_in_our_group = getpgid(process) == getpgrp();
-    if (is_in_our_group && process_has_mark(process, search->owner) && !process_list_has(search->list, process)) {
+    const bool is_wanted = search->orphans == ORPHANS_IN_ANY_GROUP || getpgid(process) == getpgrp();
+    if (is_wanted && process_has_mark(process, search->owner) && !process_list_has(search->list, process)) {
         process_list_add(search->list, process);
     }
 }
 
 /* An orphan can fork and exit before it is frozen, so the search goes on until it finds no more. */
-void process_list_freeze_descendants(struct process_list *list, pid_t owner) {
+void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans) {
     for (size_t i = 0; i < list->count; i++) {
         freeze(list->pids[i]);
         if (process_table_is_ours()) {
             add_children(list, list->pids[i]);
         }
         if (i + 1 == list->count) {
-            process_table_each(add_if_marked, &(struct orphan_search){list, owner});
+            process_table_each(add_if_marked, &(struct orphan_search){list, owner, orphans});
         }
     }
 }

@@ -24,8 +24,10 @@ struct process_list process_list_children(void);
 /* Appends the descendants of the listed processes. Parents come before their children. */
 void process_list_add_descendants(struct process_list *list);
 
+enum orphans { ORPHANS_IN_OUR_GROUP, ORPHANS_IN_ANY_GROUP };
+
 /* The same, but it stops each process first as far as that is permitted, so that none can start another. It also
- * appends the processes in our group that have the mark of `owner`. */
-void process_list_freeze_descendants(struct process_list *list, pid_t owner);
+ * appends the orphans that have the mark of `owner`. */
+void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans);
 
 #endif

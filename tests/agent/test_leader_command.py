@@ -65,6 +65,12 @@ class OneMember(unittest.TestCase):
             self.assertEqual(code, 2, err)
             self.assertIn(complaint, err)
 
+    def test_the_client_of_a_container_runtime_is_refused(self):
+        for program in ("docker", "podman"):
+            code, _, err = self.agent.run("run", "--leader", "plain", "--", self.agents.folder / program, "run")
+            self.assertEqual(code, 2, err)
+            self.assertIn("inside the container", err)
+
     def test_it_waits_for_an_agent_that_starts_later(self):
         socket = self.agents.folder / "later.link"
         early, mistyped, stopped = (Election(self, self.agents.folder, name) for name in ("early", "erly", "stopped"))

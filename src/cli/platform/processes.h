@@ -29,6 +29,9 @@ void process_adopt_orphans(void);
 /* Makes the kernel kill this process when its parent exits. */
 void process_die_with_parent(void);
 
+/* Makes the kernel continue this process, if it is stopped, when its parent exits. */
+void process_continue_without_parent(void);
+
 /* Prevents a core dump even where RLIMIT_CORE does not. */
 void process_set_undumpable(void);
 

@@ -26,6 +26,9 @@ void process_adopt_orphans(void) {
 void process_die_with_parent(void) {
 }
 
+void process_continue_without_parent(void) {
+}
+
 void process_share_heap(void) {
 }
 
