@@ -1,20 +1,86 @@
 /* The calls for leader elections. */
-#include "selkie/thread.h"
+#include "thread/elections.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/versioned.h"
 #include "thread/call.h"
 #include "thread/inner.h"
 
+/* ---- Elections without a stop timeout ---- */
+
+static struct untimed_election *find_entry(selkie_thread *thread, const char *lower_case_name) {
+    for (size_t i = 0; i < SELKIE_NODE_ELECTIONS_MAX; i++) {
+        if (strcmp(thread->untimed_elections[i].name, lower_case_name) == 0) {
+            return &thread->untimed_elections[i];
+        }
+    }
+    return NULL;
+}
+
+static struct untimed_election *find_untimed(selkie_thread *thread, const char *name) {
+    struct selkie_node_election election;
+    return selkie_node_election(thread->member.node, name, &election) ? find_entry(thread, election.name) : NULL;
+}
+
+static void add_untimed(selkie_thread *thread, const char *name) {
+    struct selkie_node_election election;
+    struct untimed_election *entry = find_entry(thread, "");
+    if (entry != NULL && selkie_node_election(thread->member.node, name, &election) &&
+        find_entry(thread, election.name) == NULL) {
+        memcpy(entry->name, election.name, sizeof entry->name);
+        entry->own_term = election.is_self && !election.must_stop ? election.term : 0;
+    }
+}
+
+static void remove_untimed(struct untimed_election *entry) {
+    if (entry != NULL) {
+        *entry = (struct untimed_election){.own_term = 0};
+    }
+}
+
+uint64_t elections_take_ended_term(selkie_thread *thread, const struct selkie_node_election *election) {
+    struct untimed_election *entry = find_entry(thread, election->name);
+    if (entry == NULL) {
+        return 0;
+    }
+    const uint64_t former_term = entry->own_term;
+    entry->own_term = election->is_self ? election->term : 0;
+    return former_term != entry->own_term ? former_term : 0;
+}
+
+/* ---- Calls ---- */
+
+static int join_election(selkie_thread *thread, const struct selkie_node_election_options *given) {
+    struct selkie_node_election_options options;
+    if (!versioned_take(&options, sizeof options, given, VERSIONED_ANY)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (options.stop_timeout_us != 0) { /* first, because the new options can end a term */
+        remove_untimed(find_untimed(thread, options.name));
+    }
+    const int error = selkie_node_join_election(thread->member.node, given);
+    if (error == 0 && options.stop_timeout_us == 0) {
+        add_untimed(thread, options.name);
+    }
+    return error;
+}
+
 int selkie_thread_join_election(selkie_thread *thread, const struct selkie_node_election_options *options) {
     selkie_node *node = thread_call_begin(thread);
-    return node != NULL ? thread_call_end(thread, selkie_node_join_election(node, options)) : SELKIE_NODE_E_FORKED;
+    return node != NULL ? thread_call_end(thread, join_election(thread, options)) : SELKIE_NODE_E_FORKED;
 }
 
 int selkie_thread_leave_election(selkie_thread *thread, const char *name) {
     selkie_node *node = thread_call_begin(thread);
-    return node != NULL ? thread_call_end(thread, selkie_node_leave_election(node, name)) : SELKIE_NODE_E_FORKED;
+    if (node == NULL) {
+        return SELKIE_NODE_E_FORKED;
+    }
+    struct untimed_election *entry = find_untimed(thread, name);
+    const int error = selkie_node_leave_election(node, name); /* which notifies the end of a term */
+    remove_untimed(entry);
+    return thread_call_end(thread, error);
 }
 
 int selkie_thread_set_candidate(selkie_thread *thread, const char *name, bool is_candidate) {

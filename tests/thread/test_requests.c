@@ -505,6 +505,72 @@ TEST(a_leader_hands_over_after_its_program_has_confirmed) {
     stop_pair(pair);
 }
 
+static bool second_leads_within(struct pair pair, uint64_t us) {
+    struct selkie_node_election election;
+    for (const uint64_t end = selkie_clock_us() + us; selkie_clock_us() < end; poll(NULL, 0, 5)) {
+        if (selkie_thread_election(pair.second, "db", &election) && election.is_self) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The lease is so long that only the program's calls can let the second node lead in time. */
+TEST(the_next_leader_waits_until_the_program_has_freed_the_end_of_its_term) {
+    enum { TRANSFER, LEAVE_ELECTION, LEAVE_CLUSTER, STOP, END_COUNT };
+    struct pair pairs[END_COUNT];
+    selkie_thread *witnesses[END_COUNT];
+    char seed[SELKIE_INET_TEXT_SIZE];
+    struct selkie_node_election election;
+    struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "DB", .quorum = 2};
+    for (int end = 0; end < END_COUNT; end++) { /* all at once, because a first election takes seconds */
+        pairs[end] = start_joined_pair(options_with(NULL));
+        witnesses[end] = start(address_of(pairs[end].first, seed));
+        selkie_thread *const voters[] = {pairs[end].first, pairs[end].second, witnesses[end]};
+        for (int i = 0; i < 3; i++) {
+            assert_int_equal(selkie_thread_join_election(voters[i], &options), 0);
+            assert_int_equal(selkie_thread_set_candidate(voters[i], "db", i == 0), 0);
+        }
+    }
+    options.lease_us = SELKIE_NODE_LEASE_MAX;
+    for (int end = 0; end < END_COUNT; end++) {
+        const struct pair pair = pairs[end];
+        (void)await_election(pair.first, true, false);
+        (void)await_election(pair.second, false, false);
+        (void)await_election(witnesses[end], false, false);
+        assert_int_equal(selkie_thread_set_candidate(pair.second, "db", true), 0);
+        assert_int_equal(selkie_thread_join_election(pair.first, &options), 0);
+        assert_int_equal(selkie_thread_join_election(pair.second, &options), 0);
+        assert_int_equal(selkie_thread_join_election(witnesses[end], &options), 0);
+    }
+    for (int end = 0; end < END_COUNT; end++) {
+        const struct pair pair = pairs[end];
+        do {
+            poll(NULL, 0, 5);
+            assert_true(selkie_thread_election(pair.first, "db", &election) && election.is_self);
+        } while (election.lease_us < SELKIE_S(50) || election.candidates < 2 || election.voters < 3);
+        if (end == TRANSFER) {
+            assert_int_equal(selkie_thread_transfer_leader(pair.first, "db", NULL), 0);
+        } else if (end == LEAVE_ELECTION) {
+            assert_int_equal(selkie_thread_leave_election(pair.first, "db"), 0);
+        } else if (end == LEAVE_CLUSTER) {
+            assert_int_equal(selkie_thread_leave(pair.first, ENOUGH), 0);
+        }
+        if (end == STOP) {
+            selkie_thread_stop(pair.first, ENOUGH);
+        } else {
+            struct selkie_thread_notification *ended = await(pair.first, SELKIE_THREAD_NOTIFY_ELECTION);
+            assert_false(ended->election->is_self);
+            assert_false(second_leads_within(pair, SELKIE_MS(500)));
+            selkie_thread_notification_free(ended);
+        }
+        assert_true(second_leads_within(pair, SELKIE_S(30)));
+        selkie_thread_stop(end != STOP ? pair.first : NULL, ENOUGH);
+        selkie_thread_stop(pair.second, ENOUGH);
+        selkie_thread_stop(witnesses[end], ENOUGH);
+    }
+}
+
 TEST(elections_are_listed_by_name_also_for_a_smaller_struct) {
     struct selkie_node_election_options options = {.struct_size = sizeof options, .name = "jobs", .quorum = 1};
     struct selkie_node_election elections[3];
