@@ -249,6 +249,36 @@ TEST(only_a_rejected_message_is_reported_as_lost) {
     stop_pair(pair);
 }
 
+TEST(freeing_rejects_a_message_unless_it_is_for_all_and_warns_once) {
+    struct pair pair = start_joined_pair(options_with(NULL));
+    const struct selkie_node_message direct = message_with("direct", ""), all = message_with("all", ""),
+                                     job = message_with("job", "");
+    const int key = key_of_second(pair);
+    send_to(pair.first, pair.second, &direct);
+    assert_int_equal(selkie_thread_send_to_all(pair.first, &all), 0);
+    assert_int_equal(selkie_thread_send_to_owner(pair.first, &key, sizeof key, NULL, &job), 0);
+    int messages = 0, warnings = 0;
+    for (bool is_drained = false; !is_drained;) {
+        struct selkie_thread_notification *next = selkie_thread_wait(pair.second, DEADLINE);
+        assert_non_null(next);
+        const bool is_last_message = next->kind == SELKIE_THREAD_NOTIFY_MESSAGE && ++messages == 3;
+        warnings += strstr(next->text, "_acknowledge") != NULL;
+        is_drained = next->kind == SELKIE_THREAD_NOTIFY_INTERRUPTED;
+        selkie_thread_notification_free(next);
+        if (is_last_message) {
+            assert_int_equal(selkie_thread_interrupt(pair.second), 0);
+        }
+    }
+    assert_int_equal(warnings, 1);
+    for (int i = 0; i < 2; i++) {
+        struct selkie_thread_notification *lost = await(pair.first, SELKIE_THREAD_NOTIFY_LOST);
+        assert_string_equal(lost->message->name, i == 0 ? "direct" : "job");
+        assert_int_equal(lost->error, SELKIE_NODE_E_REJECTED);
+        selkie_thread_notification_free(lost);
+    }
+    stop_pair(pair);
+}
+
 TEST(a_missing_receiver_or_message_is_invalid) {
     selkie_thread *thread = start(NULL);
     const struct selkie_node_message message = message_with("", "");

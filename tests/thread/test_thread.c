@@ -192,7 +192,7 @@ static int count_handled(selkie_node *node, void *ctx) {
     return (int)stats.messages_handled;
 }
 
-TEST(freeing_a_notification_confirms_its_message) {
+TEST(a_message_is_confirmed_when_the_program_acknowledges_it) {
     struct pair pair = start_pair();
     struct selkie_node_message message = message_with("put", "1\0002");
     uint64_t begin = selkie_clock_us();
@@ -210,7 +210,7 @@ TEST(freeing_a_notification_confirms_its_message) {
         assert_memory_equal(notification->message->payload, "1\0002", 4); /* including the final zero */
         assert_memory_equal(notification->text, "message put from 127.0.0.1:", 27);
         assert_true(selkie_thread_call(pair.first, count_handled, NULL) <= (int)i);
-        selkie_thread_notification_free(notification);
+        selkie_thread_notification_acknowledge(notification);
     }
     while (selkie_thread_call(pair.first, count_handled, NULL) != 4) {
         assert_true(selkie_clock_us() - begin < DEADLINE);

@@ -98,7 +98,7 @@ static void handle_notifications(selkie_thread *thread, uint64_t duration_us) {
     for (uint64_t end = selkie_clock_us() + duration_us; selkie_clock_us() < end;) {
         (void)poll(&ready, 1, 10);
         for (struct selkie_thread_notification *notification; (notification = selkie_thread_next(thread)) != NULL;
-             selkie_thread_notification_free(notification)) {
+             selkie_thread_notification_acknowledge(notification)) {
             print_notification(notification);
         }
         (void)fflush(stdout);
