@@ -44,8 +44,8 @@ SELKIE_API const char *selkie_node_state_name(enum selkie_node_state state);
  * TOO_LARGE (it needs up to 5 bytes of member data), NO_MEMORY. */
 SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) SELKIE_CHECK;
 
-/* Returns how many messages, requests, responses and events of this node are still on their way, plus those that
- * were lost or, if they are messages, rejected since selkie_node_leave. Earlier losses do not count. An incoming
+/* Returns how many messages, requests, responses, answers and events of this node are still on their way, plus those
+ * that were lost or, if they are messages, rejected since selkie_node_leave. Earlier losses do not count. An incoming
  * request that still waits for its response does. If it is 0 in host.left, everything was delivered. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 

@@ -85,6 +85,46 @@ static void run_until_ended(uint64_t within_us) {
 
 /* ---- Long answers ---- */
 
+static void answer_and_leave(struct member *member, const struct selkie_node_incoming_query *question) {
+    answer(member, question);
+    if (member == &network.members[1]) {
+        assert_int_equal(selkie_node_leave(member->node, SELKIE_S(5)), 0);
+        assert_int_equal(selkie_node_undelivered(member->node), 1);
+    }
+}
+
+/* Returns how long member 1 needs to leave. Its program then exits. */
+static uint64_t run_until_left(void) {
+    const uint64_t begin = network.now;
+    while (!network.members[1].left) {
+        network_run(&network, 100);
+    }
+    network_crash(&network, 1);
+    return network.now - begin;
+}
+
+/* Rules: P37.5 */
+NETWORK_TEST(a_leave_waits_for_a_long_answer) {
+    form(3, 1);
+    network.on_question = answer_and_leave;
+    ask(0, MOST, 0);
+    assert_true(run_until_left() < SELKIE_S(1));
+    run_until_ended(SELKIE_S(6));
+    assert_int_equal(whole, 3);
+}
+
+/* Rules: P37.5 */
+NETWORK_TEST(an_asker_that_has_crashed_delays_a_leave_only_until_its_query_ends) {
+    form(3, 1);
+    network.on_question = answer_and_leave;
+    ask(0, MOST, SELKIE_MS(300));
+    while (selkie_node_undelivered(network.members[1].node) == 0) {
+        network_run(&network, 100);
+    }
+    network_crash(&network, 0);
+    assert_in_range(run_until_left(), SELKIE_MS(200), SELKIE_MS(1500));
+}
+
 NETWORK_TEST(answers_of_all_sizes_arrive_whole) {
     static const size_t sizes[] = {0, 1, 1000, 1023, 1024, 1025, 3000, MOST - 1, MOST};
     form(3, 1);
