@@ -491,12 +491,12 @@ void events_init(selkie_node *node, uint64_t clock, bool replay) {
     struct events *events = &node->events;
     events->clock = events->base = events->joined_time = events->delivered_time = clock;
     events->replays = replay;
-    events->knows_clock = node->snapshot.count == 0;
+    events->is_first = node->snapshot.count == 0;
 }
 
 void events_start_join(selkie_node *node) {
     if (is_alone(node)) {
-        node->events.knows_clock = false;
+        node->events.knows_clock = node->events.is_first = false;
         node->events.joined_at = node->events.first_guess_at = node->events.highest_guess = 0;
     }
 }

@@ -74,7 +74,8 @@ struct events {
     uint64_t pulls_until;       /* an event was missed recently: send frequent Asks until this time */
     uint64_t asks_floors_until; /* an event was held back recently: ask for floors until this time */
     uint64_t floors_asked_at;
-    bool knows_clock;        /* we know the cluster's clock, or are the first member */
+    bool knows_clock;        /* we know the cluster's clock, and our base */
+    bool is_first;           /* we have had no seeds and no snapshot of members, so we may have founded the cluster */
     uint64_t joined_at;      /* when we first saw another member, if we did not know the clock then; 0: not yet */
     uint64_t asked_at;       /* when we last asked for the clock */
     uint64_t first_guess_at; /* when the first guess of our base arrived (repair.h); 0: not yet */

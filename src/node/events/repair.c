@@ -118,6 +118,10 @@ static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
         events_learn_clock(node, base);
         return;
     }
+    if (events->is_first) { /* P32.23: that member has joined us, so no event predates us */
+        events_learn_clock(node, events->base);
+        return;
+    }
     if (events->first_guess_at == 0) {
         events->first_guess_at = node->now;
     }
@@ -311,7 +315,8 @@ void event_repair_receive_ask(selkie_node *node, const struct selkie_inet *from,
         return;
     }
     /* If we joined after the asker, our base may be too high for it. */
-    const bool is_authoritative = node->events.knows_clock && node->events.joined_at <= asker_joined_at;
+    const bool has_joined_earlier = node->events.knows_clock && node->events.joined_at <= asker_joined_at;
+    const bool is_authoritative = has_joined_earlier || node->events.is_first;
     const uint8_t answer_flags = is_authoritative ? KNOWN_ANSWER : KNOWN_ANSWER | KNOWN_GUESS;
     const uint64_t since = (flags & ASK_ALL) != 0 ? 0 : recent_since(node);
     send_known(node, from, answer_flags, base_for_join_at(node, asker_joined_at), since, 0);

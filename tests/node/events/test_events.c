@@ -170,6 +170,32 @@ NETWORK_TEST(events_of_a_lone_member_do_not_reach_a_later_member) {
     assert_int_equal(network.members[1].events, 1);
 }
 
+/* Rules: P32.23 */
+NETWORK_TEST(a_first_member_that_restarts_without_seeds_or_snapshot_gets_only_new_events) {
+    for (uint64_t seed = 0; seed < 40; seed++) {
+        network_init(&network, 2 + (unsigned)seed % 3, seed);
+        network.loss_percent = 5;
+        for (unsigned i = 0; i < network.count; i++) {
+            network_start(&network, i, i == 0 ? "" : "10.0.0.1");
+        }
+        network_run(&network, SELKIE_S(5));
+        run_events(1, 0, 2);
+        network_run(&network, SELKIE_S(2));
+        assert_int_equal(network.members[0].events, 2);
+        network_crash(&network, 0);
+        network_run(&network, SELKIE_S(seed % 10)); /* the others notice only the longer absences */
+        network.members[0].snapshot_size = 0;
+        network.members[0].events = 0;
+        network_start(&network, 0, "");
+        assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
+        network_run(&network, SELKIE_S(3));
+        run_events(1, 2, 3);
+        network_run(&network, SELKIE_S(20));
+        assert_int_equal(network.members[0].events, 1);
+        network_free(&network);
+    }
+}
+
 /* Rules: P32.24, P33.7 */
 NETWORK_TEST(a_restarted_member_gets_what_it_missed_if_it_asks) {
     form(4, 4);

@@ -109,6 +109,8 @@ TEST(sessions_signed_data_events_and_revocations_of_version_0_4_are_accepted) {
     assert_true(selkie_node_next_revocation(node, &cursor, &revocation));
     assert_string_equal(revocation.name, "old-1");
     assert_int_equal(revocation.before, 2048);
+    now_us += SELKIE_S(2); /* a recording does not answer the request for the base of events */
+    selkie_node_wake(node);
     assert_int_equal(events, 1);
     selkie_node_free(node);
 }
