@@ -49,7 +49,7 @@ static void receive_data(const uint8_t *data, size_t size) {
     FUZZ_MUST(!selkie_node_is_expected_back(host.node, &other, &election));
     const uint64_t forget_after_us = selkie_node_forget_after(host.node, &other);
     FUZZ_MUST(forget_after_us <= SELKIE_S(86400));
-    FUZZ_MUST(selkie_node_force_leave(host.node, &other) == 0);
+    FUZZ_MUST(call_end(host.node, leave_declare(call_begin(host.node), &other, true)) >= 0);
     FUZZ_MUST(selkie_node_forget_after(host.node, &other) == forget_after_us);
     FUZZ_MUST(selkie_node_problem(host.node, &other) == 0);
     if (selkie_node_is_expected_back(host.node, &other, &election) && election != NULL) {

@@ -61,7 +61,8 @@ extern "C" {
     X(BAD_CREDENTIAL, -46, "the credential or a revocation is not valid")                                              \
     X(NOT_ALLOWED, -47, "the credential of this member does not allow this")                                           \
     X(REVOKED, -48, "the credential of this member is revoked")                                                        \
-    X(RESERVED_TAG, -49, "the tag `service` is reserved: offer a service as an instance, or choose another key")
+    X(RESERVED_TAG, -49, "the tag `service` is reserved: offer a service as an instance, or choose another key")       \
+    X(MEMBER_ALIVE, -50, "the member is alive: only a failed or suspect member can be marked as left")
 
 enum selkie_node_error {
     SELKIE_NODE_OK = 0,

@@ -131,3 +131,4 @@ class ErrorCode(TextEnum):
     NOT_ALLOWED = "NOT_ALLOWED"  #: the credential of this member does not allow this: see Error.missing_right
     REVOKED = "REVOKED"  #: the credential of this member is revoked
     RESERVED_TAG = "RESERVED_TAG"  #: the tag `service` is reserved: use set_instance, or another key
+    MEMBER_ALIVE = "MEMBER_ALIVE"  #: force_leave takes only a member that is not alive

@@ -399,7 +399,8 @@ class Status(unittest.TestCase):
 
     def test_the_right_of_a_failed_machine_is_not_missing(self):
         authority = Authority(self.agents.folder)
-        observer = self.start("ops-1", "--profile", "local", "--credential", authority.issue("ops-1", "store-read"))
+        credential = authority.issue("ops-1", "store-read,operate")
+        observer = self.start("ops-1", "--profile", "local", "--credential", credential)
         flags = "--profile", "local", "--credential", authority.issue("db-1", "job:backup")
         runner = self.start("db-1", *flags, join=observer)
         until(lambda: runner.run("run", "--one", "backup", "--", "true")[0] == 0, runner)
@@ -407,7 +408,7 @@ class Status(unittest.TestCase):
         runner.signal(signal.SIGKILL)
         until_finding(observer, "member-failed", "db-1")
         self.assertNotIn("job-not-allowed", findings(observer))
-        observer.run("force-leave", "db-1")
+        self.assertEqual(observer.run("force-leave", "db-1")[0], 0)
         until_finding(observer, "job-not-allowed", "job:backup")
 
     @unittest.skipUnless(_selkie.QUICK or _selkie.PORTABLE, "libfaketime does not work with sanitizers")

@@ -321,7 +321,8 @@ static unsigned forced;
 
 static void force_one_to_leave(void) {
     if (!list_is_empty(&served.agent.server.productions) && forced < 10) {
-        assert_int_equal(selkie_node_force_leave(crowd.hub, &crowd.members[29 * forced++].address), 0);
+        assert_int_equal(selkie_node_leave(crowd.members[29 * forced++].node, SELKIE_S(1)), 0);
+        crowd_run(&crowd, SELKIE_MS(5));
     }
 }
 

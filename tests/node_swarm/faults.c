@@ -11,6 +11,7 @@
 #include "world.h"
 
 #include "common/node_calls.h"
+#include "node/false_leave.h"
 
 /* The limits that section 36 of docs/protocol/elections.md assumes: monotonic clocks run within 3 % of real time, and
  * wall clocks count as right if they are within 3 s of each other. */
@@ -203,7 +204,7 @@ bool inject_force_leave(const struct fault *fault) {
     trace(fault->world, TOPIC_FAULTS, caller, "declares that %s left",
           network_name(fault->world, fault->machine->address));
     fault->machine->declared_left_us = fault->world->now_us;
-    int error = selkie_node_force_leave(caller->node, &victim);
+    int error = announce_false_leave(caller->node, &victim);
     process_after_call(caller);
     return error == 0;
 }

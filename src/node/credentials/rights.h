@@ -21,7 +21,7 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
     X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
     X(EVENT,      "event:",     PATTERN_PREFIX,   "events/signing.c") \
     X(VOTE,       "vote:",      PATTERN_ANY_CASE, "leader/leader.c leader/settings.c leader/voters.c members/data_rights.c") \
-    X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c leader/leader.c leader/settings.c leader/voters.c") \
+    X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c join/leave.c leader/leader.c leader/settings.c leader/voters.c") \
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
     X(JOB,        "job:",       PATTERN_WHOLE,    "kv/key_rights.c messages/owners.c") \
     X(STORE,      "store:",     PATTERN_PREFIX,   "kv/space.c kv/key_rights.c kv/signers.c kv/signing.c") \

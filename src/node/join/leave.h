@@ -44,6 +44,9 @@ bool leave_deliver(selkie_node *node);
  * engine. */
 int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread);
 
+/* Marks a member as left, whatever its state, and notifies all members. Returns 0 or NO_MEMORY. */
+int leave_declare_to_all(selkie_node *node, const struct selkie_member *member);
+
 /* See selkie_node_force_leave: an operator knows that the machine of this member is gone for good. */
 int leave_force(selkie_node *node, const struct selkie_inet *address);
 

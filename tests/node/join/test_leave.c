@@ -6,6 +6,7 @@
 #include "node/core/state.h"
 
 #include "common/test.h"
+#include "node/false_leave.h"
 
 static void end_when_left(unsigned member) {
     assert_true(network.members[member].left);
@@ -178,19 +179,21 @@ NETWORK_TEST(the_members_of_a_large_cluster_are_notified_in_batches) {
     incast_init(&incast, MEMBERS, NULL, 1);
     struct crowd *crowd = &incast.crowd;
     uint64_t before = crowd->sent;
-    assert_int_equal(selkie_node_force_leave(crowd->hub, &crowd->members[0].address), 0);
+    assert_int_equal(announce_false_leave(crowd->hub, &crowd->members[0].address), 0);
     assert_in_range(crowd->sent - before, 128, 128 + 10);
     crowd_run(crowd, SELKIE_MS(4));
     assert_true(crowd->sent - before >= MEMBERS - 1);
-    assert_int_equal(selkie_node_force_leave(crowd->hub, &crowd->members[1].address), 0);
+    assert_int_equal(announce_false_leave(crowd->hub, &crowd->members[1].address), 0);
     incast_free(&incast); /* with notices left to send */
 }
 
-NETWORK_TEST(a_member_that_still_runs_comes_back) {
+NETWORK_TEST(a_live_member_is_refused_and_comes_back_after_a_false_leave) {
     network_init(&network, 10, 22);
     network_start_all(&network, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
-    assert_int_equal(force(7, 4), 0);
+    assert_int_equal(force(7, 4), SELKIE_NODE_E_MEMBER_ALIVE);
+    assert_true(all_see(4, SELKIE_MEMBER_ALIVE));
+    assert_int_equal(announce_false_leave(network.members[7].node, &network.members[4].address), 0);
     assert_int_equal(network_status(&network, 7, 4), SELKIE_MEMBER_LEFT);
     network_run(&network, SELKIE_S(10));
     assert_true(all_see(4, SELKIE_MEMBER_ALIVE));

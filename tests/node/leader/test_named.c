@@ -6,6 +6,7 @@
 
 #include "common/test.h"
 
+#include "node/false_leave.h"
 #include "node/leader/wire.h"
 #include "node/members/instance_list.h"
 
@@ -259,7 +260,7 @@ ELECTION_TEST(too_many_elections_are_logged_and_do_not_crowd_out_our_own) {
     assert_int_equal(network_logged(&cluster, 0, "out of memory"), 0);
     assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
     for (unsigned member = 1; member <= 2; member++) {
-        assert_int_equal(selkie_node_force_leave(election_node(0), &cluster.members[member].address), 0);
+        assert_int_equal(announce_false_leave(election_node(0), &cluster.members[member].address), 0);
     }
     network_run(&cluster, SELKIE_S(11));
     assert_true(named_at(0, "db").is_self);
@@ -299,7 +300,7 @@ ELECTION_TEST(a_leader_that_rejoins_is_not_told_to_start_again) {
     join_by_priority("db", NULL);
     assert_int_equal(named_wait("db", 0, SELKIE_S(5)), 2);
     const struct selkie_node_election before = named_at(2, "db");
-    assert_int_equal(selkie_node_force_leave(election_node(OBSERVER), &cluster.members[2].address), 0);
+    assert_int_equal(announce_false_leave(election_node(OBSERVER), &cluster.members[2].address), 0);
     network_run(&cluster, SELKIE_S(5));
     const struct selkie_node_election after = named_at(2, "db");
     assert_true(selkie_inet_generation(&after.leader) > selkie_inet_generation(&before.leader));

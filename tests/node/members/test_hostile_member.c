@@ -7,6 +7,7 @@
 #include "common/test.h"
 #include "node/call.h"
 #include "node/core/codec.h"
+#include "node/false_leave.h"
 #include "node/messages/outbox.h"
 #include "node/requests/frames.h"
 #include "node/transport/envelope.h"
@@ -151,11 +152,24 @@ NETWORK_TEST(clocks_at_1970_and_2100_lock_nobody_out) {
     signers_agree(SELKIE_S(10));
 }
 
+NETWORK_TEST(a_forced_leave_needs_the_right_to_operate) {
+    for (int has_right = 0; has_right <= 1; has_right++) {
+        signers_form(3, has_right ? "operate" : "none", 0);
+        network_crash(&network, VICTIM);
+        network_run(&network, SELKIE_S(60));
+        assert_int_equal(selkie_node_force_leave(node_of(HOSTILE), &network.members[VICTIM].address),
+                         has_right ? 0 : SELKIE_NODE_E_NOT_ALLOWED);
+        network_run(&network, SELKIE_S(1));
+        assert_int_equal(signer_seen(0, VICTIM).status, has_right ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED);
+        network_free(&network);
+    }
+}
+
 /* Rules: P41.11 */
 NETWORK_TEST(a_forged_status_names_the_peer_that_reported_it) {
     signers_form(3, "none", 0);
     network.members[VICTIM].paused_until = network.now + SELKIE_S(1);
-    assert_int_equal(selkie_node_force_leave(node_of(HOSTILE), &network.members[VICTIM].address), 0);
+    assert_int_equal(announce_false_leave(node_of(HOSTILE), &network.members[VICTIM].address), 0);
     network_run(&network, SELKIE_MS(100));
     assert_int_equal(signer_seen(0, VICTIM).status, SELKIE_MEMBER_LEFT);
     assert_string_equal(signer_seen(0, VICTIM).reported_by, "m2");

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "node/false_leave.h"
 
 #define UNTIL_FAILED SELKIE_S(15)
 
@@ -298,7 +299,7 @@ LEDGER_TEST(a_channel_ends_with_the_identity_of_its_receiver) {
     ledger_run(SELKIE_S(1));
     begin_capture();
     send_one(1, 100);
-    assert_int_equal(selkie_node_force_leave(ledger_node(2), &ledger.network.members[1].address), 0);
+    assert_int_equal(announce_false_leave(ledger_node(2), &ledger.network.members[1].address), 0);
     ledger_run(SELKIE_S(5));
     ledger.network.on_datagram = NULL;
     deliver_captured();

@@ -7,6 +7,7 @@
 
 #include "common/test.h"
 
+#include "node/false_leave.h"
 #include "selkie/codec.h"
 
 #define UNTIL_FAILED SELKIE_S(15)
@@ -109,7 +110,7 @@ LEDGER_TEST(a_key_that_moves_back_does_not_overtake_what_is_held) {
 static void declare_left_and_put(struct member *member, enum selkie_node_change change) {
     if (member == &ledger.network.members[0] && change == SELKIE_NODE_UPDATED) {
         ledger.network.on_change = NULL;
-        assert_int_equal(selkie_node_force_leave(member->node, &ledger.network.members[1].address), 0);
+        assert_int_equal(announce_false_leave(member->node, &ledger.network.members[1].address), 0);
         assert_int_equal(ledger_send_to_owner(key, 100), 0);
     }
 }
@@ -209,7 +210,7 @@ LEDGER_TEST(an_owner_with_a_new_identity_does_not_get_its_messages_again) {
         if (moves) {
             ledger_move(1, "10.0.0.99:7946");
         } else { /* it comes back as restarted */
-            assert_int_equal(selkie_node_force_leave(ledger_node(2), &ledger.network.members[1].address), 0);
+            assert_int_equal(announce_false_leave(ledger_node(2), &ledger.network.members[1].address), 0);
         }
         ledger_run(SELKIE_S(5));
         network_crash(&ledger.network, 2); /* now it is the only owner, under any address */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "node/false_leave.h"
 
 static uint32_t key;
 
@@ -282,7 +283,7 @@ LEDGER_TEST(what_a_member_has_passed_on_does_not_return_to_it_under_a_new_identi
     assert_int_equal(ledger_send_to_owner(key, 0), 0);
     set_available(0, false);
     assert_string_equal(ledger_received(1), "1");
-    assert_int_equal(selkie_node_force_leave(ledger_node(1), &ledger.network.members[0].address), 0);
+    assert_int_equal(announce_false_leave(ledger_node(1), &ledger.network.members[0].address), 0);
     ledger_run(SELKIE_S(2)); /* member 0 comes back with a new generation */
     network_crash(&ledger.network, 1);
     ledger_run(SELKIE_S(15));

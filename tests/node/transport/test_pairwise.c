@@ -1,6 +1,7 @@
 /* Pairwise sessions, step by step. */
 #include "pairs.h"
 
+#include "node/false_leave.h"
 #include "node/transport/pairwise/initiator.h"
 
 #include <stdio.h>
@@ -304,7 +305,7 @@ WITH_MEMBERS(a_renewal_after_simultaneous_handshakes_keeps_the_session_that_the_
 WITH_MEMBERS(a_renewal_keeps_the_session_of_a_process_with_a_new_generation) {
     join_all();
     const uint64_t generation = selkie_inet_generation(node_self(node_of(B)));
-    assert_int_equal(selkie_node_force_leave(node_of(A), address_of(B)), 0);
+    assert_int_equal(announce_false_leave(node_of(A), address_of(B)), 0);
     network_run(&network, SELKIE_S(20));
     assert_true(selkie_inet_generation(node_self(node_of(B))) > generation);
     const uint64_t former_id = session_of(A, B)->id, used_id = session_of(B, A)->remote_id;

@@ -7,6 +7,7 @@
 #include "node_swarm/world.h"
 
 #include "common/node_calls.h"
+#include "node/false_leave.h"
 
 #define CENTURY_US (SELKIE_S(86400) * 36500)
 
@@ -180,7 +181,7 @@ static int disrupt(struct intruder *intruder) {
         return SELKIE_NODE_E_INVALID;
     }
     if (percentile < 30) {
-        return selkie_node_force_leave(intruder->node, &address);
+        return announce_false_leave(intruder->node, &address);
     }
     selkie_inet_set_generation(&address, draw_generation(intruder));
     intruder->occupied |= bit(network_address(&address));

@@ -125,13 +125,12 @@ class Members(Case):
         lost = await next_of(first, selkie.Lost)
         self.assertEqual((lost.name, lost.error.code), ("poison", "DELIVERY_LIMIT"))
 
-    async def test_a_running_member_that_is_forced_to_leave_comes_back(self):
+    async def test_a_running_member_cannot_be_forced_to_leave(self):
         first, second = await self.start_two()
         with self.fails("UNKNOWN_MEMBER"):
             first.force_leave(address_of(first))
-        first.force_leave(first.find_member("second"))
-        for change in ("left", "joined"):
-            await asyncio.wait_for(next_of(first, selkie.Change, lambda seen: seen.change == change), SECONDS)
+        with self.fails("MEMBER_ALIVE"):
+            first.force_leave(first.find_member("second"))
 
     async def test_a_script_that_starts_sends_and_ends_delivers_everything(self):
         server, received = await self.start(), []
