@@ -87,6 +87,12 @@ SELKIE_API int selkie_node_send_to_all(selkie_node *node, const struct selkie_no
 SELKIE_API int selkie_node_send_to_all_among(selkie_node *node, const char *among,
                                              const struct selkie_node_message *message) SELKIE_CHECK;
 
+/* For a host that has `message` or `request` although its program may have no handler, such as a binding. With false,
+ * this node announces that it accepts no messages or requests, so it owns keys only if no member accepts any. Senders
+ * pass what it has not confirmed on to the next owners. What is already on its way is still delivered. INVALID: the
+ * host has neither callback. LEAVING, TOO_LARGE, NO_MEMORY. */
+SELKIE_API int selkie_node_set_accepts_messages(selkie_node *node, bool accepts) SELKIE_CHECK;
+
 /* Confirms to the sender that this program has handled a message, for hosts with `confirms_messages`. The message's
  * pointers become invalid. Unknown IDs are ignored. */
 SELKIE_API void selkie_node_confirm(selkie_node *node, uint64_t message);

@@ -39,7 +39,7 @@ class Cluster(BaseCluster):
         has joined waits up to 2 seconds more for the store."""
         if self._is_running:
             raise RuntimeError("this member is already running")
-        session = self._session = Session(self._options, self._registry, TaskRunner())
+        session = self._session = Session(self._options, self._registry, TaskRunner(), may_listen=True)
         _exit.register(session, self._options.leave_on_sigterm)
         try:
             for job in self._leader_jobs:
@@ -92,7 +92,9 @@ class Cluster(BaseCluster):
     def __aiter__(self) -> AsyncIterator[Notification]:
         """Each loop gets all notifications, except the messages, requests and queries that have a handler. It ends when
         the member stops."""
-        return self._on_this_loop().dispatcher.listeners.iterate()
+        session = self._on_this_loop()
+        session.accept_messages()
+        return session.dispatcher.listeners.iterate()
 
     def __anext__(self) -> Awaitable[Notification]:
         return self.__aiter__().__anext__()

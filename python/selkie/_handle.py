@@ -31,8 +31,9 @@ class Handle:
     handler may stop the member in the middle of a call, and KeyboardInterrupt can skip any line. So only the arguments
     of running C functions share the pointer in `_native`, and stop waits until its last reference is gone."""
 
-    def __init__(self, options: Options) -> None:
-        thread = Struct("selkie_thread_options", with_absolute_paths(options.thread))
+    def __init__(self, options: Options, accepts_messages: bool) -> None:
+        fields = {**with_absolute_paths(options.thread), "accepts_no_messages": not accepts_messages}
+        thread = Struct("selkie_thread_options", fields)
         node = Struct("selkie_node_options", options.node)
         started, message = ffi.new("selkie_thread **"), ffi.new("char[]", lib.SELKIE_ERRMSG_SIZE)
         error = lib.start(started, thread.pointer, node.pointer, options.profile, message)

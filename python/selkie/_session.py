@@ -10,28 +10,37 @@ from typing import Optional
 
 from selkie._convert import c_duration
 from selkie._dispatcher import Dispatcher
-from selkie._enums import State
+from selkie._enums import ErrorCode, State
+from selkie._errors import Error
 from selkie._handle import Handle, NotRunning
-from selkie._handlers import Registry, Runner
+from selkie._handlers import Handler, Registry, Runner
 from selkie._kv_events import read_native_status
 from selkie._leadership import LeaderJob, Leadership
-from selkie._native import lib
+from selkie._native import ffi, lib
 from selkie._notifications import Message, OwnersChange, Request
 from selkie._options import Options
 from selkie._stall import StallWatch
 from selkie._waiter import Waiter
 
-LISTENER_GRACE_SECONDS = 1  # for a program with handlers to start its first loop
+LISTENER_GRACE_SECONDS = 1  # for a program to start its first loop
 LINK_SECONDS = 0.25  # after the join, for the store to find another member that has one
 SYNC_SECONDS = 2  # after the join, for the store to catch up with that member
 STORE_POLL_SECONDS = 0.01  # no notification reports a link
 CLEANUP_SECONDS = 1  # for cancelled handlers, and for an event loop that is late
 
 
+def is_receiver(handler: Handler) -> bool:
+    """A program that follows the owners of keys wants its share of them, even if it gets no messages."""
+    return handler.kind in (Message, Request, OwnersChange)
+
+
 class Session:
-    def __init__(self, options: Options, registry: Registry, runner: Runner) -> None:
+    def __init__(self, options: Options, registry: Registry, runner: Runner, may_listen: bool) -> None:
+        """With `may_listen`, the member accepts messages at first, because a loop can begin only after the start."""
         self.loop = asyncio.get_running_loop()
-        self.handle = Handle(options)
+        self._has_receiver = options.node["owns_among"] != ffi.NULL or any(map(is_receiver, registry.handlers))
+        self._accepts_messages = self._has_receiver or may_listen
+        self.handle = Handle(options, self._accepts_messages)
         self.dispatcher = Dispatcher(self.handle, registry, runner, self._on_change)
         self._options, self._registry = options, registry
         self._changed = asyncio.Event()
@@ -49,6 +58,30 @@ class Session:
         self._changed.set()
         for leadership in self._leaderships:
             leadership.notify()
+
+    # ---- Accepting messages ----
+
+    def accept_messages(self) -> None:
+        """The program has got a handler or a listener. Any thread may call this."""
+        self._has_receiver = True
+        if not self._accepts_messages:
+            self._announce_acceptance(True)
+
+    def _decline_messages_without_receiver(self) -> None:
+        if self._accepts_messages and not self._has_receiver:
+            self._announce_acceptance(False)
+            if self._has_receiver:  # another thread has added a handler meanwhile
+                self._announce_acceptance(True)
+
+    def _announce_acceptance(self, accepts: bool) -> None:
+        try:
+            self.handle.run(lib.set_accepts_messages, accepts)
+        except NotRunning:
+            return
+        except Error as error:
+            if error.code not in (ErrorCode.LEAVING, ErrorCode.FORKED):
+                raise
+        self._accepts_messages = accepts
 
     # ---- Joining ----
 
@@ -79,9 +112,10 @@ class Session:
         self.loop.call_later(LISTENER_GRACE_SECONDS, self._check_for_listener)
 
     def _check_for_listener(self) -> None:
-        """A program without handlers may start its first loop at any time, and must not miss anything."""
+        """A program without handlers may start its first loop at any time, and gets all that has arrived by then."""
         if not self.handle.is_running:
             return
+        self._decline_messages_without_receiver()
         if self._registry.handlers or self._leaderships or self.dispatcher.listeners.was_iterated:
             self.dispatcher.stop_expecting_listener()
         else:

@@ -371,6 +371,25 @@ int messages_set_available(selkie_node *node, bool is_available) {
     return availability_publish(node, is_available ? AVAILABLE : AVAILABILITY_STALLED);
 }
 
+int messages_set_accepting(selkie_node *node, bool accepts) {
+    if (!node_accepts_messages(node)) {
+        return SELKIE_NODE_E_INVALID;
+    }
+    if (node_is_leaving(node)) {
+        return SELKIE_NODE_E_LEAVING;
+    }
+    const int error = tags_set_accepts_messages(node, accepts);
+    if (error == 0) {
+        node->messages.is_takeover_due = true;
+        node_check(node, selkie_gossip(node->engine));
+    }
+    return error;
+}
+
+bool messages_are_stuck_at(const selkie_node *node, const struct selkie_inet *address) {
+    return availability_of(node, address) == AVAILABILITY_STALLED || !peers_take_messages(node, address);
+}
+
 static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) {
     LIST_EACH (at, &outbox->queue.list, struct delivery, link) {
         if (at->message->route != NULL && owners_has_moved(node, at->message, &outbox->to)) {
@@ -386,11 +405,12 @@ static bool has_moved_key(const selkie_node *node, const struct outbox *outbox) 
  * sent to itself as the owner of their keys. */
 static void take_over_from_stalled(selkie_node *node) {
     LIST_EACH_SAFE (outbox, &node->messages.outboxes, struct outbox, link) {
-        if (availability_of(node, &outbox->to) == AVAILABILITY_STALLED && has_moved_key(node, outbox)) { /* P37.7 */
+        if (messages_are_stuck_at(node, &outbox->to) && has_moved_key(node, outbox)) { /* P37.7 */
             outbox_close(node, outbox, SELKIE_NODE_E_RESET);
         }
     }
-    if (availability_is_suspended(node) && node->host.confirms_messages) {
+    const bool gives_up_keys = availability_is_suspended(node) || !peers_take_messages(node, node_self(node));
+    if (gives_up_keys && node->host.confirms_messages) {
         intake_return_own(node);
     }
 }

@@ -41,6 +41,12 @@ void messages_hand_over(selkie_node *node);
 /* See selkie_node_set_available. */
 int messages_set_available(selkie_node *node, bool is_available);
 
+/* See selkie_node_set_accepts_messages. */
+int messages_set_accepting(selkie_node *node, bool accepts);
+
+/* Returns true if the member, which may be this node, says that its program will not handle what it has received. */
+bool messages_are_stuck_at(const selkie_node *node, const struct selkie_inet *address);
+
 /* This node has joined, or is alone: sends the messages that have waited for that. */
 void messages_joined(selkie_node *node);
 

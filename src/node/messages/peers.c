@@ -23,7 +23,7 @@ bool peers_take_messages(const selkie_node *node, const struct selkie_inet *addr
     struct selkie_member member;
     size_t size;
     if (selkie_inet_same_address(address, node_self(node))) {
-        return node_accepts_messages(node);
+        return tags_accept_messages(node->tags.data, node->tags.size);
     }
     const void *data = selkie_member_data(node->engine, address, &size);
     return data != NULL ? tags_accept_messages(data, size) : selkie_find(node->engine, address, &member);

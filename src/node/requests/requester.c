@@ -337,7 +337,7 @@ static bool can_bypass_receiver(const selkie_node *node, const struct outgoing_r
     struct message *message = request->message;
     const struct selkie_inet *receiver = request->is_local ? node_self(node) : &request->to;
     struct selkie_inet owner;
-    return message->owner_count + 1 < message->owners_max && availability_of(node, receiver) == AVAILABILITY_STALLED &&
+    return message->owner_count + 1 < message->owners_max && messages_are_stuck_at(node, receiver) &&
            choose_owner(node, request, &owner) == 0 && !selkie_inet_same_address(&owner, receiver);
 }
 

@@ -96,6 +96,7 @@ class Case(unittest.IsolatedAsyncioTestCase):
     async def start(self, seed=None, **options):
         """Returns when the seed knows the new member's tags, too."""
         cluster = await self.stack.enter_async_context(self.make(seed, **options))
+        cluster._session.accept_messages()  # on a busy machine, a test begins its first loop too late
         if seed is not None:
             await until(lambda: seed.find_member(address_of(cluster)) and seed.state == selkie.State.JOINED)
         return cluster

@@ -17,11 +17,30 @@ from _cases import OPTIONS, SECONDS, address_of, fork, key_of, main, wait_until,
 
 
 class Case(unittest.TestCase):
-    def start(self, seed=None, **options):
+    def start(self, seed=None, accepts_messages=True, **options):
         cluster = selkie.BlockingCluster(address_of(seed) if seed else None, **{**OPTIONS, **options})
+        if accepts_messages:  # so that the handlers which a test adds later work immediately
+            cluster.on_message("unused")(print)
         cluster.start()
         self.addCleanup(cluster.stop)
         return cluster
+
+
+class Owners(Case):
+    def test_members_without_handlers_share_the_keys_only_until_one_has_a_handler(self):
+        script = self.start(accepts_messages=False)
+        worker, received = self.start(script, accepts_messages=False), []
+        wait_until(lambda: len(script.peers) == 1 and len(worker.peers) == 1)
+        keys = [f"key{number}" for number in range(40)]
+        self.assertEqual({(script.owns(key), worker.owns(key)) for key in keys}, {(True, False), (False, True)})
+        with self.assertRaises(selkie.Error) as caught:
+            script.send_to_owner("key", "job")
+        self.assertEqual(caught.exception.code, "NO_OWNER")
+        worker.on_message("job")(received.append)
+        wait_until(lambda: not any(map(script.owns, keys)))
+        for key in keys:
+            script.send_to_owner(key, "job")
+        wait_until(lambda: len(received) == len(keys))
 
 
 class Changes(Case):

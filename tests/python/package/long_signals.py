@@ -151,10 +151,10 @@ class Waiting(Case):
         wait_until(lambda: not threads[0].is_alive())
 
     def test_ctrl_c_while_the_event_loop_starts_the_member_frees_the_port(self):
-        def start_late(options):
+        def start_late(*arguments):
             while not is_interrupted.wait(0.1):  # Python misses a signal that comes just before a wait begins
                 signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
-            return selkie._handle.Handle(options)
+            return selkie._handle.Handle(*arguments)
 
         def on_sigint(*_):
             if not is_interrupted.is_set():

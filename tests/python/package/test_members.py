@@ -5,6 +5,7 @@ import enum
 import itertools
 import socket
 import sys
+from unittest import mock
 
 import selkie
 from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
@@ -131,6 +132,25 @@ class Members(Case):
             first.force_leave(address_of(first))
         with self.fails("MEMBER_ALIVE"):
             first.force_leave(first.find_member("second"))
+
+    async def test_a_member_without_a_handler_or_listener_passes_its_messages_on_until_it_listens(self):
+        worker, received = await self.start(), []
+        worker.on_message()(lambda message: received.append(message.number))
+        worker.on_request()(lambda request: "worker")
+        with mock.patch("selkie._session.Session.watch_for_listener"):
+            script = await self.stack.enter_async_context(self.make(worker))
+        await until(lambda: len(worker.peers) == 1 and len(script.peers) == 1)
+        key = key_of(script, script)
+        for number, sender in enumerate((script, worker)):
+            sender.send_to_owner(key, "job", number=number)
+        requests = asyncio.gather(*(sender.request_owner(key, "who", timeout=SECONDS) for sender in (script, worker)))
+        script._session.watch_for_listener()
+        self.assertEqual(await requests, [b"worker", b"worker"])
+        await until(lambda: sorted(received) == [0, 1])
+        with self.fails("NO_MESSAGES"):
+            worker.send(address_of(script), "job")
+        await next_of(script, selkie.Notification)
+        await until(lambda: worker.owners(key) == [address_of(script)])
 
     async def test_a_script_that_starts_sends_and_ends_delivers_everything(self):
         server, received = await self.start(), []
