@@ -62,7 +62,7 @@ class Session:
     # ---- Accepting messages ----
 
     def accept_messages(self) -> None:
-        """The program has got a handler or a listener. Any thread may call this."""
+        """The program has got a handler or a listener, or asks for its keys. Any thread may call this."""
         self._has_receiver = True
         if not self._accepts_messages:
             self._announce_acceptance(True)

@@ -32,15 +32,22 @@ class Owners(Case):
         worker, received = self.start(script, accepts_messages=False), []
         wait_until(lambda: len(script.peers) == 1 and len(worker.peers) == 1)
         keys = [f"key{number}" for number in range(40)]
-        self.assertEqual({(script.owns(key), worker.owns(key)) for key in keys}, {(True, False), (False, True)})
+        self.assertEqual(len({script.owners(key)[0] for key in keys}), 2)
         with self.assertRaises(selkie.Error) as caught:
             script.send_to_owner("key", "job")
         self.assertEqual(caught.exception.code, "NO_OWNER")
         worker.on_message("job")(received.append)
-        wait_until(lambda: not any(map(script.owns, keys)))
+        wait_until(lambda: len({script.owners(key)[0] for key in keys}) == 1)
         for key in keys:
             script.send_to_owner(key, "job")
         wait_until(lambda: len(received) == len(keys))
+
+    def test_members_that_ask_for_their_keys_share_them_without_those_that_do_not(self):
+        idle = self.start(accepts_messages=False)  # as an agent is
+        pollers = [self.start(idle, accepts_messages=False) for _ in range(2)]
+        wait_until(lambda: all(len(poller.peers) == 2 for poller in pollers))
+        keys = [f"key{number}" for number in range(40)]
+        wait_until(lambda: all(sum(poller.owns(key) for poller in pollers) == 1 for key in keys))
 
 
 class Changes(Case):
