@@ -14,7 +14,7 @@ struct owner_options {
 };
 
 static const struct setting owner_settings[] = {
-    {"service", "NAME", "only members where this service is passing and not draining",
+    {"service", "NAME", "only members where this service is passing and not draining; TAG.NAME also needs that tag",
      SETTING_FIELD(struct owner_options, request.service, SETTING_TEXT, 0, 0)},
     {"tag", "KEY=VALUE", "only members with this tag; KEY alone matches any value",
      SETTING_FIELD(struct owner_options, request.tag, SETTING_TEXT, 0, 0)},

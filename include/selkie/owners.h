@@ -27,6 +27,7 @@ struct selkie_node_member;
  *
  * `among` filters the members that can own keys. Pass the same filter everywhere:
  *   service=web   members with this service, while it passes its health checks and is not draining
+ *   service=a.web the same, but only an instance with the tag `a` counts, as in DNS
  *   role=cache    members with this tag
  *   role          members with this tag, whatever its value
  *   NULL or ""    all members

@@ -27,10 +27,21 @@ enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
 
 /* ---- Which members can own keys ---- */
 
-static bool has_passing_service(const struct selkie_node_member *member, const char *name) {
+/* `selector` is "NAME" or "TAG.NAME", as in DNS. */
+static bool has_passing_service(const struct selkie_node_member *member, const char *selector) {
+    char tag[SERVICE_NAME_MAX + 1] = "";
+    const char *name = selector;
+    const size_t tag_size = service_label_size(selector);
+    if (tag_size > 0 && selector[tag_size] == '.') {
+        memcpy(tag, selector, tag_size);
+        name += tag_size + 1;
+    }
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
     while (selkie_node_next_instance(member, &cursor, &instance)) {
+        if (tag[0] != '\0' && !selkie_node_instance_has_tag(&instance, tag)) {
+            continue;
+        }
         if (instance.state == SELKIE_SERVICE_PASSING && service_compare(instance.service, name) == 0) { /* P35.6 */
             return true;
         }
@@ -38,8 +49,8 @@ static bool has_passing_service(const struct selkie_node_member *member, const c
     return false;
 }
 
-/* The filter is NULL for all members, "service=NAME" for those with a passing instance of that service, or else a
- * filter by tag. */
+/* The filter is NULL for all members, "service=NAME" or "service=TAG.NAME" for those with such a passing instance, or
+ * else a filter by tag. */
 static bool is_among(const struct selkie_node_member *member, const char *among) {
     static const char service[] = "service=";
     if (among == NULL || among[0] == '\0') {
@@ -223,13 +234,13 @@ static uint32_t hash_candidate(const selkie_node *node, const struct selkie_node
     size_t size = candidate_id_of(member) != NULL ? sizeof member->address : SELKIE_INET_ADDR_SIZE;
     uint32_t hash = fnv_add(fnv_add(FNV_INIT, &member->address, size), flags, sizeof flags);
     struct selkie_cursor cursor = {0};
-    struct service service;
+    struct selkie_node_instance instance;
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {
         hash = fnv_add_string(hash, tag);
     }
-    while (services_next(member, &cursor, &service)) {
-        if (services_state(member, service.flags) == SELKIE_SERVICE_PASSING) {
-            hash = fnv_add_string(hash, service.name);
+    while (selkie_node_next_instance(member, &cursor, &instance)) {
+        if (instance.state == SELKIE_SERVICE_PASSING) {
+            hash = fnv_add_string(fnv_add_string(hash, instance.service), instance.tags);
         }
     }
     const char *rights = rights_of(node, &member->address);

@@ -79,6 +79,28 @@ NETWORK_TEST(owners_are_among_those_with_a_tag_or_service) {
     check("user:42", "service=web", "1");
 }
 
+static void offer_role(unsigned member, uint16_t port, const char *tags, enum selkie_health health) {
+    struct selkie_node_instance instance = {
+        .struct_size = sizeof instance, .service = "db", .tags = tags, .health = health};
+    selkie_inet_set_port(&instance.address, port);
+    assert_int_equal(selkie_node_set_instance(network.members[member].node, &instance), 0);
+}
+
+/* Rules: P35.6 */
+NETWORK_TEST(a_filter_selects_the_instances_of_a_service_by_their_tag) {
+    form(5, 3);
+    offer_role(0, 5432, "primary", SELKIE_HEALTH_PASSING);
+    offer_role(0, 5433, "replica", SELKIE_HEALTH_FAILING); /* one instance must both pass and have the tag */
+    offer_role(1, 5433, "eu,replica", SELKIE_HEALTH_PASSING);
+    network_run(&network, SELKIE_S(2));
+    check("user:42", "service=db", "21");
+    check("user:42", "service=Replica.db", "2");
+    check("user:42", "service=primary.db", "1");
+    check("user:42", "service=replica.web", "");
+    check("user:42", "service=eu.replica.db", "");
+    check("user:42", "service=.db", "");
+}
+
 /* Rules: P35.5 */
 NETWORK_TEST(members_that_accept_no_messages_rank_last) {
     form(5, 3);
