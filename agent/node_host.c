@@ -7,6 +7,7 @@
 #include "agent/discovery/lost.h"
 #include "agent/http/pending.h"
 #include "agent/jobs/job_store.h"
+#include "agent/jobs/placement.h"
 #include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
@@ -133,6 +134,7 @@ static void on_left(void *ctx, bool heard) {
     registry_stop(agent->registry);
     job_quorum_stop(&agent->jobs);
     job_runs_stop(&agent->jobs);
+    job_placement_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
     pending_refuse_all(&agent->status_waits, 503, "the agent is stopping");
     serve_stop(agent);

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESULT_TEXT_SIZE = 40 };
+#define STAND_IN_MARK " (stand-in)"
+
+enum { RESULT_TEXT_SIZE = 40, MEMBER_TEXT_SIZE = JOB_MEMBER_SIZE + sizeof STAND_IN_MARK };
 
 struct jobs_options {
     struct client_options common;
@@ -76,30 +78,31 @@ static const char *format_start(const json_t *run, char text[SINCE_TEXT_SIZE]) {
     return text;
 }
 
-static const char *format_member(const json_t *run) {
+static const char *format_member(const json_t *run, char text[MEMBER_TEXT_SIZE]) {
     const char *name = json_text_of(run, "member"), *address = json_text_of(run, "address");
-    if (*name != '\0') {
-        return name;
-    }
-    return *address != '\0' ? address : "-";
+    snprintf(text, MEMBER_TEXT_SIZE, "%s%s", *name != '\0' ? name : address,
+             json_flag_of(run, "stand_in") ? STAND_IN_MARK : "");
+    return *text != '\0' ? text : "-";
 }
 
-/* "failed, overdue". That the last run succeeded would be misleading beside "overdue". */
+/* "failed, overdue". That the last run succeeded would be misleading beside "overdue" or "missed". */
 static const char *format_state(const json_t *job, char text[RESULT_TEXT_SIZE]) {
     const char *state = json_text_of(job, "state");
-    if (!json_flag_of(job, "overdue")) {
+    const bool is_overdue = json_flag_of(job, "overdue");
+    if (!is_overdue && !json_flag_of(job, "missed")) {
         return state;
     }
-    snprintf(text, RESULT_TEXT_SIZE, "%s, overdue", state);
-    return strcmp(state, "succeeded") == 0 ? "overdue" : text;
+    const char *problem = is_overdue ? "overdue" : "missed";
+    snprintf(text, RESULT_TEXT_SIZE, "%s, %s", state, problem);
+    return strcmp(state, "succeeded") == 0 ? problem : text;
 }
 
 static void add_row(struct table *table, const json_t *job, const json_t *run) {
-    char result[RESULT_TEXT_SIZE], since[SINCE_TEXT_SIZE], duration[HUMAN_TEXT_SIZE];
+    char result[RESULT_TEXT_SIZE], since[SINCE_TEXT_SIZE], duration[HUMAN_TEXT_SIZE], member[MEMBER_TEXT_SIZE];
     table_add(table, json_text_of(job, "name"));
     table_add(table, format_state(job, result));
     table_add(table, json_array_size(json_object_get(job, "running")) > 0 ? "-" : format_result(job, result));
-    table_add(table, format_member(run));
+    table_add(table, format_member(run, member));
     table_add(table, format_start(run, since));
     table_add(table, format_seconds(json_object_get(run, "duration_s"), duration));
     table_add(table, format_start(json_object_get(job, "last_success"), since));
@@ -191,7 +194,8 @@ const struct command jobs_command = {
     .description =
         "Lists the jobs of `selkie run --one` in the whole cluster, with the last run of each: its member, start and\n"
         "exit status. A run is `lost` if its machine, its agent or `selkie run` died before it had a result.\n"
-        "A job is `overdue` if it has not run or succeeded as often as its --expect-every says.\n\n"
+        "A job is `overdue` if it has not run or succeeded as often as its --expect-every says, and `missed` if\n"
+        "machines still call it, but it no longer runs.\n\n"
         "`selkie jobs forget JOB` removes a job that no longer exists, with its metrics and alerts.\n",
     .most_words = 2,
     .flags = {.title = "Forgetting", .settings = jobs_settings},

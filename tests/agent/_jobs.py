@@ -18,6 +18,16 @@ def command(agent, job, *words):
     return [str(word) for word in (_selkie.SELKIE, "run", "--socket", agent.socket, "--one", job, *words)]
 
 
+def call(agents, job, *flags):
+    """Call a job on these agents at once, as cron does, and return those that ran it. All must succeed quietly."""
+    pipes = dict.fromkeys(("stdout", "stderr"), subprocess.PIPE)
+    callers = [subprocess.Popen(command(agent, job, *flags, "echo", "x"), text=True, **pipes) for agent in agents]
+    results = [(*caller.communicate(timeout=DEADLINE), caller.returncode) for caller in callers]
+    if not set(results) <= {("x\n", "", 0), ("", "", 0)}:
+        raise AssertionError(f"{job}: {results}")
+    return [agent for agent, (out, _, _) in zip(agents, results) if out]
+
+
 class Run:
     """`selkie run`, with a command that prints its process id, and exits with the status that it reads."""
 

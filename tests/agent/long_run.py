@@ -1,5 +1,6 @@
 """`selkie run --one`: a job in the crontab of all machines runs on one of them."""
 
+import concurrent.futures
 import gzip
 import os
 import pathlib
@@ -32,13 +33,15 @@ class Run(unittest.TestCase):
         return len(members) == MEMBERS and all("zone" in one["tags"] for one in members if one["status"] == "alive")
 
     def on_all(self, *words):
-        """Which machines run the job, and what all of them say."""
-        done = [agent.run("run", *words) for agent in self.all]
+        """Which machines run the job when all call it at once, and what all of them say."""
+        with concurrent.futures.ThreadPoolExecutor(MEMBERS) as pool:
+            done = list(pool.map(lambda agent: agent.run("run", *words), self.all))
         return [number for number, (_, out, _) in enumerate(done) if out], done
 
     def test_exactly_one_machine_runs_a_job(self):
         machines = set()
         for job in range(12):
+            self.owner(f"job {job}").run("run", "--one", f"job {job}", "true")  # or the others would wait for it
             ran, done = self.on_all("--one", f"job {job}", "--", "echo", "done")
             self.assertEqual((len(ran), len(set(done))), (1, 2), done)
             self.assertIn((0, "done\n", ""), done)
@@ -70,10 +73,11 @@ class Run(unittest.TestCase):
     def test_verbose_names_the_machine(self):
         ran, done = self.on_all("--one", "backup", "--verbose", "echo", "done")
         address = self.all[ran[0]].address
-        self.assertEqual(set(done), {(0, "done\n", ""), (0, "", f"selkie run: backup runs on m{ran[0]} {address}\n")})
+        message = f"selkie run: backup is owned by m{ran[0]} {address}\n"
+        self.assertEqual(set(done), {(0, "done\n", ""), (0, "", message)})
 
-    def owner(self, job, *flags):
-        return self.all[self.on_all("--one", job, *flags, "echo", "done")[0][0]]
+    def owner(self, job):
+        return self.all[int(self.all[0].json("owner", "--job", job)["owners"][0]["name"][1:])]
 
     def test_the_words_after_the_program_are_its_arguments(self):
         owner = self.owner("backup")
@@ -83,15 +87,17 @@ class Run(unittest.TestCase):
 
     def cron(self, line):
         """Run a crontab line on each machine, in a directory of its own. Returns the results and the directories."""
-        results = []
-        for agent in self.all:
+
+        def run_line(agent):
             folder = pathlib.Path(tempfile.mkdtemp(dir=self.agents.folder))
             path = f"{_selkie.BUILD}:{os.environ['PATH']}"
             environment = {**os.environ, "SELKIE_SOCKET": str(agent.socket), "PATH": path}
             (folder / "dump").symlink_to("/bin/date")
             done = subprocess.run(line, shell=True, cwd=folder, env=environment, capture_output=True, text=True)
-            results.append((done, folder))
-        return results
+            return done, folder
+
+        with concurrent.futures.ThreadPoolExecutor(MEMBERS) as pool:
+            return list(pool.map(run_line, self.all))
 
     def test_the_documented_crontab_line_runs_on_one_machine(self):
         line = re.search("selkie run --one dump .*", (_selkie.SOURCE / "docs/jobs.md").read_text()).group()
@@ -141,14 +147,14 @@ class Takeover(unittest.TestCase):
             left = [first, *others]
             for gone in ("leave", "crash"):
                 until(lambda: all(self.alive(agent) == len(left) for agent in left), *left)
-                ran = [agent for agent in left if agent.run("run", "--one", "backup", "echo", "done")[1]]
+                ran = _jobs.call(left, "backup")
                 self.assertEqual(len(ran), 1)
                 left.remove(ran[0])
                 if gone == "leave":
                     ran[0].run("leave")
                 else:
                     ran[0].signal(signal.SIGKILL)
-                until(lambda: sum(agent.run("run", "--one", "backup", "echo", "done")[1] != "" for agent in left) == 1)
+            until(lambda: left[0].run("run", "--one", "backup", "echo", "done")[1] != "")
 
     @staticmethod
     def alive(agent):
@@ -170,7 +176,7 @@ class Weights(unittest.TestCase):
 class Joining(unittest.TestCase):
     def setUp(self):
         self.agents = self.enterContext(_agents.Agents())
-        self.seed = self.agents.start("--profile", "local")
+        self.seed = self.agents.start("--profile", "local", bind="127.0.0.2:0")  # another machine
 
     def test_a_machine_whose_seeds_are_silent_waits_until_it_stops_joining_and_warns(self):
         self.assertEqual(self.seed.run("run", "--one", "backup", "echo", "done"), (0, "done\n", ""))

@@ -344,8 +344,10 @@ class SiteTests:
 
     def test_run_starts_each_job_on_exactly_one_agent(self):
         def check(job):
-            outputs = [self.output(one, "run", "--one", job, "--", "echo", one.address) for one in self.site.machines]
-            self.assertEqual("".join(outputs).split(), self.output(self.first, "owner", "--job", job).split()[1:])
+            owner = self.output(self.first, "owner", "--job", job).split()[1:]
+            callers = sorted(self.site.machines, key=lambda one: [one.address] != owner)  # or the first would stand in
+            outputs = [self.output(one, "run", "--one", job, "--", "echo", one.address) for one in callers]
+            self.assertEqual("".join(outputs).split(), owner)
 
         for number in range(6):
             self.eventually(lambda: check(f"backup{number}"))

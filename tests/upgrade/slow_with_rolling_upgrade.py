@@ -11,6 +11,7 @@ restart with the snapshot that the other version wrote. The test checks that:
 """
 
 import collections
+import concurrent.futures
 import datetime
 import json
 import pathlib
@@ -158,7 +159,9 @@ class RollingUpgrade(unittest.TestCase):
 
         _agents.until(is_agreed)
         for job in JOBS:
-            ran = [boot.name for boot in self.running if boot.run("run", "--one", job, "echo", "ran")]
+            with concurrent.futures.ThreadPoolExecutor(len(self.running)) as pool:  # at once, as cron does
+                calls = {boot.name: pool.submit(boot.run, "run", "--one", job, "echo", "ran") for boot in self.running}
+            ran = [name for name, call in calls.items() if call.result()]
             self.assertEqual(len(ran), 1, f"{job} ran on {ran}")
             for flags in (("--job",), ("--tag", "role=worker"), ()):
                 owners = {boot.run("owner", "--json", "--n", 6, *flags, job) for boot in self.running}

@@ -1,0 +1,169 @@
+#include "agent/jobs/placement.h"
+
+#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
+#include "agent/jobs/job_store.h"
+#include "agent/jobs/jobs.h"
+#include "agent/jobs/stand_in.h"
+#include "cli/memory.h"
+#include "selkie/census.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { CALLED_JOBS_MAX = 2 * JOBS_MAX };
+
+struct called_job {
+    char stem[JOB_KEY_SIZE]; /* of the job's keys, which is shorter than most names may be */
+    struct job_calls calls;
+};
+
+/* ---- Eligible machines ---- */
+
+struct job_filter {
+    const selkie_node *node;
+    const char *name, *among;
+};
+
+static bool is_eligible(const struct job_filter *filter, const struct selkie_node_member *member) {
+    struct selkie_credential_info info;
+    struct error ignored;
+    if (!selkie_node_can_own_jobs(filter->node, member, filter->among)) {
+        return false;
+    }
+    const bool has_certificate =
+        selkie_node_find_credential(filter->node, &member->address, &info) && info.name[0] != '\0';
+    return !has_certificate || rights_require(info.rights, "job:", filter->name, &ignored);
+}
+
+static bool would_be_eligible(const void *filter, const struct selkie_node_member *member) {
+    struct selkie_node_member alive = *member;
+    alive.status = SELKIE_MEMBER_ALIVE;
+    return is_eligible(filter, &alive);
+}
+
+bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among) {
+    const struct job_filter job = {jobs->context->member->node, name, among};
+    const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = would_be_eligible, .ctx = &job};
+    return !selkie_node_is_in_contact(job.node) && selkie_node_census(job.node, &filter).contact == SELKIE_CUT_OFF;
+}
+
+static bool awaits_no_member(const void *context, const struct selkie_node_member *member) {
+    (void)context;
+    (void)member;
+    return false;
+}
+
+/* If no member is awaited, only seeds can be missing, and they count only until a machine is known. */
+bool job_placement_has_never_joined(const struct jobs *jobs) {
+    const selkie_node *node = jobs->context->member->node;
+    const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = awaits_no_member};
+    return !selkie_node_is_in_contact(node) && selkie_node_census(node, &filter).missing > 0;
+}
+
+/* ---- This machine's calls ---- */
+
+static struct called_job *find_called_job(const struct jobs *jobs, const char *name) {
+    char stem[JOB_KEY_SIZE];
+    job_key(stem, name, "");
+    for (size_t i = 0; i < jobs->called_count; i++) {
+        if (strcmp(jobs->called[i].stem, stem) == 0) {
+            return &jobs->called[i];
+        }
+    }
+    return NULL;
+}
+
+static struct called_job *find_least_recently_called(const struct jobs *jobs) {
+    struct called_job *oldest = &jobs->called[0];
+    for (size_t i = 1; i < jobs->called_count; i++) {
+        if (jobs->called[i].calls.previous_ms < oldest->calls.previous_ms) {
+            oldest = &jobs->called[i];
+        }
+    }
+    return oldest;
+}
+
+static struct job_calls *find_or_add_calls(struct jobs *jobs, const char *name) {
+    struct called_job *called = find_called_job(jobs, name);
+    if (called != NULL) {
+        return &called->calls;
+    }
+    if (jobs->called_count == CALLED_JOBS_MAX) {
+        called = find_least_recently_called(jobs);
+    } else {
+        jobs->called = memory_for_one_more(jobs->called, jobs->called_count, &jobs->called_capacity, sizeof *called);
+        called = &jobs->called[jobs->called_count++];
+    }
+    *called = (struct called_job){.calls.count = 0};
+    job_key(called->stem, name, "");
+    return &called->calls;
+}
+
+void job_placement_stop(struct jobs *jobs) {
+    free(jobs->called);
+    jobs->called = NULL;
+    jobs->called_count = 0;
+    jobs->called_capacity = 0;
+}
+
+/* ---- Stand-ins ---- */
+
+static enum last_machine find_last_machine(const struct job_filter *filter, const struct job_run *last) {
+    struct selkie_node_member member;
+    if (last->state == JOB_NEVER_RAN) {
+        return LAST_MACHINE_NONE;
+    }
+    if (!selkie_node_find(filter->node, &last->address, &member) || !is_eligible(filter, &member)) {
+        return LAST_MACHINE_GONE;
+    }
+    return member.is_self ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
+}
+
+/* Returns false if the store cannot tell whether the job runs: it is off or not synced, or has no room for the job. */
+static bool describe_call(const struct jobs *jobs, const char *name, struct job_call *call) {
+    const struct job_filter filter = {jobs->context->member->node, name, NULL};
+    struct job job;
+    if (!job_store_find(jobs, name, &job) || !selkie_node_kv_is_synced(filter.node)) {
+        return false;
+    }
+    *call = (struct job_call){.last = job.last,
+                              .machine = find_last_machine(&filter, &job.last),
+                              .is_running = job.claim_count > 0 || job.last.state == JOB_RUNNING,
+                              .steady_ms = uv_now(jobs->context->loop),
+                              .wall_ms = job_clock_ms()};
+    return true;
+}
+
+bool job_placement_defers(const struct jobs *jobs, const char *name) {
+    static const struct job_calls no_calls;
+    struct job_call call;
+    if (!describe_call(jobs, name, &call)) {
+        return false;
+    }
+    const struct called_job *called = find_called_job(jobs, name);
+    return stand_in_keeps_job(called != NULL ? &called->calls : &no_calls, &call);
+}
+
+static bool may_stand_in_for(const struct jobs *jobs, const char *name, const struct selkie_inet *owner) {
+    const struct job_filter filter = {jobs->context->member->node, name, NULL};
+    const struct selkie_node_member self = own_member(filter.node);
+    return owner != NULL && !selkie_inet_same_address(owner, &self.address) && is_eligible(&filter, &self);
+}
+
+bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
+                             char last_id[JOB_RUN_ID_SIZE]) {
+    struct job_call call;
+    const bool is_unrecorded = owner != NULL && selkie_node_kv_is_off_at(jobs->context->member->node, owner);
+    if (is_unrecorded || !describe_call(jobs, name, &call)) {
+        return false;
+    }
+    struct job_calls *calls = find_or_add_calls(jobs, name);
+    const bool stands_in = may_stand_in_for(jobs, name, owner) && stand_in_is_needed(calls, &call);
+    job_calls_add(calls, &call);
+    if (job_calls_show_miss(calls)) {
+        job_store_mark_missed(jobs, name);
+    }
+    memcpy(last_id, call.last.id, JOB_RUN_ID_SIZE);
+    return stands_in;
+}

@@ -1,0 +1,27 @@
+/* Whether a call of a job runs on this machine, apart from the hash and the quorum. It applies the rule of stand_in.h
+ * to the member list and the store, and remembers this machine's calls until the agent stops. Names are escaped. */
+#ifndef SELKIE_AGENT_JOBS_PLACEMENT_H
+#define SELKIE_AGENT_JOBS_PLACEMENT_H
+
+#include "agent/jobs/record.h"
+
+struct jobs;
+
+/* Returns true if this agent reaches no other machine, and misses two or more that are eligible for the job. `among` is
+ * as for selkie_node_job_owners. */
+bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among);
+
+/* Returns true if a seed is silent, and this agent knows no other machine, not even from its snapshot. */
+bool job_placement_has_never_joined(const struct jobs *jobs);
+
+/* Returns true if this machine, as the owner, leaves the job's next call to a stand-in. */
+bool job_placement_defers(const struct jobs *jobs, const char *name);
+
+/* Notes a call that this machine does not run as the owner, and records in the store if the job has missed a period.
+ * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets `last_id` to the last run. */
+bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
+                             char last_id[JOB_RUN_ID_SIZE]);
+
+void job_placement_stop(struct jobs *jobs);
+
+#endif

@@ -1,0 +1,120 @@
+"""Jobs whose owner does not call them, and jobs on a machine that is cut off. test_stand_in.c has long histories."""
+
+import concurrent.futures
+import itertools
+import signal
+import time
+import unittest
+
+import _agents
+from _agents import request, until
+from _credentials import Authority
+from _jobs import PATIENT, call, jobs, on, start_cluster, stopped, until_state
+
+
+def job_of(agent, prefix="job"):
+    """The name of a job that this agent owns."""
+    names = (f"{prefix}-{number}" for number in itertools.count())
+    return next(name for name in names if agent.json("owner", "--job", name)["owners"][0]["self"])
+
+
+class StandIns(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.all = start_cluster(cls.enterClassContext(_agents.Agents()), 3, *PATIENT)
+        cls.owner, *cls.others = cls.all
+
+    def until_all_know(self, job, runner):
+        """Wait until all agents have the run that has just ended."""
+        last = until_state(runner, job, "succeeded")["last"]
+        for agent in self.all:
+            until_state(agent, job, "succeeded", last=last)
+        return last
+
+    def test_one_caller_stands_in_until_the_owner_takes_the_job_back(self):
+        job = job_of(self.owner, "back\\slash")
+        shown = job.replace("\\", "\\\\")
+        (stand_in,) = call(self.others, job)
+        self.assertIs(self.until_all_know(shown, stand_in)["stand_in"], True)
+        self.assertIn("(stand-in)", self.owner.run("jobs")[1])
+        self.assertEqual(call([self.owner], job), [])  # that run may have been of this period
+        self.assertEqual(call(self.all, job), [self.owner])
+        self.assertIs(self.until_all_know(shown, self.owner)["stand_in"], False)
+
+    def test_a_stand_in_runs_each_call_of_a_burst(self):
+        job = job_of(self.owner, "burst")
+        (stand_in,) = call(self.others, job)
+        self.until_all_know(job, stand_in)
+        self.assertEqual(call(3 * self.others, job), 3 * [stand_in])
+
+    def test_a_stand_in_needs_the_quorum_and_the_confirmation_of_the_store(self):
+        job = job_of(self.owner, "unconfirmed")
+        with concurrent.futures.ThreadPoolExecutor() as pool, stopped(self.owner):
+            plain = pool.submit(self.others[0].run, "run", "--one", job, "echo", "x")
+            code, out, err = self.others[1].run("run", "--one", job, "--quorum", "3", "echo", "x")
+            self.assertEqual((code, out, "--quorum is 3" in err), (1, "", True), err)
+            code, out, err = plain.result()
+            self.assertEqual((code, out, "not confirmed" in err), (1, "", True), err)
+
+    def test_a_job_that_stops_running_gets_a_stand_in_or_is_shown_as_missed(self):
+        plain, caller = job_of(self.owner, "stops"), self.others[0]
+        for job, flags in (plain, ()), ("tagged", on(0)):
+            self.assertEqual(call([self.owner], job, *flags), [self.owner])
+            self.until_all_know(job, self.owner)
+        for _ in range(2):
+            self.assertEqual(call([caller], "tagged", *on(0)) + call([caller], plain), [])
+            self.assertIs(jobs(caller)["tagged"]["missed"], False)
+            time.sleep(10.1)  # calls that are closer count as one
+        self.assertEqual(call([caller], "tagged", *on(0)) + call([caller], plain), [caller])
+        until_state(self.others[1], plain, "succeeded", missed=False)
+        until_state(self.others[1], "tagged", "succeeded", missed=True)
+        self.assertRegex(self.others[1].run("jobs")[1], r"\ntagged +missed ")
+        call([self.owner], "tagged", *on(0))
+        until_state(self.others[1], "tagged", "succeeded", missed=False)
+
+    def test_an_invalid_request_to_stand_in_is_refused(self):
+        for value in (1, "0" * 17):
+            body = {"name": "invalid", "id": "0" * 16, "stand_in_after": value}
+            self.assertEqual(request(self.owner, "POST", "jobs/start", body)[0], 400)
+
+
+class CutOff(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+
+    def test_the_last_of_three_machines_runs_only_jobs_that_at_most_one_other_could_run(self):
+        last, *others = start_cluster(self.agents, 3, "--profile", "local")
+        for agent in others:
+            agent.signal(signal.SIGKILL)
+        until(lambda: list(last.members().values()).count("failed") == 2, last)
+        code, out, err = last.run("run", "--one", "backup", "echo", "x")
+        self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
+        for flags in (on(0), ("--quorum", "1")):
+            self.assertEqual(call([last], "backup", *flags), [last])
+        self.assertEqual(last.run("force-leave", "m1")[0], 0)
+        self.assertEqual(call([last], "backup"), [last])  # the survivor of a pair, which prints no warning
+
+    def test_machines_without_the_right_to_a_job_are_not_missed_for_it(self):
+        authority = Authority(self.agents.folder)
+
+        def start(name, rights, seed=None):
+            flags = "--name", name, "--profile", "local", "--credential", authority.issue(name, rights)
+            return self.agents.start(*flags, join=seed)
+
+        last = start("db", "job:backup,job:mail")
+        others = [start(name, "job:mail", last) for name in ("web-1", "web-2")]
+        last.until_prints("3 members are alive", "wait", "--members", "3")
+        for agent in others:
+            agent.signal(signal.SIGKILL)
+        until(lambda: list(last.members().values()).count("failed") == 2, last)
+        self.assertEqual(call([last], "backup"), [last])
+        self.assertEqual(last.run("run", "--one", "mail", "echo", "x")[:2], (1, ""))
+
+    def test_a_machine_that_none_of_two_seeds_has_answered_runs_no_job(self):
+        seeds = ",".join(self.agents.start("--cluster", "other", bind=f"127.0.0.{host}:0").address for host in (2, 3))
+        code, out, err = self.agents.start("--join", seeds).run("run", "--one", "backup", "echo", "x")
+        self.assertEqual((code, out, "no seed answers" in err), (1, "", True), err)
+
+
+if __name__ == "__main__":
+    unittest.main()
