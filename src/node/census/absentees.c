@@ -55,8 +55,14 @@ static bool has_unused_name(const selkie_node *node, const struct remembered *me
     return member->data_size > 0 && !duplicate_names_is_in_use(node, member->data, member->data_size);
 }
 
+/* After the last step, every absent member has been listed as failed. The engine drops those in due time. */
+static bool was_dropped(const selkie_node *node, const struct remembered *member) {
+    struct selkie_member found;
+    return node->absent.step == ABSENT_DONE && !selkie_find(node->engine, &member->identity, &found);
+}
+
 bool absentee_is_missed(const selkie_node *node, const struct remembered *member) {
-    return absentee_is_expected_back(node, member) && has_unused_name(node, member);
+    return !was_dropped(node, member) && absentee_is_expected_back(node, member) && has_unused_name(node, member);
 }
 
 bool absentee_is_only_suspected(const selkie_node *node, const struct selkie_member *member) {

@@ -196,6 +196,32 @@ NETWORK_TEST(the_machines_of_the_snapshot_count_from_the_first_moment) {
     assert_int_equal(census().absent, 0);
 }
 
+/* Rules: P45.2 */
+NETWORK_TEST(a_machine_of_the_snapshot_is_not_missed_once_the_engine_has_dropped_it) {
+    form();
+    settle();
+    network_crash(&network, OBSERVER);
+    crash_other_agents();
+    start_agent(OBSERVER, "");
+    expect(SELKIE_CUT_OFF, 0, 2);
+    network_run(&network, SELKIE_S(50 * 3600));
+    assert_int_equal(census().missing, 0);
+}
+
+/* Rules: P33.8 P45.2 */
+NETWORK_TEST(a_program_that_has_left_does_not_become_a_machine_in_the_snapshot) {
+    network_init(&network, MEMBERS, 1);
+    start_agent(OBSERVER, ALL_SEEDS);
+    start_program(PROGRAM, OBSERVER);
+    settle();
+    assert_int_equal(selkie_node_leave(node_of(PROGRAM), SELKIE_S(5)), 0);
+    settle();
+    network_crash(&network, OBSERVER);
+    start_agent(OBSERVER, ALL_SEEDS);
+    settle();
+    expect(SELKIE_CUT_OFF, 0, 2); /* the silent seeds */
+}
+
 static void start_alone(const char *seeds) {
     network_crash(&network, OBSERVER);
     network.members[OBSERVER].snapshot_size = 0;

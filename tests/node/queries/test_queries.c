@@ -276,6 +276,30 @@ NETWORK_TEST(a_query_for_nodes_of_a_later_version_does_not_reach_the_host) {
     assert_int_equal(questions, 0);
 }
 
+static void expect_failed_member(struct member *member, const struct selkie_node_reply *reply) {
+    static const char expected[] = "10.0.0.3:7946 node2\n";
+    (void)member;
+    replies[reply->kind]++;
+    if (reply->kind == SELKIE_REPLY_ANSWER) {
+        assert_int_equal(reply->answer_size, sizeof expected - 1);
+        assert_memory_equal(reply->answer, expected, reply->answer_size);
+    }
+}
+
+/* Rules: P32.43 */
+NETWORK_TEST(the_node_itself_answers_which_members_have_failed) {
+    form(4, 7);
+    network_crash(&network, 2);
+    assert_int_equal(selkie_node_leave(node_of(3), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(40));
+    network.on_reply = expect_failed_member;
+    memset(replies, 0, sizeof replies);
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:failed"};
+    assert_int_equal(selkie_node_send_query(node_of(0), &query, &number), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(replies[SELKIE_REPLY_ANSWER], 2);
+}
+
 /* If the receipt of a datagram is lost, the answer arrives a second time. */
 /* Rules: P32.28, P32.32 */
 NETWORK_TEST(an_answer_that_arrives_in_the_channel_and_as_a_datagram_counts_once) {
