@@ -130,7 +130,7 @@ class Metrics(unittest.TestCase):
         until(lambda: statuses() == ["failed", "left"], agent)
         text = get(agent, "/metrics")[2]
         self.assertIn('\nselkie_members{status="alive"} 1\n', text)
-        self.assertIn('\nselkie_machines{status="live"} 1\nselkie_machines{status="missing"} 0\n', text)
+        self.assertIn('\nselkie_machines{status="live"} 1\nselkie_machines{status="missing"} 1\n', text)
         self.assertEqual(_prometheus.promtool("check", "metrics", text=text), "")
 
         expected = [{"labels": '{alertname="SelkieMemberFailed", name="failing"}', "value": 1}]

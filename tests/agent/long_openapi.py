@@ -261,8 +261,8 @@ class Responses(unittest.TestCase):
         for command, output in sorted(others, key=lambda example: route_of(example[0]) == "POST /v1/leave"):
             self.expect(command, output)
         declared = _openapi.declared_fields([operation["responses"] for operation in OPERATIONS.values()])
-        # These need a member of an earlier version, a doubtful setting, two runs that overlap, and a lost right.
-        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "other", "message"})
+        # These need a doubtful setting, two runs that overlap, a lost right, and a program that links the library.
+        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "other", "message", "program"})
 
 
 if __name__ == "__main__":

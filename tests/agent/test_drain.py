@@ -40,8 +40,8 @@ class Isolation(Case):
 
     def test_failed_members_and_those_of_the_snapshot_are_missed(self):
         agent = self.start(*WEB, "--profile", "local")
-        other = self.agents.start("--profile", "local", join=agent)
-        until(lambda: len(agent.members()) == 2, agent)
+        other = self.agents.start("--profile", "local", "--name", "other", join=agent)
+        until(lambda: "other" in agent.run("members")[1], agent)  # without its data, it counts as a local program
         other.process.kill()
         until(lambda: info(agent)["members"]["failed"] == 1, agent)
         self.assert_nobody_knows(agent, "web")
