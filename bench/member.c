@@ -43,6 +43,13 @@ static void report_change(void *context, enum selkie_node_change change, const s
     }
 }
 
+/* The benchmark pauses and kills members on purpose, and the other systems do not log either. */
+static void discard_log(void *context, enum selkie_log_level level, const char *line) {
+    (void)context;
+    (void)level;
+    (void)line;
+}
+
 static void close_member(void *context, bool heard) {
     (void)context;
     (void)heard;
@@ -79,7 +86,8 @@ static void start_member(const char *ip, const char *port) {
     static const unsigned char key[] = "a key that only benchmarks share";
     char address[64];
     snprintf(address, sizeof address, "%s:%s", ip, port);
-    const struct selkie_host host = {.struct_size = sizeof host, .changed = report_change, .left = close_member};
+    const struct selkie_host host = {
+        .struct_size = sizeof host, .changed = report_change, .left = close_member, .log = discard_log};
     const struct selkie_node_options node = {.struct_size = sizeof node,
                                              .host = &host,
                                              .name = name,
