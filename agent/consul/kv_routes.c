@@ -66,7 +66,6 @@ static bool step_entry(const struct consul_call *call, void *cursor, struct cons
 struct list_cursor {
     struct kv_walk walk;
     bool has_items;
-    char latest_name[KV_KEY_SIZE]; /* in a list of keys */
 };
 
 static void begin_item(struct list_cursor *cursor, struct consul_answer *answer) {
@@ -74,16 +73,18 @@ static void begin_item(struct list_cursor *cursor, struct consul_answer *answer)
     cursor->has_items = true;
 }
 
-/* A key is cut after the first separator that follows the prefix. Keys that become equal are adjacent. */
+/* A key is cut after the first separator that follows the prefix. The walk skips the keys that would become equal. */
 static void append_key(const struct consul_call *call, struct list_cursor *cursor, const char *key,
                        struct consul_answer *answer) {
     const char *separator = consul_parameter(call, "separator");
     const char *found = separator != NULL && *separator != '\0' ? strstr(key + strlen(call->name), separator) : NULL;
     const size_t length = found != NULL ? (size_t)(found - key) + strlen(separator) : strlen(key);
-    if (strlen(cursor->latest_name) != length || memcmp(cursor->latest_name, key, length) != 0) {
-        snprintf(cursor->latest_name, sizeof cursor->latest_name, "%.*s", (int)length, key);
-        begin_item(cursor, answer);
-        answer_string(answer, "", cursor->latest_name);
+    char name[KV_KEY_SIZE];
+    snprintf(name, sizeof name, "%.*s", (int)length, key);
+    begin_item(cursor, answer);
+    answer_string(answer, "", name);
+    if (found != NULL) {
+        kv_walk_skip(&cursor->walk, length);
     }
 }
 

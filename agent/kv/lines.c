@@ -41,6 +41,13 @@ bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_k
     return true;
 }
 
+void kv_walk_skip(struct kv_walk *walk, size_t length) {
+    /* No key has the byte 0xff, which is not UTF-8. And no other key begins with a key of the maximum size. */
+    if (length < SELKIE_KV_KEY_MAX) {
+        memcpy(walk->key + length, "\xff", sizeof "\xff");
+    }
+}
+
 /* ---- JSON ---- */
 
 static json_t *describe_key(const char *kind, const char *key) {

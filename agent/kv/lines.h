@@ -21,6 +21,9 @@ struct kv_walk {
 /* Returns false at the end. *entry is valid until the node changes. */
 bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_kv_entry *entry);
 
+/* Passes over all keys that begin with the first `length` bytes of the latest key. */
+void kv_walk_skip(struct kv_walk *walk, size_t length);
+
 /* `kind` is "set" for a change, and NULL for a plain entry. */
 json_t *kv_describe_entry(struct kv_store *store, const char *kind, const struct selkie_kv_entry *entry);
 

@@ -3,6 +3,8 @@ not answer, a reader that does not read, and the start and the end of the agent.
 
 import contextlib
 import json
+import os
+import pty
 import signal
 import stat
 import subprocess
@@ -25,6 +27,20 @@ class Case(unittest.TestCase):
         two = self.agents.start("--name", "two", *flags, join=one)
         _kv.until_synced(one, two)
         return one, two
+
+
+class Import(Case):
+    def test_a_long_import_shows_its_progress_on_a_terminal(self):
+        seed = _loopback.free_address()
+        agent = self.agents.start("--join", seed)
+        backup = self.folder / "backup.json"
+        backup.write_text(json.dumps([{"key": f"k/{i}", "value": ""} for i in range(300)]))
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        with subprocess.Popen(_kv.command(agent, "import", backup), stdout=subprocess.DEVNULL, stderr=terminal):
+            os.close(terminal)
+            self.agents.start("--join", seed, bind=seed)  # the first batch waits until the new cluster is synced
+        self.assertIn(b"256 of 300", os.read(screen, 1000))
 
 
 class Settings(Case):

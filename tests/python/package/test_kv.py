@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 import selkie
 from _cases import OPTIONS, SECONDS, Case, address_of, fork, main, until, wait_until
@@ -51,6 +52,23 @@ class Store(Case):
         await until(lambda: not first.kv.exists("user/alice"))
         with self.fails("NO_KV"):
             (await self.start(kv=False)).kv.exists("user/alice")
+
+    async def test_the_length_and_the_first_key_take_no_copy(self):
+        kv = (await self.start()).kv
+        kv.set("a", "mine", ephemeral=True)
+        kv.update(b="1", c="2", d="3")
+        del kv["d"]
+        with mock.patch.object(type(kv), "entries", side_effect=AssertionError("a copy")):
+            self.assertEqual((len(kv), next(iter(kv))), (2, "b"))
+            self.assertEqual([kv.popitem(), kv.popitem()], [("b", b"1"), ("c", b"2")])
+            self.assertEqual((bool(kv), list(kv)), (False, []))
+
+    async def test_a_loop_does_not_meet_the_keys_that_it_adds(self):
+        cluster = await self.start()
+        cluster.kv.update(a="1", b="2")
+        for key in cluster.kv:
+            cluster.kv[f"new/{key}"] = cluster.kv[key]
+        self.assertEqual(list(cluster.kv), ["a", "b", "new/a", "new/b"])
 
     async def test_it_is_a_mapping_of_the_shared_entries(self):
         cluster = await self.start()
