@@ -22,6 +22,7 @@ enum {
     FLAG_DRY_RUN = 1 << 6,
     FLAG_FORCE = 1 << 7,
     FLAG_ORPHANS = 1 << 8,
+    FLAG_MISSING = 1 << 9,
     FLAGS_FOR_PREFIXES = FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN | FLAG_FORCE
 };
 
@@ -42,6 +43,8 @@ static const struct kv_action_row {
     {"watch", 0, "watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
     {"export", 0, "export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
     {"import", FLAG_REPLACE, "import --replace", "PREFIX FILE", 2, 2, FLAGS_FOR_PREFIXES, kv_action_replace},
+    {"import", FLAG_MISSING, "import --missing", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN | FLAG_FORCE,
+     kv_action_import},
     {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import},
     {"merge", 0, "merge", "FILE", 1, 1, 0, kv_action_merge},
     {"endorse", 0, "endorse", "", 0, 0, FLAG_WAIT | FLAG_DRY_RUN, kv_action_endorse}};
@@ -78,9 +81,13 @@ static const struct setting kv_flags[] = {
      KV_FLAG(prefix, SETTING_SWITCH, 0, 1, FLAG_PREFIX)},
     {"replace", NULL, "import: also delete the shared entries with the prefix that the file lacks",
      KV_FLAG(replace, SETTING_SWITCH, 0, 1, FLAG_REPLACE)},
+    {"missing", NULL, "import: set only the keys that the store lacks",
+     KV_FLAG(missing, SETTING_SWITCH, 0, 1, FLAG_MISSING)},
     {"dry-run", NULL, "delete --prefix, import, endorse: print what would change, and change nothing",
      KV_FLAG(dry_run, SETTING_SWITCH, 0, 1, FLAG_DRY_RUN)},
-    {"force", NULL, "delete --prefix, import --replace: accept an empty prefix, or a file without entries",
+    {"force", NULL,
+     "delete --prefix, import --replace: accept an empty prefix, or a file without entries. "
+     "import --missing: go on although other members may have newer values",
      KV_FLAG(force, SETTING_SWITCH, 0, 1, FLAG_FORCE)},
     {"orphans", NULL,
      "list: show only the entries that are not replicated, because no valid credential has signed them",

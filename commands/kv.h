@@ -9,7 +9,7 @@ struct kv_options {
     uint64_t ttl_us;     /* 0: no expiry */
     uint64_t disks;      /* 0: not given */
     uint64_t timeout_us; /* 0: not given */
-    bool ephemeral, wait, stale, prefix, replace, dry_run, force, orphans;
+    bool ephemeral, wait, stale, prefix, replace, dry_run, force, orphans, missing;
 };
 
 typedef int kv_action(const struct kv_options *options, const char *const *words, struct error *error);

@@ -11,6 +11,9 @@ struct kv_store;
 /* Says why the store is not synced yet. */
 void kv_explain_unsynced(const struct kv_store *store, struct error *reason);
 
+/* Returns true, and says why, if other members may have values for the keys that this agent lacks. */
+bool kv_explain_unseen_values(const struct kv_store *store, struct error *reason);
+
 /* Says why a wait has failed. `missing` has the names of result->missing. */
 void kv_explain_failed_wait(const struct kv_store *store, const struct selkie_kv_wait_result *result,
                             const json_t *missing, uint64_t timeout_us, struct error *reason);

@@ -13,6 +13,7 @@ import unittest
 import _agents
 import _kv
 import _loopback
+import _manual
 from _agents import DEADLINE, _selkie, until
 from _kv import post, put, request, run, values
 
@@ -30,6 +31,22 @@ class Case(unittest.TestCase):
 
 
 class Import(Case):
+    def test_a_restore_of_lost_entries_replaces_no_newer_value(self):
+        one, two = self.start_pair()
+        backup = self.folder / "backup.json"
+        backup.write_text(json.dumps([{"key": key, "value": "monday"} for key in ("kept", "lost")]))
+        put(one, "kept", "tuesday", wait=True)
+        recipe = _manual.block("docs/troubleshooting.md", "selkie kv import --missing").split()[2:-1]
+        self.assertEqual(run(one, *recipe, backup)[0], 0)
+        self.assertEqual(values(two), {"kept": "tuesday", "lost": "monday"})
+
+        post(one, "delete", key="lost")
+        two.signal(signal.SIGKILL)
+        one.until_prints(r"two .*failed", "members")
+        self.assertEqual((run(one, *recipe, backup)[0], values(one)), (1, {"kept": "tuesday"}))
+        self.assertEqual(run(one, *recipe, "--force", backup)[0], 0)
+        self.assertEqual(values(one), {"kept": "tuesday", "lost": "monday"})
+
     def test_a_long_import_shows_its_progress_on_a_terminal(self):
         seed = _loopback.free_address()
         agent = self.agents.start("--join", seed)

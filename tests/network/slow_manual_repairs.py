@@ -116,7 +116,7 @@ class Repairs(unittest.TestCase):
             json.dumps({"entries": [{"key": "flag", "value": "outdated"}, {"key": "lost", "value": "restored"}]})
         )
         for _ in range(2):  # the second time, nothing is missing
-            host.until(block("docs/troubleshooting.md", "selkie kv export >"), "imported")
+            host.until(block("docs/troubleshooting.md", "selkie kv import --missing"), "imported")
         self.assert_intact_across_a_restart([WEB_1, WEB_2], lost="restored")
 
 
