@@ -39,14 +39,14 @@ static json_t *describe_merged_store(const struct agent *agent) {
 
 /* The log gets failures too, because the client may be gone. */
 static void on_merged(selkie_uv *member, int uv_error, void *context) {
-    const struct agent *agent = member->data;
+    struct agent *agent = member->data;
     struct merge_request *merge = context;
     if (uv_error != 0) {
         log_write(&agent->options.log, SELKIE_LOG_WARNING, "a merge has failed: %s", selkie_uv_errmsg(member));
         respond_error(merge->request, status_of_merge_error(uv_error), selkie_uv_errmsg(member));
     } else {
         log_write(&agent->options.log, SELKIE_LOG_INFO, "merged %s into the key-value store", merge->path);
-        respond(merge->request, 200, describe_merged_store(agent));
+        kv_respond_when_in_file(&agent->kv, merge->request, describe_merged_store(agent));
     }
     free(merge->path);
     free(merge);

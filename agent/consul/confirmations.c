@@ -20,11 +20,8 @@ struct unconfirmed_write {
 /* An error of the wait does not undo the write, and may concern an earlier write of another client. So a write gets an
  * error only if neither the file nor another member can take it. */
 static void respond_to_write(const struct consul *consul, struct http_request *request) {
-    const struct selkie_kv_status status = kv_status_of(consul->store);
-    if (status.is_file_failing && status.links == 0) {
-        consul_fail(request, 500,
-                    "the write is in effect, but a restart may undo it: the agent cannot write the store's file, and "
-                    "reaches no other member with a store");
+    if (kv_keeps_writes_only_in_memory(consul->store)) {
+        consul_fail(request, 500, KV_ONLY_IN_MEMORY_TEXT);
         return;
     }
     consul_respond(request, "true");

@@ -55,6 +55,11 @@ bool kv_is_log_line_of_change(const char *message) {
     return strncmp(message, LOG_PREFIX, strlen(LOG_PREFIX)) == 0;
 }
 
+bool kv_keeps_writes_only_in_memory(const struct kv_store *store) {
+    const struct selkie_kv_status status = kv_status_of(store);
+    return status.is_file_failing && status.links == 0;
+}
+
 struct selkie_kv_status kv_status_of(const struct kv_store *store) {
     struct selkie_kv_status status;
     selkie_node_kv_get_status(store->context->member->node, &status);

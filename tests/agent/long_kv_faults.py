@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pty
+import resource
 import signal
 import stat
 import subprocess
@@ -28,6 +29,36 @@ class Case(unittest.TestCase):
         two = self.agents.start("--name", "two", *flags, join=one)
         _kv.until_synced(one, two)
         return one, two
+
+
+class LoneAgent(Case):
+    def start(self):
+        return self.agents.start("--kv-file", self.folder / "kv")
+
+    def crash_and_restart(self, agent):
+        agent.signal(signal.SIGKILL)
+        agent.exit_code()
+        return self.start()
+
+    def test_a_plain_write_and_a_merge_survive_a_crash(self):
+        other = self.agents.start("--kv-file", self.folder / "other")
+        put(other, "merged", "1", wait=True)
+        agent = self.start()
+        post(agent, "merge", path=str(self.folder / "other"))
+        agent = self.crash_and_restart(agent)
+        put(agent, "plain", "2")
+        self.assertEqual(values(self.crash_and_restart(agent)), {"merged": "1", "plain": "2"})
+
+    @unittest.skipUnless(hasattr(resource, "prlimit"), "it limits the size of the agent's files")
+    def test_a_plain_write_and_a_merge_fail_with_the_file(self):
+        other = self.agents.start("--kv-file", self.folder / "other")
+        put(other, "merged", "1", wait=True)
+        agent = self.start()
+        put(agent, "large", 16000 * "x", wait=True)
+        resource.prlimit(agent.process.pid, resource.RLIMIT_FSIZE, (8000, 8000))
+        self.assertEqual(request(agent, "/v1/kv/merge", path=str(self.folder / "other"))[0], 500)
+        self.assertEqual(request(agent, "/v1/kv/set", key="a", value="")[0], 500)
+        put(agent, "a", ephemeral=True)
 
 
 class Import(Case):

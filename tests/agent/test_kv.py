@@ -204,15 +204,19 @@ class Warnings(Case):
         listener.listen()
         listener.settimeout(DEADLINE)
         for state, reason in (({"catch_ups_cut_short": 1}, "was cut short"), ({"stalled": True}, "too full")):
-            for arguments, effect in ((("export",), "may lack entries"), (("delete", "--prefix", "a"), "not deleted")):
+            for arguments, requests, code, effect in (
+                (("export",), 1, 1, "may lack entries"),
+                (("export", "--stale"), 2, 0, "may lack entries"),
+                (("delete", "--prefix", "a"), 2, 0, "not deleted"),
+            ):
                 command = self.enterContext(_kv.start(agent, *arguments))
                 status = json.dumps({"kv": {**_kv.status(one), **state}})
-                for body in ('{"entries":[\n]}\n', status, status):
+                for body in ('{"entries":[\n]}\n', *requests * [status]):
                     with listener.accept()[0] as client:
                         client.recv(1000)
                         client.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-                self.assertRegex(command.communicate(timeout=DEADLINE)[1].decode(), f"warning: .*{reason}.*{effect}")
-                self.assertEqual(command.returncode, 0)
+                self.assertRegex(command.communicate(timeout=DEADLINE)[1].decode(), f"{reason}.*{effect}")
+                self.assertEqual(command.returncode, code)
 
     def test_a_value_that_names_a_file_as_consul_does(self):
         self.assertWarning(("set", "at", f"@{__file__}"), "not the contents of that file")
