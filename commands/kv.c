@@ -46,6 +46,7 @@ static const struct kv_action_row {
     {"import", FLAG_MISSING, "import --missing", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN | FLAG_FORCE,
      kv_action_import},
     {"import", 0, "import", "FILE", 1, 1, FLAG_WAIT | FLAG_STALE | FLAG_DRY_RUN, kv_action_import},
+    {"init", 0, "init", "", 0, 0, 0, kv_action_init},
     {"merge", 0, "merge", "FILE", 1, 1, 0, kv_action_merge},
     {"endorse", 0, "endorse", "", 0, 0, FLAG_WAIT | FLAG_DRY_RUN, kv_action_endorse}};
 
@@ -111,8 +112,8 @@ static const struct kv_action_row *find_action(const struct arguments *arguments
         suggestion_add(&suggestion, kv_actions[i].name);
     }
     error_set(error, "unknown action \"%s\"", name);
-    suggestion_complete(&suggestion, "", "set, get, delete, list, watch, export, import, merge or endorse is expected",
-                        error);
+    suggestion_complete(&suggestion, "",
+                        "set, get, delete, list, watch, export, import, init, merge or endorse is expected", error);
     return NULL;
 }
 
@@ -190,6 +191,7 @@ const struct command kv_command = {
         "  watch [PREFIX]              print the entries, then `synced`, then each change\n"
         "  export [PREFIX]             print the shared entries as JSON\n"
         "  import FILE                 write the entries of an export; the file - is standard input\n"
+        "  init                        begin the store of a new cluster before half of its seeds run\n"
         "  merge FILE                  merge a store's file, such as one that the agent has kept aside\n"
         "  endorse                     sign the records that are unsigned, revoked or from another authority\n"
         "\n"

@@ -16,6 +16,7 @@ typedef int kv_action(const struct kv_options *options, const char *const *words
 
 kv_action kv_action_get, kv_action_list, kv_action_watch, kv_action_export;          /* kv_read.c */
 kv_action kv_action_set, kv_action_delete, kv_action_delete_prefix, kv_action_merge; /* kv_write.c */
+kv_action kv_action_init;                                                            /* kv_write.c */
 kv_action kv_action_endorse;                                                         /* kv_endorse.c */
 kv_action kv_action_import, kv_action_replace;                                       /* kv_import.c */
 

@@ -1,4 +1,4 @@
-/* `selkie kv set`, `delete` and `merge`. */
+/* `selkie kv set`, `delete`, `init` and `merge`. */
 #include "agent/base/kv_entry.h"
 #include "cli/human.h"
 #include "commands/kv_request.h"
@@ -97,6 +97,13 @@ int kv_action_delete_prefix(const struct kv_options *options, const char *const 
     const bool is_deleted = delete_listed(options, sizes, &code, error);
     json_decref(sizes);
     return is_deleted ? EXIT_SUCCESS : code;
+}
+
+/* ---- init ---- */
+
+int kv_action_init(const struct kv_options *options, const char *const *words, struct error *error) {
+    (void)words;
+    return client_post(&options->common, "/v1/kv/init", json_object(), error);
 }
 
 /* ---- merge ---- */

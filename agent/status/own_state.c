@@ -1,4 +1,5 @@
 #include "agent/status/own_state.h"
+#include "agent/kv/diagnosis.h"
 
 #include "agent/runtime/agent_state.h"
 #include "agent/services/machine_checks.h"
@@ -244,8 +245,8 @@ static void report_store(const struct agent *agent, struct findings *findings) {
         findings_add(findings, FINDING_STORE_FILE_ASIDE, SEVERITY_CRITICAL,
                      "The store file of this agent had another cluster name or key, and is kept aside.");
     } else if (!store.is_synced && uv_now(&agent->loop) - agent->context.start_ms >= SYNC_GRACE_MS) {
-        findings_add(findings, FINDING_STORE_NOT_SYNCED, SEVERITY_WARNING,
-                     "The store of this agent is not synced, so its entries may be stale.");
+        findings_add(findings, FINDING_STORE_NOT_SYNCED, SEVERITY_WARNING, "The store of this agent is not synced%s.",
+                     store.waits_for_seeds ? ": " KV_WAITS_FOR_SEEDS_TEXT : ", so its entries may be stale");
     }
 }
 

@@ -88,7 +88,10 @@ class KvEvents:
         try:
             await asyncio.wait_for(self._until_synced(), timeout)
         except asyncio.TimeoutError:
-            raise Timeout(f"the key-value store is not synced after {timeout:g} s", ErrorCode.TIMEOUT) from None
+            text = f"the key-value store is not synced after {timeout:g} s"
+            if read_status(self._handle).waits_for_seeds:
+                text += ": it waits for its seeds, as too few have answered. If the cluster is new, call kv.init()"
+            raise Timeout(text, ErrorCode.TIMEOUT) from None
 
     async def wait(self, timeout_us: int, disks: int) -> None:
         number = ffi.new("uint64_t *")

@@ -191,6 +191,8 @@ static void print_kv(struct text *text, const selkie_node *node) {
         {"kv_links", "links of the store to other members", status.links},
         {"kv_file_size_bytes", "the size of the file of the store, once this node has written it", status.file_size},
         {"kv_synced", "1 once the store has caught up with the cluster", status.is_synced},
+        {"kv_waits_for_seeds", "1 while the store is not synced because too few seeds have answered",
+         status.waits_for_seeds},
         {"kv_stalled", "1 while the store refuses writes of other members, at twice its limit", status.is_stalled},
         {"kv_file_failing", "1 while the file of the store cannot be written", status.is_file_failing},
         {"kv_file_aside", "1 while a file with another cluster name or key is kept aside", status.is_file_aside},

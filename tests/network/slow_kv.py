@@ -159,6 +159,7 @@ class Store(unittest.TestCase):
     def test_a_catch_up_that_is_cut_short_is_reported_and_goes_on_when_the_source_returns(self):
         source, late = self.hosts[:2]
         self.start(source)
+        self.assertEqual(_kv.run(self.member(source), "init")[0], 0)
         entries = json.dumps([{"key": str(number), "value": 8000 * "v"} for number in range(200)]).encode()
         self.assertEqual(_kv.run(self.member(source), "import", "--stale", "-", data=entries)[0], 0)
         _kv.until_synced(self.member(source))
@@ -167,10 +168,11 @@ class Store(unittest.TestCase):
         agent = self.member(late)
         _agents.until(lambda: _kv.status(agent)["entries"] > 0, agent)
         self.network.kill(self.member(source))
-        killed_at = time.monotonic()
-        _kv.until_synced(agent)
-        self.assertGreater(time.monotonic() - killed_at, 15)
-        self.assertIn("catch-up was cut short", _kv.run(agent, "export")[2])
+        _agents.until(lambda: _kv.status(agent)["waits_for_seeds"], agent)
+        self.assertEqual(_kv.run(agent, "init")[0], 0)
+        code, _, err = _kv.run(agent, "export")
+        self.assertEqual((code, "catch-up was cut short" in err), (1, True), err)
+        self.assertEqual(_kv.run(agent, "export", "--stale")[0], 0)
         self.assertIn("\nselkie_kv_catch_ups_cut_short_total 1\n", agent.run("stats", "--prometheus")[1])
         self.network.filter()
         self.start(source)

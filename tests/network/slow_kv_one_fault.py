@@ -78,6 +78,8 @@ class Case(unittest.TestCase):
         agent = self.start(FAULTY, *flags, **options)
         flags = ("--bind", "10.0.0.1:7947", "--join", "10.0.0.1:7946")
         program = self.network.start_member(self.hosts[FAULTY], *flags, **options)
+        if _kv.status(agent)["waits_for_seeds"]:  # an operator's mistake must not harm the others either
+            agent.run("kv", "init")
         _kv.until_synced(agent, program)
         return agent, program
 

@@ -123,7 +123,7 @@ class Recipes(unittest.TestCase):
         new = [Machine(self, number, VOTER + WEB) for number in (4, 5, 6)]
         self.network.divide(old, new)
         self.boot(*new)
-        new[0].run("selkie wait --synced && ! selkie kv get db/host")  # a wait on this side shows nothing
+        new[0].until("selkie info", "waits for its seeds")
         self.assert_refused(old[0], CONFIRM, "3 of 6 members")
 
         self.network.filter()

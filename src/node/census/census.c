@@ -326,6 +326,21 @@ static bool has_snapshot_seed_elsewhere(const selkie_node *node) {
     return false;
 }
 
+bool census_remembers_store_elsewhere(const selkie_node *node) {
+    for (uint32_t i = 0; i < node->snapshot.count; i++) {
+        const struct selkie_inet *seed = &node->snapshot.members[i];
+        struct remembered former = {.data_size = 0};
+        const size_t size = remembered_find_former(node, seed, &former) ? former.data_size : 0;
+        const enum selkie_member_kind kind = machines_read_kind(former.data, size);
+        const bool may_have_store = size == 0 || tags_read_section(former.data, size, SECTION_KV).left > 0;
+        const bool may_be_agent = kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN;
+        if (may_have_store && !machines_is_local_kind(node, seed, may_be_agent ? SELKIE_KIND_AGENT : kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum selkie_contact decide_contact(const selkie_node *node, const struct selkie_census *count,
                                           const struct seed_count *seeds) {
     if (machines_reach_another(node)) {
@@ -344,7 +359,7 @@ static enum selkie_contact decide_contact(const selkie_node *node, const struct 
 static struct selkie_census take_census(const selkie_node *node, const struct selkie_census_filter *filter) {
     struct survey survey = {.node = node, .filter = *filter};
     struct selkie_census *count = &survey.count;
-    const struct seed_count seeds = seed_count_take(node);
+    const struct seed_count seeds = seed_count_take(node, NULL);
     count_machines(&survey);
     count->seeds = seeds.all;
     count->answered_seeds = seeds.answered;

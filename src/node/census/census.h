@@ -16,4 +16,7 @@ struct census_cache {
     struct selkie_census count;
 };
 
+/* Returns true if the snapshot lists a member on another machine that may have the store, even if it has left. */
+bool census_remembers_store_elsewhere(const struct selkie_node *node);
+
 #endif

@@ -44,12 +44,27 @@ static bool has_left(const selkie_node *node, const struct target *target) {
     return selkie_find(node->engine, &target->member, &member) ? member_has_left(node, &member) : target->has_left;
 }
 
+static void count_answer(struct seed_count *count, bool is_local, bool is_waiting) {
+    count->answered++;
+    if (is_local) {
+        count->local++;
+    }
+    if (is_waiting) {
+        count->waiting++;
+    }
+    if (is_local && is_waiting) {
+        count->local_waiting++;
+    }
+}
+
 /* Counts an address that does not lead to us as a seed. A silent address of the other family does not count, because a
  * name often has both for one host. */
-static void count_address(const selkie_node *node, const struct target *target, struct seed_count *count) {
+static void count_address(const selkie_node *node, const struct target *target, seed_predicate *is_waiting,
+                          struct seed_count *count) {
     if (!target_is_missing(node, target)) {
         count->all++;
-        count->answered++;
+        count_answer(count, machines_is_local(node, &target->member),
+                     is_waiting != NULL && is_waiting(node, &target->member));
         return;
     }
     if (!has_our_family(node, target) && !target->has_answered) {
@@ -73,7 +88,8 @@ static void note_place(const selkie_node *node, const struct target *target, str
 }
 
 /* Counts the addresses of an entry. An entry without any address that counts is one silent seed. */
-static struct seed_count count_addresses(const selkie_node *node, uint32_t entry, bool *has_self) {
+static struct seed_count count_addresses(const selkie_node *node, uint32_t entry, seed_predicate *is_waiting,
+                                         bool *has_self) {
     const struct seeds *seeds = &node->seeds;
     struct seed_count count = {0};
     bool has_address = false;
@@ -87,7 +103,7 @@ static struct seed_count count_addresses(const selkie_node *node, uint32_t entry
         if (leads_to_us(node, target)) {
             *has_self = true;
         } else {
-            count_address(node, target, &count);
+            count_address(node, target, is_waiting, &count);
         }
     }
     if (count.all == 0 && !*has_self) {
@@ -100,7 +116,7 @@ static struct seed_count count_addresses(const selkie_node *node, uint32_t entry
 }
 
 /* Several entries are one seed each, because a host can have several addresses. An only entry lists the seeds. */
-struct seed_count seed_count_take(const selkie_node *node) {
+struct seed_count seed_count_take(const selkie_node *node, seed_predicate *is_waiting) {
     struct seed_count total = {0}, addresses = {0};
     uint32_t entry_count = 0;
     for (uint32_t entry = 0; entry < node->seeds.count; entry++) {
@@ -109,7 +125,7 @@ struct seed_count seed_count_take(const selkie_node *node) {
             continue;
         }
         bool has_self;
-        addresses = count_addresses(node, entry, &has_self);
+        addresses = count_addresses(node, entry, is_waiting, &has_self);
         entry_count++;
         total.has_remote |= addresses.has_remote;
         total.has_local |= addresses.has_local;
@@ -119,7 +135,7 @@ struct seed_count seed_count_take(const selkie_node *node) {
         }
         total.all++;
         if (addresses.answered > 0) {
-            total.answered++;
+            count_answer(&total, addresses.local == addresses.answered, addresses.waiting == addresses.answered);
         } else if (addresses.silent > 0) {
             total.silent++;
         }
@@ -128,6 +144,9 @@ struct seed_count seed_count_take(const selkie_node *node) {
         total.all = addresses.all;
         total.answered = addresses.answered;
         total.silent = addresses.silent;
+        total.local = addresses.local;
+        total.waiting = addresses.waiting;
+        total.local_waiting = addresses.local_waiting;
     }
     return total;
 }

@@ -60,6 +60,7 @@ STORES_TEST(nothing_is_lost_if_all_were_off_for_400_days_and_the_first_returns_e
     stores_skip(DAYS(400));
     stores_put_file(0, NULL, 0);
     stores_start(0, 0);
+    assert_int_equal(selkie_node_kv_init(stores_node(0)), 0); /* it would wait for the members of its snapshot */
     stores_set(0, "new", "3");
     stores_delete(0, "other");
     stores_until_equal(SELKIE_S(20));

@@ -47,6 +47,7 @@ STORES_TEST(restarts_do_not_hide_that_a_catch_up_was_cut_short) {
     cut_catch_up_short();
     for (unsigned i = 0; i < 2; i++) {
         stores_restart(0, 0);
+        assert_int_equal(selkie_node_kv_init(stores_node(0)), 0); /* it would wait for the member of its snapshot */
         stores_run(SELKIE_S(19));
         assert_false(stores_status(0).is_synced);
     }
@@ -72,8 +73,9 @@ STORES_TEST(a_catch_up_in_which_we_stalled_was_cut_short) {
     stores_start(1, 0);
     STORES_UNTIL(stores_status(1).is_stalled && stores_status(1).has_met_member, SELKIE_S(5));
     stores_crash(0);
-    stores_run(SELKIE_S(15));
-    assert_false(stores_status(1).is_synced);
+    stores_run(SELKIE_S(40));
+    assert_true(stores_status(1).waits_for_seeds); /* its only seed has taken the store with it */
+    assert_int_equal(selkie_node_kv_init(stores_node(1)), 0);
     STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(15));
     assert_int_equal(stores_stats(1).kv_catch_ups_cut_short, 1);
 }

@@ -128,33 +128,14 @@ STORES_TEST(an_empty_store_waits_for_its_seeds) {
 }
 
 /* Rules: P39.19 */
-STORES_TEST(silent_seeds_hold_up_only_an_empty_store) {
-    stores_init(4, LIMIT);
-    for (unsigned i = 1; i <= 3; i++) {
-        stores_start(i, 0);
-    }
-    stores_set(1, "a", "1"); /* before and after the reserved keys */
-    stores_set(2, "z", "1");
-    stores_set_ephemeral(3, "here", "1"); /* which says nothing about the shared entries */
-    stores_run(SELKIE_S(16));
-    assert_true(stores_status(1).is_synced && stores_status(2).is_synced && !stores_status(3).is_synced);
-    assert_int_equal(selkie_node_join(stores_node(3), "10.0.0.4"), 0);
-    stores_run(SELKIE_S(2));
-    assert_true(stores_status(3).is_synced);
-    for (unsigned i = 1; i <= 3; i++) {
-        assert_int_equal(stores_logged(i, "may be outdated"), i < 3);
-    }
-}
-
-/* Rules: P39.19 */
 STORES_TEST(the_oldest_is_not_synced_if_an_older_member_has_just_appeared) {
     stores_init(3, LIMIT);
     start_with_seeds(1, "10.0.0.3");
     start_with_seeds(2, "10.0.0.2");
     stores_run(SELKIE_S(1));
     const struct kv *kv = stores_node(1)->kv;
-    assert_true(kv->topology.is_oldest && !kv->topology.is_alone && kv->sync.has_reached_seed);
-    const uint64_t due = max_u64(kv->topology.grown_at, kv->sync.seed_reached_at) + SELKIE_MS(1500);
+    assert_true(kv->topology.is_oldest && !kv->topology.is_alone && kv->seed_wait.has_reached_seed);
+    const uint64_t due = max_u64(kv->topology.grown_at, kv->seed_wait.seed_reached_at) + SELKIE_MS(1500);
     stores_run(due - SELKIE_MS(50) - stores.network.now);
     stores_start(0, -YEAR_S);
     stores_set(0, "a", "1");

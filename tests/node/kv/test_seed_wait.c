@@ -1,0 +1,128 @@
+/* A member that has never had the store waits for its seeds. Member n has the address 10.0.0.(n + 1). */
+#include "node/kv/stores.h"
+
+#define LONG_US SELKIE_S(40) /* longer than all timeouts of a catch-up */
+
+static void start(unsigned member, const char *seeds) {
+    stores.seeds = seeds;
+    stores_start(member, 0);
+}
+
+static void start_agent(unsigned member, const char *seeds) {
+    stores.network.options.runs_jobs = true;
+    start(member, seeds);
+    stores.network.options.runs_jobs = false;
+}
+
+/* Starts a program on the machine of another member. */
+static void start_beside(unsigned member, unsigned neighbour, const char *seeds) {
+    struct selkie_inet *address = &stores.network.members[member].address;
+    *address = stores.network.members[neighbour].address;
+    selkie_inet_set_port(address, 7000);
+    start(member, seeds);
+}
+
+static bool waits(unsigned member) {
+    const struct selkie_kv_status status = stores_status(member);
+    return status.waits_for_seeds && !status.is_synced;
+}
+
+/* Rules: P39.28 */
+STORES_TEST(neither_company_nor_an_own_write_begins_a_store) {
+    stores_init(4, LIMIT);
+    start(2, "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4");
+    start(3, "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4");
+    stores_set(2, "a", "1");
+    stores_run(LONG_US);
+    assert_true(waits(2) && waits(3)); /* one of three other seeds has answered */
+    assert_int_equal(stores_logged(2, "selkie kv init"), 1);
+    start(0, "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4");
+    stores_until_equal(SELKIE_MS(2500));
+    assert_false(stores_status(2).waits_for_seeds);
+}
+
+/* Rules: P39.28 */
+STORES_TEST(half_of_the_other_seeds_begin_a_store_without_delay) {
+    stores_init(3, LIMIT);
+    start(0, "10.0.0.1,10.0.0.2,10.0.0.3");
+    stores_run(SELKIE_S(3)); /* it now announces that it lacks its seeds */
+    start(1, "10.0.0.1,10.0.0.2,10.0.0.3");
+    assert_in_range(stores_until_equal(SELKIE_S(5)), SELKIE_MS(1500), SELKIE_MS(2200));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(a_seed_that_waits_itself_proves_nothing_and_neither_do_programs) {
+    stores_init(4, LIMIT);
+    start_agent(1, "10.0.0.1");
+    start_agent(2, "10.0.0.2");
+    start_beside(3, 2, "10.0.0.3:7946");
+    stores_run(LONG_US);
+    assert_true(waits(1) && waits(2) && waits(3));
+    start_agent(0, "10.0.0.1");
+    stores_until_equal(SELKIE_S(25));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(a_seed_on_our_own_machine_does_not_stand_for_the_other_machines) {
+    stores_init(3, LIMIT);
+    stores.network.options.kv_size = 0; /* so it never waits itself */
+    start_beside(2, 1, "");
+    stores.network.options.kv_size = LIMIT;
+    start_agent(1, "10.0.0.1,10.0.0.2:7000");
+    stores_run(LONG_US);
+    assert_int_equal(network_status(&stores.network, 1, 2), SELKIE_MEMBER_ALIVE);
+    assert_true(waits(1) && stores_status(1).are_seeds_silent);
+}
+
+/* Rules: P39.19, P39.28 */
+STORES_TEST(init_ends_the_wait_for_all_members_and_lasts_over_a_restart) {
+    stores_init(3, LIMIT);
+    start(1, "10.0.0.1");
+    start(2, "10.0.0.2");
+    stores_set(1, "a", "1");
+    stores_run(LONG_US);
+    assert_int_equal(selkie_node_kv_init(stores_node(2)), 0);
+    stores_until_equal(SELKIE_S(1));
+    stores_run(SELKIE_S(1)); /* for the file */
+    stores_crash(2);
+    stores.seeds = "10.0.0.1";
+    stores_restart(1, 0);
+    assert_false(waits(1));
+    STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(16));
+}
+
+/* Rules: P39.19 */
+STORES_TEST(init_at_the_start_still_takes_the_store_of_a_running_cluster) {
+    stores_init(2, LIMIT);
+    stores_start(0, 0);
+    stores_set(0, "a", "1");
+    stores_run(SELKIE_S(16));
+    stores.network.delay_us = SELKIE_MS(50);
+    stores_start(1, 0);
+    assert_int_equal(selkie_node_kv_init(stores_node(1)), 0);
+    STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(5));
+    assert_string_equal(stores_get(1, "a"), "1");
+}
+
+/* Rules: P39.28 */
+STORES_TEST(seeds_that_are_rebuilt_together_get_the_store_of_the_others) {
+    for (unsigned pause_s = 60; pause_s < 68; pause_s++) { /* the join asks only every 7 to 9 s by then */
+        stores_init(3, LIMIT);
+        for (unsigned i = 0; i < 3; i++) {
+            start(i, "10.0.0.1,10.0.0.2");
+        }
+        stores_set(2, "a", "1");
+        stores_until_equal(SELKIE_S(5));
+        for (unsigned i = 0; i < 2; i++) {
+            assert_int_equal(selkie_node_leave(stores_node(i), SELKIE_S(3)), 0);
+            STORES_UNTIL(stores.network.members[i].left, SELKIE_S(5));
+            stores_crash(i);
+            stores.hosts[i].file.size = stores.network.members[i].snapshot_size = 0;
+        }
+        stores_run(SELKIE_S(pause_s));
+        stores_start(0, 0);
+        stores_start(1, 0);
+        STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(5));
+        assert_string_equal(stores_get(0, "a"), "1");
+    }
+}
