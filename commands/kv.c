@@ -35,10 +35,10 @@ static const struct kv_action_row {
     unsigned flags;
     kv_action *run;
 } kv_actions[] = {
-    {"set", 0, "set", "KEY VALUE", 2, 2, FLAG_TTL | FLAG_EPHEMERAL | FLAG_WAIT, kv_action_set},
+    {"set", 0, "set", "KEY VALUE", 2, 2, FLAG_TTL | FLAG_EPHEMERAL | FLAG_WAIT | FLAG_STALE, kv_action_set},
     {"get", 0, "get", "KEY", 1, 1, FLAG_STALE, kv_action_get},
     {"delete", FLAG_PREFIX, "delete --prefix", "PREFIX", 1, 1, FLAGS_FOR_PREFIXES, kv_action_delete_prefix},
-    {"delete", 0, "delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT, kv_action_delete},
+    {"delete", 0, "delete", "KEY", 1, 1, FLAG_EPHEMERAL | FLAG_WAIT | FLAG_STALE, kv_action_delete},
     {"list", 0, "list", "[PREFIX]", 0, 1, FLAG_STALE | FLAG_ORPHANS, kv_action_list},
     {"watch", 0, "watch", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_watch},
     {"export", 0, "export", "[PREFIX]", 0, 1, FLAG_STALE, kv_action_export},
@@ -76,7 +76,7 @@ static const struct setting kv_flags[] = {
      KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
     {"timeout", "TIME", "with --wait: fail after this time instead of 5 s",
      KV_FLAG(timeout_us, SETTING_DURATION, SELKIE_MS(1), SELKIE_S(KV_CONFIRM_TIMEOUT_MAX_S), FLAG_WAIT)},
-    {"stale", NULL, "get, list, watch, export, import, delete --prefix: do not wait until the agent is synced",
+    {"stale", NULL, "get, list, watch, export, import, set, delete: go ahead although the agent may lack entries",
      KV_FLAG(stale, SETTING_SWITCH, 0, 1, FLAG_STALE)},
     {"prefix", NULL, "delete: delete all shared entries whose keys begin with the argument",
      KV_FLAG(prefix, SETTING_SWITCH, 0, 1, FLAG_PREFIX)},
@@ -185,7 +185,7 @@ const struct command kv_command = {
         "begins with a dash.\n\n"
         "Actions\n"
         "  set KEY VALUE               write an entry; the value - reads standard input\n"
-        "  get KEY                     print the shared value, or exit with status 1\n"
+        "  get KEY                     print the shared value, or exit with status 1 if there is none\n"
         "  delete KEY                  delete an entry\n"
         "  list [PREFIX]               list the entries, sorted by key\n"
         "  watch [PREFIX]              print the entries, then `synced`, then each change\n"

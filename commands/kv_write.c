@@ -14,6 +14,7 @@
 static int send_write(const struct kv_options *options, const char *target, json_t *body, struct error *error) {
     int code;
     json_put(body, "ephemeral", json_boolean(options->ephemeral));
+    kv_put_stale(body, options);
     kv_put_wait(body, options);
     json_t *answer = kv_post(options, target, body, &code, error);
     if (answer == NULL) {

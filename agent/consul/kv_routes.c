@@ -155,7 +155,11 @@ static void respond_to_write(struct consul *consul, struct http_request *request
     }
 }
 
-/* Responds if it returns false. */
+static void repeat_write(void *consul, struct http_request *request) {
+    consul_handle(consul, request);
+}
+
+/* Responds, now or later, if it returns false. */
 static bool require_writable_key(const struct consul_call *call) {
     struct error error;
     if (!require_name(call, kv_key_check_writable)) {
@@ -165,7 +169,11 @@ static bool require_writable_key(const struct consul_call *call) {
         consul_fail(call->request, 403, error.text);
         return false;
     }
-    /* Scripts take a failed read for a missing key, and write a default, which would replace the cluster's value. */
+    const struct kv_write_route route = {.repeat = repeat_write, .context = call->consul, .refuse = consul_fail};
+    if (!kv_admit_write(call->consul->store, call->request, &route)) {
+        return false;
+    }
+    /* Reads here also fail on an agent that has restarted alone with its file. That blocks only their own keys. */
     const bool lacks_store =
         consul_store_unavailable(call->consul) != NULL && consul_store_awaits_cluster(call->consul);
     if (lacks_store && consul_has_failed_kv_read(call->consul, call->name)) {

@@ -96,7 +96,7 @@ class Session:
             await self._wait_for_store()
 
     async def _wait_for_store(self) -> None:
-        """The entries arrive a moment after the join, and until then `setdefault` would replace the cluster's value.
+        """The entries arrive a moment after the join, and until then reads miss them, and `setdefault` raises.
         The wait is short, because requests already arrive, and the program may add their handlers only afterwards."""
         joined_at = time.monotonic()
         timeout = LINK_SECONDS

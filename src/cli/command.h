@@ -9,7 +9,8 @@
 enum exit_code {
     EXIT_USAGE = 2,        /* the arguments or a file are invalid; nothing was done */
     EXIT_CHECK_FAILED = 3, /* `selkie sim --checks`: an engine violated the protocol */
-    EXIT_NO_AGENT = 4      /* no agent is reachable */
+    EXIT_NO_AGENT = 4,     /* no agent is reachable */
+    EXIT_CANNOT_TELL = 5   /* `selkie kv get` cannot tell whether the key has a value */
 };
 
 struct command {

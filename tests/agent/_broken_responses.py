@@ -206,7 +206,8 @@ class BrokenResponses(CertifiedCase):
         may_succeed = index >= len(recording.exchanges) - recording.row.hints
         if recording.row.ignores_end and recording.exchanges[index].route == "POST /v1/query":
             may_succeed = size > recording.exchanges[index].response.rstrip(b"\n").rindex(b"\n")
-        has_failed = outcome.status in (1, 4) and outcome.errors != ""
+        failures = (4, 5) if recording.row.line.startswith("kv get") else (1, 4)
+        has_failed = outcome.status in failures and outcome.errors != ""
         if has_failed or (may_succeed and outcome.status == 0):
             return None
         route = recording.exchanges[index].route

@@ -62,6 +62,7 @@ ROWS = [
     Row("POST /v1/kv/set", body={"key": "set", "value": "{n}", "wait": True}),
     Row("POST /v1/kv/delete", body={"key": "set"}),
     Row("POST /v1/kv/endorse", body={"dry_run": True}),
+    Row("POST /v1/kv/init", body={}),
     Row("POST /v1/kv/merge", body={"path": "{backup}"}),
     Row("PATCH /v1/tags", body={"number": "{n}"}),
     Row("POST /v1/register", body={"service": "web:81", "check_ttl_s": 3600}),
@@ -286,8 +287,13 @@ class Case(unittest.TestCase):
         return server
 
     def start_joining(self):
-        """Its seed starts with `end_joining`."""
+        """Its seed starts with `end_joining`. It has had an empty store before, or it would refuse shared writes."""
         seed = _loopback.member_address()
+        file = self.agents.folder / f"agent{len(self.agents.all) + 1}.kv"  # that of the next server
+        earlier = self.agents.start("--kv-file", file)
+        _kv.until_synced(earlier)
+        earlier.run("leave")
+        earlier.exit_code()
         server = self.start("--join", seed)
         server.seed = seed
         return server

@@ -87,9 +87,9 @@ class Rights(Case):
         self.assertEqual(request(agent, "POST", "kv/set", {"key": "a", "value": "b"})[0], 200)
         self.assertIn("db-1", self.run_through(self.other, "members")[1])
         self.assertEqual(self.run_through(self.web, "kv", "get", "--stale", "a")[1].strip(), "b")
-        for words, right in (("kv get a", "store-read"), ("register db:1", "service:db")):
+        for words, right, expected in (("kv get a", "store-read", 5), ("register db:1", "service:db", 1)):
             code, _, err = self.run_through(self.other, *words.split())
-            self.assertEqual(code, 1)
+            self.assertEqual(code, expected)
             self.assertIn(f"lacks the right {right}", err)
         self.assertIn("only the control socket", self.run_through(self.web, "drain", "--all")[2])
         for path in "kv", "kv/watch":

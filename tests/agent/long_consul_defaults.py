@@ -20,6 +20,8 @@ class Defaults(_consul_api.Case):
         super().setUp()
         self.seed_address = _loopback.free_address()
         self.agent = self.start("late", *EVERYTHING, "--join", self.seed_address)
+        # It is now like an agent that has restarted with its file. Before, it would refuse all writes.
+        self.assertEqual(_kv.run(self.agent, "init")[0], 0)
 
     def fail_read(self, key, wait="1ms"):
         self.assertEqual(ask(self.agent, f"kv/{key}?wait={wait}").status, 503)

@@ -66,7 +66,8 @@ class StoreWithCredentials(CertifiedCase):
         self.assertEqual(entries(web)["flags/a"]["value"], "on")
 
         blind = self.start("blind", "service:web", join=ops)
-        self.refuse(kv(blind, "get", "flags/a"), "lacks the right store-read")
+        code, _, err = kv(blind, "get", "flags/a")
+        self.assertEqual((code, "lacks the right store-read" in err), (5, True), err)
         self.assertEqual(request(blind, "GET", "kv")[0], 403)
 
     def test_a_refused_change_of_a_prefix_changes_nothing_and_its_dry_run_fails_too(self):

@@ -211,7 +211,7 @@ class Waiting(Case):
         job = "selkie/jobs/0123456789abcdef/last"
         post(first, "import", entries=[{"key": job, "value": "newer"}], stale=True)
         late = self.agents.start("--join", _loopback.free_address())
-        put(late, "b", "2")
+        put(late, "b", "2", stale=True)
         waiting = [_kv.start(late, "get", "a"), _kv.start(late, "list")]
         restore = self.enterContext(contextlib.closing(_agents.Connection(late)))
         backup = [{"key": job, "value": "older"}]

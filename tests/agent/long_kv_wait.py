@@ -47,7 +47,7 @@ class Disks(unittest.TestCase):
         for arguments in WRITES:
             code, _, err = run(self.writer, *arguments, "--wait", "--disks", "3", data=FILE)
             self.assertEqual(code, 1, arguments)
-            self.assertRegex(err, "the write was made, but is not confirmed: .*fewer than --disks .*--kv-file")
+            self.assertRegex(err, "the write was made, but is not confirmed: .*--disks .*--kv-file")
         status, answer = request(self.writer, "/v1/kv/set", key="kept", value="1", wait=True, disks=3)
         self.assertEqual((status, answer["missing"]), (500, []))
         self.assertEqual(values(self.writer, "kept"), {"kept": "1"})
@@ -82,9 +82,9 @@ class Unsynced(unittest.TestCase):
 
     def test_an_agent_that_is_joining_says_so(self):
         agent = self.agents.start("--join", _loopback.free_address())
-        code, _, err = run(agent, "set", "--wait", "a", "1")
+        code, _, err = run(agent, "set", "--stale", "--wait", "a", "1")
         self.assertEqual(code, 1)
-        self.assertRegex(err, "is not confirmed: (the agent has not joined|none of the agent's seeds has answered)")
+        self.assertRegex(err, "is not confirmed: (the agent has not joined|.*waits for its seeds)")
 
     def test_a_member_that_is_catching_up_is_named_and_a_longer_timeout_waits_for_it(self):
         writer = self.agents.start("--failed-after", "5m", "--name", "writer")
@@ -138,7 +138,7 @@ class Unsynced(unittest.TestCase):
         ahead = self.agents.start("--failed-after", "1m", environment=clock.environment)
         put(ahead, "flag", "future")
         late = self.agents.start("--failed-after", "1m", "--join", _loopback.free_address())
-        put(late, "flag", "now")
+        put(late, "flag", "now", stale=True)
         if _kv.status(late)["synced"]:
             self.skipTest("the machine is so slow that the agent was alone for 15 s")
         self.assertEqual(late.run("join", ahead.address)[0], 0)

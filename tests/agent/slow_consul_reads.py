@@ -237,8 +237,8 @@ class Completeness(_consul_api.Case):
         silent = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
         silent.bind(("127.0.0.1", 0))
         agent = self.start("m0", *_consul_api.EVERYTHING, "--join", f"127.0.0.1:{silent.getsockname()[1]}")
+        self.assertEqual(agent.run("kv", "init")[0], 0)
         self.put(agent, "kv/a", "1")
-        until(lambda: "store is synced" in agent.text(), agent)
         self.assertEqual(ask(agent, "kv/?keys").status, 503)
         self.assertEqual(ask(agent, "kv/?recurse", "DELETE").status, 503)
 

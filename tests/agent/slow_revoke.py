@@ -262,7 +262,9 @@ class Revoke(CertifiedCase):
         for command in "leader db", "kv get flag", "kv list", "kv export", "services", "owner key":
             with self.subTest(command):
                 began = time.monotonic()
-                self.refuse(web.run(*command.split()), "the credential of this member is revoked")
+                status, _, errors = web.run(*command.split())
+                self.assertEqual(status, 5 if command == "kv get flag" else 1)
+                self.assertIn("the credential of this member is revoked", errors)
                 self.assertLess(time.monotonic() - began, 9, "it has waited for the store")
         self.assertIn("is revoked", web.json("info")["kv"]["unsynced_reason"])
         self.succeed(web.run("kv", "list", "--stale"))

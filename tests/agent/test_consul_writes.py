@@ -520,11 +520,12 @@ class Store(Case):
 
     def test_a_full_store_gets_507_and_one_that_is_not_synced_503(self):
         agent = with_listener(agents.start, "--kv-size", "1MiB", "--join", _loopback.free_address())
+        self.assertRefused(call(agent, "DELETE", "kv/?recurse"), 503, "synced")
+        self.assertEqual(_kv.run(agent, "init")[0], 0)
         for number in range(63):
             _kv.put(agent, str(number), "x" * 16384)
         self.assertRefused(call(agent, "PUT", "kv/last", "x" * 16384), 507, "kv-size")
         self.assertRefused(call(agent, "GET", "kv/none?wait=1ms"), 503)
-        self.assertRefused(call(agent, "DELETE", "kv/?recurse"), 503, "synced")
 
 
 class WithCredentials(CertifiedCase, Case):

@@ -38,9 +38,13 @@ class Defaults(_consul_api.Case):
         agent.run("join", "127.0.0.3")  # that machine does not run yet
         self.put(agent, "kv/color", "blue")
 
-    def test_the_first_machine_refuses_only_that_key_and_only_until_the_second_runs(self):
+    def test_the_first_machine_refuses_writes_only_until_the_second_runs(self):
         first = self.start_at(1, "--join", "127.0.0.1,127.0.0.2")
-        self.assertEqual(_kv.run(first, "get", "size")[0], 1)  # it waits until the store is synced alone
+        self.assertEqual(_kv.run(first, "get", "size")[0], 5)  # it waits for its seeds
+        self.assertEqual(ask(first, "kv/size", "PUT", "default").status, 503)
+
+        # With a store of its own, it refuses only a key whose read has failed.
+        self.assertEqual(_kv.run(first, "init")[0], 0)
         self.assertEqual(_kv.run(first, "set", "size", "1")[0], 0)
         self.assertEqual(_kv.run(first, "get", "size")[:2], (0, b"1"))
         self.assertEqual(self.write_after_failed_read(first), 503)

@@ -69,7 +69,7 @@ class Large(unittest.TestCase):
         began = time.monotonic()
         code, _, err = _kv.run(small, "get", "a")
         self.assertGreater(time.monotonic() - began, 19)
-        self.assertEqual(code, 1)
+        self.assertEqual(code, 5)
         self.assertIn("not synced after 20 s", err)
 
 

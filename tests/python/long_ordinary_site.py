@@ -333,7 +333,7 @@ class SiteTests:
         self.succeed(self.first, "kv", "set", "--wait", *TIMEOUT, "flags/checkout", "on")
         self.expect(lambda: self.output(self.second, "kv", "get", "flags/checkout").strip(), "on")
         status, _, err = self.storeless.agent.run("kv", "get", "flags/checkout")
-        self.assertEqual(status, 1)
+        self.assertEqual(status, 5)
         self.assertIn("--kv off", err)
 
     def test_kv_lists_the_owner_of_each_ephemeral_entry(self):

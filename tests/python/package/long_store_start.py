@@ -38,6 +38,12 @@ class Start(Case):
                 began = time.monotonic()
                 async with selkie.Cluster(seeds, kv=True, **{**OPTIONS, "join_timeout": 0.2}) as cluster:
                     self.assertLess(time.monotonic() - began, 10)  # its store is synced after 15 s at the earliest
+                    if seeds:  # the cluster may have a value
+                        with self.fails("BUSY"):
+                            cluster.kv.setdefault("key", "default")
+                        self.assertTrue(cluster.kv.status.waits_for_seeds)
+                        cluster.kv.init()
+                        await cluster.kv.synced(timeout=SECONDS)
                     self.assertEqual(cluster.kv.setdefault("key", "default"), b"default")
 
     async def test_a_member_does_not_wait_for_a_store_that_nobody_has(self):
