@@ -68,11 +68,9 @@ static const struct setting kv_flags[] = {
      offsetof(struct kv_options, ttl_us), sizeof(uint64_t), NULL, read_ttl_flag, FLAG_TTL},
     {"ephemeral", NULL, "set, delete: use this member's own entry, which exists only while the member is alive",
      KV_FLAG(ephemeral, SETTING_SWITCH, 0, 1, FLAG_EPHEMERAL)},
-    {"wait", NULL, "set, delete, import, endorse: wait until the write is on all live members, and in the files of two",
+    {"wait", NULL, "set, delete, import, endorse: wait until the write is on all live members, and on two disks",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
-    {"disks", "N",
-     "with --wait: fail unless the write is in the files of this many members. It counts members, not machines, so "
-     "give only one member of a machine a file",
+    {"disks", "N", "with --wait: fail unless the write is in files on this many machines",
      KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
     {"timeout", "TIME", "with --wait: fail after this time instead of 5 s",
      KV_FLAG(timeout_us, SETTING_DURATION, SELKIE_MS(1), SELKIE_S(KV_CONFIRM_TIMEOUT_MAX_S), FLAG_WAIT)},

@@ -15,8 +15,7 @@ static void confirm_records(struct agent *agent, struct http_request *request, c
         respond_error(request, 503, "too many requests are waiting for the store: try again later");
     } else if (kv_require_store(&agent->kv, request) && kv_require_wait_slot(&agent->kv, request)) {
         clients_record_change(agent, requester_of(request), instances);
-        kv_respond_when_confirmed(&agent->kv, request, json_object(), 0, SELKIE_S(KV_CONFIRM_TIMEOUT_S),
-                                  selkie_node_kv_is_synced(agent->member.node));
+        kv_respond_when_spread(&agent->kv, request, json_object());
     }
 }
 

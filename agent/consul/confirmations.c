@@ -31,7 +31,8 @@ void consul_respond_when_confirmed(struct consul *consul, struct http_request *r
     const bool is_short = uv_now(consul->context->loop) < consul->short_confirmations_end_ms;
     const uint64_t timeout_ms = is_short ? SHORT_CONFIRMATION_MS : CONFIRMATION_MS;
     uint64_t wait;
-    if (selkie_node_kv_wait(consul->context->member->node, SELKIE_MS(timeout_ms), &wait) != 0) {
+    if (selkie_node_kv_wait_for(consul->context->member->node, SELKIE_KV_WAIT_LIVE, 0, SELKIE_MS(timeout_ms), &wait) !=
+        0) {
         respond_to_write(consul, request); /* as after a timeout */
         return;
     }

@@ -31,7 +31,7 @@ def error_of(result: Any) -> Error:
         return Error._from_native(result.error)
     missing = [Address._from_native(result.missing[index]) for index in range(result.missing_count)]
     if not missing:
-        reason = "this member is still joining or catching up, or is revoked, or lacks the right store-read"
+        reason = "this member is joining or catching up, may be cut off, is revoked, or lacks the right store-read"
         return Unconfirmed(f"the writes are not confirmed, because {reason}")
     names = ", ".join(map(str, missing[:MISSING_SHOWN]))
     rest = f" and {result.missing_total - MISSING_SHOWN} more" if result.missing_total > MISSING_SHOWN else ""

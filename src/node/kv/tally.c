@@ -11,30 +11,70 @@ struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct 
     return (struct kv_confirmation){.member = identity};
 }
 
-/* Keeps the highest numbers: inserts `number` in order, and drops the lowest. */
-static void insert_descending(uint64_t numbers[SELKIE_KV_DISKS_MAX], uint64_t number) {
-    for (unsigned i = 0; i < SELKIE_KV_DISKS_MAX; i++) {
-        const uint64_t lower = min_u64(numbers[i], number);
-        numbers[i] = max_u64(numbers[i], number);
-        number = lower;
+bool kv_is_further_disk(const selkie_node *node, const struct selkie_inet *member) {
+    return !node->kv->file.exists || !machines_is_local(node, member);
+}
+
+/* Returns the index in tally->stored for the machine of this member. `machines` has a member for each index in use. In
+ * a full tally, a further machine competes with the one that has the lowest number. */
+static uint32_t find_machine(const selkie_node *node, const struct kv_tally *tally, const struct selkie_inet *machines,
+                             const struct selkie_inet *member) {
+    uint32_t lowest = 0;
+    for (uint32_t i = 0; i < tally->files; i++) {
+        if (selkie_node_share_machine(node, &machines[i], member)) {
+            return i;
+        }
+        if (tally->stored[i] < tally->stored[lowest]) {
+            lowest = i;
+        }
     }
+    return tally->files < SELKIE_KV_DISKS_MAX ? tally->files : lowest;
+}
+
+static void count_file(const selkie_node *node, struct kv_tally *tally, struct selkie_inet *machines,
+                       const struct kv_confirmation *confirmation) {
+    const uint32_t index = find_machine(node, tally, machines, &confirmation->member);
+    if (index == tally->files) {
+        tally->files++;
+    } else if (confirmation->stored <= tally->stored[index]) {
+        /* A program shares its machine with each agent at its address, and so would hide all but one of them. */
+        if (selkie_node_kind_of(node, &confirmation->member) == SELKIE_KIND_AGENT &&
+            selkie_node_share_machine(node, &machines[index], &confirmation->member)) {
+            machines[index] = confirmation->member;
+        }
+        return;
+    }
+    tally->stored[index] = confirmation->stored;
+    machines[index] = confirmation->member;
+}
+
+/* One missing machine is no sign of a network partition, so the survivor of a pair goes on (P39.25). */
+static bool expects_other_stores(const selkie_node *node) {
+    const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_STORE};
+    return kv_waits_for_seeds(node) || selkie_node_census(node, &filter).missing >= 2;
 }
 
 void kv_tally_renew(selkie_node *node) {
     struct kv_tally tally = {.reached = UINT64_MAX};
+    struct selkie_inet machines[SELKIE_KV_DISKS_MAX];
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
+    bool has_store_elsewhere = false;
     while (kv_next_active(node, &cursor, &member)) {
         const struct kv_confirmation confirmation = kv_confirmation_of(node, &member);
         tally.reached = min_u64(tally.reached, confirmation.number);
-        if (!confirmation.has_no_store) {
-            tally.stores++;
+        if (confirmation.has_no_store) {
+            continue;
         }
-        if (confirmation.has_file) {
-            tally.files++;
+        tally.stores++;
+        if (!machines_is_local(node, &confirmation.member)) {
+            has_store_elsewhere = true;
         }
-        insert_descending(tally.stored, confirmation.stored);
+        if (confirmation.has_file && kv_is_further_disk(node, &confirmation.member)) {
+            count_file(node, &tally, machines, &confirmation);
+        }
     }
+    tally.may_be_cut_off = !has_store_elsewhere && expects_other_stores(node);
     node->kv->confirmations.tally = tally;
     node->kv->confirmations.tally_at = NEVER;
 }
@@ -42,8 +82,10 @@ void kv_tally_renew(selkie_node *node) {
 uint32_t kv_tally_count_disks(const selkie_node *node, uint64_t number) {
     const struct kv_tally *tally = &node->kv->confirmations.tally;
     uint32_t disks = 0;
-    while (disks < SELKIE_KV_DISKS_MAX && tally->stored[disks] >= max_u64(number, 1)) {
-        disks++;
+    for (uint32_t i = 0; i < tally->files; i++) {
+        if (tally->stored[i] >= max_u64(number, 1)) {
+            disks++;
+        }
     }
     return disks;
 }

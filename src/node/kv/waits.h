@@ -23,9 +23,10 @@ struct kv_confirmation {
 /* The confirmations of the other members that are alive or suspect. */
 struct kv_tally {
     uint64_t reached;                     /* the highest mark that all of them have; UINT64_MAX: there are no members */
-    uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest numbers in their files, in descending order */
+    uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest number in a file of each of the `files` machines */
     uint32_t stores;                      /* how many of them may have a store */
-    uint32_t files;                       /* how many of them have a working file */
+    uint32_t files; /* machines with a working file, up to the size of `stored`. Ours counts only if we have no file */
+    bool may_be_cut_off; /* none of them has the store on another machine, and such machines are expected */
 };
 
 struct kv_confirmations {

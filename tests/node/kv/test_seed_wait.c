@@ -1,4 +1,5 @@
-/* A member that has never had the store waits for its seeds. Member n has the address 10.0.0.(n + 1). */
+/* A member that has never had the store waits for its seeds, and one that may be cut off confirms no write.
+ * Member n has the address 10.0.0.(n + 1). */
 #include "node/kv/stores.h"
 
 #define LONG_US SELKIE_S(40) /* longer than all timeouts of a catch-up */
@@ -125,4 +126,51 @@ STORES_TEST(seeds_that_are_rebuilt_together_get_the_store_of_the_others) {
         STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(5));
         assert_string_equal(stores_get(0, "a"), "1");
     }
+}
+
+/* ---- Confirmed writes ---- */
+
+static int wait_for_live_members(unsigned member) {
+    const unsigned before = stores.hosts[member].waits;
+    assert_int_equal(selkie_node_kv_wait_for(stores_node(member), SELKIE_KV_WAIT_LIVE, 0, 0, NULL), 0);
+    STORES_UNTIL(stores.hosts[member].waits > before, SELKIE_S(6));
+    return stores.hosts[member].waited.error;
+}
+
+/* Rules: P39.25 */
+STORES_TEST(the_survivor_of_a_pair_confirms_a_write_but_not_the_last_of_three) {
+    for (unsigned count = 2; count <= 3; count++) {
+        stores_form(count, LIMIT);
+        stores_partition(1, LONG_US);
+        stores_set(0, "a", "1");
+        assert_int_equal(stores_wait(0, 0), count == 2 ? 0 : SELKIE_NODE_E_KV_UNCONFIRMED);
+        assert_int_equal(wait_for_live_members(0), 0);
+        stores_heal();
+        assert_int_equal(stores_wait(0, 0), 0);
+    }
+}
+
+/* Rules: P39.25 */
+STORES_TEST(a_member_that_waits_for_its_only_seed_confirms_no_write_with_its_own_program) {
+    stores_init(3, LIMIT);
+    start_agent(1, "10.0.0.1");
+    start_beside(2, 1, "10.0.0.2:7946");
+    stores_set(1, "a", "1");
+    stores_run(LONG_US);
+    assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
+    assert_int_equal(wait_for_live_members(1), 0);
+}
+
+/* Rules: P39.25 */
+STORES_TEST(the_files_of_one_machine_are_one_disk) {
+    stores_init(4, LIMIT);
+    start_agent(0, "10.0.0.1");
+    start_agent(1, "10.0.0.1");
+    start_beside(2, 0, "10.0.0.1:7946");
+    start_beside(3, 1, "10.0.0.1:7946");
+    stores_until_equal(SELKIE_S(5));
+    stores_set(0, "a", "1");
+    assert_int_equal(stores_wait(0, 2), 0);
+    assert_int_equal(stores.hosts[0].waited.disks, 2);
+    assert_int_equal(stores_wait(0, 3), SELKIE_NODE_E_KV_TOO_FEW_DISKS);
 }

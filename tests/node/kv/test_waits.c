@@ -445,7 +445,7 @@ STORES_TEST(a_stream_of_waits_does_not_hold_up_the_echo) {
 }
 
 /* Rules: P39.25 */
-STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_silent) {
+STORES_TEST(a_write_of_a_new_member_is_not_confirmed_while_the_seeds_are_silent) {
     for (unsigned has_file = 0; has_file <= 1; has_file++) {
         stores_init(2, LIMIT);
         stores.hosts[1].has_no_file = !has_file;
@@ -453,6 +453,11 @@ STORES_TEST(a_write_that_is_only_in_memory_is_not_confirmed_while_the_seeds_are_
         stores_set(1, "a", "1");
         assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(30), NULL), 0);
         STORES_UNTIL(stores.hosts[1].waits > 0, SELKIE_S(31));
+        assert_int_equal(stores.hosts[1].waited.error, SELKIE_NODE_E_KV_UNCONFIRMED);
+
+        /* Where the live members are enough, the write must at least not be only in memory. */
+        assert_int_equal(selkie_node_kv_wait_for(stores_node(1), SELKIE_KV_WAIT_LIVE, 0, 0, NULL), 0);
+        STORES_UNTIL(stores.hosts[1].waits > 1, SELKIE_S(6));
         assert_int_equal(stores.hosts[1].waited.error, has_file ? 0 : SELKIE_NODE_E_KV_UNCONFIRMED);
     }
 }
@@ -472,6 +477,7 @@ STORES_TEST(a_member_without_a_store_neither_delays_a_wait_nor_counts_as_a_copy)
         stores_start(1, 0);
         stores_set(1, "a", "1");
         assert_int_equal(selkie_node_kv_wait(stores_node(1), SELKIE_S(30), NULL), 0);
+        assert_int_equal(selkie_node_kv_init(stores_node(1)), 0);
         STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)), SELKIE_S(20));
         stores.seeds = "10.0.0.2";
         stores.network.options.kv_size = lacks_right ? LIMIT : 0;
@@ -502,6 +508,7 @@ STORES_TEST(a_stream_of_short_waits_does_not_keep_a_long_wait_from_asking_everyo
     stores.hosts[1].has_no_file = true;
     stores_start(1, 0);
     stores_set(1, "a", "1");
+    assert_int_equal(selkie_node_kv_init(stores_node(1)), 0);
     STORES_UNTIL(selkie_node_kv_is_synced(stores_node(1)), SELKIE_S(20));
     stores.seeds = "10.0.0.2";
     stores.network.options.kv_size = 0;
