@@ -73,10 +73,11 @@ static void resolve_seed(void *ctx, uint32_t lookup, const char *name) {
         selkie_node_resolved(process->node, lookup, &process->machine->only_seed, 1);
         return;
     }
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+    const unsigned count = world->plan->seed_count != 0 ? world->plan->seed_count : world->plan->machine_count;
+    for (unsigned i = 0; i < count; i++) {
         addresses[i] = network_inet(world, world->machines[i].address);
     }
-    selkie_node_resolved(process->node, lookup, addresses, world->plan->machine_count);
+    selkie_node_resolved(process->node, lookup, addresses, count);
 }
 
 static void draw_random(void *ctx, void *bytes, size_t size) {
