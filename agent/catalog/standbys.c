@@ -17,18 +17,22 @@
 
 enum { UNUSED_MAX = 16384 };
 
-/* It exists while its count is above 0. */
-struct passing_service {
+/* It exists while it has a passing instance or a history. */
+struct watched_service {
     struct hash_link link;
-    size_t count;
+    size_t passing_count;
+    struct list histories;
 };
 
 struct history {
     struct hash_link link;
-    struct list_link unused_link;
-    size_t user_count; /* the instances at the endpoint that do not pass */
+    struct watched_service *service;
+    struct list_link service_link, unused_link;
+    size_t user_count;    /* the instances at the endpoint that do not pass */
+    size_t failing_count; /* of those, the ones with a failing check, also if they are draining */
     uint64_t unused_since_us;
     uint64_t recently_passed_until_us;
+    bool has_failed; /* since it last passed. That counts for an instance that is absent or starting */
     bool is_standby;
 };
 
@@ -42,7 +46,7 @@ struct standbys {
     uint64_t now_us; /* of the change that is being applied */
 };
 
-/* ---- Histories ---- */
+/* ---- Services and histories ---- */
 
 static uint64_t hash_service(const struct catalog_instance *instance) {
     uint64_t hash = FNV64_INIT;
@@ -51,6 +55,24 @@ static uint64_t hash_service(const struct catalog_instance *instance) {
         hash = fnv64_add(hash, &lower, 1);
     }
     return hash;
+}
+
+static struct watched_service *find_or_add_service(struct standbys *standbys, const struct catalog_instance *instance) {
+    const uint64_t hash = hash_service(instance);
+    struct watched_service *service =
+        CONTAINER_OF(hash_table_find(&standbys->services, hash), struct watched_service, link);
+    if (service == NULL) {
+        service = memory_zeroed(1, sizeof *service);
+        hash_table_add(&standbys->services, &service->link, hash, NULL);
+    }
+    return service;
+}
+
+static void drop_service_if_unused(struct standbys *standbys, struct watched_service *service) {
+    if (service->passing_count == 0 && list_is_empty(&service->histories)) {
+        hash_table_remove(&standbys->services, &service->link, NULL);
+        free(service);
+    }
 }
 
 /* The member's IP address tells instances on loopback apart. Its port can change when it restarts. */
@@ -77,11 +99,15 @@ static void remove_from_unused(struct standbys *standbys, struct history *histor
 }
 
 /* Finds or creates the history, and adds a user. */
-static struct history *acquire_history(struct standbys *standbys, uint64_t hash) {
+static struct history *acquire_history(struct standbys *standbys, const struct catalog_member *member,
+                                       const struct catalog_instance *instance) {
+    const uint64_t hash = hash_endpoint(member, instance);
     struct history *history = find_history(standbys, hash);
     if (history == NULL) {
         history = memory_zeroed(1, sizeof *history);
         hash_table_add(&standbys->histories, &history->link, hash, NULL);
+        history->service = find_or_add_service(standbys, instance);
+        list_append(&history->service->histories, &history->service_link);
     } else if (history->user_count == 0) {
         remove_from_unused(standbys, history);
     }
@@ -107,6 +133,8 @@ static void drop_old_histories(struct standbys *standbys) {
         set_is_standby(standbys, history, false);
         remove_from_unused(standbys, history);
         hash_table_remove(&standbys->histories, &history->link, NULL);
+        list_remove(&history->service->histories, &history->service_link);
+        drop_service_if_unused(standbys, history->service);
         free(history);
     }
 }
@@ -117,19 +145,11 @@ static bool is_passing(const struct catalog_member *member, const struct catalog
     return instance->health == INSTANCE_PASSING && !member->is_failed;
 }
 
-static struct passing_service *find_service(const struct standbys *standbys, uint64_t hash) {
-    return CONTAINER_OF(hash_table_find(&standbys->services, hash), struct passing_service, link);
-}
-
-static void mark_standbys(struct standbys *standbys, const char *service_name) {
-    const struct catalog_service *service = catalog_find_service(standbys->catalog, service_name);
-    for (size_t i = 0; service != NULL && i < service->instances.count; i++) {
-        const struct catalog_instance *instance = service->instances.items[i];
-        if (instance->health != INSTANCE_FAILING) {
+static void mark_standbys(struct standbys *standbys, struct watched_service *service) {
+    LIST_EACH (history, &service->histories, struct history, service_link) {
+        if (history->failing_count == 0 && !history->has_failed) {
             continue;
         }
-        struct history *history = find_history(standbys, hash_endpoint(instance->member, instance));
-        SELKIE_ASSERT(history != NULL);
         if (standbys->now_us >= history->recently_passed_until_us) {
             set_is_standby(standbys, history, true);
         }
@@ -139,38 +159,42 @@ static void mark_standbys(struct standbys *standbys, const char *service_name) {
 static void add_instance(struct standbys *standbys, const struct catalog_member *member,
                          const struct catalog_instance *instance) {
     if (!is_passing(member, instance)) {
-        (void)acquire_history(standbys, hash_endpoint(member, instance));
+        struct history *history = acquire_history(standbys, member, instance);
+        if (instance->status == STATUS_CRITICAL) {
+            history->failing_count++;
+        }
         return;
     }
     struct history *history = find_history(standbys, hash_endpoint(member, instance));
     if (history != NULL) {
         set_is_standby(standbys, history, false);
     }
-    struct passing_service *service = find_service(standbys, hash_service(instance));
-    if (service == NULL) {
-        service = memory_zeroed(1, sizeof *service);
-        hash_table_add(&standbys->services, &service->link, hash_service(instance), NULL);
-    }
-    service->count++;
+    find_or_add_service(standbys, instance)->passing_count++;
 }
 
-static void remove_instance(struct standbys *standbys, const struct catalog_member *member,
-                            const struct catalog_instance *instance) {
-    if (!is_passing(member, instance)) {
-        release_history(standbys, find_history(standbys, hash_endpoint(member, instance)));
-        return;
+static void remove_not_passing(struct standbys *standbys, const struct catalog_member *member,
+                               const struct catalog_instance *instance) {
+    struct history *history = find_history(standbys, hash_endpoint(member, instance));
+    release_history(standbys, history);
+    if (instance->status == STATUS_CRITICAL) {
+        SELKIE_ASSERT(history->failing_count > 0);
+        history->failing_count--;
+        history->has_failed = true;
     }
-    struct history *history = acquire_history(standbys, hash_endpoint(member, instance));
+}
+
+static void remove_passing(struct standbys *standbys, const struct catalog_member *member,
+                           const struct catalog_instance *instance) {
+    struct history *history = acquire_history(standbys, member, instance);
     history->recently_passed_until_us = standbys->now_us + RECENT_PASS_US;
     release_history(standbys, history);
+    history->has_failed = false;
 
-    struct passing_service *service = find_service(standbys, hash_service(instance));
-    SELKIE_ASSERT(service != NULL);
-    service->count--;
-    if (service->count == 0) {
-        hash_table_remove(&standbys->services, &service->link, NULL);
-        free(service);
-        mark_standbys(standbys, instance->record.service);
+    struct watched_service *service = history->service;
+    SELKIE_ASSERT(service->passing_count > 0);
+    service->passing_count--;
+    if (service->passing_count == 0) {
+        mark_standbys(standbys, service);
     }
 }
 
@@ -186,7 +210,8 @@ static struct catalog_instances find_differences(const struct catalog_member *me
     return catalog_instances_without(member->instances, counts_alike ? other->instances : none);
 }
 
-/* Adding comes first, so that a passing instance that is only replaced is no loss. */
+/* Adding comes first, so that a passing instance that is only replaced is no loss. Passing instances are removed last,
+ * so that a loss finds all histories up to date. */
 static void on_changed(void *context, const struct catalog_change *change) {
     struct standbys *standbys = context;
     const struct catalog_instances added = find_differences(change->after, change->before);
@@ -197,7 +222,14 @@ static void on_changed(void *context, const struct catalog_change *change) {
         add_instance(standbys, change->after, added.items[i]);
     }
     for (size_t i = 0; i < removed.count; i++) {
-        remove_instance(standbys, change->before, removed.items[i]);
+        if (!is_passing(change->before, removed.items[i])) {
+            remove_not_passing(standbys, change->before, removed.items[i]);
+        }
+    }
+    for (size_t i = 0; i < removed.count; i++) {
+        if (is_passing(change->before, removed.items[i])) {
+            remove_passing(standbys, change->before, removed.items[i]);
+        }
     }
     free((void *)added.items);
     free((void *)removed.items);

@@ -2,10 +2,10 @@
  * that has kept failing while another passed, such as the replica of a database. This observer of the catalog finds
  * those instances.
  *
- * When a service loses its last passing instance, each instance that is failing, and has not passed in the last minute,
- * becomes a *standby*. It stays one until it passes, or has been out of the catalog for 15 minutes. So a restart of its
- * agent or its machine changes nothing. The instances at one endpoint count as one, because DNS cannot tell them
- * apart. */
+ * When a service loses its last passing instance, each instance that has failed since it last passed, and has not
+ * passed in the last minute, becomes a *standby*. That includes instances that are draining, starting or absent at that
+ * moment. It stays a standby until it passes, or has been out of the catalog for 15 minutes. So a restart of its agent
+ * or its machine changes nothing. The instances at one endpoint count as one, because DNS cannot tell them apart. */
 #ifndef SELKIE_AGENT_CATALOG_STANDBYS_H
 #define SELKIE_AGENT_CATALOG_STANDBYS_H
 

@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define MINUTE_US SELKIE_S(60)
 
@@ -13,12 +14,13 @@ struct expected_standbys {
     const selkie_node *node;
     struct catalog_observer observer;
     json_t *passed_us; /* by endpoint: when it last passed */
-    json_t *standbys;  /* by endpoint: when the catalog last had it */
+    json_t *failed;    /* the endpoints that have failed since they last passed: when the catalog last had them */
+    json_t *standbys;  /* the same for the standbys */
 };
 
 static const char *format_key(char key[KEY_SIZE], const struct catalog_member *member,
                               const struct catalog_instance *instance) {
-    snprintf(key, KEY_SIZE, "%s %s %s %u", member->ip, instance->record.service, instance->address,
+    snprintf(key, KEY_SIZE, "%s %s %s %u", instance->record.service, member->ip, instance->address,
              instance->record.port);
     return key;
 }
@@ -47,8 +49,37 @@ static void mark_unless_any_passes(struct expected_standbys *expected, const cha
     }
     for (size_t i = 0; i < list.count; i++) {
         format_key(key, list.items[i]->member, list.items[i]);
-        if (list.items[i]->health == INSTANCE_FAILING && !is_within(expected->passed_us, key, now_us, MINUTE_US)) {
-            set_time(expected->standbys, key, now_us);
+        if (list.items[i]->status == STATUS_CRITICAL || json_object_get(expected->failed, key) != NULL) {
+            set_time(expected->failed, key, now_us);
+        }
+    }
+    const char *endpoint;
+    json_t *seen_us;
+    json_object_foreach(expected->failed, endpoint, seen_us) {
+        const bool is_of_service = strncmp(endpoint, name, strlen(name)) == 0 && endpoint[strlen(name)] == ' ';
+        if (is_of_service && !is_within(expected->passed_us, endpoint, now_us, MINUTE_US)) {
+            (void)json_object_set(expected->standbys, endpoint, seen_us);
+        }
+    }
+}
+
+static void note_failures(struct expected_standbys *expected, const struct catalog_member *before,
+                          const struct catalog_member *after, uint64_t now_us) {
+    char key[KEY_SIZE];
+    for (size_t i = 0; i < before->instances.count; i++) {
+        format_key(key, before, before->instances.items[i]);
+        if (before->instances.items[i]->status == STATUS_CRITICAL || json_object_get(expected->failed, key) != NULL) {
+            set_time(expected->failed, key, now_us);
+        }
+    }
+    for (size_t i = 0; i < before->instances.count; i++) {
+        if (passes(before, before->instances.items[i])) {
+            (void)json_object_del(expected->failed, format_key(key, before, before->instances.items[i]));
+        }
+    }
+    for (size_t i = 0; i < after->instances.count; i++) {
+        if (!is_within(expected->failed, format_key(key, after, after->instances.items[i]), now_us, 15 * MINUTE_US)) {
+            (void)json_object_del(expected->failed, key);
         }
     }
 }
@@ -60,6 +91,7 @@ static void on_changed(void *context, const struct catalog_change *change) {
     const struct catalog_member *after = change->after != NULL ? change->after : &nobody;
     const uint64_t now_us = selkie_node_now(expected->node);
     char key[KEY_SIZE];
+    note_failures(expected, before, after, now_us);
     for (size_t i = 0; i < before->instances.count; i++) {
         format_key(key, before, before->instances.items[i]);
         if (passes(before, before->instances.items[i])) {
@@ -86,8 +118,8 @@ struct expected_standbys *expected_standbys_new(struct catalog *catalog, const s
     if (expected == NULL) {
         abort();
     }
-    *expected = (struct expected_standbys){
-        catalog, node, {.changed = on_changed, .context = expected}, json_object(), json_object()};
+    *expected = (struct expected_standbys){catalog,       node,          {.changed = on_changed, .context = expected},
+                                           json_object(), json_object(), json_object()};
     catalog_observe(catalog, &expected->observer);
     return expected;
 }
@@ -95,6 +127,7 @@ struct expected_standbys *expected_standbys_new(struct catalog *catalog, const s
 void expected_standbys_free(struct expected_standbys *expected) {
     catalog_unobserve(expected->catalog, &expected->observer);
     json_decref(expected->passed_us);
+    json_decref(expected->failed);
     json_decref(expected->standbys);
     free(expected);
 }

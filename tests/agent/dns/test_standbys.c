@@ -91,13 +91,39 @@ DNS_TEST(a_promoted_replica_is_no_standby_any_more) {
     assert_string_equal(answered(), "2");
 }
 
-DNS_TEST(a_change_of_a_passing_primary_is_no_loss) {
-    start_servers(1);
-    servers[2] = add("db2", "10.0.0.2:7946", "");
+DNS_TEST(replicas_that_restart_during_the_loss_are_no_fallback) {
+    start_servers(SERVERS);
+    set_status(2, SELKIE_MEMBER_LEFT);
+    set_health(3, SELKIE_HEALTH_UNCHECKED);
+    set_status(1, SELKIE_MEMBER_FAILED);
+    assert_string_equal(answered(), "");
+    servers[2]->status = SELKIE_MEMBER_ALIVE;
     set_health(2, SELKIE_HEALTH_FAILING);
-    offer(servers[1], "db", "0.0.0.0:5432", (struct selkie_node_instance){.weight = 2});
-    set_health(2, SELKIE_HEALTH_UNCHECKED); /* so it is not failing at the real loss */
+    set_health(3, SELKIE_HEALTH_FAILING);
+    assert_string_equal(answered(), "");
+}
+
+DNS_TEST(replicas_that_are_drained_during_the_loss_are_no_fallback) {
+    const struct selkie_node_instance drained = {.health = SELKIE_HEALTH_FAILING, .is_draining = true};
+    start_servers(SERVERS);
+    offer(servers[2], "db", "0.0.0.0:5432", drained);
+    set_health(3, SELKIE_HEALTH_PASSING); /* a former primary, which has failed only since its drain */
+    offer(servers[3], "db", "0.0.0.0:5432", drained);
+    made_up_now_us += SELKIE_S(60);
+    set_status(1, SELKIE_MEMBER_FAILED);
+    set_health(2, SELKIE_HEALTH_FAILING);
+    set_health(3, SELKIE_HEALTH_FAILING);
+    assert_string_equal(answered(), "");
+}
+
+DNS_TEST(an_instance_that_passed_until_it_left_is_a_fallback) {
+    start_servers(2);
+    set_health(2, SELKIE_HEALTH_PASSING);
+    set_status(2, SELKIE_MEMBER_LEFT);
+    made_up_now_us += SELKIE_S(120);
     set_status(1, SELKIE_MEMBER_LEFT);
+    servers[2]->status = SELKIE_MEMBER_ALIVE;
+    set_health(2, SELKIE_HEALTH_FAILING);
     assert_string_equal(answered(), "2");
 }
 
