@@ -1,8 +1,8 @@
 /* Runs the checks of the whole machine, which Consul's files define without a service. While one of them is critical,
  * all instances of this agent fail.
  *
- * A check applies only once it has passed in this run. Directories often have leftovers, such as a script that was
- * uninstalled, and these are the same on all machines: they would take all services of a site out at once. */
+ * A check applies only once it has passed or warned in this run. Directories often have leftovers, such as a script
+ * that was uninstalled, and these are the same on all machines: they would take all services of a site out at once. */
 #ifndef SELKIE_AGENT_SERVICES_MACHINE_CHECKS_H
 #define SELKIE_AGENT_SERVICES_MACHINE_CHECKS_H
 

@@ -404,6 +404,18 @@ class Files(_consul_api.Case):
         self.put(self.agent, "agent/reload")
         expect("passing")
 
+    def test_a_check_of_the_whole_machine_also_applies_after_a_warning(self):
+        full = self.directory / ".full"
+        checks = [script(f"test -e {full} && exit 2; exit 1", name="disk"), {"name": "beat", "ttl": "1h"}]
+        self.write("all.json", {**service("web"), "checks": checks})
+        self.start_with_files()
+        until(lambda: self.statuses()["disk"] == "warning", self.agent)
+        for report, state in ("warn", "passing"), ("fail", "failing"), ("warn", "passing"):
+            self.put(self.agent, f"agent/check/{report}/beat")
+            until(lambda: instances(self.agent) == {"web": state}, self.agent)
+        full.touch()
+        until(lambda: instances(self.agent) == {"web": "failing"}, self.agent)
+
     def test_a_misspelt_block_is_an_error_but_an_unknown_setting_is_not(self):
         def validate(text):
             self.write("web.hcl", text)
