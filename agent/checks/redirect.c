@@ -21,6 +21,15 @@ static bool is_same_authority(const struct target *target, const char *one, cons
     return length > 0 && length == authority_length(target, other) && strncasecmp(one, other, length) == 0;
 }
 
+/* Returns the host in the text after "//". The check does not send a user name or password that precedes it. */
+static const char *skip_userinfo(const char *authority) {
+    size_t length = strcspn(authority, "/?#");
+    while (length > 0 && authority[length - 1] != '@') {
+        length--;
+    }
+    return authority + length;
+}
+
 /* Returns what follows the authority, or NULL for another server. */
 static const char *skip_origin(const struct target *target, const char *location) {
     const char *scheme = target->uses_tls ? "https://" : "http://";
@@ -28,7 +37,7 @@ static const char *skip_origin(const struct target *target, const char *location
     if (strncasecmp(location, scheme, strlen(scheme)) != 0 && strncmp(location, "//", 2) != 0) {
         return location[strcspn(location, ":/?#")] == ':' ? NULL : location;
     }
-    const char *authority = location + strcspn(location, "/") + 2;
+    const char *authority = skip_userinfo(location + strcspn(location, "/") + 2);
     const bool is_same = is_same_authority(target, authority, target_authority(target, own)) ||
                          is_same_authority(target, authority, target->options.host);
     return is_same ? authority + strcspn(authority, "/?#") : NULL;
@@ -99,11 +108,11 @@ static bool read_origin(struct target *origin, const struct target *target, cons
         return false;
     }
     const char *implied_scheme = target->uses_tls ? "https:" : "http:";
-    const size_t length = scheme_length + 2 + strcspn(location + scheme_length + 2, "/?#");
+    const char *host = skip_userinfo(location + scheme_length + 2);
     char text[sizeof "https://" + TARGET_AUTHORITY_SIZE];
     struct error ignored;
-    const int size =
-        snprintf(text, sizeof text, "%s%.*s", scheme_length == 0 ? implied_scheme : "", (int)length, location);
+    const int size = snprintf(text, sizeof text, "%s%.*s//%.*s", scheme_length == 0 ? implied_scheme : "",
+                              (int)scheme_length, location, (int)strcspn(host, "/?#"), host);
     const bool is_url =
         strncasecmp(text, "http://", strlen("http://")) == 0 || strncasecmp(text, "https://", strlen("https://")) == 0;
     if (!is_url || (size_t)size >= sizeof text || strpbrk(text, " \t") != NULL) {

@@ -58,13 +58,15 @@ static void expect_origin(const char *url, const char *location, const char *exp
 
 TEST(another_origin_is_a_plain_http_or_https_url) {
     static const char *const others[] = {
-        "/g",           "https://a@b/", "https://:1/", "https://a:0/", "https://a host=b",
-        "grpc://a:1/b", "ftp://a/",     "./x//y",      "///g",         "http:/a"};
+        "/g",           "https://a@/", "https://:1/", "https://a:0/", "https://a host=b",
+        "grpc://a:1/b", "ftp://a/",    "./x//y",      "///g",         "http:/a"};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         expect_origin("http://a/", others[i], "none");
     }
     expect_origin("http://a:8080/ host=shop", "HTTPS://A/not encoded", "https a 443 /not%20encoded host=shop");
     expect_origin("http://a:8080/ host=shop", "http://b:81/g", "http b 81 /g host=");
+    expect_origin("http://a/", "http://a:80@b:81/g@h", "http b 81 /g@h host=");
+    expect_origin("http://a/", "//user:p@ss@a/g", "http a 80 /g host=");
     expect_origin("https://a/", "//b", "https b 443 / host=");
     expect_origin("https://a/", "http://a", "http a 80 / host=");
     expect_origin("http://[::1]/", "https://[::1]:8443?q", "https ::1 8443 /?q host=");
@@ -85,6 +87,7 @@ TEST(a_path_alone_never_leaves_the_server) {
     expect_path("http://a/", 304, "/g", "none");
     expect_path("http://a:8080/", 302, "http://a/g", "none");
     expect_path("https://a/", 302, "http://a:443/g", "none");
+    expect_path("http://a/ host=shop", 302, "http://user:secret@shop/g@h", "/g@h");
     expect_path("https://[::1]/", 307, "https://[::1]/g", "/g");
     expect_path("http://a:8080/ host=shop", 308, "http://shop/g", "/g");
 }
