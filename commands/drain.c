@@ -99,16 +99,19 @@ static int maintenance_begin(const struct client_options *options, const char *r
     if (before == NULL) {
         return code;
     }
-    rotation_add_services_of_programs(options, before);
+    json_t *local = rotation_local_members(options);
+    rotation_add_services_of_programs(local, before);
     json_t *elections = client_request(options, "GET", "/v1/elections", NULL, &code, error);
     code = elections != NULL ? request_change(options, true, reason, error) : code;
     if (code == EXIT_SUCCESS) {
+        rotation_warn_of_undrained_programs(local);
         code = wait_until_stepped_down(options, deadline_us, error);
         code = code == EXIT_SUCCESS && !leader_check_all_stopped(options, elections, error) ? EXIT_FAILURE : code;
         code = code == EXIT_SUCCESS ? rotation_wait_until_known(options, deadline_us, error) : code;
     }
     rotation_warn_of_last(options, before);
     json_decref(before);
+    json_decref(local);
     json_decref(elections);
     return code;
 }

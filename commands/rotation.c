@@ -76,21 +76,55 @@ static void add_passing_services(json_t *names, const json_t *member) {
     }
 }
 
-void rotation_add_services_of_programs(const struct client_options *options, json_t *names) {
+json_t *rotation_local_members(const struct client_options *options) {
     struct error ignored;
     struct selkie_inet self, address;
     int code;
     size_t i;
-    json_t *members = member_list_get(options, &code, &ignored), *member;
+    json_t *members = member_list_get(options, &code, &ignored), *local = json_array(), *member;
     const bool has_self = selkie_inet_parse(&self, json_text_of(json_array_get(members, 0), "address"));
     json_array_foreach(members, i, member) {
         const bool is_local = has_self && selkie_inet_parse(&address, json_text_of(member, "address")) &&
                               memcmp(address.ip, self.ip, sizeof self.ip) == 0;
-        if (is_local && json_flag_of(member, "program") && member_has_status(member, "alive")) {
-            add_passing_services(names, member);
+        if (is_local && (member_has_status(member, "alive") || member_has_status(member, "suspect"))) {
+            json_append(local, json_incref(member));
         }
     }
     json_decref(members);
+    return local;
+}
+
+void rotation_add_services_of_programs(const json_t *local, json_t *names) {
+    const json_t *member;
+    size_t i;
+    json_array_foreach(local, i, member) {
+        if (json_flag_of(member, "program")) {
+            add_passing_services(names, member);
+        }
+    }
+}
+
+void rotation_warn_of_undrained_programs(const json_t *local) {
+    const json_t *member, *name;
+    size_t i, agent_count = 0;
+    json_array_foreach(local, i, member) {
+        if (!json_flag_of(member, "program")) {
+            agent_count++;
+        }
+    }
+    if (agent_count < 2) {
+        return;
+    }
+    const char *key;
+    json_t *names = json_object();
+    rotation_add_services_of_programs(local, names);
+    json_object_foreach(names, key, name) {
+        fprintf(stderr,
+                "selkie drain: warning: programs at this IP address still offer %s, because another agent has that "
+                "address too. To take them out of rotation, stop them\n",
+                json_string_value(name));
+    }
+    json_decref(names);
 }
 
 /* The name of a service needs no escaping in a URL or a pattern. */

@@ -9,11 +9,17 @@
  * case. The caller frees it. On error, it returns NULL and sets *code. */
 json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error);
 
-/* Adds the services that have a passing instance in a program at the agent's IP address. It ignores errors. */
-void rotation_add_services_of_programs(const struct client_options *options, json_t *names);
+/* Returns the live members at the agent's IP address, including the agent, or none on error. The caller frees them. */
+json_t *rotation_local_members(const struct client_options *options);
 
-/* Warns on standard error of each service in `before`, a result of those functions, that now has no passing instance
- * anywhere. An isolated agent cannot tell, so there is no warning. */
+/* Adds the services that have a passing instance in a program among those members. */
+void rotation_add_services_of_programs(const json_t *local, json_t *names);
+
+/* Warns on standard error of those services if maintenance does not drain them, because of a second agent. */
+void rotation_warn_of_undrained_programs(const json_t *local);
+
+/* Warns on standard error of each service in `before`, a result of rotation_passing_services, that now has no
+ * passing instance anywhere. An isolated agent cannot tell, so there is no warning. */
 void rotation_warn_of_last(const struct client_options *options, json_t *before);
 
 /* Waits for the agent to write its snapshot, if it has one, and warns on standard error if that fails. Otherwise it

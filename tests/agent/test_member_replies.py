@@ -92,6 +92,20 @@ class Wait(MockAgent):
         self.assertEqual(self.wait(self.members[-1:], "--service", "web", "--members", "41")[0], 1)
 
 
+class Drain(MockAgent):
+    def test_maintenance_warns_of_the_programs_that_a_second_agent_keeps_in_rotation(self):
+        second, server = member(1, "second", address="10.0.0.1:7950"), program(1, services=WEB)
+        self.respond = lambda _: (200, [{}])
+        for others, warns in (
+            ([second, server], True),
+            ([member(2), server], False),
+            ([{**second, "status": "failed"}, server], False),
+            ([second, program(1), program(2, services=WEB)], False),
+        ):
+            self.members = [member(1), *others]
+            self.assertEqual("still offer web" in self.command("drain", "--all", "--timeout", "0")[2], warns, others)
+
+
 class Query(MockAgent):
     def test_a_program_without_an_answer_is_missing_only_if_programs_are_meant(self):
         answer, none = reply(member(1), "answer", "up"), reply(program(1), "none")
