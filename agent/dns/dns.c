@@ -1,6 +1,7 @@
 #include "agent/dns/dns.h"
 
 #include "agent/base/address_text.h"
+#include "agent/base/alone.h"
 #include "agent/base/context.h"
 #include "agent/base/local_address.h"
 #include "agent/dns/tcp.h"
@@ -88,7 +89,7 @@ static void warn_of_cap(struct dns *dns, const struct dns_client *client) {
 /* Joining usually takes milliseconds. That is worth waiting for, because nginx fails a request at the first SERVFAIL. */
 static bool is_answer_imminent(const struct dns *dns) {
     return dns->reply.result == DNS_WAS_NOT_READY && dns_awaits_members(&dns->responder) &&
-           selkie_node_get_state(dns->context->member->node) != SELKIE_NODE_STATE_ALONE;
+           !agent_is_alone(dns->context);
 }
 
 static const struct dns_reply *on_question(void *context, const struct dns_client *client, const void *bytes,

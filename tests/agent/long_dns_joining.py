@@ -1,15 +1,18 @@
 """What DNS clients get from an agent that has just started."""
 
 import signal
+import subprocess
 import time
 import unittest
 
 import _agents
 import _dns
 import _dns_case
-from _agents import until
+from _agents import _selkie, until
 from _dns_case import WEB
-from _loopback import free_address
+from _loopback import free_address, member_address
+
+PROGRAM = _selkie.BUILD / "examples" / "node"
 
 
 class Joining(_dns_case.Case):
@@ -60,6 +63,24 @@ class Joining(_dns_case.Case):
             return answer
 
         until(lambda: first_answer() == ("NOERROR", 1))  # on a busy machine, a join may take too long
+
+    @unittest.skipUnless(PROGRAM.exists(), "the examples are not built")
+    def test_a_local_program_delays_no_query_while_the_seeds_are_silent(self):
+        def is_held():
+            time.sleep(0.1)
+            with _dns.udp(address) as client:
+                client.send(_dns.question("web.service.selkie"))
+                client.send(_dns.question("one.node.selkie"))
+                first = _dns.read(client.recv(8192))[1]
+            self.assertIn(first, ("SERVFAIL", "NOERROR"), "the agent has stopped waiting for its seed")
+            return first == "NOERROR"
+
+        agent, address = self.start("--name", "one", "--join", free_address())
+        command = [PROGRAM, member_address(), agent.address]
+        program = self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL))
+        self.addCleanup(program.kill)
+        until(lambda: len(agent.members()) == 2, agent)
+        until(lambda: not is_held(), agent)
 
     def test_an_agent_can_stop_while_it_holds_queries(self):
         agent, address = self.start("--name", "one", "--join", free_address())

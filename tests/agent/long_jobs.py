@@ -5,14 +5,18 @@ import datetime
 import json
 import os
 import re
+import subprocess
 import time
 import unittest
 
 import _agents
 import _prometheus
-from _agents import until
+from _agents import _selkie, until
 from _jobs import PATIENT, Run, jobs, on, start_cluster, stopped, until_state
+from _loopback import member_address
 from _registration import request
+
+PROGRAM = _selkie.BUILD / "examples" / "node"
 
 
 def metrics(agent, name):
@@ -43,6 +47,17 @@ class WrongClock(unittest.TestCase):
         agent.run("run", "--one", "backup", "true")
         self.assertNotIn("9000000000000", agent.run("kv", "export", "--stale")[1])
         self.assertEqual(jobs(agent)["backup"]["interval_s"], 86400)
+
+
+class SingleMachine(unittest.TestCase):
+    @unittest.skipUnless(PROGRAM.exists(), "the examples are not built")
+    def test_a_job_does_not_wait_for_the_store_of_a_local_program(self):
+        own = member_address()
+        agent = self.enterContext(_agents.Agents()).start("--join", own, bind=own)  # with a seed, it syncs after 15 s
+        program = self.enterContext(subprocess.Popen([PROGRAM, member_address(), own], stdout=subprocess.DEVNULL))
+        self.addCleanup(program.kill)
+        until(lambda: len(agent.members()) == 2, agent)
+        self.assertEqual(agent.run("run", "--one", "backup", "--no-overlap", "true"), (0, "", ""))
 
 
 class Cluster(unittest.TestCase):

@@ -1,0 +1,15 @@
+#include "agent/base/alone.h"
+
+#include "selkie/census.h"
+
+enum { JOIN_TIMEOUT_MS = 3000 /* that of the node */ };
+
+bool agent_is_alone(const struct agent_context *context) {
+    const selkie_node *node = context->member->node;
+    const enum selkie_node_state state = selkie_node_get_state(node);
+    if (state != SELKIE_NODE_STATE_JOINED) {
+        return state == SELKIE_NODE_STATE_ALONE;
+    }
+    /* The programs of this machine end the node's join early, while a seed may be about to answer. */
+    return !selkie_node_is_in_contact(node) && uv_now(context->loop) - context->start_ms >= JOIN_TIMEOUT_MS;
+}

@@ -1,0 +1,10 @@
+/* Whether it is worth waiting for what other machines know. */
+#ifndef SELKIE_AGENT_BASE_ALONE_H
+#define SELKIE_AGENT_BASE_ALONE_H
+
+#include "agent/base/context.h"
+
+/* Returns true if the agent reaches no other machine, and is not about to join one. */
+bool agent_is_alone(const struct agent_context *context);
+
+#endif
