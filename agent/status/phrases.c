@@ -1,5 +1,6 @@
 #include "agent/status/phrases.h"
 
+#include "agent/base/text_copy.h"
 #include "base/minmax.h"
 #include "cli/utf8.h"
 
@@ -10,7 +11,9 @@
 
 struct phrase phrase_truncate(const char *text, int max_length) {
     struct phrase phrase;
-    snprintf(phrase.text, sizeof phrase.text, "%.*s", utf8_prefix_length(text, max_length), text);
+    const char *mark = strlen(text) > (size_t)max_length ? "..." : "";
+    const int length = utf8_prefix_length(text, max_length - (int)strlen(mark));
+    snprintf(phrase.text, sizeof phrase.text, "%.*s%s", length, text, mark);
     return phrase;
 }
 
@@ -54,7 +57,7 @@ void names_add_ranked(struct names *names, const char *name, uint64_t rank) {
         }
     }
     if (index < NAMES_SHOWN) {
-        snprintf(names->first[index], SHOWN_NAME_SIZE, "%.*s", utf8_prefix_length(name, SHOWN_NAME_SIZE - 1), name);
+        text_copy(names->first[index], SHOWN_NAME_SIZE, phrase_truncate(name, SHOWN_NAME_SIZE - 1).text);
         names->ranks[index] = rank;
     }
     names->count++;

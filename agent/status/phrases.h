@@ -11,12 +11,12 @@
 enum { NAMES_SHOWN = 3, SHOWN_NAME_SIZE = 130 };
 
 struct phrase {
-    char text[400];
+    char text[512];
 };
 
 struct phrase phrase_format(const char *format, ...) LOG_PRINTF(1);
 
-/* Truncates a text to at most this many bytes, between two characters. */
+/* Truncates a text to at most this many bytes, between two characters. A truncated text ends with "...". */
 struct phrase phrase_truncate(const char *text, int max_length);
 
 /* "1 job", "2 jobs" */
