@@ -22,6 +22,13 @@ RECORD_OVERVIEWS = """window.overviews = [];
     new MutationObserver(() => overviews.push([read('summary'), read('counts')]))
         .observe(document.querySelector('.overview'), {subtree: true, childList: true})"""
 
+RECORD_LIVE_SERVICES = """window.liveServices = [];
+    new MutationObserver(() => document.getElementById('connection').textContent === 'live' &&
+        liveServices.push(document.getElementById('services').textContent))
+        .observe(document.body, {subtree: true, childList: true})"""
+SET_HIDDEN = """Object.defineProperty(document, 'hidden', {value: %s, configurable: true});
+    document.dispatchEvent(new Event('visibilitychange'))"""
+
 
 def get(agent, path, **headers):
     """Return the status, headers and body of a GET request."""
@@ -478,9 +485,15 @@ class Truthful(unittest.TestCase):
         browser.wait_for_text("1 of 1 members", selector="#found")
         after = browser.text("header") + browser.text("#home")
         self.assertEqual(after.replace("1 of 1 members", "").split(), before.split())
+        browser.value(RECORD_LIVE_SERVICES)
+        browser.hold("v1/members")
         browser.activate("#pause")
+        browser.wait_until_holding()
+        browser.search("web-")  # which draws
+        browser.release()
         browser.wait_for_text("web-2 joined", "deploy", selector="#events")
         browser.wait_for_text("web-1 draining", selector="#services")
+        self.assertEqual({"draining" in text for text in browser.value("liveServices")}, {True})
         self.assertEqual(browser.errors, [])
 
     def test_other_members_do_not_join_when_the_agent_restarts(self):
@@ -500,6 +513,135 @@ class Truthful(unittest.TestCase):
         self.assertEqual(browser.text("#events").count("joined"), 1)
         browser.activate("#table a", "db-2")
         browser.wait_for_text("Found by this agent", selector="#history")
+
+
+class Views(unittest.TestCase):
+    """The view of a member is about that member, and has all that the agent knows about it."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(_browser.Browser())
+
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.first = self.agents.start("--name", "first", "--http", "127.0.0.1:0", *_jobs.PATIENT)
+        self.url = f"http://{self.first.json('info')['http']}/"
+        self.browser.errors.clear()
+        self.browser.open(self.url)
+        self.browser.wait_for_text("live", selector="#connection")
+
+    def tearDown(self):
+        self.assertEqual([error for error in self.browser.errors if "exceptionDetails" in error], [])
+
+    def start(self, name, *flags, **options):
+        return self.agents.start("--name", name, *flags, *_jobs.PATIENT, join=self.first, **options)
+
+    def view(self, member, *parts):
+        self.browser.open(f"{self.url}#member={member}")
+        self.browser.wait_for_text(*parts, selector="#detail")
+        return self.browser.text("#detail")
+
+    def is_green(self):
+        return self.browser.value("document.getElementById('subject-banner').classList.contains('alive')")
+
+    def test_losses_and_history_belong_to_the_name_and_not_to_the_address(self):
+        browser, address = self.browser, _loopback.member_address()
+        old = self.start("old-x7kq", "--service", "ledger:80", bind=address)
+        browser.wait_for_text("ledger: 1 of 1", selector="#services")
+        old.signal(signal.SIGKILL)
+        self.view(address, "old-x7kq failed", "member failed")
+        self.view(self.first.address, "Alive")
+        self.assertTrue(self.is_green())  # the finding names it only as the accuser
+
+        self.start("new-m2zd", bind=address)
+        self.assertNotRegex(self.view(address, "new-m2zd", "Joined"), "ledger|Failed")
+        browser.activate("#back")
+        browser.wait_for_text("ledger: 0 of 1", selector="#services")
+        self.assertEqual(browser.search("ledger"), ["old-x7kq"])
+        self.assertEqual(browser.text("#found"), "1 former member")
+        self.assertEqual(len(browser.search(":")), 3)
+        self.assertEqual(browser.text("#found"), "2 of 2 members, and 1 former member")
+        browser.activate("#services a", "old-x7kq")
+        browser.wait_for_text("old-x7kq", "no longer lists", "lost", "Failed", selector="#detail")
+
+        returned = self.start("old-x7kq")
+        self.view(returned.address, "Alive", f"Failed at {address}")
+
+    def test_a_view_is_green_only_without_findings_and_with_a_connection(self):
+        self.start("node 1")
+        self.start("node 10").run("drain", "--all")
+        self.browser.wait_for_text("node 10 is in maintenance")
+        self.assertEqual(self.browser.texts("#summary a"), ["node 10"])
+        twin = self.start("first")
+        self.view(self.first.address, f"also in use at {twin.address}")
+        self.assertFalse(self.is_green())
+        self.view("node%201", "Alive")
+        until(self.is_green)
+        self.first.signal(signal.SIGKILL)
+        self.browser.wait_for_text("has not responded", "Last known: Alive", selector="#subject-state")
+        self.assertFalse(self.is_green())
+
+    def test_a_history_without_its_start_does_not_say_when_the_member_was_found(self):
+        joined = {"time": "2026-01-01T00:00:00.000Z", "kind": "member-join"}
+        member = {"name": "first", "address": self.first.address, "generation": 1}  # older than the agent
+        answer = json.dumps({"members": [], "events": 10 * [{**joined, "member": member}]})
+        self.first.run("event", "deploy")
+        self.browser.wait_for_text("deploy", selector="#events")
+        self.browser.value(f"""const realFetch = fetch, answer = {answer};
+            fetch = async (url, options) => url.includes('v1/why') ? Response.json(answer) : realFetch(url, options)""")
+        self.assertNotIn("Found", self.view(self.first.address, "the latest events", "Joined"))
+
+    def test_instances_show_their_port_and_their_warning(self):
+        browser, agent = self.browser, self.start("db-1")
+        agent.run("register", "db:5432", "--id", "pg-main", "--check-ttl", "1h")
+        agent.run("report", "db", "warning")
+        browser.wait_for_text("db:5432 (pg-main) warning", selector="#table")
+        for term in "warning", "db:5432", "pg-main":
+            self.assertEqual(browser.search(term), ["db-1"], term)
+        self.view("db-1", "a check reports a warning", "stays in use")
+
+    def test_the_rest_of_a_list_is_current(self):
+        browser, folder = self.browser, self.agents.folder
+        check = f"db=every=1s timeout=100s failures=1 sh -c 'test -e {folder}/$SELKIE_SERVICE_TAGS'"
+        roles = [f"--service=db:5432 id=db-{role} tag={role} strict" for role in "abcde"]
+
+        def passing():
+            instances = self.first.json("services")["services"]
+            return [one["id"] for one in instances if one["member"] == "host1" and one["state"] == "passing"]
+
+        (folder / "e").touch()
+        self.start("host1", *roles, "--check", check)
+        self.start("host2", *roles)
+        browser.wait_for_text("host1 db-e", selector="#services .dots")
+        browser.wait_for_text("and 2 others", selector="#services .quiet")
+        browser.activate("#pause")  # so that the page skips the states in between
+        (folder / "e").rename(folder / "d")
+        until(lambda: passing() == ["db-d"], self.first)
+        browser.activate("#pause")
+        browser.wait_for_text("host1 db-d", selector="#services .dots")
+        browser.activate("#services button", "others")
+        browser.wait_for_text("db-b on host1, db-c on host1 and db-e on host1", selector="#services .quiet")
+
+    def test_a_member_that_nobody_reaches_does_not_count_against_the_others(self):
+        browser = self.browser
+        self.start("db-1")
+        frozen = self.start("db-2")
+        browser.wait_for_text("Healthy: all 3 members")
+        frozen.signal(signal.SIGSTOP)
+        browser.activate("#test-reachability")
+        browser.wait_for_text("2 of 3 members can reach all others, except 1 that did not respond.", selector="#paths")
+
+    def test_the_stream_resumes_after_its_last_event(self):
+        browser = self.browser
+        self.first.run("event", "before")
+        browser.wait_for_text("before", selector="#events")
+        browser.value(SET_HIDDEN % "true")
+        for number in range(210):  # more than a new stream repeats
+            _agents.request(self.first, "POST", "event", {"name": f"step-{number}."})
+        browser.value(SET_HIDDEN % "false")
+        browser.wait_for_text("step-209.", selector="#events")
+        browser.value("for (let i = 0; i < 8; i++) document.getElementById('older').click()")
+        self.assertEqual(browser.text("#events").count("step-"), 210)
 
 
 if __name__ == "__main__":

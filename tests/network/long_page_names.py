@@ -19,6 +19,11 @@ PROGRAM = "10.120.33.172:7001"
 HEALTH_PATH = "/internal/health/ready/with-the-database-and-the-message-queue/for-the-settlement-of-card-payments"
 URL = "http://127.0.0.1:9746/"
 FOCUSED = "document.activeElement.textContent"
+LINES_OF_THE_LONGEST_ADDRESS = """{
+    const text = document.querySelector('#table td[data-label=Address] span');
+    text.textContent = '200.200.200.200:65000';
+    text.getClientRects().length;
+}"""
 
 
 def start(agents, name, host, *flags):
@@ -43,7 +48,7 @@ class Site(unittest.TestCase):
         failing += "--check", f"payments-api-internal=every=1s failures=1 http://10.120.33.173:8081{HEALTH_PATH}"
         cls.second = start(agents, SECOND, 173, *zone_b, "--tag", "team=card payments", *failing, *external)
         cls.short_ip = start(agents, SHORT_IP, 17, *zone_a, *internal)
-        cls.long_ip = start(agents, LONG_IP, 171, *zone_b, *internal)
+        cls.long_ip = start(agents, LONG_IP, 171, *zone_b, *internal, "--tag", "maintenance-window=sun")
         cls.marked = start(agents, MARKUP, 30, "--tag", f"note={MARKUP}", "--kv", "off", *external)
         for number in range(7):
             start(agents, f"{POOL}-w{number}rk", 40 + number, *(zone_a, zone_b)[number % 2], "--kv", "off")
@@ -85,8 +90,9 @@ class Site(unittest.TestCase):
         self.assertEqual(browser.value("document.activeElement.parentElement.id"), "events")
         browser.wait_for_text(f"ledger-export on {SHORT_IP} is lost", selector="#events")
         browser.activate("#events button", "others")
-        self.assertGreater(browser.value("document.activeElement.querySelectorAll('a').length"), 1)
+        self.assertGreater(len(browser.texts("#events li span:focus a")), 1)
         self.assertEqual(browser.texts("#table tbody .tag").count("team=card payments"), 1)
+        self.assertEqual(browser.value(LINES_OF_THE_LONGEST_ADDRESS), 1)
 
     def test_a_finding_has_the_whole_name_of_a_member_that_has_left(self):
         name = f"{POOL}-gone"
@@ -94,7 +100,9 @@ class Site(unittest.TestCase):
         self.browser.wait_for_text("reconciliation-of-refunds: 1 of 1", selector="#services")
         agent.run("leave")
         self.browser.activate("#summary a", name)
-        self.browser.wait_for_text(name, "Left since", selector="#subject-banner")
+        self.browser.wait_for_text(name, "Left since", "its last agent has left", selector="#subject-banner")
+        self.browser.wait_for_text("reconciliation-of-refunds", "member left", selector="#instances")
+        self.assertEqual(self.browser.texts("#instances a"), [])  # the service has no view any more
 
     def test_a_member_has_a_view_that_survives_a_reload_and_back(self):
         browser = self.browser
@@ -109,6 +117,7 @@ class Site(unittest.TestCase):
             browser.wait_for_text("Joined", selector="#history")
             browser.check_widths("member")
             browser.reload()
+        self.assertEqual(browser.value("document.getElementById('back').hash"), "#search=m2zd")
 
         browser.activate("#instances a", "payments-api-internal")
         browser.wait_for_text("payments-api-internal", "3 of 4 instances in use; 1 failing", selector="#subject-banner")
@@ -145,10 +154,15 @@ class Site(unittest.TestCase):
             self.assertEqual(browser.value("document.images.length"), 0)
             self.go_back()
             browser.wait_for_text("All members", selector="main")
-            self.assertIn(name, browser.value(FOCUSED))
+            self.assertIn(name, "".join(browser.texts("a:focus")))
+
+    def test_a_lost_instance_has_no_id(self):
+        self.browser.open(f"{URL}#member={SHORT_IP}")
+        self.browser.wait_for_text("ID payments-api-internal", "address 10.120.33.17:7000", selector="#instances")
+        self.assertNotIn("ID ledger-export", self.browser.text("#instances"))
 
     def test_an_address_of_nothing_says_so(self):
-        for fragment in "member=10.120.33.99:7946", "service=%3Cimg%20src=x%3E":
+        for fragment in "member=10.120.33.99:7946", "service=%3Cimg%20src=x%3E", "member=nobody":
             self.browser.open(f"{URL}#{fragment}")
             self.browser.wait_for_text(f"does not know the {fragment.partition('=')[0]}", selector="#detail")
         self.browser.errors = [error for error in self.browser.errors if "status of 404" not in str(error)]

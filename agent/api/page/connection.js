@@ -6,6 +6,9 @@ const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
 const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'service-removed', 'leader:*',
   'member-impairment', 'log:warning'];
 const RETRY_MS = 3000;
+/* The header proves that this is no cross-site request, and keeps the browser's login dialog closed. */
+const HEADERS = {'X-Requested-With': 'selkie'};
+let lastEventId = '';
 let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
 /* The Date header has a resolution of one second, so ignore small offsets. */
@@ -17,9 +20,7 @@ function updateClockOffset(response) {
 /* A connection can die silently, for example when a laptop sleeps, so every request has a timeout. An error that the
  * agent has sent has a `status`. */
 async function get(path, timeoutMs = 8000) {
-  /* The header proves that this is no cross-site request, and keeps the browser's login dialog closed. */
-  const headers = {'X-Requested-With': 'selkie'};
-  const response = await fetch(BASE + path, {headers, signal: AbortSignal.timeout(timeoutMs)});
+  const response = await fetch(BASE + path, {headers: HEADERS, signal: AbortSignal.timeout(timeoutMs)});
   const {ok, status} = response;
   /* Other routes also have the status 403 if the agent itself lacks a right. */
   if (status === 401 || (status === 403 && path === 'v1/agent')) logOut();
@@ -30,9 +31,6 @@ async function get(path, timeoutMs = 8000) {
   updateClockOffset(response);
   return response.json();
 }
-
-/* An EventSource hides the status of an error, and opens the login dialog. So this request goes first. */
-const checkAccess = () => get('v1/agent').then(() => true, () => false);
 
 /* A browser opens at most six connections to one host, for all tabs together, so only a visible tab has a stream. */
 function subscribe(listener) {
@@ -47,45 +45,50 @@ function subscribe(listener) {
   followVisibility();
 }
 
+/* Calls `dispatch` with the fields of each server-sent event, until the stream ends. An EventSource would open the
+ * login dialog, and a new one cannot send Last-Event-ID. */
+async function readEvents(signal, opened, dispatch) {
+  const url = `${BASE}v1/events?last=200&brief=true&${KINDS.map((kind) => `event=${kind}`).join('&')}`;
+  const headers = {...HEADERS, ...lastEventId && {'Last-Event-ID': lastEventId}};
+  const response = await fetch(url, {headers, signal, cache: 'no-store'});
+  if (!response.ok) return;
+  opened();
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const frames = (rest + part.value).split('\n\n');
+    rest = frames.pop();
+    frames.forEach((frame) => dispatch(Object.fromEntries(frame.split('\n').map((line) => line.split(/: ?(.*)/s)))));
+  }
+}
+
 /* Calls `retry` after the stream has broken. Returns a function that closes the stream. */
 function openStream(listener, retry) {
-  const startedAt = Date.now();
-  let stream = null;
+  const startedAt = Date.now(), stream = new AbortController();
   let retryTimer = null;
   let receivedAt = startedAt;
-  let isClosed = false;
-  const dispatch = ({type, lastEventId, data}) => {
+  const dispatch = ({event: type, id, data}) => {
     receivedAt = Date.now();
+    lastEventId = id ?? lastEventId;
+    if (!data || type === 'heartbeat') return;
     const event = {id: lastEventId, past: type === 'past', ...JSON.parse(data)};
     /* The list of events is only the recent past, and each connection fetches the state anew. */
-    if (type !== 'heartbeat' && event.kind !== 'lost') listener.event(event);
+    if (event.kind !== 'lost') listener.event(event);
   };
   const close = () => {
-    isClosed = true;
     clearInterval(watchdog);
     clearTimeout(retryTimer);
-    stream?.close();
+    stream.abort();
   };
   const reconnect = () => {
+    if (stream.signal.aborted) return;
     close();
+    /* A reload that replaces the token ends the stream, which must not look like an outage. This request logs out. */
+    get('v1/agent').catch(() => {});
     listener.connected(false);
     retryTimer = setTimeout(retry, Math.min(RETRY_MS, startedAt + RETRY_MS - Date.now()));
   };
-  const listen = () => {
-    stream = new EventSource(`${BASE}v1/events?last=200&brief=true&${KINDS.map((kind) => `event=${kind}`).join('&')}`);
-    ['message', 'past', 'heartbeat'].forEach((type) => stream.addEventListener(type, dispatch));
-    stream.onopen = () => listener.connected(true);
-    /* A reload that replaces the token ends the stream, which must not look like an outage until the next attempt. */
-    stream.onerror = () => {
-      checkAccess();
-      reconnect();
-    };
-  };
   const watchdog = setInterval(() => Date.now() - receivedAt > STREAM_TIMEOUT_MS && reconnect(), 1000);
-  checkAccess().then((isAllowed) => {
-    if (isClosed) return;
-    if (isAllowed) listen();
-    else reconnect();
-  });
+  readEvents(stream.signal, () => listener.connected(true), dispatch).then(reconnect, reconnect);
   return close;
 }

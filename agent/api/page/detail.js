@@ -3,11 +3,12 @@
 /* `subject` has a `kind`, a `name`, the `state` of its mark, a `sentence`, `problems` and `instances`. */
 function drawDetail(subject) {
   const {kind, name, state, sentence, problems = [], instances} = subject;
+  const outage = lostAt && refreshedAt ? [...diagnoseConnection().sentence, ' Last known: '] : null;
   $('back').href = overviewHref();
   setClass($('detail'), kind);
-  setClass($('subject-banner'), `banner state ${state}`);
+  setClass($('subject-banner'), `banner state ${outage ? 'left' : state}`);
   setContent($('subject'), [make('span', 'kind', `${kind} `), make('bdi', '', name)]);
-  setContent($('subject-state'), sentence);
+  setContent($('subject-state'), [...outage || [], ...sentence]);
   drawDiagnoses($('subject-problems'), problems);
   $('instances-section').hidden = !instances;
   if (instances) drawInstances(instances, kind);

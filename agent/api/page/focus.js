@@ -33,13 +33,15 @@ function onShowMore(button, list, extend) {
   };
 }
 
-/* A button that replaces itself with the parts that `describeRest` returns. */
+/* A part for setContent(): a button that gives way to the parts that `describeRest` returns. The rest can change while
+ * the label stays, so a click uses the latest content. */
 function makeExpander(label, describeRest) {
-  const button = make('button', 'more', label);
+  const button = Object.assign(make('button', 'more', label), {describeRest});
   button.onclick = () => {
-    const rest = make('span', '', ...describeRest());
-    button.replaceWith(rest);
-    focusInPlace(rest);
+    const parent = button.parentNode, index = [...parent.childNodes].indexOf(button);
+    parent.isExpanded = true;
+    setContent(parent, parent.latestContent);
+    focusInPlace(parent.childNodes[index]);
   };
   return button;
 }

@@ -24,8 +24,8 @@ function formatList(items, describe) {
   const join = (list) =>
     list.flatMap((item, i) => [i === 0 ? [] : i === list.length - 1 ? ' and ' : ', ', describe(item)].flat());
   if (items.length <= 3) return join(items);
-  const others = makeExpander(`and ${items.length - 2} others`, () => ['and ', ...join(items.slice(2))]);
-  return [describe(items[0]), ', ', describe(items[1]), ' ', others].flat();
+  const others = makeExpander(`\u00a0and ${items.length - 2} others`, () => [', ', ...join(items.slice(2))]);
+  return [describe(items[0]), ', ', describe(items[1]), others].flat();
 }
 
 /* The spaces are for screen readers and the clipboard. */
@@ -37,7 +37,7 @@ function formatLongText(text, describe = (part) => [part]) {
   if (text.length <= 240) return make('bdi', '', ...describe(text));
   const space = text.lastIndexOf(' ', 200), end = space > 100 ? space : 200;
   const rest = makeExpander('… show all', () => describe(text.slice(end)));
-  return make('bdi', '', ...describe(text.slice(0, end)), rest);
+  return makeExpandable('bdi', '', [...describe(text.slice(0, end)), rest]);
 }
 
 /* "suspected by a; confirmed by b and c; first reported by d" */

@@ -24,16 +24,20 @@ function describeRemarks(instance) {
   const failsUnnoticed = condition === 'draining' && instance.health === 'failing';
   return [...condition === 'lost' ? [`, ${ago(localTime(since))}`] : [],
     ...failsUnnoticed ? [', and failing: ', make('bdi', '', reasonOf(instance) || 'no reason yet')] : [],
-    ...warning ? [', with a warning'] : [], ...isInDns === false ? [', not in DNS'] : []];
+    ...warning ? [', but a check reports a warning'] : [], ...isInDns === false ? [', not in DNS'] : []];
 }
 
 function adviseOnInstance(instance) {
+  if (isInUse(instance) && instance.warning) return 'The instance stays in use until the check fails.';
   const lacksReason = instance.condition === 'failing' && !reasonOf(instance);
   return lacksReason ? 'The member has given no reason yet. `selkie services` there has the reason.' : '';
 }
 
-function describeIdentity({id, address, tags = []}) {
+/* The ID is in the instance's record, which can go with the instance or its member. `id` then only has the port. */
+function describeIdentity({id, endpoint, address, tags = [], member, condition}) {
+  const hasId = condition !== 'lost' && (endpoint || isLive(member));
   const fact = (label, ...value) => make('span', 'fact', make('span', 'quiet', `${label} `), ...value);
-  return [fact('ID', make('bdi', '', id)), ...address ? [' ', fact('address', make('bdi', '', address))] : [],
+  return [...hasId ? [fact('ID', make('bdi', '', id))] : [],
+    ...address ? [' ', fact('address', make('bdi', '', address))] : [],
     ...tags.length > 0 ? [' ', fact('tags', ...formatTags(tags))] : []];
 }

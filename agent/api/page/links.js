@@ -9,31 +9,40 @@ function makeLink(href, text) {
   return anchor;
 }
 
-/* A link has the member's address, because a name can be missing or duplicate. */
-const memberHref = ({address}) => fragment('member', address);
+/* A link has the member's address, because a name can be missing or duplicate, unless another member has taken it. */
+const memberHref = (member) =>
+  fragment('member', members.has(member.address) && !isListed(member) ? member.name : member.address);
 const memberLink = (member) => makeLink(memberHref(member), nameOf(member));
 const memberLinkAt = (address) => memberLink(members.get(address) || {address});
-const serviceHref = (name) => fragment('service', name.toLowerCase());
-const serviceLink = (name, text = name) => makeLink(serviceHref(name), text);
+const isService = (text) => services.some(({name}) => name === text);
 
-/* Returns the link for a word of a sentence, unless the word can mean several things. */
-function findHref(word, isAboutServices) {
-  if (members.has(word)) return memberHref(members.get(word));
+/* A service has a view only while it has instances. */
+const serviceLink = (name, text = name) =>
+  isService(name.toLowerCase()) ? makeLink(fragment('service', name.toLowerCase()), text) : make('bdi', '', text);
+
+/* Returns the member that a word of a sentence names, unless the word can mean several things. */
+function findMentioned(word) {
+  if (members.has(word)) return members.get(word);
   const isIn = (list) => list.some(({name}) => name === word), named = membersByName.get(word);
-  if (/^\d+$/.test(word)) return null;
-  if (!named) return isAboutServices && isIn(services) ? serviceHref(word) : null;
-  if (isIn(services) || isIn(elections) || isIn(jobs)) return null;
+  if (!named || /^\d+$/.test(word) || isIn(services) || isIn(elections) || isIn(jobs)) return null;
   const candidates = named.length > 1 ? named.filter(({status}) => status !== 'left') : named;
-  return candidates.length === 1 ? memberHref(candidates[0]) : null;
+  return candidates.length === 1 ? candidates[0] : null;
 }
 
-/* Findings and log lines are plain sentences, in which this finds the names. A name with a space counts as one word. */
+/* Returns the words and what is between them. A name with a space counts as one word, and the longest name wins. */
+function splitWords(text) {
+  const split = (part) => part.split(/([.:]?(?:[\s,;()]+|$))/).filter(Boolean);
+  const names = spacedNames.filter((name) => text.includes(name)).map((name) => name.replace(/[^\w\s]/g, '\\$&'));
+  if (names.length === 0) return split(text);
+  return text.split(new RegExp(`(?<=^|[\\s(])(${names.join('|')})(?=[.:]?(?:[\\s,;()]|$))`))
+    .flatMap((part, index) => index % 2 === 1 ? [part] : split(part));
+}
+
+/* Findings and log lines are plain sentences, in which this finds the names. */
 function linkMentions(text, isAboutServices = false) {
-  const toWords = (part) => part.split(/([.:]?(?:[\s,;()]+|$))/);
-  const spaced = spacedNames.find((name) => text.includes(name));
-  const words = !spaced ? toWords(text) : text.split(spaced).flatMap((part) => [spaced, ...toWords(part)]).slice(1);
-  return words.filter(Boolean).map((word) => {
-    const href = findHref(word, isAboutServices);
-    return href ? makeLink(href, word) : word;
+  return splitWords(text).map((word) => {
+    const member = findMentioned(word), isAmbiguous = membersByName.has(word) || /^\d+$/.test(word);
+    if (member) return makeLink(memberHref(member), word);
+    return isAboutServices && !isAmbiguous && isService(word) ? serviceLink(word) : word;
   });
 }

@@ -51,19 +51,27 @@ function drawPaths(answers) {
   const asked = answers.filter(({address}) => !failed.has(address))
     .map((answer) => ({...knownMember(answer), misses: toSet(answer.misses), limits: toSet(answer.full_size_misses)}))
     .sort((a, b) => compare(sortKey(nameOf(a)), sortKey(nameOf(b))));
-  const silent = asked.filter(({misses}) => !misses), reaching = asked.filter(({misses}) => misses?.size === 0);
-  const scope = failed.size === 0 ? 'others' :
-    `live members; ${failed.size} failed, and may be beyond a network partition`;
-  setContent($('paths'), [`${reaching.length} of ${asked.length + failed.size} members can reach all ${scope}.`,
-    silent.length > 0 ? ` ${silent.length} did not report results.` : '']);
+  const silent = asked.filter(({misses}) => !misses);
+  setContent($('paths'), summarizePaths(asked.filter(({misses}) => misses), silent, failed.size));
   drawBroken([...listBroken(asked, 'misses', 'failed', ' cannot reach '),
     ...listBroken(asked, 'limits', 'warning', ' cannot send full-size packets to '),
     ...silent.length > 0 ? [() => makeBroken('left', ['No results from '], silent)] : []]);
   drawMatrix(asked);
 }
 
+/* A member that nobody reaches may not be marked as failed yet. It must not count against each of the others. */
+function summarizePaths(reporting, silent, failedCount) {
+  const downCount = silent.filter(({address}) => reporting.every(({misses}) => misses.has(address))).length;
+  const reaching = reporting.filter(({misses}) => misses.size === downCount);
+  const total = reporting.length + silent.length + failedCount;
+  return [`${reaching.length} of ${total} members can reach all ${failedCount > 0 ? 'live members' : 'others'}`,
+    downCount > 0 ? `, except ${downCount} that did not respond` : '',
+    failedCount > 0 ? `; ${failedCount} failed, and may be beyond a network partition.` : '.',
+    silent.length > downCount ? ` ${silent.length - downCount} did not report results.` : ''];
+}
+
 const makeBroken = (state, start, subset) =>
-  make('li', `state ${state}`, ...capitalize(start), ...nameMembers(subset.map(knownMember)), '.');
+  makeExpandable('li', `state ${state}`, [...capitalize(start), ...nameMembers(subset.map(knownMember)), '.']);
 
 /* Members that miss the same members share a line. Returns functions, because there can be a thousand lines. */
 function listBroken(asked, field, state, verb) {

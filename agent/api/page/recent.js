@@ -21,7 +21,7 @@ function isNoteworthy({kind, service, member}) {
 /* A new agent reports a join for each member that it learns of. A generation and a run are both start times. */
 const joinedBeforeAgent = ({kind, member}, run) => kind === 'member-join' && !member.self && member.generation < run;
 
-/* A new stream repeats past events. An id is the run of the agent, and a number that rises. */
+/* A new stream can repeat past events. An id is the run of the agent, and a number that rises. */
 function recordEvent(event) {
   const [run, number] = event.id.split('-').map(Number);
   if (run === lastEvent.run && number <= lastEvent.number) return;

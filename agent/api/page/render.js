@@ -7,7 +7,7 @@ const ui = {
   expanded: new Set(), allJobs: false,
   groupBy: null,    /* the tag that the user chose; '' is none */
   pausedAt: null,   /* during a pause, the model and the time stand still */
-  pausedEvents: null,
+  pausedEvents: null, isResuming: false,
 };
 let drawing = false;
 
@@ -16,11 +16,21 @@ function setClass(element, className) {
 }
 
 /* Compares with the previous call and not with the document, so a text that the user has expanded stays expanded. */
-function setContent(element, parts) {
+function setContent(element, content) {
+  const expand = (part) => part.describeRest ? make('span', '', ...part.describeRest()) : part;
+  const parts = element.isExpanded ? content.map(expand) : content;
+  element.latestContent = content;
   const signature = parts.map((part) => part.outerHTML ?? part).join('\0');
   if (element.signature === signature) return;
   element.signature = signature;
   element.replaceChildren(...parts.map(sanitizePart));
+}
+
+/* Like make(), for content that can have an expander. */
+function makeExpandable(tag, className, content) {
+  const element = make(tag, className);
+  setContent(element, content);
+  return element;
 }
 
 function drawMoreButton(button, rest) {
@@ -64,6 +74,7 @@ function draw() {
   keepFocus(() => {
     $('home').hidden = showsDetail();
     $('detail').hidden = !showsDetail();
+    $('sections').hidden = refreshedAt === 0;
     drawOverview(all, diagnoseAll(presentMembers()));
     if (route.member) drawMemberView();
     else if (route.service) drawServiceView();

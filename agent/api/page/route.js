@@ -1,4 +1,5 @@
-/* The fragment of the URL holds what survives a reload and Back: #member=ADDRESS, #service=NAME or #search=TEXT. */
+/* The fragment of the URL holds what survives a reload and Back: #member=ADDRESS or NAME, #service=NAME or
+ * #search=TEXT. A view keeps the search of the overview in its entry of the browser's history. */
 
 const route = {member: null, service: null};
 let openedBy = null;    /* the link of the overview that gets the focus back */
@@ -10,7 +11,9 @@ function readRoute() {
   const parameters = new URLSearchParams(location.hash.slice(1));
   route.member = parameters.get('member');
   route.service = parameters.get('service')?.toLowerCase();
-  if (!showsDetail()) ui.search = $('search').value = parameters.get('search') || '';
+  ui.search = showsDetail() ? history.state?.search ?? ui.search : parameters.get('search') || '';
+  $('search').value = ui.search;
+  if (showsDetail()) history.replaceState({search: ui.search}, '');
   ui.instances = PAGE_ROWS;
 }
 

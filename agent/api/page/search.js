@@ -6,10 +6,12 @@ function wordsOf(member) {
   if (!searchWords.has(member)) {
     const instances = [...member.services, ...member.lost];
     const words = [member.name, member.address, `state=${member.status}`, ...member.pairs,
-      ...labelInstances(member).map(({id, state}) => `${id} ${state}`.trim()),
+      ...labelInstances(member).flatMap(({id, endpoint, state}) => [id, endpoint, state]),
+      ...instances.map(({address}) => address),
+      inMaintenance(member) && 'maintenance', member.problem && 'problem',
       ...instances.flatMap(({name, tags = []}) => [`service=${name}`, ...tags.map((tag) => `tag=${tag}`)]),
       ...memberNotes(member), ...credentialLabels(member)];
-    searchWords.set(member, words.map((word) => word.toLowerCase()));
+    searchWords.set(member, words.filter(Boolean).map((word) => word.toLowerCase()));
   }
   return searchWords.get(member);
 }

@@ -1,7 +1,5 @@
 /* The member table. */
 
-const versionOf = ({address}) => versions.get(address) || '';
-
 /* A column has a `text`, which can change at any time, or `parts`, which change only with the member. */
 const columns = [
   {title: 'Member', parts: describeName, order: (member) => member.rank},
@@ -21,8 +19,9 @@ function describeName(member) {
 }
 
 function describeInstances(member) {
-  return labelInstances(member).flatMap(({name, id, state}, i) => {
-    const label = make('span', 'whole', serviceLink(name, id), ...state ? [' ', make('b', '', state)] : []);
+  return labelInstances(member).flatMap(({name, id, endpoint = id, state}, i) => {
+    const label = make('span', 'whole', serviceLink(name, endpoint),
+      ...id !== endpoint ? [' (', make('bdi', '', id), ')'] : [], ...state ? [' ', make('b', '', state)] : []);
     return i === 0 ? [label] : [', ', label];
   });
 }
@@ -37,9 +36,18 @@ function sortMembers(subset) {
 function drawTable(all) {
   const subset = searchMembers(all);
   reconcile($('table').tHead.rows[0], columns, ({title}) => title, makeHeading, drawHeading);
-  reconcile($('table').tBodies[0], sortMembers(subset).slice(0, ui.rows), (member) => member.address, makeRow, drawRow);
-  setText($('found'), ui.search ? `${subset.length} of ${all.length} members` : '');
+  reconcile($('table').tBodies[0], sortMembers(subset).slice(0, ui.rows), memberKey, makeRow, drawRow);
+  $('table').hidden = subset.length === 0;
+  setText($('found'), ui.search ? describeMatches(subset, all) : '');
   drawMoreButton($('more'), subset.length - ui.rows);
+}
+
+/* Former members are found for their lost instances, and are not among the members that the page counts. */
+function describeMatches(subset, all) {
+  const formerCount = subset.filter(isFormer).length;
+  const listed = `${subset.length - formerCount} of ${all.length + unlistedLeftCount} members`;
+  if (formerCount === 0) return listed;
+  return `${formerCount < subset.length ? `${listed}, and ` : ''}${count(formerCount, 'former member')}`;
 }
 
 function makeHeading(column) {
