@@ -599,6 +599,8 @@ class Views(unittest.TestCase):
         for term in "warning", "db:5432", "pg-main":
             self.assertEqual(browser.search(term), ["db-1"], term)
         self.view("db-1", "a check reports a warning", "stays in use")
+        agent.run("register", "api:1", "--check-failures", "1", "--check-grace", "0", "--check-path", 30 * "/segment")
+        browser.wait_for_text("...: connection refused", selector="#instances")  # the URL is truncated
 
     def test_the_rest_of_a_list_is_current(self):
         browser, folder = self.browser, self.agents.folder
