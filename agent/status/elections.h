@@ -20,7 +20,7 @@ struct election_tally {
 /* Returns the votes that a new leader needs, as far as this member knows. */
 uint32_t election_votes_needed(const struct selkie_node_election *state);
 
-void election_tally_add(struct election_tally *tally, const struct elections *elections,
+void election_tally_add(struct election_tally *tally, const struct elections *elections, const struct catalog *catalog,
                         const struct selkie_node_election *state, const struct member_tally *members);
 
 void election_tally_report(const struct election_tally *tally, size_t member_count, struct findings *findings);

@@ -20,7 +20,7 @@ static void report_own_elections(const struct agent *agent, struct findings *fin
     LIST_EACH (election, &agent->elections.list, const struct election, link) {
         if (selkie_node_election(agent->member.node, election->name, &state) &&
             state.candidacy != SELKIE_CANDIDACY_NOT_VOTER) {
-            election_tally_add(&tally, &agent->elections, &state, &no_members);
+            election_tally_add(&tally, &agent->elections, agent->catalog, &state, &no_members);
         }
     }
     election_tally_report(&tally, 0, findings);

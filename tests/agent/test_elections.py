@@ -163,6 +163,18 @@ class Roles(Case):
         self.wait_for("m1 vacuum stop")
         self.assertNotIn("must match exactly one", member.text())
 
+    def test_one_candidate_is_a_problem_only_while_no_other_server_could_take_the_role(self):
+        line = _manual.block("docs/leader.md", "election vacuum").strip()
+        primary = self.start("m1", line, *self.ROLES, on="leader:vacuum")
+        replica = self.start("m2", line, *self.ROLES, on="leader:vacuum")
+        witness = self.start("w", "election vacuum quorum=2 witness")
+        self.set_role(primary, "primary", "replica")
+        self.set_role(replica, "replica", "primary")
+        self.wait_for("m1 vacuum start")
+        until(lambda: witness.run("status")[0] == 0, witness)
+        self.assertEqual(replica.run("report", "db-replica", "failing")[0], 0)
+        until(lambda: "cannot fail over" in witness.run("status")[1], witness)
+
     def test_a_service_that_names_no_single_role_is_reported(self):
         for service, more, code, text in (
             ("db", [], 2, "service=TAG.NAME"),
