@@ -89,9 +89,16 @@ class Alerts(unittest.TestCase):
         for agent in range(20):
             failed = range(1, 20) if agent == 0 else [0]
             labels = f'job="selkie", instance="host{agent}"'
-            series += [(f'selkie_members{{{labels}, status="alive"}}', 20 - len(failed))]
-            series += [(f'selkie_members{{{labels}, status="failed"}}', len(failed))]
+            series += [(f'selkie_machines{{{labels}, status="live"}}', 20 - len(failed))]
+            series += [(f'selkie_machines{{{labels}, status="missing"}}', len(failed))]
             series += [(f'selkie_member_status{{{labels}, name="host{one}", status="failed"}}', 1) for one in failed]
+        self.assert_firing("SelkieMemberFailed", series, 3, ["host0"])
+
+    def test_a_failure_fires_also_if_only_agents_of_version_0_14_report_it(self):
+        """They have no selkie_machines, and an upgraded agent may have joined after the failure."""
+        series = [('selkie_member_status{job="selkie", instance="old", name="host0", status="failed"}', 1)]
+        series += [('selkie_machines{job="selkie", instance="new", status="live"}', 2)]
+        series += [('selkie_machines{job="selkie", instance="new", status="missing"}', 0)]
         self.assert_firing("SelkieMemberFailed", series, 3, ["host0"])
 
 
@@ -206,7 +213,8 @@ class Status(unittest.TestCase):
     def test_the_loss_of_half_the_members_may_be_a_partition(self):
         first = self.start("web-1", "--profile", "local")
         others = [self.start(f"web-{number}", "--profile", "local", join=first) for number in (2, 3, 4)]
-        until_finding(first, "healthy", "all 4 members", among=findings)
+        for number in 2, 3, 4:  # until its data arrives, a member at the same IP address counts as a program
+            first.until_prints(f"web-{number}", "members")
         for agent in others[1:]:
             agent.signal(signal.SIGKILL)
         until_finding(first, "partition", "failed together", "possible network partition")
@@ -236,7 +244,7 @@ class Status(unittest.TestCase):
     def test_an_agent_without_lan_is_not_told_to_remove_it(self):
         snapshot = ("--snapshot", self.agents.folder / "snapshot")
         agent = self.start("lone", *snapshot)
-        other = self.start("other", join=agent)
+        other = self.start("other", join=agent, bind=_loopback.free_address())  # as on another machine
         until(lambda: len(agent.members()) == 2, agent)
         self.stop(agent)
         self.stop(other)
