@@ -1,5 +1,6 @@
 #include "agent/discovery/lost_file.h"
 
+#include "agent/base/own_member.h"
 #include "agent/discovery/replacements.h"
 #include "agent/settings/options.h"
 #include "base/minmax.h"
@@ -61,7 +62,7 @@ static void restore_contents(struct lost_instances *lost, const json_t *contents
     }
 }
 
-/* The store's file can be newer than ours, as after a rollback, and the node has reported its entries already. */
+/* The store's file can be newer than ours, as after a crash, and the node has reported its entries already. */
 static void apply_forgotten_services(struct lost_instances *lost) {
     char key[LOSS_KEY_SIZE];
     struct selkie_kv_entry entry;
@@ -74,6 +75,15 @@ static void apply_forgotten_services(struct lost_instances *lost) {
         }
     }
     json_decref(services);
+}
+
+/* Version 0.14.1 leaves the file alone, so after a rollback it may have losses that have ended since. */
+static bool is_of_previous_run(const struct lost_file *file, const json_t *contents) {
+    const struct selkie_inet *former = selkie_node_former_address(file->lost->node);
+    if (former != NULL && selkie_inet_generation(former) > json_count_of(contents, "saved_ms")) {
+        return false;
+    }
+    return strcmp(json_text_of(contents, "cluster"), file->file.context->options->cluster) == 0;
 }
 
 static const char *load_losses(void *context, const char *text, size_t size) {
@@ -89,7 +99,7 @@ static const char *load_losses(void *context, const char *text, size_t size) {
         problem = "it has an unknown version";
     } else if (!is_intact(contents)) {
         problem = "it is damaged (a field is missing or invalid)";
-    } else if (strcmp(json_text_of(contents, "cluster"), file->file.context->options->cluster) == 0) {
+    } else if (is_of_previous_run(file, contents)) {
         restore_contents(file->lost, contents);
         apply_forgotten_services(file->lost);
     }
@@ -126,10 +136,12 @@ static json_t *describe_known(const struct lost_instances *lost) {
 static void save_losses(struct lost_file *file) {
     loss_prune_records(file->lost);
     replacements_prune(file->lost);
+    const struct selkie_inet self = own_address(file->lost->node);
     json_t *contents = json_object(), *losses = describe_losses(file->lost), *known = describe_known(file->lost);
     json_put(contents, "version", json_count(FORMAT_VERSION));
     json_put(contents, "cluster", json_text(file->file.context->options->cluster));
-    json_put(contents, "saved_ms", json_count(selkie_inet_generation_now()));
+    /* The generation is ahead of a clock that went backwards. */
+    json_put(contents, "saved_ms", json_count(max_u64(selkie_inet_generation_now(), selkie_inet_generation(&self))));
     json_put(contents, "losses", losses);
     json_put(contents, "known", known);
     if (!file->file.exists && json_object_size(losses) == 0 && json_object_size(known) == 0) {
@@ -163,9 +175,8 @@ void lost_file_open(struct lost_file *file, struct lost_instances *lost, const s
     file->timer.data = file;
     lost->changed = on_changed;
     lost->changed_context = file;
-    const bool has_restored = lost->records != NULL || lost->known != NULL;
-    if (file->file.exists && !has_restored) {
-        on_changed(file); /* replaces a damaged file, which would cause a warning at each start */
+    if (file->file.exists) {
+        on_changed(file); /* the next run only takes a file of this run, and would warn again of a damaged one */
     }
 }
 

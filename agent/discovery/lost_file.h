@@ -6,7 +6,7 @@
  *
  * lost.h describes the keys and the records, and replacements.h the known instances. `saved_ms` is the wall-clock time
  * at which the losses had their `age_ms`. `generation` is that of the failed member, or 0. The file exists only once
- * there has been something to save. */
+ * there has been something to save. It is ignored if the run that wrote the snapshot began after `saved_ms`. */
 #ifndef SELKIE_AGENT_DISCOVERY_LOST_FILE_H
 #define SELKIE_AGENT_DISCOVERY_LOST_FILE_H
 

@@ -47,6 +47,30 @@ bool loss_is_key_of_member(const char *key, const char *address) {
     return strncmp(rest + 1, address, length) == 0 && rest[1 + length] == '/';
 }
 
+static bool parse_member_of_key(const char *key, struct selkie_inet *address) {
+    char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
+    const char *rest = loss_parse_key(key, service) + 1;
+    snprintf(text, sizeof text, "%.*s", (int)strcspn(rest, "/"), rest);
+    return selkie_inet_parse(address, text);
+}
+
+const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_node *node, const char *key) {
+    char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
+    struct selkie_inet address;
+    if (!parse_member_of_key(key, &address)) {
+        return key;
+    }
+    const enum selkie_member_kind kind = selkie_node_kind_of(node, &address);
+    if (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN) {
+        return key;
+    }
+    const char *rest = loss_parse_key(key, service) + 1;
+    selkie_inet_set_port(&address, 0);
+    snprintf(lasting, LOSS_KEY_SIZE, LOSS_KEY_PREFIX "%s/%s%s", service, selkie_inet_format(&address, text),
+             rest + strcspn(rest, "/"));
+    return lasting;
+}
+
 char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
                          const char *cause, bool is_client) {
     char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE], ip[SELKIE_INET_TEXT_SIZE];
@@ -166,12 +190,9 @@ void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t 
 /* The node reports no change when a failed member is forced to leave, or is forgotten. And after a restart of this
  * agent, the return of a process that had failed looks like any other join. */
 static bool has_member_left_or_returned(const selkie_node *node, const char *key, uint64_t failed_generation) {
-    char service[SERVICE_NAME_SIZE], text[SELKIE_INET_TEXT_SIZE];
     struct selkie_inet address;
     struct selkie_node_member member;
-    const char *rest = loss_parse_key(key, service) + 1;
-    snprintf(text, sizeof text, "%.*s", (int)strcspn(rest, "/"), rest);
-    if (!selkie_inet_parse(&address, text) || !selkie_node_find(node, &address, &member)) {
+    if (!parse_member_of_key(key, &address) || !selkie_node_find(node, &address, &member)) {
         return false;
     }
     /* Gossip alone can name a member that is gone, but does not bring its name. */
@@ -203,6 +224,7 @@ bool loss_has_ended(const struct lost_instances *lost, const char *key, const js
 }
 
 void loss_prune_records(const struct lost_instances *lost) {
+    char lasting[LOSS_KEY_SIZE];
     const char *service, *key;
     json_t *records, *record;
     void *next_service, *next_record;
@@ -210,7 +232,8 @@ void loss_prune_records(const struct lost_instances *lost) {
         json_object_foreach_safe(records, next_record, key, record) {
             if (loss_has_ended(lost, key, record)) {
                 /* The instance may follow its member's return only now, and must not count as new then. */
-                (void)json_object_set_new(json_object_get(lost->known, service), key, json_true());
+                (void)json_object_set_new(json_object_get(lost->known, service),
+                                          loss_format_lasting_key(lasting, lost->node, key), json_true());
                 (void)json_object_del(records, key);
             }
         }
@@ -225,7 +248,8 @@ void lost_free(struct lost_instances *lost) {
     json_decref(lost->present);
     json_decref(lost->known);
     json_decref(lost->claims);
-    lost->records = lost->present = lost->known = lost->claims = NULL;
+    json_decref(lost->departed);
+    lost->records = lost->present = lost->known = lost->departed = lost->claims = NULL;
 }
 
 /* ---- Records in the store ---- */

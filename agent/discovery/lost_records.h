@@ -19,6 +19,10 @@ const char *loss_parse_key(const char *key, char service[SERVICE_NAME_SIZE]);
 
 bool loss_is_key_of_member(const char *key, const char *address);
 
+/* Returns the key by which an instance is recognized after a restart. A program often returns on another port, so its
+ * member address gets the port 0. The result is either `lasting` or `key`. */
+const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_node *node, const char *key);
+
 /* The caller frees the text. */
 char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
                          const char *cause, bool is_client);

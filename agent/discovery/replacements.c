@@ -7,11 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLAIM_US SELKIE_S(5) /* time for a competing claim to arrive. Version 0.14.1 counts a claim as a loss */
+#define CLAIM_US SELKIE_S(5)     /* time for a competing claim to arrive. Version 0.14.1 counts a claim as a loss */
+#define RESTART_US SELKIE_S(900) /* longer than a reboot takes */
 
 enum {
     CANDIDATES_MAX = 256, /* the losses among which a new instance chooses, since thousands can start together */
-    DEPARTED_MAX = 1000   /* known instances that the service no longer has */
+    DEPARTED_MAX = 1000   /* known instances that a service no longer has, and departures of all services */
 };
 
 /* ---- The entries of a service ---- */
@@ -42,6 +43,10 @@ static bool has_records(const struct lost_instances *lost, const char *service) 
     return json_object_size(json_object_get(lost->records, service)) > 0;
 }
 
+static bool has_losses(const struct lost_instances *lost, const char *service) {
+    return has_records(lost, service) || next_entry(lost, &(struct entry_walk){.service = service});
+}
+
 static bool is_only_loss(const struct lost_instances *lost, const char *service, const char *key) {
     for (struct entry_walk walk = {.service = service}; next_entry(lost, &walk);) {
         if (strcmp(walk.entry.key, key) != 0) {
@@ -70,8 +75,9 @@ static void clear_known(struct lost_instances *lost, const char *service) {
     json_put(lost->known, service, json_object());
 }
 
-void replacements_mark_known(struct lost_instances *lost, const char *key) {
-    char service[SERVICE_NAME_SIZE];
+void replacements_mark_known(struct lost_instances *lost, const char *given_key) {
+    char service[SERVICE_NAME_SIZE], lasting[LOSS_KEY_SIZE];
+    const char *key = loss_format_lasting_key(lasting, lost->node, given_key);
     (void)loss_parse_key(key, service);
     if (json_object_get(lost->known, service) == NULL) {
         clear_known(lost, service);
@@ -83,10 +89,19 @@ void replacements_mark_known(struct lost_instances *lost, const char *key) {
     }
 }
 
-static void mark_new(struct lost_instances *lost, const char *service, const char *key) {
+static void mark_new(struct lost_instances *lost, const char *service, const char *given_key) {
+    char lasting[LOSS_KEY_SIZE];
+    const char *key = loss_format_lasting_key(lasting, lost->node, given_key);
+    (void)json_object_del(lost->departed, key);
     if (json_object_del(json_object_get(lost->known, service), key) == 0) {
         loss_notify_change(lost);
     }
+}
+
+static bool is_known(const struct lost_instances *lost, const char *service, const char *key) {
+    char lasting[LOSS_KEY_SIZE];
+    return json_object_get(json_object_get(lost->known, service), loss_format_lasting_key(lasting, lost->node, key)) !=
+           NULL;
 }
 
 static struct catalog_instances instances_of(const struct lost_instances *lost, const char *service) {
@@ -135,7 +150,10 @@ void replacements_note_record(struct lost_instances *lost, const char *key) {
 /* Only own instances can end a loss in the store, so the others need not be known. */
 static void note_own_instances(struct lost_instances *lost, const char *service) {
     const struct catalog_instances instances = instances_of(lost, service);
+    char prefix[LOSS_KEY_SIZE];
     clear_known(lost, service);
+    snprintf(prefix, sizeof prefix, LOSS_KEY_PREFIX "%s/", service);
+    replacements_mark_known(lost, prefix); /* so that the file also tells the next run if we had no instance */
     for (size_t i = 0; i < instances.count; i++) {
         if (instances.items[i]->member->is_self) {
             mark_known_unless_starting(lost, instances.items[i]);
@@ -157,6 +175,54 @@ void replacements_note_entry(struct lost_instances *lost, const struct selkie_kv
         mark_new(lost, service, entry->key);
     } else if (has_records(lost, service)) {
         replacements_mark_known(lost, entry->key); /* as in note_all_instances */
+    }
+}
+
+/* ---- Instances that may be restarting ---- */
+
+static void add_departure(struct lost_instances *lost, const char *given_key) {
+    char lasting[LOSS_KEY_SIZE];
+    const char *key = loss_format_lasting_key(lasting, lost->node, given_key);
+    if (lost->departed == NULL) {
+        lost->departed = json_object();
+    }
+    (void)json_object_del(lost->departed, key); /* it becomes the latest */
+    if (json_object_size(lost->departed) == DEPARTED_MAX) {
+        (void)json_object_del(lost->departed, json_object_iter_key(json_object_iter(lost->departed)));
+    }
+    (void)json_object_set_new_nocheck(lost->departed, key, json_count(selkie_node_now(lost->node)));
+}
+
+static bool is_recent(const struct lost_instances *lost, const json_t *time) {
+    return time != NULL && selkie_node_now(lost->node) - (uint64_t)json_integer_value(time) < RESTART_US;
+}
+
+static bool has_just_departed(const struct lost_instances *lost, const char *key) {
+    char lasting[LOSS_KEY_SIZE];
+    return is_recent(lost, json_object_get(lost->departed, loss_format_lasting_key(lasting, lost->node, key)));
+}
+
+void replacements_note_departure(struct lost_instances *lost, const char *key) {
+    char service[SERVICE_NAME_SIZE];
+    if (loss_parse_key(key, service) == NULL) {
+        return;
+    }
+    /* A replacement that has never passed is still new at its next attempt. */
+    if (!has_losses(lost, service) || is_known(lost, service, key)) {
+        add_departure(lost, key);
+    }
+}
+
+void replacements_note_restart(struct lost_instances *lost) {
+    char service[SERVICE_NAME_SIZE], key[LOSS_KEY_SIZE];
+    const struct catalog_member *self = catalog_update(lost->catalog)->self;
+    for (size_t i = 0; i < self->instances.count; i++) {
+        const struct instance_id id = loss_identity_of(self->instances.items[i]);
+        service_name_lower(id.service, service);
+        /* If the previous run has seen the loss, its file says which instances are new. */
+        if (json_object_get(lost->known, service) == NULL && !has_records(lost, service)) {
+            add_departure(lost, loss_format_key(key, &self->address, &id));
+        }
     }
 }
 
@@ -235,7 +301,11 @@ static void claim_entry(struct lost_instances *lost, const char *service, struct
 void replacements_end_loss(struct lost_instances *lost, const struct present_instance *instance) {
     char service[SERVICE_NAME_SIZE];
     (void)loss_parse_key(instance->key, service);
-    if (json_object_get(json_object_get(lost->known, service), instance->key) != NULL) {
+    if (is_known(lost, service, instance->key)) {
+        return;
+    }
+    if (has_just_departed(lost, instance->key)) {
+        replacements_mark_known(lost, instance->key);
         return;
     }
     struct choice choice = {.instance = instance, .member_field = format_member_field(instance->member)};
@@ -290,10 +360,16 @@ void replacements_prune(struct lost_instances *lost) {
         }
     }
     json_object_foreach_safe(lost->known, next, key, value) {
-        if (!has_records(lost, key) && !next_entry(lost, &(struct entry_walk){.service = key}) && !awaits_store(lost)) {
+        if (!has_losses(lost, key) && !awaits_store(lost)) {
             (void)json_object_del(lost->known, key);
         }
     }
+    json_object_foreach_safe(lost->departed, next, key, value) {
+        if (!is_recent(lost, value)) {
+            (void)json_object_del(lost->departed, key);
+        }
+    }
+    free_if_empty(&lost->departed);
     free_if_empty(&lost->claims);
     free_if_empty(&lost->known);
 }

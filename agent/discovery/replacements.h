@@ -1,8 +1,8 @@
 /* Which instance ends the loss of another: only a new instance does, and only one loss each.
  *
  * When a service has its first loss, the agent notes the instances that it still has. Those are *known*, and stay known
- * through a drain, a failing check or a restart. Any other instance is *new* until it passes. Instances go by the key
- * that their loss would have.
+ * through a drain, a failing check or a restart. So is an instance that was restarting at that moment. Any other
+ * instance is *new* until it passes. Instances go by the key that their loss would have (loss_format_lasting_key).
  *
  * Each agent ends one of its records in memory for a new instance. If there is none, the agent of the new instance ends
  * a loss in the store. Other agents leave the store alone: gossip is slower than the store, so they may hear that an
@@ -25,6 +25,12 @@ void replacements_note_entry(struct lost_instances *lost, const struct selkie_kv
 /* For an entry that is a claim. */
 void replacements_note_claim(struct lost_instances *lost, const struct selkie_kv_entry *entry);
 
+/* For an instance that is removed, unless it is lost with its member. It is not new if it returns soon. */
+void replacements_note_departure(struct lost_instances *lost, const char *key);
+
+/* The instances with which this agent has restarted are not new for the losses that began while it was down. */
+void replacements_note_restart(struct lost_instances *lost);
+
 /* The instance with this key can no longer end the loss of another. */
 void replacements_mark_known(struct lost_instances *lost, const char *key);
 
@@ -37,7 +43,7 @@ struct present_instance {
 /* Ends one loss if the instance is new. For an own instance, that can change the node. */
 void replacements_end_loss(struct lost_instances *lost, const struct present_instance *instance);
 
-/* Forgets the known instances of services without losses, and the claims that have expired. */
+/* Forgets the known instances of services without losses, and the claims and departures that have expired. */
 void replacements_prune(struct lost_instances *lost);
 
 #endif

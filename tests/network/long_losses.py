@@ -87,6 +87,20 @@ class FailedMembers(Case):
         self.cluster.run(5)
         self.expect([])
 
+    def test_a_file_that_the_previous_run_has_not_written_revives_no_loss(self):
+        """As after a rollback to a version without the file."""
+        self.cluster.stop(self.first)
+        outdated = self.file.read_text()
+        self.cluster.run(1)
+        self.cluster.start(self.first, *self.victims)
+        self.cluster.run(5)
+        self.expect([])
+        self.cluster.stop(*self.victims)
+        self.cluster.stop(self.first)
+        self.file.write_text(outdated)
+        self.first.start()
+        self.assertEqual(lost(self.first), [])
+
     def test_the_time_without_an_agent_counts_towards_the_day(self):
         self.cluster.stop(*self.survivors)
         self.cluster.clock.jump(23 * HOUR)
@@ -105,6 +119,54 @@ class FailedMembers(Case):
             self.cluster.stop(self.first)
         self.first.start()
         self.assertEqual(self.first.agent.text().count(f"cannot use {self.file}: it is damaged"), 4)
+
+
+class Restarts(Case):
+    """A server is down for a restart while another crashes."""
+
+    def setUp(self):
+        self.form()
+        self.restarting, self.victim = self.victims
+
+    def lose_by_failure(self):
+        self.victim.request("register", service="web:80")
+        self.cluster.run(2)
+        self.cluster.crash(self.victim)
+        self.cluster.run(10)
+
+    def lose_by_ttl(self):
+        self.victim.request("register", service="web:80", ttl_s=2)
+        self.cluster.run(4)
+
+    def check_that_a_reboot_ends_no_loss(self, lose):
+        self.restarting.request("register", service="web:80")
+        self.cluster.run(2)
+        self.cluster.stop(self.restarting)
+        lose()
+        self.restarting.start()
+        self.cluster.run(8)
+        self.expect(["m4 web:80"])
+
+    def test_a_reboot_does_not_end_the_loss_of_a_failed_member(self):
+        self.check_that_a_reboot_ends_no_loss(self.lose_by_failure)
+
+    def test_a_reboot_does_not_end_an_announced_loss(self):
+        self.check_that_a_reboot_ends_no_loss(self.lose_by_ttl)
+
+    def test_an_instance_that_registers_again_ends_no_loss(self):
+        self.restarting.request("register", service="web:80")
+        self.cluster.run(2)
+        self.restarting.request("deregister", service="web:80")
+        self.lose_by_ttl()
+        self.restarting.request("register", service="web:80")
+        self.expect(["m4 web:80"])
+
+    def test_a_restart_with_a_new_service_line_ends_a_loss(self):
+        self.lose_by_ttl()
+        self.restarting.flags += "--service", "web:80"
+        self.restart(self.restarting)
+        self.cluster.run(3)
+        self.expect([])
 
 
 class Partitions(Case):
