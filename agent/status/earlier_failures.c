@@ -28,13 +28,20 @@ struct earlier_failures {
 
 /* ---- The answer ---- */
 
-/* This agent reports the members that it knows by itself. A name that is in use has returned at another address. */
+/* This agent reports the members that it knows by itself. An agent with the name of a failed member has returned at
+ * another address, but a program with that name is not its machine. */
 static bool is_known(const struct agent *agent, const struct selkie_inet *address, const char *name) {
     struct selkie_node_member member;
-    return selkie_node_find(agent->member.node, address, &member) || catalog_find_name(agent->catalog, name).count > 0;
+    const struct catalog_members named = catalog_find_name(agent->catalog, name);
+    for (size_t i = 0; i < named.count; i++) {
+        if (named.items[i]->is_agent) {
+            return true;
+        }
+    }
+    return selkie_node_find(agent->member.node, address, &member);
 }
 
-static struct names find_unknown_members(const struct agent *agent, const char *answer) {
+struct names earlier_failures_find_unknown(const struct agent *agent, const char *answer) {
     struct names names = {0};
     char *text = memory_copy(answer != NULL ? answer : ""), *rest;
     for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
@@ -81,11 +88,11 @@ void earlier_failures_report(const struct agent *agent, struct findings *finding
     if (state == NULL) {
         return;
     }
-    const struct names names = find_unknown_members(agent, state->answer);
+    const struct names names = earlier_failures_find_unknown(agent, state->answer);
     if (names.count > 0) {
         findings_add(findings, FINDING_MEMBER_FAILED, SEVERITY_WARNING,
-                     "%s failed before this agent joined; `selkie status` on %s has more.", names_join(&names).text,
-                     state->source.text);
+                     "%s failed before this agent joined, so use %s for `selkie why` and `selkie force-leave`.",
+                     names_join(&names).text, state->source.text);
     }
 }
 
@@ -126,7 +133,7 @@ static bool is_query_due(const struct agent *agent, const struct selkie_inet *ol
         return true;
     }
     return elapsed_ms >= state->asked_ms - agent->context.start_ms ||
-           find_unknown_members(agent, state->answer).count > 0;
+           earlier_failures_find_unknown(agent, state->answer).count > 0;
 }
 
 static void send_query(struct agent *agent, const struct catalog_member *oldest) {

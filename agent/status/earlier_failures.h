@@ -5,6 +5,7 @@
 #define SELKIE_AGENT_STATUS_EARLIER_FAILURES_H
 
 #include "agent/status/findings.h"
+#include "agent/status/phrases.h"
 #include "selkie/node.h"
 
 struct agent;
@@ -17,6 +18,9 @@ bool earlier_failures_awaits_answer(const struct agent *agent);
 
 /* Returns false for a reply to any other query. */
 bool earlier_failures_replied(struct agent *agent, const struct selkie_node_reply *reply);
+
+/* Returns the members in an answer that this agent does not know. `answer` may be NULL. */
+struct names earlier_failures_find_unknown(const struct agent *agent, const char *answer);
 
 void earlier_failures_report(const struct agent *agent, struct findings *findings);
 

@@ -1,4 +1,7 @@
-/* What `selkie status` says about a service whose members have failed together. */
+/* What `selkie status` says about failed members and their services. */
+#define _POSIX_C_SOURCE 200809L
+#include "agent/runtime/agent_state.h"
+#include "agent/status/earlier_failures.h"
 #include "agent/status/services.h"
 #include "reader.h"
 
@@ -48,4 +51,16 @@ CLUSTER_TEST(no_instance_is_in_use_if_the_agent_keeps_none) {
     OFFER(2, "web");
     catalog_set_keep_failed(catalog, 0);
     expect_finding_in_cut("web", "web has no instance in use: 1 lost.");
+}
+
+CLUSTER_TEST(only_an_agent_with_its_name_hides_a_member_that_failed_before_our_start) {
+    static struct agent agent;
+    agent.member.node = node_of(READER);
+    agent.catalog = catalog;
+    network_crash(&network, 3);
+    network.options.runs_jobs = false;
+    start_named(3, "host");
+    RUN_UNTIL(catalog_find_name(catalog, "host").count == 1, 20)
+    assert_int_equal(earlier_failures_find_unknown(&agent, "10.0.0.99:7946 m2\n").count, 0);
+    assert_int_equal(earlier_failures_find_unknown(&agent, "10.0.0.99:7946 host\n").count, 1);
 }
