@@ -277,6 +277,8 @@ def requests() -> Seeds:
     while_leaving = [request("POST", path, body) for path, body in late] + [request("GET", "views")]
     yield "while-leaving", b"---\n".join((announce, b"6", *while_leaving))
     yield "leaving-with-instance", b"---\n".join((announce, instance))
+    yield "failed-members", b"410.0.0.1:7946 a\n10.0.0.2:7946 \n10.0.0.3:7946 b\nx y\nz"
+    yield from losses(request, announce)
     yield from requests_over_tcp()
     yield from requests_of_clients(request)
     yield from kv_requests()
@@ -285,6 +287,20 @@ def requests() -> Seeds:
     odd = (request("GET", "agent") + request("POST", "event", "{}"), b"GET http://a/v1/%61gent%00%zz HTTP/1.1\r\n\r\n")
     yield "odd", b"---\n".join((*refused, *odd, request("GET", "agent?x"), request("POST", "leave", "[1]")))
     yield "long-target", request("GET", "x" * 8200)
+
+
+def losses(request: Callable[..., bytes], announce: bytes) -> Seeds:
+    record = dict.fromkeys(("name", "id", "state", "member", "member_address", "cause", "since"), "web")
+    keys = [f"selkie/lost/web/{address}/web:1" for address in ("10.0.0.2:7946", "10.0.0.3:7946", "x")]
+    saved = {key: {"age_ms": age_ms, "generation": 1, "record": record} for key, age_ms in zip(keys, (1, 2**40, 1))}
+    intact = {"version": 1, "cluster": "", "saved_ms": 2**50, "losses": saved, "known": {keys[1]: True}}
+    faults: list[dict[str, object]] = [{}, {"version": 2}, {"cluster": "other"}, {"known": {"x": 1}}, {"known": 1}]
+    faults += [{"losses": {keys[0]: {"record": {}}}}, {"saved_ms": 1}]
+    register, listing = request("POST", "register", '{"service": "web:2"}'), request("GET", "services?stale=true")
+    for number, text in enumerate([*(json.dumps(intact | fault) for fault in faults), "{", "[]," * 100000]):
+        yield f"lost-file-{number}", b"---\n".join((b"0" + text.encode(), announce, listing, register))
+    entry, claim = (f"7{keys[0]}\n{json.dumps(value)}".encode() for value in (record, {"replaced_by": "other"}))
+    yield "lost-claim", b"---\n".join((*3 * [request("GET", "kv/watch")], entry, claim, entry, register, claim))
 
 
 def requests_of_clients(request: Callable[..., bytes]) -> Seeds:

@@ -5,12 +5,14 @@
  * byte, the part is a request on the control socket. */
 #include <jansson.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/api/api.h"
 #include "agent/discovery/lost.h"
 #include "agent/http/parser.h"
 #include "agent/runtime/leave.h"
 #include "agent/serve.h"
+#include "agent/status/earlier_failures.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
 #include "tests/agent/served.h"
@@ -20,6 +22,7 @@
 enum { RESPONSE_ROOM = 1 << 20, PARTS_MAX = 8 };
 
 enum part {
+    LOST_FILE = '0',      /* the saved losses of the previous run; only as the first part */
     TCP_WITH_TOKEN = '1', /* a request to an agent that has a token */
     TCP_LOOPBACK = '2',   /* to one without a token, at a loopback address */
     TCP_PUBLIC = '3',     /* to one without a token, at a public address */
@@ -157,12 +160,24 @@ static void store_entry(struct agent *agent, const char *part, size_t size) {
     }
 }
 
+/* The agent writes the file again until it has stopped, so the caller deletes it. */
+static void load_lost_file(struct served *served, const char *path, const char *text, size_t size) {
+    struct agent *agent = &served->agent;
+    FILE *file = fopen(path, "we");
+    FUZZ_MUST(file != NULL && fwrite(text, 1, size, file) == size && fclose(file) == 0);
+    snprintf(agent->options.snapshot, sizeof agent->options.snapshot, "%s", served->path);
+    lost_file_open(&agent->lost_file, &agent->lost, &agent->context);
+    agent->options.snapshot[0] = '\0';
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
     static const char separator[] = "---\n";
     static struct served served;
     const char *at = (const char *)bytes, *end = at + size;
     char *answer = NULL;
+    char lost_path[sizeof served.path + sizeof LOST_FILE_SUFFIX];
     served_init(&served);
+    snprintf(lost_path, sizeof lost_path, "%s" LOST_FILE_SUFFIX, served.path);
     served.agent.history.started_at = 1; /* so that an input can name an event in Last-Event-ID */
     for (unsigned i = 0; i < PARTS_MAX && at < end && served.agent.member.node != NULL; i++) {
         const char *next = at;
@@ -177,6 +192,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
                 memcpy(answer, at + 1, (size_t)(next - at) - 1);
             }
             served.answer = answer;
+            (void)earlier_failures_find_unknown(&served.agent, answer); /* no agent is older, so it would never ask */
+        } else if (*at == LOST_FILE && i == 0) {
+            load_lost_file(&served, lost_path, at + 1, (size_t)(next - at) - 1);
         } else if (*at == STOP) {
             agent_leave(&served.agent);
         } else if (*at == ENTRY) {
@@ -189,6 +207,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {
         at = next < end ? next + 4 : end;
     }
     served_free(&served);
+    (void)unlink(lost_path);
     free(answer);
     return 0;
 }
