@@ -32,9 +32,20 @@ class Restarts(Case):
         self.cluster.run(4)
         self.assertEqual(self.oldest.members("failed"), set())
         while not self.oldest.members("failed"):
-            self.assertTrue(warning(self.oldest))
+            self.assertIn("m3", warning(self.oldest))
             self.cluster.run(3)
         self.assertIn("m3", warning(self.oldest))
+
+    def test_a_forced_leave_on_another_agent_ends_the_wait(self):
+        self.cluster.stop(self.oldest)
+        self.cluster.crash(self.victim)
+        self.cluster.run(20)
+        self.oldest.start()
+        self.cluster.run(4)
+        self.assertIn("m3", warning(self.oldest))
+        self.second.request("force-leave", address="127.0.0.3:7946")
+        self.cluster.run(5)
+        self.assertEqual(warning(self.oldest), "")
 
     def test_a_member_that_has_left_meanwhile_is_no_problem(self):
         self.cluster.stop(self.oldest)
@@ -73,6 +84,15 @@ class Newcomers(Case):
         self.oldest.request("force-leave", address="127.0.0.3:7946")
         self.cluster.run(5)
         self.assertEqual(problems(newcomer.agent), {})
+
+    def test_after_a_rolling_restart_the_oldest_agent_answers_from_its_snapshot(self):
+        self.cluster.crash(self.victim)
+        self.cluster.run(20)
+        for machine in self.oldest, self.second:
+            self.cluster.stop(machine)
+            machine.start()
+            self.cluster.run(4)
+        self.assertRegex(warning(self.add_newcomer()), "m3 .* m1 ")
 
     def test_the_warning_ends_as_soon_as_the_member_is_back(self):
         newcomer = self.add_newcomer_after_a_failure()

@@ -82,18 +82,27 @@ static bool has_left_meanwhile(const selkie_node *node, const struct remembered 
     return selkie_find(node->engine, &member->identity, &found) && member_has_left(node, &found);
 }
 
-bool selkie_node_awaits_absent(const selkie_node *node) {
+bool selkie_node_next_awaited(const selkie_node *node, size_t *offset, struct selkie_inet *address, const char **name) {
     if (node->absent.step == ABSENT_DONE) {
         return false;
     }
     struct remembered member;
-    for (size_t offset = 0; remembered_next_former(node, &offset, &member);) {
+    while (remembered_next_former(node, offset, &member)) {
         if (has_not_returned(node, &member) && !has_left_meanwhile(node, &member) && has_unused_name(node, &member) &&
             is_worth_waiting_for(node, &member)) {
+            *address = member.identity;
+            *name = tags_read(member.data, member.data_size).name;
             return true;
         }
     }
     return false;
+}
+
+bool selkie_node_awaits_absent(const selkie_node *node) {
+    size_t offset = 0;
+    struct selkie_inet address;
+    const char *name;
+    return selkie_node_next_awaited(node, &offset, &address, &name);
 }
 
 /* Returns how long the member has been down. Returns 0 if it is unknown or not down, and UINT64_MAX if all that we know
