@@ -34,16 +34,6 @@ static bool can_run(pid_t process) {
     return process_table_is_ours() && process_table_find(process, &info) && !info.is_stopped && !info.is_zombie;
 }
 
-/* A process completes a fork that it has begun before it stops. One that waits for a disk may not stop for long. */
-static void freeze(pid_t process) {
-    if (kill(process, SIGSTOP) != 0) {
-        return;
-    }
-    for (int ms = 0; ms < STOP_MS && can_run(process); ms++) {
-        (void)poll(NULL, 0, 1);
-    }
-}
-
 /* The kernel knows the children of this process, so the table of another PID namespace can hide one but not add one. */
 static bool is_child(pid_t process, pid_t parent) {
     siginfo_t ignored;
@@ -82,29 +72,65 @@ void process_list_add_descendants(struct process_list *list) {
     }
 }
 
-struct orphan_search {
+/* ---- Freezing a tree ---- */
+
+struct tree_search {
     struct process_list *list;
     pid_t owner;
     enum orphans orphans;
+    bool is_table_ours;
+    bool has_stopped_more; /* in the current pass */
 };
 
-static void add_if_marked(void *context, pid_t process) {
-    const struct orphan_search *search = context;
-    const bool is_wanted = search->orphans == ORPHANS_IN_ANY_GROUP || getpgid(process) == getpgrp();
-    if (is_wanted && process_has_mark(process, search->owner) && !process_list_has(search->list, process)) {
-        process_list_add(search->list, process);
+static bool belongs_to_tree(const struct tree_search *search, pid_t process) {
+    struct process_info info;
+    const bool may_be_orphan = search->orphans == ORPHANS_IN_ANY_GROUP || getpgid(process) == getpgrp();
+    if (may_be_orphan && process_has_mark(process, search->owner)) {
+        return true;
+    }
+    return search->is_table_ours && process_table_find(process, &info) && process_list_has(search->list, info.parent);
+}
+
+static void stop_if_in_tree(void *context, pid_t process) {
+    struct tree_search *search = context;
+    if (process_list_has(search->list, process) || !belongs_to_tree(search, process)) {
+        return;
+    }
+    process_list_add(search->list, process);
+    if (kill(process, SIGSTOP) == 0) {
+        search->has_stopped_more = true;
     }
 }
 
-/* An orphan can fork and exit before it is frozen, so the search goes on until it finds no more. */
-void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans) {
+/* Reads the process table once. Returns false if it has stopped no further process. One that may not be stopped does
+ * not count, because it could prolong the search forever. */
+static bool stop_more(struct tree_search *search) {
+    search->has_stopped_more = false;
+    process_table_each(stop_if_in_tree, search);
+    return search->has_stopped_more;
+}
+
+/* A process that waits for a disk may not stop for long, so all processes share one timeout. */
+static void wait_until_stopped(const struct process_list *list) {
+    int waited_ms = 0;
     for (size_t i = 0; i < list->count; i++) {
-        freeze(list->pids[i]);
-        if (process_table_is_ours()) {
-            add_children(list, list->pids[i]);
-        }
-        if (i + 1 == list->count) {
-            process_table_each(add_if_marked, &(struct orphan_search){list, owner, orphans});
+        for (; waited_ms < STOP_MS && kill(list->pids[i], 0) == 0 && can_run(list->pids[i]); waited_ms++) {
+            (void)poll(NULL, 0, 1);
         }
     }
+}
+
+/* A lease may be about to end, so all processes that can be found get their signal before the first wait. A process
+ * completes a fork that it has begun before it stops, so only a pass after that wait shows that none is left. */
+void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans) {
+    struct tree_search search = {
+        .list = list, .owner = owner, .orphans = orphans, .is_table_ours = process_table_is_ours()};
+    for (size_t i = 0; i < list->count; i++) {
+        (void)kill(list->pids[i], SIGSTOP);
+    }
+    do {
+        while (stop_more(&search)) {
+        }
+        wait_until_stopped(list);
+    } while (stop_more(&search));
 }

@@ -26,8 +26,8 @@ void process_list_add_descendants(struct process_list *list);
 
 enum orphans { ORPHANS_IN_OUR_GROUP, ORPHANS_IN_ANY_GROUP };
 
-/* The same, but it stops each process first as far as that is permitted, so that none can start another. It also
- * appends the orphans that have the mark of `owner`. */
+/* Appends the descendants of the listed processes, and the orphans that have the mark of `owner`. It stops them all as
+ * far as that is permitted, so that none can start another. Parents come first, unless process IDs have wrapped. */
 void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans);
 
 #endif
