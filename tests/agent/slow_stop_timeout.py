@@ -8,8 +8,8 @@ import _manual
 from _agents import _selkie, until
 from _supervised import Election
 
-# The command exits at once, and leaves the work to its group.
-SLOW = "trap '(sleep 36; note stop) & kill -KILL $worker; exit 0' INT; sleep 1000 & worker=$!; note start; wait"
+# The command exits at once, and leaves the work to a process that survives the SIGTERM for its group.
+SLOW = "trap '' TERM; trap '(sleep 36; note stop) & kill -KILL $job; exit 0' INT; sleep 1000 & job=$!; note start; wait"
 
 
 @unittest.skipIf(_selkie.PORTABLE, "`run --leader` needs Linux")

@@ -19,7 +19,7 @@ from _supervised import POLITE, STUBBORN, Election
 class OneMember(unittest.TestCase):
     """Each test has an election of its own, so that the agent starts only once."""
 
-    NAMES = ("exit", "signal", "kill", "freeze", "standby", "early")
+    NAMES = ("exit", "signal", "kill", "freeze", "standby", "early", "leftovers")
 
     @classmethod
     def setUpClass(cls):
@@ -27,9 +27,9 @@ class OneMember(unittest.TestCase):
         flags = [f"--election={name} quorum=1 supervised" for name in cls.NAMES]
         cls.agent = cls.agents.start("--election", "plain quorum=1", *flags, name="m1")
 
-    def begin(self, name, setup=POLITE):
+    def begin(self, name, setup=POLITE, flags=()):
         self.election = Election(self, self.agents.folder, name)
-        supervisor = self.election.supervise(self.agent, setup)
+        supervisor = self.election.supervise(self.agent, setup, flags=flags)
         until(self.election.runs, self.agent)
         return supervisor
 
@@ -93,6 +93,14 @@ class OneMember(unittest.TestCase):
         self.assertEqual(supervisor.wait(_agents.DEADLINE), 128 + signal.SIGKILL)
         self.wait_for_state("signal", "unsupervised")
 
+    def test_what_the_command_leaves_behind_gets_sigterm_instead_of_the_stop_signal(self):
+        helpers = "trap '' INT; sleep 1000 & setsid sleep 1000 &"  # they inherit that SIGINT is ignored
+        setup = f"{helpers} trap 'exit 0' INT; note start; wait"
+        supervisor = self.begin("leftovers", setup, ("--stop-signal", "SIGINT", "--stop-timeout", "10s"))
+        supervisor.terminate()
+        self.assertEqual(supervisor.wait(_agents.DEADLINE), 0)
+        self.assertNotIn("killed", self.election.log())
+
     def test_the_command_dies_with_its_supervisor(self):
         self.begin("kill", STUBBORN).kill()
         until(lambda: not self.election.is_running(), self.agent)
@@ -146,24 +154,49 @@ class BlockedErrors(unittest.TestCase):
         self.assertNotEqual(supervisor.wait(_agents.DEADLINE), -signal.SIGKILL)
 
 
-class DelayedAnswers(unittest.TestCase):
-    def test_a_lease_counts_from_when_the_supervisor_asked(self):
-        """This stand-in for an agent grants 3 s in every answer, but its first two answers take 2 s to arrive."""
-        reports = []
+class OtherAgents(unittest.TestCase):
+    def serve(self, answer):
+        """Returns a stand-in for an agent, and an election. `answer` returns the status and the body for a report."""
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
-                reports.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                time.sleep(2 if len(reports) <= 2 else 0)
-                body = json.dumps({"term": min(len(reports), 3), "lease_us": 3000000, "stop": False})
-                self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                status, fields = answer(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                body = json.dumps(fields)
+                self.wfile.write(f"HTTP/1.1 {status} -\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
         folder = self.enterContext(_agents.Agents()).folder
         agent = types.SimpleNamespace(socket=folder / "agent.sock")
         server = self.enterContext(socketserver.UnixStreamServer(str(agent.socket), Handler))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        election = Election(self, folder, "db")
+        return agent, Election(self, folder, "db")
+
+    def test_an_agent_of_version_0_14_learns_that_a_killed_command_has_ended(self):
+        accepted = []
+
+        def answer(report):
+            if set(report) - {"election", "supervisor", "term", "failed_term", "exiting"}:
+                return 400, {"error": "unknown field"}
+            accepted.append(report)
+            return 200, {"term": 1, "lease_us": 3000000, "stop": False}
+
+        agent, election = self.serve(answer)
+        supervisor = election.supervise(agent, STUBBORN, name="m1", flags=("--stop-timeout", "100ms"))
+        until(lambda: election.runs() or supervisor.poll())
+        supervisor.terminate()
+        self.assertEqual(supervisor.wait(_agents.DEADLINE), 128 + signal.SIGKILL)
+        until(lambda: accepted[-1]["exiting"])
+
+    def test_a_lease_counts_from_when_the_supervisor_asked(self):
+        """This stand-in for an agent grants 3 s in every answer, but its first two answers take 2 s to arrive."""
+        reports = []
+
+        def answer(report):
+            reports.append(report)
+            time.sleep(2 if len(reports) <= 2 else 0)
+            return 200, {"term": min(len(reports), 3), "lease_us": 3000000, "stop": False}
+
+        agent, election = self.serve(answer)
         election.supervise(agent, name="m1")
         self.assertEqual(until(election.runs)[0], ("start", "m1", 3))
         self.assertEqual([report["term"] for report in reports[:3]], [0, 0, 0])
@@ -177,7 +210,7 @@ class Portable(unittest.TestCase):
 
 
 if _selkie.PORTABLE:
-    del OneMember, BlockedErrors, DelayedAnswers
+    del OneMember, BlockedErrors, OtherAgents
 else:
     del Portable
 
