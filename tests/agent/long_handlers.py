@@ -332,6 +332,7 @@ class HandlersOfSerf(Case):
         other = self.agents.start("--name", "other", join=agent)
         until(lambda: "other" in agent.text(), agent)
         agent.run("event", "now")
+        until(lambda: "event now" in agent.text(), agent)  # it waits for the clock of the new member
         other.run("leave")
         until(lambda: "begin member-leave\nend\n" in read(log), agent)
         events = ["member-join", "member-join", "user", "member-leave"]

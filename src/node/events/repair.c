@@ -118,7 +118,8 @@ static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
         events_learn_clock(node, base);
         return;
     }
-    if (events->is_first) { /* P32.23: that member has joined us, so no event predates us */
+    if (events->is_first) {   /* P32.23: that member has joined us, so no event predates us */
+        events->asked_at = 0; /* a guess does not end the clock check, whose first Ask must not have to wait */
         events_learn_clock(node, events->base);
         return;
     }

@@ -196,6 +196,23 @@ NETWORK_TEST(a_first_member_that_restarts_without_seeds_or_snapshot_gets_only_ne
     }
 }
 
+/* Rules: P32.9, P32.23 */
+NETWORK_TEST(asking_for_the_base_does_not_delay_the_next_event_of_a_first_member) {
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        network_init(&network, 2, seed);
+        network_start(&network, 0, "");
+        network_run(&network, SELKIE_S(1));
+        network_start(&network, 1, "10.0.0.1");
+        while (!network.members[0].node->events.knows_clock || !network.members[1].node->events.knows_clock) {
+            network_run(&network, SELKIE_MS(1));
+        }
+        assert_int_equal(send_number(0, 0), 0);
+        network_run(&network, EVENTS_ASK_INTERVAL / 4); /* enough for the round trip of the clock check */
+        assert_int_equal(network.members[0].events, 1);
+        network_free(&network);
+    }
+}
+
 /* Rules: P32.24, P33.7 */
 NETWORK_TEST(a_restarted_member_gets_what_it_missed_if_it_asks) {
     form(4, 4);
