@@ -16,6 +16,7 @@ from selkie._errors import Error, Rejected
 from selkie._handle import NotRunning
 from selkie._native import lib
 from selkie._notifications import Incoming, Message, Notification, IncomingQuery, Request, receipt_of
+from selkie._receipt import SharedReceipt
 
 log = logging.getLogger("selkie")
 
@@ -86,6 +87,7 @@ class HandlerCall:
     function: Callable[[Any], Any]
     notification: Notification
     request_id: int  # 0 for other notifications than requests
+    release: Optional[Callable[[], None]]  # of a SharedReceipt
 
 
 class Runner(abc.ABC):
@@ -100,12 +102,14 @@ class Runner(abc.ABC):
         self.is_leaving = False
         self.has_interrupted_requests = False  # their handlers were cancelled, but their requesters still wait
 
-    def start(self, handler: Handler, notification: Notification, request_id: int) -> None:
+    def start(
+        self, handler: Handler, notification: Notification, request_id: int, shared: Optional[SharedReceipt] = None
+    ) -> None:
         is_limited = not isinstance(notification, (Message, Request))
         if is_limited and len(self._limited) >= RUNNING_MAX:
             self._drop(notification)
             return
-        call = HandlerCall(handler.function, notification, request_id)
+        call = HandlerCall(handler.function, notification, request_id, shared.hold() if shared is not None else None)
         self._calls.add(call)
         if is_limited:
             self._limited.add(call)
@@ -145,6 +149,8 @@ class Runner(abc.ABC):
         self._requests.pop(call.request_id, None)
         self._limited.discard(call)
         self._calls.discard(call)
+        if call.release is not None:
+            call.release()
 
     def _drop(self, notification: Notification) -> None:
         if self._dropped % RUNNING_MAX == 0:

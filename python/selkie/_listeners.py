@@ -8,9 +8,11 @@ import contextlib
 import dataclasses
 import logging
 import weakref
+from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._notifications import Incoming, Lost, Message, Missed, Notification, Request, receipt_of
+from selkie._receipt import SharedReceipt
 
 log = logging.getLogger("selkie")
 
@@ -26,6 +28,7 @@ class Item:
     notification: Notification
     holders: int
     is_handled: bool = False  # a loop has gone past it
+    release_shared: Optional[Callable[[], None]] = None  # of a SharedReceipt
 
     @property
     def is_droppable(self) -> bool:
@@ -41,6 +44,8 @@ class Item:
         receipt = receipt_of(self.notification)
         if self.holders == 0 and receipt is not None and not receipt.is_deferred:
             receipt.free()
+        if self.holders == 0 and self.release_shared is not None:
+            self.release_shared()
 
 
 @dataclasses.dataclass
@@ -163,10 +168,12 @@ class Listeners:
         queue.task = task
         return Iterator(self, queue)
 
-    def put(self, notification: Notification) -> None:
+    def put(self, notification: Notification, shared: Optional[SharedReceipt]) -> None:
         if len(self.queues) > 1:
             self._remove_abandoned()
         item = Item(notification, holders=len(self.queues))
+        if shared is not None and self.was_iterated:  # otherwise the program may never have a loop
+            item.release_shared = shared.hold()
         for queue in self.queues:
             queue.put(item)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
 from typing import Any
 
 from selkie._convert import c_text
@@ -54,3 +55,23 @@ class Receipt:
             return int(self.handle.call(lib.complete, native, outcome, payload, len(payload)))
         except NotRunning:  # the sender has learned that this member left
             return 0
+
+
+class SharedReceipt:
+    """Frees a C notification when all its handlers and loops are done with it. Any thread may release it."""
+
+    def __init__(self, receipt: Receipt) -> None:
+        self._receipt = receipt
+        self._holders: set[object] = set()
+
+    def hold(self) -> Callable[[], None]:
+        """Returns the function that releases this hold. It is idempotent."""
+        holder = object()
+        self._holders.add(holder)
+
+        def release() -> None:
+            self._holders.discard(holder)
+            if not self._holders:
+                self._receipt.free()
+
+        return release

@@ -1,5 +1,8 @@
 """A program that ends and raises terms by itself, and the values that describe members and replies."""
 
+import asyncio
+import time
+
 import selkie
 from _cases import SECONDS, Case, address_of, main, until
 
@@ -28,6 +31,52 @@ class Terms(Case):
         cluster = await self.lead()
         cluster.raise_term(HIGH_TERM, election="db")
         await until(lambda: (leader := cluster.election("db").leader) and leader.term > HIGH_TERM)
+
+
+class Handovers(Case):
+    """Without a stop timeout, the next leader waits until the program has handled the end of the term."""
+
+    async def asyncSetUp(self):
+        await super().asyncSetUp()
+        self.old, self.new = await self.start_two()
+        self.was_succeeded = asyncio.get_running_loop().create_future()
+        self.has_led = False
+
+    async def stop_work(self, notification):
+        leader = notification.election.leader
+        if leader is not None and leader.is_self:
+            self.has_led = True
+        elif self.has_led and not self.was_succeeded.done():
+            await asyncio.sleep(0.5)
+            successor = self.new.election("db").leader
+            is_lease_valid = time.monotonic() < self.lease_ends  # not on a very busy machine
+            self.was_succeeded.set_result(is_lease_valid and successor is not None and successor.is_self)
+
+    async def hand_over(self):
+        self.old.join_election("db", quorum=2)
+        self.new.join_election("db", quorum=2)
+        self.new.set_candidate("db", False)
+        await until(lambda: self.has_led)
+        self.new.set_candidate("db", True)
+        self.lease_ends = time.monotonic() + self.old.election("db").lease
+        self.old.set_candidate("db", False)
+        self.assertFalse(await self.was_succeeded)
+        await until(lambda: (leader := self.new.election("db").leader) and leader.is_self)
+
+    async def test_the_next_leader_waits_for_the_slowest_handler(self):
+        self.old.on(selkie.ElectionChange)(lambda _: None)
+        self.old.on(selkie.ElectionChange)(self.stop_work)
+        await self.hand_over()
+
+    async def test_the_next_leader_waits_for_a_listener(self):
+        async def listen():
+            async for notification in self.old:
+                if isinstance(notification, selkie.ElectionChange):
+                    await self.stop_work(notification)
+
+        listener = asyncio.create_task(listen())
+        self.addCleanup(listener.cancel)
+        await self.hand_over()
 
 
 class Values(Case):
