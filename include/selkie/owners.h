@@ -34,7 +34,8 @@ struct selkie_node_member;
  *
  * Members that accept messages rank before members that do not, such as agents. In each of the two groups, unavailable
  * and impaired members come last. A member's tag `weight`, 0 to 100, sets its relative share of the keys. The default
- * is 1.
+ * is 1. A program that has turned its messages off with selkie_node_set_accepts_messages also ranks all programs before
+ * the agents, so that such programs can share out work.
  *
  * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
  * later generation counts.

@@ -62,10 +62,15 @@ class Session:
     # ---- Accepting messages ----
 
     def accept_messages(self) -> None:
-        """The program has got a handler or a listener, or asks for its keys. Any thread may call this."""
+        """The program has got a handler or a listener. Any thread may call this."""
         self._has_receiver = True
         if not self._accepts_messages:
             self._announce_acceptance(True)
+
+    def keep_keys(self) -> None:
+        """The program acts on the keys that it owns now, so they must not move when the time for a first loop ends."""
+        if self._accepts_messages:
+            self._has_receiver = True
 
     def _decline_messages_without_receiver(self) -> None:
         if self._accepts_messages and not self._has_receiver:

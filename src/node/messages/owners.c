@@ -160,7 +160,10 @@ bool selkie_node_can_own_jobs(const selkie_node *node, const struct selkie_node_
 }
 
 /* Fills in the address, the tier and `is_alive`. For the tier, taking messages counts more than being available. Both
- * facts are read from the cached summary of the member's data if there is one, which is faster than parsing. */
+ * facts are read from the cached summary of the member's data if there is one, which is faster than parsing.
+ *
+ * Programs that have declined messages may still share out work by its keys. No agent would do its share, so for them
+ * each program ranks before the agents. */
 static void describe_candidate(const selkie_node *node, const struct selkie_node_member *member,
                                const struct candidate_filter *filter, struct candidate *candidate) {
     struct selkie_member found;
@@ -176,7 +179,9 @@ static void describe_candidate(const selkie_node *node, const struct selkie_node
         counts_as_available = is_available(node, member);
     }
     candidate->address = member->address;
-    candidate->tier = (uint8_t)(2 * takes_messages + counts_as_available); /* P35.5 */
+    const bool is_fellow_program = !filter->is_job && !takes_messages && tags_have_declined_messages(node) &&
+                                   passes_data_test(node, member, tags_are_of_program);
+    candidate->tier = (uint8_t)(4 * takes_messages + 2 * is_fellow_program + counts_as_available); /* P35.5 */
     candidate->is_alive = member->status == SELKIE_MEMBER_ALIVE;
 }
 

@@ -249,3 +249,24 @@ NETWORK_TEST(a_suspect_agent_stops_counting_as_alive_at_once) {
     assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &owner, 1, &alive), 1);
     assert_int_equal(alive, 2);
 }
+
+/* Rules: P35.5 */
+NETWORK_TEST(programs_that_have_declined_messages_share_the_keys_without_the_agents) {
+    struct selkie_inet first, second;
+    form(3, 10);
+    network.on_message = NULL;
+    network.options.runs_jobs = true;
+    network_crash(&network, 2);
+    network_start(&network, 2, "10.0.0.1");
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(selkie_node_set_accepts_messages(network.members[i].node, false), 0);
+    }
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(selkie_node_job_owners(network.members[0].node, "job", 3, NULL, &first, 1, &(size_t){0}), 1);
+    for (unsigned key = 0; key < 40; key++) {
+        assert_int_equal(selkie_node_owners(network.members[0].node, &key, sizeof key, NULL, &first, 1), 1);
+        assert_int_equal(selkie_node_owners(network.members[1].node, &key, sizeof key, NULL, &second, 1), 1);
+        assert_int_equal(first.ip[15], second.ip[15]);
+        assert_int_not_equal(first.ip[15], 3); /* the agent */
+    }
+}

@@ -42,12 +42,14 @@ class Owners(Case):
             script.send_to_owner(key, "job")
         wait_until(lambda: len(received) == len(keys))
 
-    def test_members_that_ask_for_their_keys_share_them_without_those_that_do_not(self):
-        idle = self.start(accepts_messages=False)  # as an agent is
-        pollers = [self.start(idle, accepts_messages=False) for _ in range(2)]
-        wait_until(lambda: all(len(poller.peers) == 2 for poller in pollers))
+    def test_asking_for_a_key_does_not_move_any(self):
+        first = self.start(accepts_messages=False)
+        second = self.start(first, accepts_messages=False)
+        wait_until(lambda: len(first.peers) == 1 and len(second.peers) == 1)
         keys = [f"key{number}" for number in range(40)]
-        wait_until(lambda: all(sum(poller.owns(key) for poller in pollers) == 1 for key in keys))
+        first_pass, second_pass = ({key for key in keys if poller.owns(key)} for poller in (first, second))
+        self.assertEqual(second_pass, set(keys) - first_pass)
+        self.assertTrue(first_pass and second_pass)
 
 
 class Changes(Case):

@@ -152,6 +152,16 @@ class Members(Case):
         await next_of(script, selkie.Notification)
         await until(lambda: worker.owners(key) == [address_of(script)])
 
+    async def test_a_member_that_asks_for_its_keys_at_its_start_keeps_them(self):
+        worker = await self.start()
+        with mock.patch("selkie._session.Session.watch_for_listener"):
+            poller = await self.stack.enter_async_context(self.make(worker))
+            await until(lambda: len(poller.peers) == 1)
+            key = key_of(poller, poller)
+            self.assertTrue(poller.owns(key))
+            poller._session._check_for_listener()
+        self.assertTrue(poller.owns(key))
+
     async def test_a_script_that_starts_sends_and_ends_delivers_everything(self):
         server, received = await self.start(), []
         server.on_message()(received.append)
