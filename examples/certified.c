@@ -10,6 +10,7 @@ int main(int argc, char **argv) {
         errx(2, "usage: certified CREDENTIAL_FILE ADDRESS [SEEDS]");
     struct selkie_thread_options options = {
         .struct_size = sizeof options, .credential_file = argv[1], .bind = argv[2], .seeds = argv[3]};
+    options.accepts_no_messages = true;
     setvbuf(stdout, NULL, _IOLBF, 0);
     selkie_thread *cluster;
     if (selkie_thread_new(&cluster, &options, error) != 0)

@@ -58,6 +58,7 @@ int main(int argc, char **argv) {
         errx(2, "usage: feature_flags KEY_FILE ADDRESS [SEEDS [KEY VALUE]]");
     struct selkie_thread_options options = {
         .struct_size = sizeof options, .key_file = argv[1], .bind = argv[2], .seeds = argv[3]};
+    options.accepts_no_messages = true;
     options.kv_size = SELKIE_KV_SIZE_DEFAULT;
     selkie_thread *cluster;
     if (selkie_thread_new(&cluster, &options, error) != 0)
