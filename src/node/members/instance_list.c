@@ -40,6 +40,17 @@ size_t service_label_size(const char *text) {
     return size;
 }
 
+const char *service_split_tag(const char *text, char tag[SERVICE_NAME_MAX + 1]) {
+    const size_t size = service_label_size(text);
+    if (size == 0 || text[size] != '.') {
+        tag[0] = '\0';
+        return text;
+    }
+    memcpy(tag, text, size);
+    tag[size] = '\0';
+    return text + size + 1;
+}
+
 bool service_is_name(const char *name) {
     size_t size = service_label_size(name);
     return size > 0 && name[size] == '\0';

@@ -29,13 +29,8 @@ enum { WEIGHT_DEFAULT = 1, WEIGHT_MAX = 100, WEIGHT_DIGITS = 3 };
 
 /* `selector` is "NAME" or "TAG.NAME", as in DNS. */
 static bool has_passing_service(const struct selkie_node_member *member, const char *selector) {
-    char tag[SERVICE_NAME_MAX + 1] = "";
-    const char *name = selector;
-    const size_t tag_size = service_label_size(selector);
-    if (tag_size > 0 && selector[tag_size] == '.') {
-        memcpy(tag, selector, tag_size);
-        name += tag_size + 1;
-    }
+    char tag[SERVICE_NAME_MAX + 1];
+    const char *name = service_split_tag(selector, tag);
     struct selkie_cursor cursor = {0};
     struct selkie_node_instance instance;
     while (selkie_node_next_instance(member, &cursor, &instance)) {
