@@ -5,6 +5,7 @@
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/jobs.h"
 #include "agent/jobs/stand_in.h"
+#include "base/minmax.h"
 #include "cli/memory.h"
 #include "selkie/census.h"
 
@@ -45,6 +46,9 @@ static bool would_be_eligible(const void *filter, const struct selkie_node_membe
 bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among) {
     const struct job_filter job = {jobs->context->member->node, name, among};
     const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = would_be_eligible, .ctx = &job};
+    if (among != NULL && among[0] != '\0' && job_placement_has_never_joined(jobs)) {
+        return false; /* the census then counts seeds, and nothing says that they pass the filter */
+    }
     return !selkie_node_is_in_contact(job.node) && selkie_node_census(job.node, &filter).contact == SELKIE_CUT_OFF;
 }
 
@@ -109,15 +113,18 @@ void job_placement_stop(struct jobs *jobs) {
 
 /* ---- Stand-ins ---- */
 
-static enum last_machine find_last_machine(const struct job_filter *filter, const struct job_run *last) {
+static enum last_machine find_machine(const struct job_filter *filter, const struct selkie_inet *address) {
     struct selkie_node_member member;
-    if (last->state == JOB_NEVER_RAN) {
-        return LAST_MACHINE_NONE;
-    }
-    if (!selkie_node_find(filter->node, &last->address, &member) || !is_eligible(filter, &member)) {
+    if (!selkie_node_find(filter->node, address, &member) || !is_eligible(filter, &member)) {
         return LAST_MACHINE_GONE;
     }
     return member.is_self ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
+}
+
+static bool has_restarted(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_node_member member;
+    return selkie_node_find(node, address, &member) &&
+           selkie_inet_generation(&member.address) != selkie_inet_generation(address);
 }
 
 /* Returns false if the store cannot tell whether the job runs: it is off or not synced, or has no room for the job. */
@@ -127,11 +134,15 @@ static bool describe_call(const struct jobs *jobs, const char *name, struct job_
     if (!job_store_find(jobs, name, &job) || !selkie_node_kv_is_synced(filter.node)) {
         return false;
     }
-    *call = (struct job_call){.last = job.last,
-                              .machine = find_last_machine(&filter, &job.last),
+    const struct job_run last = job_store_find_latest(jobs, name, &job.last);
+    *call = (struct job_call){.last = last,
+                              .has_restarted = has_restarted(filter.node, &last.address),
                               .is_running = job.claim_count > 0 || job.last.state == JOB_RUNNING,
+                              .stored_count = (unsigned)min_u64(job.caller.calls, JOB_MISS_CALLS),
                               .steady_ms = uv_now(jobs->context->loop),
                               .wall_ms = job_clock_ms()};
+    call->machine = last.state != JOB_NEVER_RAN ? find_machine(&filter, &last.address) : LAST_MACHINE_NONE;
+    call->stored_by = job.caller.calls > 0 ? find_machine(&filter, &job.caller.address) : LAST_MACHINE_NONE;
     return true;
 }
 
@@ -141,14 +152,9 @@ bool job_placement_defers(const struct jobs *jobs, const char *name) {
     if (!describe_call(jobs, name, &call)) {
         return false;
     }
+    call.is_owner = true;
     const struct called_job *called = find_called_job(jobs, name);
     return stand_in_keeps_job(called != NULL ? &called->calls : &no_calls, &call);
-}
-
-static bool may_stand_in_for(const struct jobs *jobs, const char *name, const struct selkie_inet *owner) {
-    const struct job_filter filter = {jobs->context->member->node, name, NULL};
-    const struct selkie_node_member self = own_member(filter.node);
-    return owner != NULL && !selkie_inet_same_address(owner, &self.address) && is_eligible(&filter, &self);
 }
 
 bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
@@ -158,11 +164,16 @@ bool job_placement_note_call(struct jobs *jobs, const char *name, const struct s
     if (is_unrecorded || !describe_call(jobs, name, &call)) {
         return false;
     }
+    const struct job_filter filter = {jobs->context->member->node, name, NULL};
+    const struct selkie_node_member self = own_member(filter.node);
+    call.is_owner = owner != NULL && selkie_inet_same_address(owner, &self.address);
+    const bool may_stand_in = owner != NULL && !call.is_owner && is_eligible(&filter, &self);
     struct job_calls *calls = find_or_add_calls(jobs, name);
-    const bool stands_in = may_stand_in_for(jobs, name, owner) && stand_in_is_needed(calls, &call);
-    job_calls_add(calls, &call);
-    if (job_calls_show_miss(calls)) {
-        job_store_mark_missed(jobs, name);
+    const bool stands_in = may_stand_in && stand_in_is_needed(calls, &call);
+    if (job_calls_add(calls, &call)) {
+        struct job_caller caller = {.address = self.address, .calls = calls->count};
+        memcpy(caller.last_id, calls->run_id, sizeof caller.last_id);
+        job_store_set_caller(jobs, name, &caller);
     }
     memcpy(last_id, call.last.id, JOB_RUN_ID_SIZE);
     return stands_in;

@@ -1,5 +1,5 @@
 /* Whether a call of a job runs on this machine, apart from the hash and the quorum. It applies the rule of stand_in.h
- * to the member list and the store, and remembers this machine's calls until the agent stops. Names are escaped. */
+ * to the member list and the store, and remembers this machine's calls. Names are escaped. */
 #ifndef SELKIE_AGENT_JOBS_PLACEMENT_H
 #define SELKIE_AGENT_JOBS_PLACEMENT_H
 
@@ -17,8 +17,8 @@ bool job_placement_has_never_joined(const struct jobs *jobs);
 /* Returns true if this machine, as the owner, leaves the job's next call to a stand-in. */
 bool job_placement_defers(const struct jobs *jobs, const char *name);
 
-/* Notes a call that this machine does not run as the owner, and records in the store if the job has missed a period.
- * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets `last_id` to the last run. */
+/* Notes a call that this machine does not run as the owner, and stores it if the rule asks for that.
+ * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets `last_id` to the latest run. */
 bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
                              char last_id[JOB_RUN_ID_SIZE]);
 

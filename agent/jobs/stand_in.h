@@ -3,7 +3,12 @@
  * The hash chooses a job's owner, which may never call the job: it lacks the crontab line, or its cron has stopped.
  * Another caller then *stands in*. No machine knows the schedule, and the calls of one period can be minutes apart, in
  * any order. So a machine compares the job's last run with its own earlier calls. A run that its previous call has seen
- * belongs to an earlier period. Any other run may belong to this period, and must not be repeated. */
+ * belongs to an earlier period. Any other run may belong to this period, and must not be repeated. The last run is
+ * the run that started last.
+ *
+ * A machine can restart between any two calls. So the job's definition has room for the calls of one machine: an owner
+ * that defers, a machine that has seen a miss, or else the first that knows no earlier call. A site on which nothing
+ * restarts or fails writes nothing. */
 #ifndef SELKIE_AGENT_JOBS_STAND_IN_H
 #define SELKIE_AGENT_JOBS_STAND_IN_H
 
@@ -12,17 +17,21 @@
 /* A stand-in waits this long for the owner. It then starts only if no other machine has started the job meanwhile. */
 enum { STAND_IN_WAIT_MS = 3000 };
 
+/* With random delays, two calls fit between the runs of two periods. Three show that a period had no run. */
+enum { JOB_MISS_CALLS = 3 };
+
 /* The calls of one job on this machine that did not run it as its owner. Start with zeros. */
 struct job_calls {
     char run_id[JOB_RUN_ID_SIZE]; /* the last run that the previous call saw; "": the job had never run */
     unsigned count;               /* of the calls that have seen this run. A burst counts as one call */
-    uint64_t counted_ms;          /* when the latest of them was counted, on a clock that is never set */
+    uint64_t seen_ms;             /* when the first of them came, on a clock that is never set */
+    uint64_t counted_ms;          /* when the latest of them was counted, on that clock */
     uint64_t previous_ms;         /* the wall-clock time of the previous call */
 };
 
-/* The machine of a job's last run. */
+/* The machine of a job's last run, or of its stored calls. */
 enum last_machine {
-    LAST_MACHINE_NONE, /* the job has never run */
+    LAST_MACHINE_NONE, /* there is no such run, or no such call */
     LAST_MACHINE_SELF,
     LAST_MACHINE_OTHER,
     LAST_MACHINE_GONE /* or it is no longer eligible */
@@ -32,20 +41,21 @@ enum last_machine {
 struct job_call {
     struct job_run last;
     enum last_machine machine;
-    bool is_running; /* on any machine */
+    bool has_restarted; /* the agent of that machine, since the run */
+    bool is_running;    /* on any machine */
+    bool is_owner;
+    enum last_machine stored_by; /* the machine whose calls the store has for the last run */
+    unsigned stored_count;
     uint64_t steady_ms, wall_ms;
 };
 
-/* Returns true if the owner leaves this call to the stand-in, which runs the job in this period or has done so. */
-bool stand_in_keeps_job(const struct job_calls *earlier, const struct job_call *call);
+/* Returns true if this machine is the owner, and leaves this call to the stand-in. */
+bool stand_in_keeps_job(const struct job_calls *remembered, const struct job_call *call);
 
 /* Returns true if an eligible machine that is not the owner tries to stand in at this call. */
-bool stand_in_is_needed(const struct job_calls *earlier, const struct job_call *call);
+bool stand_in_is_needed(const struct job_calls *remembered, const struct job_call *call);
 
-/* Adds a call, after the questions above. */
-void job_calls_add(struct job_calls *calls, const struct job_call *call);
-
-/* Returns true if so many calls have seen the same run that the job has missed a period. */
-bool job_calls_show_miss(const struct job_calls *calls);
+/* Adds a call, after the questions above. Returns true if the calls have to replace those in the store. */
+bool job_calls_add(struct job_calls *calls, const struct job_call *call);
 
 #endif

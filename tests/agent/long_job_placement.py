@@ -9,7 +9,7 @@ import unittest
 import _agents
 from _agents import request, until
 from _credentials import Authority
-from _jobs import PATIENT, call, jobs, on, start_cluster, stopped, until_state
+from _jobs import PATIENT, Run, call, jobs, on, start_cluster, stopped, until_state
 
 
 def job_of(agent, prefix="job"):
@@ -37,9 +37,27 @@ class StandIns(unittest.TestCase):
         (stand_in,) = call(self.others, job)
         self.assertIs(self.until_all_know(shown, stand_in)["stand_in"], True)
         self.assertIn("(stand-in)", self.owner.run("jobs")[1])
-        self.assertEqual(call([self.owner], job), [])  # that run may have been of this period
+        # That run may have been of this period. The stand-in gets the whole burst.
+        self.assertEqual(call([self.owner], job), [])
+        self.assertEqual(call(2 * [self.owner, stand_in], job), 2 * [stand_in])
+        self.until_all_know(shown, stand_in)
+        time.sleep(2.5)  # the burst ends 5 s after the owner's call
         self.assertEqual(call(self.all, job), [self.owner])
         self.assertIs(self.until_all_know(shown, self.owner)["stand_in"], False)
+
+    def test_a_run_that_ends_after_a_later_run_of_the_owner_keeps_no_stand_in(self):
+        job, caller = job_of(self.owner, "long"), self.others[0]
+        first = Run(self, caller, job, "--verbose").started()
+        until_state(self.owner, job, "running")
+        self.assertEqual(call([self.owner], job), [])
+        time.sleep(5)  # the end of a burst
+        self.assertEqual(call([self.owner], job), [self.owner])
+        until(lambda: jobs(caller)[job]["last_success"], caller)
+        code, err = first.end()
+        self.assertEqual((code, "stands in" in err), (0, True), err)
+        self.assertIs(self.until_all_know(job, caller)["stand_in"], True)
+        self.assertEqual(call([caller], job), [])
+        self.assertEqual(call([self.owner], job), [self.owner])
 
     def test_a_stand_in_runs_each_call_of_a_burst(self):
         job = job_of(self.owner, "burst")
@@ -69,6 +87,7 @@ class StandIns(unittest.TestCase):
         until_state(self.others[1], plain, "succeeded", missed=False)
         until_state(self.others[1], "tagged", "succeeded", missed=True)
         self.assertRegex(self.others[1].run("jobs")[1], r"\ntagged +missed ")
+        self.assertRegex(self.others[1].run("status")[1], "tagged.*overdue")
         call([self.owner], "tagged", *on(0))
         until_state(self.others[1], "tagged", "succeeded", missed=False)
 
@@ -76,6 +95,32 @@ class StandIns(unittest.TestCase):
         for value in (1, "0" * 17):
             body = {"name": "invalid", "id": "0" * 16, "stand_in_after": value}
             self.assertEqual(request(self.owner, "POST", "jobs/start", body)[0], 400)
+
+
+class Restarts(unittest.TestCase):
+    def test_the_owner_defers_once_across_its_restart_and_never_to_a_stand_in_that_has_restarted(self):
+        agents = self.enterContext(_agents.Agents())
+        owner, other = start_cluster(agents, 2, *PATIENT)
+
+        def restart(agent, name, seed):
+            address = agent.address
+            agent.process.terminate()
+            agent.process.wait()
+            agent = agents.start("--name", name, *PATIENT, bind=address, join=seed)
+            agent.until_prints("2 members are alive", "wait", "--members", "2")
+            until(lambda: request(agent, "GET", "jobs")[1]["synced"], agent)
+            return agent
+
+        first, second = job_of(owner, "first"), job_of(owner, "second")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            self.assertEqual(list(pool.map(lambda job: call([other], job), (first, second))), 2 * [[other]])
+        for job in first, second:
+            until_state(owner, job, "succeeded")
+        self.assertEqual(call([owner], first), [])
+        owner = restart(owner, "m0", other)
+        self.assertEqual(call([owner], first), [owner])
+        restart(other, "m1", owner)
+        self.assertEqual(call([owner], second), [owner])
 
 
 class CutOff(unittest.TestCase):
@@ -88,7 +133,7 @@ class CutOff(unittest.TestCase):
             agent.signal(signal.SIGKILL)
         until(lambda: list(last.members().values()).count("failed") == 2, last)
         code, out, err = last.run("run", "--one", "backup", "echo", "x")
-        self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
+        self.assertEqual((code, out, "force-leave" in err, "--quorum 1" in err), (1, "", True, True), err)
         for flags in (on(0), ("--quorum", "1")):
             self.assertEqual(call([last], "backup", *flags), [last])
         self.assertEqual(last.run("force-leave", "m1")[0], 0)
@@ -110,9 +155,11 @@ class CutOff(unittest.TestCase):
         self.assertEqual(call([last], "backup"), [last])
         self.assertEqual(last.run("run", "--one", "mail", "echo", "x")[:2], (1, ""))
 
-    def test_a_machine_that_none_of_two_seeds_has_answered_runs_no_job(self):
+    def test_a_machine_that_none_of_two_seeds_has_answered_runs_only_jobs_with_a_filter(self):
         seeds = ",".join(self.agents.start("--cluster", "other", bind=f"127.0.0.{host}:0").address for host in (2, 3))
-        code, out, err = self.agents.start("--join", seeds).run("run", "--one", "backup", "echo", "x")
+        agent = self.agents.start("--join", seeds, "--tag", "role=db")
+        self.assertEqual(agent.run("run", "--one", "dump", "--tag", "role=db", "echo", "x")[:2], (0, "x\n"))
+        code, out, err = agent.run("run", "--one", "backup", "echo", "x")
         self.assertEqual((code, out, "no seed answers" in err), (1, "", True), err)
 
 

@@ -1,5 +1,5 @@
-/* The rule for stand-ins on random sites, through crashes, reboots, random delays, machines without the crontab line
- * and a rolling upgrade. It counts the runs of each period. The store is a variable that all machines share. */
+/* The rule for stand-ins on random sites, through crashes, reboots, random delays, machines without the crontab line,
+ * long runs, upgrades and rollbacks. It counts the runs of each period. All machines share the store's variables. */
 #include "agent/jobs/stand_in.h"
 
 #include <inttypes.h>
@@ -8,14 +8,16 @@
 #include "common/seed.h"
 #include "common/test.h"
 
-enum { MACHINES = 5, SEEDS = 500, PERIODS = 144, NOBODY = MACHINES };
+enum { MACHINES = 5, SEEDS = 500, PERIODS = 144, NOBODY = MACHINES, RUNS_MAX = 16 };
 enum { PERIOD_MS = 3600000, CRON_SPREAD_MS = 1000, RANDOM_SPREAD_MS = 20000 };
 #define NEVER UINT64_MAX
 
 struct machine {
     bool is_up, has_line;
     bool is_old; /* version 0.14 knows only the hash */
+    unsigned generation;
     struct job_calls calls;
+    uint64_t called_ms;
     uint64_t call_ms, stand_in_ms; /* what is still to happen in this period */
     char last_id[JOB_RUN_ID_SIZE];
 };
@@ -23,7 +25,14 @@ struct machine {
 struct period {
     unsigned runs, runner;
     bool is_repeated_by_stand_in;
-    bool has_owner_waited; /* it started the job later than its call */
+    uint64_t delay_ms; /* from the owner's call to the start of the run; 0 if that came first */
+    bool has_owner_called;
+};
+
+struct run {
+    struct job_run record;
+    unsigned machine, generation;
+    uint64_t end_ms;
 };
 
 /* The machines are in the order of the hash, so the first that is up owns the job. */
@@ -31,8 +40,12 @@ static struct site {
     uint64_t seed, random;
     unsigned number; /* of the period */
     struct machine machines[MACHINES];
-    struct job_run last;
-    unsigned last_machine, run_count;
+    struct run last; /* it started last. long_job_placement.py checks that the store finds it */
+    struct run going_on[RUNS_MAX];
+    unsigned run_count, duration_max_ms;
+    struct {
+        unsigned machine, count;
+    } stored; /* the calls that have seen the last run */
     struct period period;
 } site;
 
@@ -53,7 +66,8 @@ static unsigned draw(unsigned bound) {
 
 /* The last machine always has the line, and stays up. */
 static void create_site(uint64_t seed, unsigned percent_without_line) {
-    site = (struct site){.seed = shifted_seed(seed), .last_machine = NOBODY};
+    site = (struct site){
+        .seed = shifted_seed(seed), .last.machine = NOBODY, .stored.machine = NOBODY, .duration_max_ms = 1};
     site.random = site.seed * UINT64_C(0x9e3779b97f4a7c15);
     for (unsigned i = 0; i < MACHINES; i++) {
         site.machines[i].is_up = true;
@@ -72,6 +86,7 @@ static unsigned find_owner(void) {
 static void reboot(struct machine *machine) {
     machine->calls = (struct job_calls){.count = 0};
     machine->stand_in_ms = NEVER;
+    machine->generation++;
 }
 
 /* A machine crashes, returns or reboots. */
@@ -82,34 +97,60 @@ static void disturb(void) {
 }
 
 static void start_run(unsigned index, uint64_t now_ms, bool is_stand_in) {
-    site.last = (struct job_run){.state = JOB_SUCCEEDED, .started_ms = now_ms, .is_stand_in = is_stand_in};
-    snprintf(site.last.id, sizeof site.last.id, "%016x", ++site.run_count);
-    site.last_machine = index;
+    site.last = (struct run){.record = {.state = JOB_SUCCEEDED, .started_ms = now_ms, .is_stand_in = is_stand_in},
+                             .machine = index,
+                             .generation = site.machines[index].generation,
+                             .end_ms = now_ms + draw(site.duration_max_ms)};
+    snprintf(site.last.record.id, sizeof site.last.record.id, "%016x", ++site.run_count);
+    site.going_on[site.run_count % RUNS_MAX] = site.last;
+    site.stored.machine = NOBODY;
+    site.stored.count = 0;
     if (is_stand_in && site.period.runs > 0) {
         site.period.is_repeated_by_stand_in = true;
     }
-    if (is_stand_in && index == find_owner()) {
-        site.period.has_owner_waited = true;
-    }
+    site.period.delay_ms = site.period.has_owner_called ? now_ms - site.machines[find_owner()].called_ms : 0;
     site.period.runs++;
     site.period.runner = index;
 }
 
-static enum last_machine find_last_machine(unsigned caller) {
-    if (site.last_machine == NOBODY) {
+/* Ignores the runs of the machine `except`. A reboot ends a run. */
+static bool is_running(uint64_t now_ms, unsigned except) {
+    for (const struct run *run = site.going_on; run < site.going_on + RUNS_MAX; run++) {
+        const bool is_going_on = run->end_ms > now_ms && run->generation == site.machines[run->machine].generation;
+        if (is_going_on && run->machine != except) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum last_machine find_machine(unsigned index, unsigned caller) {
+    if (index == NOBODY) {
         return LAST_MACHINE_NONE;
     }
-    if (!site.machines[site.last_machine].is_up) {
+    if (!site.machines[index].is_up) {
         return LAST_MACHINE_GONE;
     }
-    return site.last_machine == caller ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
+    return index == caller ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
 }
 
 static void call_job(unsigned index, uint64_t now_ms) {
     struct machine *machine = &site.machines[index];
-    const struct job_call call = {
-        .last = site.last, .machine = find_last_machine(index), .steady_ms = now_ms, .wall_ms = now_ms};
-    const bool is_owner = index == find_owner();
+    const bool is_owner = index == find_owner(), has_run = site.last.machine != NOBODY;
+    const struct job_call call = {.last = site.last.record,
+                                  .machine = find_machine(site.last.machine, index),
+                                  .has_restarted =
+                                      has_run && site.machines[site.last.machine].generation != site.last.generation,
+                                  .is_running = is_running(now_ms, NOBODY),
+                                  .is_owner = is_owner,
+                                  .stored_by = find_machine(site.stored.machine, index),
+                                  .stored_count = site.stored.count,
+                                  .steady_ms = now_ms,
+                                  .wall_ms = now_ms};
+    machine->called_ms = now_ms;
+    if (is_owner) {
+        site.period.has_owner_called = true;
+    }
     if (is_owner && (machine->is_old || !stand_in_keeps_job(&machine->calls, &call))) {
         start_run(index, now_ms, false);
         return;
@@ -119,9 +160,12 @@ static void call_job(unsigned index, uint64_t now_ms) {
     }
     if (!is_owner && stand_in_is_needed(&machine->calls, &call)) {
         machine->stand_in_ms = now_ms + STAND_IN_WAIT_MS;
-        memcpy(machine->last_id, site.last.id, sizeof machine->last_id);
+        memcpy(machine->last_id, site.last.record.id, sizeof machine->last_id);
     }
-    job_calls_add(&machine->calls, &call);
+    if (job_calls_add(&machine->calls, &call)) {
+        site.stored.machine = index;
+        site.stored.count = machine->calls.count;
+    }
 }
 
 static uint64_t find_next_time(uint64_t fault_ms) {
@@ -143,7 +187,7 @@ static void advance_machine(unsigned index, uint64_t now_ms) {
     }
     if (machine->stand_in_ms == now_ms) {
         machine->stand_in_ms = NEVER;
-        if (strcmp(machine->last_id, site.last.id) == 0) {
+        if (strcmp(machine->last_id, site.last.record.id) == 0 && !is_running(now_ms, index)) {
             start_run(index, now_ms, true);
         }
     }
@@ -151,12 +195,13 @@ static void advance_machine(unsigned index, uint64_t now_ms) {
 
 enum disturbance { QUIET, BETWEEN_CALLS };
 
-static struct period run_period(unsigned spread_ms, enum disturbance disturbance) {
+/* Each machine calls the job at its offset. */
+static struct period run_calls(const unsigned offsets_ms[MACHINES], uint64_t fault_offset_ms) {
     const uint64_t begin_ms = (uint64_t)++site.number * PERIOD_MS;
-    uint64_t fault_ms = disturbance == BETWEEN_CALLS ? begin_ms + draw(spread_ms) : NEVER;
+    uint64_t fault_ms = fault_offset_ms != NEVER ? begin_ms + fault_offset_ms : NEVER;
     site.period = (struct period){.runner = NOBODY};
     for (unsigned i = 0; i < MACHINES; i++) {
-        site.machines[i].call_ms = begin_ms + draw(spread_ms);
+        site.machines[i].call_ms = begin_ms + offsets_ms[i];
         site.machines[i].stand_in_ms = NEVER;
     }
     for (uint64_t now_ms; (now_ms = find_next_time(fault_ms)) != NEVER;) {
@@ -169,6 +214,23 @@ static struct period run_period(unsigned spread_ms, enum disturbance disturbance
         }
     }
     return site.period;
+}
+
+static struct period run_period(unsigned spread_ms, enum disturbance disturbance) {
+    unsigned offsets_ms[MACHINES];
+    for (unsigned i = 0; i < MACHINES; i++) {
+        offsets_ms[i] = draw(spread_ms);
+    }
+    return run_calls(offsets_ms, disturbance == BETWEEN_CALLS ? draw(spread_ms) : NEVER);
+}
+
+/* All have the line, but the owner has just got it. Returns the machine that has stood in. */
+static struct machine *create_site_with_stand_in(uint64_t seed) {
+    create_site(seed, 0);
+    site.machines[0].has_line = false;
+    const unsigned runner = run_period(CRON_SPREAD_MS, QUIET).runner;
+    site.machines[0].has_line = true;
+    return &site.machines[runner];
 }
 
 /* ---- Cases ---- */
@@ -187,8 +249,9 @@ TEST(with_random_delays_each_period_has_one_run_if_all_have_the_line) {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         create_site(seed, 0);
         while (site.number < PERIODS) {
+            const bool has_stand_in = site.last.record.is_stand_in;
             const struct period period = run_period(RANDOM_SPREAD_MS, QUIET);
-            EXPECT(period.runs == 1 && !period.has_owner_waited);
+            EXPECT(period.runs == 1 && (period.delay_ms == 0 || has_stand_in));
             disturb();
         }
     }
@@ -199,7 +262,7 @@ TEST(with_random_delays_and_missing_lines_only_a_departure_costs_a_period) {
         create_site(seed, 40);
         unsigned previous_runs = 1;
         while (site.number < PERIODS) {
-            const bool has_departed = find_last_machine(NOBODY) == LAST_MACHINE_GONE;
+            const bool has_departed = find_machine(site.last.machine, NOBODY) == LAST_MACHINE_GONE;
             const unsigned runs = run_period(RANDOM_SPREAD_MS, QUIET).runs;
             EXPECT(runs == 1 || (runs == 0 && has_departed && previous_runs == 1));
             previous_runs = runs;
@@ -223,7 +286,7 @@ TEST(with_cron_the_owner_runs_the_job_unless_it_has_just_returned_to_a_stand_in)
         create_site(seed, seed % 2 == 0 ? 0 : 40);
         while (site.number < PERIODS) {
             const unsigned owner = find_owner();
-            const bool has_stand_in = site.last.is_stand_in;
+            const bool has_stand_in = site.last.record.is_stand_in;
             const unsigned first = run_period(CRON_SPREAD_MS, QUIET).runner;
             const unsigned second = run_period(CRON_SPREAD_MS, QUIET).runner;
             EXPECT(!site.machines[owner].has_line || (second == owner && (first == owner || has_stand_in)));
@@ -250,13 +313,13 @@ TEST(a_job_misses_at_most_two_periods_when_cron_stops_on_its_machine) {
 /* An owner with version 0.14 also runs the job after a stand-in, if it calls later than the stand-in waits. */
 static void expect_one_run_beside_old_machines(unsigned spread_ms) {
     const unsigned owner = find_owner();
-    const bool is_new_owner = site.last_machine != owner;
+    const bool is_new_owner = site.last.machine != owner;
     const bool may_repeat = site.machines[owner].is_old && is_new_owner && spread_ms > STAND_IN_WAIT_MS;
     const unsigned runs = run_period(spread_ms, QUIET).runs;
     EXPECT(runs == 1 || (runs == 2 && may_repeat));
 }
 
-TEST(each_period_of_a_rolling_upgrade_has_one_run) {
+TEST(each_period_of_upgrades_and_rollbacks_has_one_run) {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         const unsigned spread_ms = seed % 2 == 0 ? CRON_SPREAD_MS : RANDOM_SPREAD_MS;
         create_site(seed, 0);
@@ -270,9 +333,91 @@ TEST(each_period_of_a_rolling_upgrade_has_one_run) {
             if (draw(2) == 0) { /* the job is due during the restart */
                 expect_one_run_beside_old_machines(spread_ms);
             }
-            *machine = (struct machine){.is_up = true, .has_line = true};
+            reboot(machine);
+            machine->is_up = true;
+            machine->is_old = draw(3) == 0;
             expect_one_run_beside_old_machines(spread_ms);
         }
+    }
+}
+
+TEST(runs_that_last_for_several_periods_are_neither_lost_nor_doubled) {
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        create_site(seed, 0);
+        site.duration_max_ms = 3 * PERIOD_MS;
+        while (site.number < PERIODS / 4) {
+            EXPECT(run_period(RANDOM_SPREAD_MS, QUIET).runs == 1);
+            disturb();
+        }
+    }
+}
+
+TEST(the_owner_does_not_defer_to_a_stand_in_that_was_rolled_back) {
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct machine *stand_in = create_site_with_stand_in(seed);
+        reboot(stand_in);
+        stand_in->is_old = true;
+        EXPECT(run_period(RANDOM_SPREAD_MS, QUIET).runs == 1);
+    }
+}
+
+TEST(an_owner_that_reboots_between_its_calls_defers_only_once_to_a_stand_in_that_no_longer_calls) {
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        create_site_with_stand_in(seed)->has_line = false;
+        EXPECT(run_period(RANDOM_SPREAD_MS, QUIET).runs == 0);
+        reboot(&site.machines[0]);
+        const struct period period = run_period(CRON_SPREAD_MS, QUIET);
+        EXPECT(period.runs == 1 && period.runner == 0);
+    }
+}
+
+TEST(machines_that_reboot_between_their_calls_stand_in_after_two_misses) {
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        create_site(seed, 0);
+        site.machines[run_period(CRON_SPREAD_MS, QUIET).runner].has_line = false;
+        unsigned runs = 0;
+        while (site.number < 4) {
+            for (unsigned i = 0; i < MACHINES; i++) {
+                reboot(&site.machines[i]);
+            }
+            runs = run_period(RANDOM_SPREAD_MS, QUIET).runs;
+            EXPECT(runs <= 1);
+        }
+        EXPECT(runs == 1);
+    }
+}
+
+TEST(an_owner_that_calls_first_takes_the_job_back_after_one_more_run) {
+    for (unsigned offset_ms = 0; offset_ms <= PERIOD_MS / 10; offset_ms += 2500) {
+        const unsigned offsets_ms[MACHINES] = {0, offset_ms, offset_ms, offset_ms, offset_ms};
+        (void)create_site_with_stand_in(offset_ms);
+        EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
+        const struct period period = run_calls(offsets_ms, NEVER);
+        EXPECT(period.runs == 1 && period.runner == 0);
+    }
+}
+
+TEST(a_site_without_restarts_stores_no_calls) {
+    create_site(0, 0);
+    (void)run_period(RANDOM_SPREAD_MS, QUIET);
+    while (site.number < PERIODS) {
+        (void)run_period(RANDOM_SPREAD_MS, QUIET);
+        EXPECT(site.stored.machine == NOBODY);
+    }
+}
+
+TEST(the_owner_leaves_a_burst_to_the_stand_in_for_as_long_as_that_starts_runs) {
+    struct job_calls calls = {.count = 0};
+    struct job_call call = {
+        .last.is_stand_in = true, .machine = LAST_MACHINE_OTHER, .is_running = true, .is_owner = true};
+    for (unsigned second = 0; second < 20; second++) {
+        call.steady_ms = call.wall_ms = PERIOD_MS + 1000 * second;
+        if (second > 3 && second <= 10) { /* the stand-in has started the run for an earlier call */
+            snprintf(call.last.id, sizeof call.last.id, "%u", second);
+            call.last.started_ms = call.wall_ms;
+        }
+        assert_true(stand_in_keeps_job(&calls, &call) == (second < 15));
+        (void)job_calls_add(&calls, &call);
     }
 }
 
@@ -280,11 +425,11 @@ TEST(calls_in_a_burst_or_during_a_run_show_no_miss) {
     struct job_calls calls = {.count = 0};
     struct job_call call = {.last = {.id = "1"}, .machine = LAST_MACHINE_OTHER};
     for (; call.steady_ms < 15000; call.steady_ms += 100) {
-        job_calls_add(&calls, &call);
-        assert_false(job_calls_show_miss(&calls));
+        assert_false(stand_in_is_needed(&calls, &call));
+        (void)job_calls_add(&calls, &call);
     }
     for (call.is_running = true; call.steady_ms < PERIOD_MS; call.steady_ms += 60000) {
         assert_false(stand_in_is_needed(&calls, &call));
-        job_calls_add(&calls, &call);
+        (void)job_calls_add(&calls, &call);
     }
 }

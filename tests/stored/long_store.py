@@ -136,6 +136,16 @@ class Store(Case):
         self.clock.run(20 * 60)
         self.until_equal(lambda: self.api("services").get("lost", []), [])
 
+    @reads("0.15", "jobs.kv")
+    def test_the_stand_in_and_the_calls_of_version_0_15(self):
+        """db-2 stood in, and its run ended after a later run of the owner. Then db-2 made three calls with a filter."""
+        self.start(f"{ALONE} --kv-file jobs.kv")
+        run = ("e4f9a2f5a6fbdaeb", "succeeded", "db-2", "127.0.15.2:7946", "2027-01-05T18:15:22.941Z", 8.489, 0)
+        self.assertEqual(self.job(), [("backup", 90000, "2027-01-05T18:15:19.940Z"), run, run])
+        (job,) = self.api("jobs")["jobs"]
+        self.assertIs(job["last"]["stand_in"], True)
+        self.assertIs(job["missed"], True)  # the calls have seen the owner's run, which only the key `latest` has
+
     @reads("0.15", "agent.snapshot.lost")
     def test_the_saved_loss_of_version_0_15(self):
         """web-1 and web-2 had web:80 in the cluster `prod`. web-2 had `forget-after 15m`, and failed."""

@@ -5,9 +5,9 @@ let jobs = [];
 let omittedJobCount = 0;
 
 /* The same problems as in the summary. The record of an unrecorded job says nothing about its latest runs. */
-function jobState({state, failing, overdue, allowed}) {
+function jobState({state, failing, missed, overdue, allowed}) {
   if (failing && state !== 'unrecorded') return 'failed';
-  if (overdue || !allowed) return 'warning';
+  if (missed || overdue || !allowed) return 'warning';
   return state === 'running' || state === 'succeeded' ? 'alive' : 'left';
 }
 
@@ -45,7 +45,8 @@ function describeRun({member, address, started, signal, exit_status: exitStatus}
 
 function drawJob(item, job) {
   const {last, last_success: success, interval_s: interval} = job, state = jobState(job);
-  const words = [job.state, ...job.overdue ? ['overdue'] : [], ...job.allowed ? [] : ['no member may run it']];
+  const words = [job.missed ? 'missed' : job.state, ...job.overdue ? ['overdue'] : [],
+    ...job.allowed ? [] : ['no member may run it']];
   const details = last ? describeRun(last) : [];
   if (success && job.state !== 'succeeded') details.push(` · last success ${ago(localTime(success.started))}`);
   if (interval) details.push(` · expected every ${duration(interval)}`);
