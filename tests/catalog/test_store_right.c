@@ -40,6 +40,19 @@ TEST_WITH(readers_wait_for_the_records_that_were_missed_without_store_read, NULL
     assert_non_null(service("pay"));
 }
 
+/* The server has lost its store before it could send the delete of its last record. */
+TEST_WITH(member_data_ends_the_records_of_a_member_without_a_store, NULL, tear_down) {
+    start_certified_pair();
+    PUBLISH(SERVER, "pay", .id = "p");
+    RUN_UNTIL(service("pay") != NULL, 20)
+    const char *credential = authority_credential(0, "server", "service:pay", 2);
+    assert_int_equal(selkie_node_set_credential(node_of(SERVER), credential), 0);
+    run_ms(3000);
+    assert_non_null(service("pay"));
+    assert_int_equal(selkie_node_announce_records(node_of(SERVER), 0, 0), 0);
+    RUN_UNTIL(service("pay") == NULL, 20)
+}
+
 /* The digest in member data covers only the keys of the records, so it matches the outdated store. */
 TEST_WITH(readers_wait_for_the_records_that_have_changed_without_store_read, NULL, tear_down) {
     start_certified_pair();
