@@ -391,6 +391,8 @@ NETWORK_TEST(a_member_whose_snapshot_is_ahead_of_the_cluster_gets_events) {
     network_start(&network, 0, "");
     start_until_joined(1, "10.0.0.1");
     network_run(&network, SELKIE_S(3));
+    /* The first member also learns the clock by asking, but the others in a cluster rely on the empty event. */
+    assert_int_equal(node_of(0)->events.log.count, 1);
     start_until_joined(2, "10.0.0.1");
     network_run(&network, SELKIE_S(3));
     assert_int_equal(offer(0, 4), 0);
