@@ -10,7 +10,7 @@ struct kv_store;
 
 #define KV_WAITS_FOR_SEEDS_TEXT                                                                                        \
     "it waits for its seeds, because too few of them or of its former members have answered. Check --join and the "    \
-    "firewalls. Only if the cluster is new, run `selkie kv init`"
+    "firewalls. Only if the cluster is new or its store is lost, run `selkie kv init`"
 
 /* Says why the store is not synced yet. */
 void kv_explain_unsynced(const struct kv_store *store, struct error *reason);

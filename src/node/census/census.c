@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "node/census/absentees.h"
+#include "node/census/partition.h"
 #include "node/census/seed_count.h"
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
@@ -311,15 +312,19 @@ static void count_machines(struct survey *survey) {
 
 /* ---- The state (P45.2) ---- */
 
+enum sought_seed { POSSIBLE_SERVER, POSSIBLE_STORE };
+
 /* The seeds of the snapshot (P33.5) include members that it does not describe. */
-static bool has_snapshot_seed_elsewhere(const selkie_node *node) {
+static bool has_snapshot_seed_elsewhere(const selkie_node *node, enum sought_seed sought) {
     for (uint32_t i = 0; i < node->snapshot.count; i++) {
         const struct selkie_inet *seed = &node->snapshot.members[i];
         struct remembered former = {.data_size = 0};
-        const bool is_described = remembered_find_former(node, seed, &former);
-        const enum selkie_member_kind kind = machines_read_kind(former.data, is_described ? former.data_size : 0);
-        if (kind != SELKIE_KIND_CLIENT && !machines_is_local_kind(node, seed, kind) &&
-            !remembered_seed_has_left(node, seed)) {
+        const size_t size = remembered_find_former(node, seed, &former) ? former.data_size : 0;
+        const enum selkie_member_kind kind = machines_read_kind(former.data, size);
+        const bool is_sought = sought == POSSIBLE_STORE
+                                   ? size == 0 || tags_read_section(former.data, size, SECTION_KV).left > 0
+                                   : kind != SELKIE_KIND_CLIENT && !remembered_seed_has_left(node, seed);
+        if (is_sought && !machines_is_local_kind(node, seed, kind)) {
             return true;
         }
     }
@@ -327,18 +332,7 @@ static bool has_snapshot_seed_elsewhere(const selkie_node *node) {
 }
 
 bool census_remembers_store_elsewhere(const selkie_node *node) {
-    for (uint32_t i = 0; i < node->snapshot.count; i++) {
-        const struct selkie_inet *seed = &node->snapshot.members[i];
-        struct remembered former = {.data_size = 0};
-        const size_t size = remembered_find_former(node, seed, &former) ? former.data_size : 0;
-        const enum selkie_member_kind kind = machines_read_kind(former.data, size);
-        const bool may_have_store = size == 0 || tags_read_section(former.data, size, SECTION_KV).left > 0;
-        const bool may_be_agent = kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN;
-        if (may_have_store && !machines_is_local_kind(node, seed, may_be_agent ? SELKIE_KIND_AGENT : kind)) {
-            return true;
-        }
-    }
-    return false;
+    return has_snapshot_seed_elsewhere(node, POSSIBLE_STORE);
 }
 
 static enum selkie_contact decide_contact(const selkie_node *node, const struct selkie_census *count,
@@ -346,14 +340,14 @@ static enum selkie_contact decide_contact(const selkie_node *node, const struct 
     if (machines_reach_another(node)) {
         return SELKIE_IN_CONTACT;
     }
-    if (count->missing >= 2) {
+    if (census_suggests_partition(count)) {
         return SELKIE_CUT_OFF;
     }
     if (count->has_met_machine) {
         return SELKIE_ALONE;
     }
     const bool has_lead = count->expects_machine || count->missing > 0 || seeds->has_lan;
-    return has_lead || has_snapshot_seed_elsewhere(node) ? SELKIE_SEARCHING : SELKIE_ALONE;
+    return has_lead || has_snapshot_seed_elsewhere(node, POSSIBLE_SERVER) ? SELKIE_SEARCHING : SELKIE_ALONE;
 }
 
 static struct selkie_census take_census(const selkie_node *node, const struct selkie_census_filter *filter) {

@@ -131,6 +131,7 @@ struct seed_count seed_count_take(const selkie_node *node, seed_predicate *is_wa
         total.has_local |= addresses.has_local;
         total.has_own |= !addresses.has_remote && !addresses.has_local;
         if (has_self) {
+            total.has_self = true;
             continue;
         }
         total.all++;

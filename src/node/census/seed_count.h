@@ -20,12 +20,13 @@ struct seed_count {
     bool has_remote;        /* a seed may lead to another machine */
     bool has_local;         /* a seed leads to another address of this machine */
     bool has_own;           /* an entry leads only to this node */
+    bool has_self;          /* an address of an entry leads to this node */
     bool has_lan;
 };
 
 typedef bool seed_predicate(const selkie_node *node, const struct selkie_inet *member);
 
-/* `is_waiting` says whether an active member waits for seeds itself. NULL: none does. */
+/* `is_waiting` selects the active members that count as `waiting`. NULL: none does. */
 struct seed_count seed_count_take(const selkie_node *node, seed_predicate *is_waiting);
 
 #endif

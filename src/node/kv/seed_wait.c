@@ -13,9 +13,7 @@ enum { KV_SEARCHERS_PER_SECOND = 5 };
 
 /* ---- The state ---- */
 
-/* An agent does not announce that it waits only because its seeds do, but its programs must not begin a store for it.
- * No agent has a local agent, so this wait has no cycle. */
-static bool is_seed_waiting(const selkie_node *node, const struct selkie_inet *address) {
+static bool seed_lacks_seeds(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     if (!node_find_active(node, address, &member)) {
         return false;
@@ -25,18 +23,38 @@ static bool is_seed_waiting(const selkie_node *node, const struct selkie_inet *a
         const struct kv_seed_wait *wait = &node->kv->seed_wait;
         return !wait->has_reached_seed || node->now < wait->seed_reached_at + KV_SEED_DATA_US;
     }
-    if (peer.lacks_seeds) {
-        return true;
-    }
-    if (!peer.is_catching_up || node->kv->topology.seedless_count == 0) {
+    return peer.lacks_seeds;
+}
+
+/* A member does not announce that it waits only because its seeds do. But then it is catching up, and some member lacks
+ * its seeds. */
+static bool may_wait(const selkie_node *node, const struct selkie_member *member) {
+    return node->kv->topology.seedless_count > 0 && kv_peer_of_member(node, member).is_catching_up;
+}
+
+static bool seed_may_wait(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    return seed_lacks_seeds(node, address) || (node_find_active(node, address, &member) && may_wait(node, &member));
+}
+
+/* A program must not begin a store for its agent. No agent has a local agent, so this wait has no cycle. */
+static bool local_agent_may_wait(const selkie_node *node) {
+    if (node->kv->topology.seedless_count == 0) {
         return false;
     }
-    return machines_is_local(node, address) && machines_kind_of(node, &member) == SELKIE_KIND_AGENT;
+    struct selkie_member member;
+    for (struct selkie_cursor cursor = {0}; kv_next_active(node, &cursor, &member);) {
+        if (may_wait(node, &member) && machines_kind_of(node, &member) == SELKIE_KIND_AGENT &&
+            machines_is_local(node, member.identity)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A seed on our own machine proves nothing about the other machines. */
-static struct seed_count count_seeds(const selkie_node *node) {
-    struct seed_count count = seed_count_take(node, is_seed_waiting);
+static struct seed_count count_seeds(const selkie_node *node, seed_predicate *is_waiting) {
+    struct seed_count count = seed_count_take(node, is_waiting);
     if (count.has_remote && count.local < count.all) {
         count.all -= count.local;
         count.answered -= count.local;
@@ -55,7 +73,7 @@ static bool misses_former_machines(const selkie_node *node) {
 }
 
 static bool reaches_seed(const selkie_node *node) {
-    const struct seed_count count = count_seeds(node);
+    const struct seed_count count = count_seeds(node, NULL);
     return count.answered > 0 || (node->machines.has_met_machine && (count.has_lan || needs_former_machines(node)));
 }
 
@@ -63,27 +81,41 @@ bool kv_are_seeds_silent(const selkie_node *node) {
     if (node->kv->seed_wait.has_reached_seed || reaches_seed(node)) {
         return false;
     }
-    return count_seeds(node).all > 0 || needs_former_machines(node);
+    return count_seeds(node, NULL).all > 0 || needs_former_machines(node);
 }
 
-static bool depends_on_seeds(const selkie_node *node) {
-    return !kv_is_synced(node) && !node->kv->seed_wait.is_initialized && kv_lacks_whole_store(node);
+static bool may_begin_store(const selkie_node *node) {
+    return !kv_is_synced(node) && !node->kv->seed_wait.is_initialized &&
+           (kv_lacks_whole_store(node) || kv_is_empty(node));
+}
+
+/* A seed without the store could not give it to us, and so decides no tie. */
+static bool are_seeds_too_few(const selkie_node *node, seed_predicate *is_waiting) {
+    const struct seed_count count = count_seeds(node, is_waiting);
+    const bool has_seed_without_store = count_seeds(node, selkie_node_kv_is_off_at).waiting > 0;
+    return 2 * (count.answered - count.waiting) < count.all + (has_seed_without_store ? 1 : 0);
+}
+
+/* A file that has matched while it was empty may be from a start without seeds. But it may also be from a cluster that
+ * does not use its store, so one seed is enough, or a machine if we remember any. */
+static bool misses_seeds(const selkie_node *node, seed_predicate *is_waiting) {
+    if (node->kv->file.has_matched) {
+        return kv_are_seeds_silent(node) && !(node->machines.has_met_machine && census_remembers_store_elsewhere(node));
+    }
+    return are_seeds_too_few(node, is_waiting) || misses_former_machines(node);
 }
 
 static bool lacks_seeds(const selkie_node *node) {
-    if (!depends_on_seeds(node)) {
-        return false;
-    }
-    const struct seed_count count = count_seeds(node);
-    return 2 * count.answered < count.all || misses_former_machines(node);
+    return may_begin_store(node) && misses_seeds(node, NULL);
 }
 
+/* Seeds list each other, so they must not wait for each other on a mere suspicion. */
 bool kv_waits_for_seeds(const selkie_node *node) {
-    if (!depends_on_seeds(node)) {
+    if (!may_begin_store(node)) {
         return false;
     }
-    const struct seed_count count = count_seeds(node);
-    return 2 * (count.answered - count.waiting) < count.all || misses_former_machines(node);
+    const bool is_seed = count_seeds(node, NULL).has_self;
+    return misses_seeds(node, is_seed ? seed_lacks_seeds : seed_may_wait) || local_agent_may_wait(node);
 }
 
 void kv_seed_wait_end(selkie_node *node) {
@@ -116,7 +148,8 @@ static void follow_wait(selkie_node *node) {
         kv->seed_wait.is_logged = true;
         kv_log(node, SELKIE_LOG_WARNING,
                "the key-value store waits for its seeds, because too few of them have "
-               "answered. Only if the cluster is new, run `selkie kv init`, or call kv_init in a program");
+               "answered. Only if the cluster is new or its store is lost, run `selkie kv init`, or call kv_init in a "
+               "program");
     }
 }
 
@@ -128,7 +161,7 @@ static void search_for_seeds(selkie_node *node) {
         return;
     }
     wait->search_at = node->now + KV_SEARCH_US;
-    const struct seed_count count = count_seeds(node);
+    const struct seed_count count = count_seeds(node, NULL);
     if (count.all == 0 || count.answered > 0) {
         return; /* a change of any member runs the timer again */
     }

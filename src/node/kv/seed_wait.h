@@ -2,7 +2,7 @@
  * expect, and the census counts them.
  *
  * A member *lacks* its seeds if fewer than half of them answer. It *waits* for its seeds also if too many of those that
- * answer lack their own. Both apply only until it has had the store. The seeds are *silent* if none has
+ * answer lack their own. Both apply only until it has had a store with entries. The seeds are *silent* if none has
  * ever answered. */
 #ifndef SELKIE_NODE_KV_SEED_WAIT_H
 #define SELKIE_NODE_KV_SEED_WAIT_H

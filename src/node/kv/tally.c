@@ -1,5 +1,6 @@
 #include "node/kv/tally.h"
 
+#include "node/census/partition.h"
 #include "node/kv/store.h"
 
 struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct selkie_member *member) {
@@ -48,10 +49,16 @@ static void count_file(const selkie_node *node, struct kv_tally *tally, struct s
     machines[index] = confirmation->member;
 }
 
-/* One missing machine is no sign of a network partition, so the survivor of a pair goes on (P39.25). */
+/* P39.25. Until we know another machine, only seeds can be missing, and the operator may have said that they do not run
+ * yet. */
 static bool expects_other_stores(const selkie_node *node) {
+    if (node->kv->seed_wait.is_initialized && !node->machines.has_met_machine &&
+        !census_remembers_store_elsewhere(node)) {
+        return false;
+    }
     const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_STORE};
-    return kv_waits_for_seeds(node) || selkie_node_census(node, &filter).missing >= 2;
+    const struct selkie_census count = selkie_node_census(node, &filter);
+    return kv_waits_for_seeds(node) || census_suggests_partition(&count);
 }
 
 void kv_tally_renew(selkie_node *node) {

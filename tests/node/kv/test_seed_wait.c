@@ -128,6 +128,96 @@ STORES_TEST(seeds_that_are_rebuilt_together_get_the_store_of_the_others) {
     }
 }
 
+/* Rules: P39.28 */
+STORES_TEST(a_worker_of_our_own_machine_in_the_snapshot_is_no_machine_to_wait_for) {
+    stores_init(2, LIMIT);
+    stores.hosts[0].has_no_file = true;
+    start_agent(0, "");
+    stores.network.options.forget_after_us = SELKIE_S(60);
+    start_beside(1, 0, "10.0.0.1:7946");
+    stores.network.options.forget_after_us = 0;
+    stores_run(LONG_US);
+    stores_crash(0);
+    stores_crash(1);
+    stores_run(SELKIE_S(1));
+    start_agent(0, "");
+    STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(16));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(a_program_waits_with_the_agent_of_its_machine_although_that_is_not_its_seed) {
+    stores_init(3, LIMIT);
+    start_beside(2, 1, "");
+    start_agent(1, "10.0.0.1,10.0.0.2:7000");
+    stores_run(LONG_US);
+    assert_true(waits(1) && waits(2));
+    start_agent(0, "10.0.0.1");
+    stores_until_equal(SELKIE_S(25));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(a_chain_of_new_members_waits_for_the_seed_of_the_first) {
+    stores_init(5, LIMIT);
+    start(4, "10.0.0.4");
+    start(3, "10.0.0.3");
+    start(2, "10.0.0.2");
+    start(1, "10.0.0.1");
+    stores_run(LONG_US);
+    assert_true(waits(1) && waits(2) && waits(3) && waits(4));
+    start(0, "10.0.0.1");
+    stores_until_equal(SELKIE_S(25));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(a_member_with_wrong_seeds_does_not_hold_the_seeds_of_a_new_cluster) {
+    stores_init(5, LIMIT);
+    start(2, "10.0.0.1,10.0.0.4,10.0.0.5");
+    start(0, "10.0.0.1,10.0.0.2");
+    start(1, "10.0.0.1,10.0.0.2");
+    stores_until_equal(SELKIE_S(20));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(seeds_without_the_store_suffice_only_as_a_majority) {
+    const char *const lists[] = {"10.0.0.1,10.0.0.2", "10.0.0.1,10.0.0.2,10.0.0.3", "10.0.0.2"};
+    for (unsigned i = 0; i < 3; i++) {
+        stores_init(4, LIMIT);
+        stores.network.options.kv_size = 0;
+        start(1, "10.0.0.2");
+        start(2, "10.0.0.2");
+        stores.network.options.kv_size = LIMIT;
+        start(3, lists[i]);
+        stores_run(LONG_US);
+        assert_int_equal(stores_status(3).is_synced, i > 0);
+    }
+}
+
+/* Rules: P39.28 */
+STORES_TEST(an_empty_file_from_a_start_without_seeds_is_no_better_than_none) {
+    stores_init(3, LIMIT);
+    start(1, "");
+    stores_run(LONG_US);
+    stores.seeds = "10.0.0.1";
+    stores_restart(1, 0);
+    assert_true(waits(1));
+    start(2, "10.0.0.1,10.0.0.2");
+    stores_run(LONG_US);
+    assert_true(waits(1) && waits(2));
+}
+
+/* Rules: P39.28 */
+STORES_TEST(members_with_empty_files_that_remember_each_other_need_no_seed) {
+    stores_form(3, LIMIT);
+    stores_run(LONG_US);
+    for (unsigned i = 0; i < 3; i++) {
+        stores_crash(i);
+    }
+    stores_run(SELKIE_S(1));
+    stores_start(1, 0);
+    stores_start(2, 0);
+    stores_until_equal(SELKIE_S(20));
+}
+
 /* ---- Confirmed writes ---- */
 
 static int wait_for_live_members(unsigned member) {
@@ -159,6 +249,22 @@ STORES_TEST(a_member_that_waits_for_its_only_seed_confirms_no_write_with_its_own
     stores_run(LONG_US);
     assert_int_equal(stores_wait(1, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
     assert_int_equal(wait_for_live_members(1), 0);
+}
+
+/* Rules: P39.25 */
+STORES_TEST(after_init_silent_seeds_stop_no_confirmation_but_failed_machines_do) {
+    stores_init(3, LIMIT);
+    start(0, "10.0.0.1,10.0.0.2,10.0.0.3");
+    assert_int_equal(selkie_node_kv_init(stores_node(0)), 0);
+    stores_run(LONG_US);
+    stores_set(0, "a", "1");
+    assert_int_equal(stores_wait(0, 0), 0);
+    stores_start(1, 0);
+    stores_start(2, 0);
+    stores_run(LONG_US);
+    stores_partition(1, LONG_US);
+    stores_set(0, "a", "2");
+    assert_int_equal(stores_wait(0, 0), SELKIE_NODE_E_KV_UNCONFIRMED);
 }
 
 /* Rules: P39.25 */

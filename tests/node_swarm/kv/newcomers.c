@@ -10,7 +10,7 @@
 #define WAIT_US SELKIE_S(6)
 
 enum { SETTING_KEY, CONFIRMED_KEY, KEY_COUNT_OF_PLAN };
-enum { NEWCOMERS_MAX = 3, FIXED_SEEDS = 2 };
+enum { NEWCOMERS_MAX = 3, CHAIN_MAX = 5, FIXED_SEEDS = 2 };
 
 void newcomers_adapt_plan(struct plan *plan) {
     struct draw draw = draw_stream(plan->seed, STREAM_NEWCOMERS);
@@ -122,17 +122,24 @@ static bool confirm_and_lose_writer(struct world *world, struct machine *machine
 
 static bool start_newcomers_behind_cut(struct world *world, struct plan *plan) {
     struct draw *draw = &world->fault_draw;
-    const unsigned first = plan->machine_count, count = (unsigned)draw_between(draw, 1, NEWCOMERS_MAX);
+    const unsigned first = plan->machine_count;
+    const bool is_long_chain =
+        plan->seed_count == FIXED_SEEDS && first + CHAIN_MAX <= MACHINES_MAX && draw_chance(draw, 40);
+    const unsigned count = is_long_chain ? CHAIN_MAX : (unsigned)draw_between(draw, 1, NEWCOMERS_MAX);
     const uint64_t newcomers = bit(first + count) - bit(first);
     cut_off(world, newcomers);
     for (unsigned i = 0; i < count; i++) {
         const uint64_t start_us = world->now_us + draw_between(draw, 1, SELKIE_S(3));
         struct machine *machine = world_add_machine(world, plan, &plan->machines[0], start_us);
-        if (i > 0 && draw_chance(draw, 50)) { /* its seed answers, but waits itself */
-            machine->only_seed = network_inet(world, world->machines[first].address);
+        if (i > 0 && (is_long_chain || draw_chance(draw, 50))) { /* its seed answers, but waits itself */
+            machine->only_seed = network_inet(world, world->machines[first + i - 1].address);
         }
     }
     run_start_scripts(world, newcomers);
+    if (draw_chance(draw, 50)) { /* the loss of the only newcomer would also erase its default */
+        network_end_cuts(world);
+        return run_recovery(world);
+    }
     return confirm_and_lose_writer(world, &world->machines[first + count - 1]);
 }
 
