@@ -1,5 +1,7 @@
 #include "cli/standard_streams.h"
 
+#include "cli/command.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -37,7 +39,7 @@ int standard_streams_finish(int code) {
     (void)fflush(stdout);
     if (standard_output_has_failed()) {
         fprintf(stderr, "selkie: standard output: %s\n", strerror(output_errno));
-        return EXIT_FAILURE;
+        return code == EXIT_CANNOT_TELL ? code : EXIT_FAILURE;
     }
     return code;
 }

@@ -58,6 +58,7 @@ class LoneAgent(Case):
         resource.prlimit(agent.process.pid, resource.RLIMIT_FSIZE, (8000, 8000))
         self.assertEqual(request(agent, "/v1/kv/merge", path=str(self.folder / "other"))[0], 500)
         self.assertEqual(request(agent, "/v1/kv/set", key="a", value="")[0], 500)
+        self.assertEqual([run(agent, "delete", "--prefix", "a")[0] for _ in range(2)], [1, 1])
         put(agent, "a", ephemeral=True)
 
 
@@ -77,6 +78,24 @@ class Import(Case):
         self.assertEqual((run(one, *recipe, backup)[0], values(one)), (1, {"kept": "tuesday"}))
         self.assertEqual(run(one, *recipe, "--force", backup)[0], 0)
         self.assertEqual(values(one), {"kept": "tuesday", "lost": "monday"})
+
+    def assert_restore_needs_force(self, agent):
+        backup = b'[{"key": "lost", "value": "monday"}]'
+        self.assertEqual((run(agent, "import", "--missing", "-", data=backup)[0], values(agent)), (1, {}))
+        self.assertEqual(run(agent, "import", "--missing", "--force", "-", data=backup)[0], 0)
+
+    def test_a_restore_of_lost_entries_and_a_second_disk_need_a_machine_that_was_stopped(self):
+        one, two = self.start_pair()
+        two.signal(signal.SIGTERM)
+        one.until_prints(r"two .*left", "members")
+        self.assert_restore_needs_force(one)
+        self.assertIn("selkie members", run(one, "set", "--wait", "--disks", "2", "a", "1")[2])
+
+    def test_a_restore_of_lost_entries_needs_a_seed_that_the_agent_never_knew(self):
+        one = self.agents.start()
+        two = self.agents.start("--join", f"{one.address},{_loopback.free_address()}")
+        _kv.until_synced(one, two)
+        self.assert_restore_needs_force(two)
 
     def test_a_long_import_shows_its_progress_on_a_terminal(self):
         seed = _loopback.free_address()

@@ -207,7 +207,7 @@ class Warnings(Case):
             for arguments, requests, code, effect in (
                 (("export",), 1, 1, "may lack entries"),
                 (("export", "--stale"), 2, 0, "may lack entries"),
-                (("delete", "--prefix", "a"), 2, 0, "not deleted"),
+                (("delete", "--prefix", "a"), 3, 0, "not deleted"),
             ):
                 command = self.enterContext(_kv.start(agent, *arguments))
                 status = json.dumps({"kv": {**_kv.status(one), **state}})
@@ -291,6 +291,10 @@ class Limits(Case):
             command = _kv.command(one, "export", "full/")
             done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
         self.assertEqual((done.returncode, done.stderr), (1, "selkie: standard output: No space left on device\n"))
+        with open("/dev/full", "wb") as full:  # after status 1, a script would write its default
+            command = _kv.command(one, "get", "full/0")
+            done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
+        self.assertEqual((done.returncode, done.stderr), (5, "selkie: standard output: No space left on device\n"))
         self.assertEqual(run(one, "delete", "--prefix", "full/")[0], 0)
 
     def test_the_api_refuses_with_the_limit(self):
