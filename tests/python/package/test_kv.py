@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 from unittest import mock
 
@@ -69,6 +70,27 @@ class Store(Case):
         for key in cluster.kv:
             cluster.kv[f"new/{key}"] = cluster.kv[key]
         self.assertEqual(list(cluster.kv), ["a", "b", "new/a", "new/b"])
+
+    async def test_a_write_of_another_thread_does_not_restart_a_loop(self):
+        kv = (await self.start()).kv
+        kv.update(a="1", b="2", c="3")
+        keys, copy = iter(kv), kv.copy()
+        writer = threading.Thread(target=kv.set, args=("a", "4"))
+        is_copying, may_end = threading.Event(), threading.Event()
+
+        def copy_slowly():
+            if threading.current_thread() is writer:
+                is_copying.set()
+                may_end.wait(0.2)
+            return copy
+
+        with mock.patch.object(type(kv), "copy", side_effect=copy_slowly):
+            writer.start()
+            is_copying.wait()
+            first = [next(keys), next(keys)]
+            may_end.set()
+            writer.join()
+        self.assertEqual(first + list(keys), ["a", "b", "c"])
 
     async def test_it_is_a_mapping_of_the_shared_entries(self):
         cluster = await self.start()
