@@ -89,10 +89,15 @@ static bool may_begin_store(const selkie_node *node) {
            (kv_lacks_whole_store(node) || kv_is_empty(node));
 }
 
+static bool seed_has_no_store(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    return node_find_active(node, address, &member) && kv_peer_of_member(node, &member).kind == KV_PEER_WITHOUT_STORE;
+}
+
 /* A seed without the store could not give it to us, and so decides no tie. */
 static bool are_seeds_too_few(const selkie_node *node, seed_predicate *is_waiting) {
     const struct seed_count count = count_seeds(node, is_waiting);
-    const bool has_seed_without_store = count_seeds(node, selkie_node_kv_is_off_at).waiting > 0;
+    const bool has_seed_without_store = count_seeds(node, seed_has_no_store).waiting > 0;
     return 2 * (count.answered - count.waiting) < count.all + (has_seed_without_store ? 1 : 0);
 }
 
