@@ -215,6 +215,9 @@ class Warnings(Case):
                     with listener.accept()[0] as client:
                         client.recv(1000)
                         client.sendall(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                        client.shutdown(socket.SHUT_WR)
+                        while client.recv(1000):  # the body of a request can come after its head
+                            pass
                 self.assertRegex(command.communicate(timeout=DEADLINE)[1].decode(), f"{reason}.*{effect}")
                 self.assertEqual(command.returncode, code)
 
