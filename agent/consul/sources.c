@@ -11,7 +11,9 @@ static bool is_store_alone(const struct consul *consul) {
     if (catalog_has_been_joined_for(consul->catalog, MEETING_MS) || selkie_node_kv_has_met_machine(node)) {
         return false;
     }
-    return selkie_node_census(node, NULL).expects_machine;
+    /* A machine of the snapshot is no longer expected once it answers, but its entries arrive only after that. */
+    const struct selkie_census census = selkie_node_census(node, NULL);
+    return census.expects_machine || (census.has_met_machine && consul->context->remembers_members);
 }
 
 bool consul_store_awaits_cluster(const struct consul *consul) {

@@ -39,6 +39,11 @@ with selkie.BlockingCluster(seed, **options):
 """
 
 
+def address_of_other_machine():
+    """A member at an agent's own IP address counts as its program until the member's data has arrived."""
+    return _loopback.member_address().replace("127.0.0.1", "127.0.0.2")
+
+
 def statuses(agent):
     return {member["name"]: member["status"] for member in agent.json("members")["members"] if not member["self"]}
 
@@ -97,7 +102,7 @@ class Agents(unittest.TestCase):
         until(lambda: _consul_api.ask(agent, "kv/password").status == 200, agent)
 
     def test_the_store_of_a_local_worker_does_not_stand_for_that_of_the_cluster(self):
-        seed = self.start_agent()
+        seed = self.start_agent(bind=address_of_other_machine())
         self.store_password(seed)
         worker = self.start_program(forget_after=10, kv=True, kv_standalone=True)
         seeds = f"{seed.address},{worker.members[0].address}"
@@ -108,7 +113,7 @@ class Agents(unittest.TestCase):
         address = _loopback.member_address()
         flags = (*CONSUL_API, "--name", "seed", "--join", address, "--snapshot", self.agents.folder / "snapshot")
         seed = self.start_agent(*flags, bind=address)
-        other = self.start_agent("--name", "other", join=seed)
+        other = self.start_agent("--name", "other", join=seed, bind=address_of_other_machine())
         self.assertEqual(seed.run("wait", "--members", "2")[0], 0)
         self.store_password(other)
         seed.signal(signal.SIGTERM)
@@ -116,6 +121,7 @@ class Agents(unittest.TestCase):
         other.signal(signal.SIGSTOP)
         seed = self.start_agent(*flags, bind=address)
         self.start_program(address, forget_after=10, kv=True)
+        self.assertEqual(seed.run("kv", "init")[0], 0)  # otherwise the store itself would wait
         self.assert_read_waits_for(other, seed)
 
     def test_a_single_machine_serves_its_store_although_its_worker_has_left_early(self):
