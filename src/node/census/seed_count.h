@@ -15,7 +15,7 @@ struct seed_count {
     uint32_t all, answered; /* as in struct selkie_census */
     uint32_t silent;        /* of the others, those that are on another machine, and whose member has not left */
     uint32_t local;         /* of the answered seeds, those at which only members of this machine are live */
-    uint32_t waiting;       /* of the answered seeds, those whose members all wait for seeds themselves (P39.28) */
+    uint32_t waiting;       /* of the answered seeds, those whose members all wait for seeds themselves (P39.29) */
     uint32_t local_waiting; /* those that are both */
     bool has_remote;        /* a seed may lead to another machine */
     bool has_local;         /* a seed leads to another address of this machine */

@@ -1,4 +1,4 @@
-/* Asks for seeds that are gone, on behalf of the store (P39.28), which decides when. These requests come on top of the
+/* Asks for seeds that are gone, on behalf of the store (P39.29), which decides when. These requests come on top of the
  * retries of the join, and so cause no lookups and no log lines. */
 #ifndef SELKIE_NODE_JOIN_LOST_SEEDS_H
 #define SELKIE_NODE_JOIN_LOST_SEEDS_H

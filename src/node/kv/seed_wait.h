@@ -1,4 +1,4 @@
-/* Keeps a member that cannot reach its cluster from beginning a new store (P39.28). The list of seeds says whom to
+/* Keeps a member that cannot reach its cluster from beginning a new store (P39.29). The list of seeds says whom to
  * expect, and the census counts them.
  *
  * A member *lacks* its seeds if fewer than half of them answer. It *waits* for its seeds also if too many of those that

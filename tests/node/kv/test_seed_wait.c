@@ -28,7 +28,7 @@ static bool waits(unsigned member) {
     return status.waits_for_seeds && !status.is_synced;
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(neither_company_nor_an_own_write_begins_a_store) {
     stores_init(4, LIMIT);
     start(2, "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4");
@@ -42,7 +42,7 @@ STORES_TEST(neither_company_nor_an_own_write_begins_a_store) {
     assert_false(stores_status(2).waits_for_seeds);
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(half_of_the_other_seeds_begin_a_store_without_delay) {
     stores_init(3, LIMIT);
     start(0, "10.0.0.1,10.0.0.2,10.0.0.3");
@@ -51,7 +51,7 @@ STORES_TEST(half_of_the_other_seeds_begin_a_store_without_delay) {
     assert_in_range(stores_until_equal(SELKIE_S(5)), SELKIE_MS(1500), SELKIE_MS(2200));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_seed_that_waits_itself_proves_nothing_and_neither_do_programs) {
     stores_init(4, LIMIT);
     start_agent(1, "10.0.0.1");
@@ -63,7 +63,7 @@ STORES_TEST(a_seed_that_waits_itself_proves_nothing_and_neither_do_programs) {
     stores_until_equal(SELKIE_S(25));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_seed_on_our_own_machine_does_not_stand_for_the_other_machines) {
     stores_init(3, LIMIT);
     stores.network.options.kv_size = 0; /* so it never waits itself */
@@ -75,7 +75,7 @@ STORES_TEST(a_seed_on_our_own_machine_does_not_stand_for_the_other_machines) {
     assert_true(waits(1) && stores_status(1).are_seeds_silent);
 }
 
-/* Rules: P39.19, P39.28 */
+/* Rules: P39.19, P39.29 */
 STORES_TEST(init_ends_the_wait_for_all_members_and_lasts_over_a_restart) {
     stores_init(3, LIMIT);
     start(1, "10.0.0.1");
@@ -105,7 +105,7 @@ STORES_TEST(init_at_the_start_still_takes_the_store_of_a_running_cluster) {
     assert_string_equal(stores_get(1, "a"), "1");
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(seeds_that_are_rebuilt_together_get_the_store_of_the_others) {
     for (unsigned pause_s = 60; pause_s < 68; pause_s++) { /* the join asks only every 7 to 9 s by then */
         stores_init(3, LIMIT);
@@ -128,7 +128,7 @@ STORES_TEST(seeds_that_are_rebuilt_together_get_the_store_of_the_others) {
     }
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_worker_of_our_own_machine_in_the_snapshot_is_no_machine_to_wait_for) {
     stores_init(2, LIMIT);
     stores.hosts[0].has_no_file = true;
@@ -144,7 +144,7 @@ STORES_TEST(a_worker_of_our_own_machine_in_the_snapshot_is_no_machine_to_wait_fo
     STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(16));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_program_waits_with_the_agent_of_its_machine_although_that_is_not_its_seed) {
     stores_init(3, LIMIT);
     start_beside(2, 1, "");
@@ -155,7 +155,7 @@ STORES_TEST(a_program_waits_with_the_agent_of_its_machine_although_that_is_not_i
     stores_until_equal(SELKIE_S(25));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_chain_of_new_members_waits_for_the_seed_of_the_first) {
     stores_init(5, LIMIT);
     start(4, "10.0.0.4");
@@ -168,7 +168,7 @@ STORES_TEST(a_chain_of_new_members_waits_for_the_seed_of_the_first) {
     stores_until_equal(SELKIE_S(25));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(a_member_with_wrong_seeds_does_not_hold_the_seeds_of_a_new_cluster) {
     stores_init(5, LIMIT);
     start(2, "10.0.0.1,10.0.0.4,10.0.0.5");
@@ -177,7 +177,7 @@ STORES_TEST(a_member_with_wrong_seeds_does_not_hold_the_seeds_of_a_new_cluster) 
     stores_until_equal(SELKIE_S(20));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(seeds_without_the_store_suffice_only_as_a_majority) {
     const char *const lists[] = {"10.0.0.1,10.0.0.2", "10.0.0.1,10.0.0.2,10.0.0.3", "10.0.0.2"};
     for (unsigned i = 0; i < 3; i++) {
@@ -192,7 +192,7 @@ STORES_TEST(seeds_without_the_store_suffice_only_as_a_majority) {
     }
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(an_empty_file_from_a_start_without_seeds_is_no_better_than_none) {
     stores_init(3, LIMIT);
     start(1, "");
@@ -205,7 +205,7 @@ STORES_TEST(an_empty_file_from_a_start_without_seeds_is_no_better_than_none) {
     assert_true(waits(1) && waits(2));
 }
 
-/* Rules: P39.28 */
+/* Rules: P39.29 */
 STORES_TEST(members_with_empty_files_that_remember_each_other_need_no_seed) {
     stores_form(3, LIMIT);
     stores_run(LONG_US);
