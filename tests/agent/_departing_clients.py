@@ -287,16 +287,21 @@ class Case(unittest.TestCase):
         return server
 
     def start_joining(self):
-        """Its seed starts with `end_joining`. It has had an empty store before, or it would refuse shared writes."""
+        """Its seed starts with `end_joining`. Until then, it waits for that seed, and refuses shared writes."""
         seed = _loopback.member_address()
-        file = self.agents.folder / f"agent{len(self.agents.all) + 1}.kv"  # that of the next server
-        earlier = self.agents.start("--kv-file", file)
-        _kv.until_synced(earlier)
-        earlier.run("leave")
-        earlier.exit_code()
         server = self.start("--join", seed)
         server.seed = seed
         return server
+
+    def start_rejoining(self):
+        """The same, but its file has an entry. So it accepts writes, and is synced after 15 s at the latest."""
+        file = self.agents.folder / f"agent{len(self.agents.all) + 1}.kv"  # that of the next server
+        earlier = self.agents.start("--kv-file", file)
+        _kv.until_synced(earlier)
+        _kv.put(earlier, "first")
+        earlier.run("leave")
+        earlier.exit_code()
+        return self.start_joining()
 
     def end_joining(self, server):
         _kv.put(self.agents.start(bind=server.seed), "first")

@@ -68,7 +68,7 @@ class Slots(_departing_clients.Case):
 
 class Writes(_departing_clients.Case):
     def test_writes_take_effect_in_the_order_of_their_arrival(self):
-        server = self.start_joining()
+        server = self.start_rejoining()
         keys = ("kept", "imported", "set", "deleted", "stale", "put", "removed", "ephemeral")
         server.abandon("control", importing(**dict.fromkeys(keys, "cancelled"), again="cancelled"), 1)
         _kv.put(server.agent, "set", "later")
