@@ -45,6 +45,7 @@ class Rollback(_machines.Case):
         for one in self.machines:
             one.version = NEW
             one.start()
+        observer.run("selkie kv init")  # two of the four seeds never start
         self.until_synced()
         machine.run("selkie register api:7000", "selkie drain mail", "selkie drain --all --reason 'new disk'")
 
