@@ -314,7 +314,8 @@ class Shortage(Case):
         self.files[FAULTY].unlink()
         self.isolate()
         self.start(FAULTY)
-        self.write(FAULTY, {"alone": "1"}, wait=False)  # so that it becomes synced, with nearly nothing
+        self.assertEqual(self.agents[FAULTY].run("kv", "init")[0], 0)  # so that it becomes synced, with nearly nothing
+        self.write(FAULTY, {"alone": "1"}, wait=False)
         self.restart_healthy()
         _kv.until_synced(self.agents[FAULTY])
         self.reconnect()

@@ -122,7 +122,9 @@ class Recipes(unittest.TestCase):
         old[0].run("""seq -f '{"key": "many/%g", "value": "x"}' 800 | selkie kv import --wait -""")
         new = [Machine(self, number, VOTER + WEB) for number in (4, 5, 6)]
         self.network.divide(old, new)
-        self.boot(*new)
+        for machine in new:
+            machine.boot()
+        new[0].run("selkie wait --members 3")
         new[0].until("selkie info", "waits for its seeds")
         self.assert_refused(old[0], CONFIRM, "3 of 6 members")
 
