@@ -338,6 +338,22 @@ class Instances(Case):
     def test_the_registrations_alone_have_the_drain_of_a_tagged_instance(self):
         self.expect_drain_of_tagged_instance()
 
+    @reads("0.15", "agent.conf agent.snapshot.registrations")
+    def test_version_0_15(self):
+        """Its writer ran `selkie register` for web:82 with an ID and metadata, and for api:83, which it drained."""
+        self.start_with_settings("--snapshot agent.snapshot")
+        self.expect(
+            {
+                "shop:8080": {"meta": {"lang": "C#", "team": "Online Shop", "owner": "O'Brien"}},
+                "mail:25": {"meta": {"peers": "a:25,b:25"}},
+                "db:5432": {"tags": ["primary"]},
+                "web-new": registered(endpoint="web:82", meta={"zone": "a"}),
+                "api:83": registered(tags=["canary"], drained=True),
+            }
+        )
+        self.expect_agent(name="db-1", tags={"irc": "#ops"})
+        self.until(lambda: self.api("leader?election=vacuum")["leader"])
+
 
 if __name__ == "__main__":
     _network.main()

@@ -245,6 +245,26 @@ class Snapshots(Case):
         self.open_snapshot("pair.snapshot", "127.0.0.1:7947", "", ["127.0.0.1:7948"], members, election="db")
         self.assertEqual(pick(self.api("leader?election=db"), "leader peak_voters votes_needed"), (None, 2, 2))
 
+    @reads("0.15", "program.snapshot")
+    def test_version_0_15_knows_that_a_member_that_left_was_a_program(self):
+        """Its writer knew only that program, at its own IP address. So it knows no machine, and misses its seeds."""
+        stored = sections("program.snapshot")
+        self.set_date(soon_after("program.snapshot"))
+        self.start("--bind 127.0.15.1:17946 --snapshot program.snapshot --join 127.0.15.2,127.0.15.3")
+        self.until(lambda: self.api("owners?key=backup&job=true")["cut_off"])
+        self.stop()
+        self.assertEqual(sections("program.snapshot")[5], stored[5])
+
+    @reads("0.15", "cut.snapshot cut.snapshot.catalog")
+    def test_version_0_15_remembers_the_machine_of_a_silent_client(self):
+        """web-2, web-3 and a disposable program on a fourth machine had failed together."""
+        self.set_date(soon_after("cut.snapshot"))
+        self.start("--bind 127.0.16.1:17946 --name web-1 --snapshot cut.snapshot")
+        self.start("--bind 127.0.16.5:17946 --name api-5 --service api:81 --join 127.0.16.1:17946")
+        saved = pathlib.Path("cut.snapshot.catalog")
+        self.until(lambda: "127.0.16.5:17946" in saved.read_text())  # so the agent has rewritten the file
+        self.assertEqual(json.loads(saved.read_text())["silent_clients"], 1)
+
 
 if __name__ == "__main__":
     _network.main()

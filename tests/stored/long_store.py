@@ -160,6 +160,15 @@ class Store(Case):
         self.clock.run(14 * 60)
         self.assertEqual(self.api("services?stale=true")["lost"], [])
 
+    @reads("0.15", "claim.kv")
+    def test_the_replaced_loss_of_version_0_15(self):
+        """The TTL of web:81 had expired, and web:82 had just replaced that instance."""
+        self.set_date(1799179095)  # the claim has four seconds left
+        self.start(f"{ALONE} --kv-file claim.kv")
+        (entry,) = self.api("kv?stale=true&prefix=selkie/lost/")["entries"]
+        self.assertEqual(entry["value"].strip(), '{"replaced_by":"selkie/lost/web/127.0.15.1:17946/web:82"}')
+        self.assertEqual(self.api("services?stale=true").get("lost", []), [])
+
 
 class Credentials(Case):
     """An authority of version 0.4 has issued three credentials, and revoked that of web-1."""
