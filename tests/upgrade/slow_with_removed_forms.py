@@ -1,6 +1,6 @@
 """Three agents of version 0.14.1 have the unnamed election, an instance in their tags and `consul-config-dir`. They
-take the changelog's steps, are upgraded one by one, and are then rolled back. No confirmed write, drain or registration
-is lost, no term falls, and no leaders overlap."""
+take the steps of upgrading.md, are upgraded one by one, and are then rolled back. No confirmed write, drain or
+registration is lost, no term falls, and no leaders overlap."""
 
 import itertools
 import json
