@@ -61,7 +61,7 @@ rm %{hold}
 systemctl daemon-reload
 echo "selkie: the new version refuses the settings, so the old agent keeps running. It may not start again." >&2
 echo "selkie: correct them, and then run 'selkie validate && systemctl restart selkie'." >&2
-echo "selkie: /usr/share/doc/selkie/CHANGELOG.md has the upgrade steps." >&2
+echo "selkie: /usr/share/doc/selkie/docs/upgrading.md has the upgrade steps." >&2
 exit 1
 
 %preun
