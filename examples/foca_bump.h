@@ -1,4 +1,6 @@
-/* The identity of foca's example agent before 0.17: an address, and a 16-bit number that is random at each start. */
+/* The identity of foca's example agent before 0.17: an address, and a 16-bit number that is random at each start.
+ * If a member restarts with a number that loses, notify_down_members tells it that it is down. It then renews its
+ * identity, which wins after one or two renewals. */
 #ifndef FOCA_BUMP_H
 #define FOCA_BUMP_H
 

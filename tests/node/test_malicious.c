@@ -1,5 +1,5 @@
-/* What a malicious member with the key can do, as docs/security.md describes it. Encryption makes no difference to such
- * a member, so these clusters have no key. */
+/* What a malicious member with the key can do, as docs/protocol/node.md describes it. Encryption makes no difference to
+ * such a member, so these clusters have no key. */
 #include "common/memory.h"
 #include "node/fixture.h"
 
