@@ -39,9 +39,11 @@ static void log_service(const struct agent *agent, const struct agent_event *eve
     const struct selkie_node_member *member = &event->member;
     const struct instance_id id = agent_event_instance_id(event);
     char address[SELKIE_INET_TEXT_SIZE], instance[INSTANCE_ID_SIZE];
-    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s", member->name,
-                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address),
-                    instance_id_format(&id, instance), agent_event_service_state(event));
+    (void)instance_id_format(&id, instance);
+    const bool has_other_id = event->cause_id != NULL && strcmp(event->cause_id, instance) != 0;
+    log_write_event(&agent->options.log, SELKIE_LOG_INFO, "%s%s%s service %s %s%s%s", member->name,
+                    member->name[0] != '\0' ? " " : "", selkie_inet_format(&member->address, address), instance,
+                    agent_event_service_state(event), has_other_id ? ", id=" : "", has_other_id ? event->cause_id : "");
 }
 
 static void log_and_deliver(void *context, const struct agent_event *change) {

@@ -83,6 +83,21 @@ class Roles(_consul_api.Case):
         self.become(second, "primary")
         until_finding(second, "SelkieServiceFails", "the tag replica (db).")
 
+    def test_the_log_names_the_role_that_has_failed_and_the_role_that_passes(self):
+        first, second = self.cluster((), ())
+
+        def until_logged(change):
+            for agent in first, second:
+                until(lambda: re.findall(r" service db:5432 (.*)", agent.text())[-1:] == [change], agent)
+
+        for role in ROLES:
+            self.register(first, role, "critical", Tags=[role])
+        for role in ROLES:
+            self.become(first, role)
+            until_logged(f"passing, id={role}")
+            self.become(first, None)
+            until_logged(f"failing, id={role}")
+
     def test_the_list_names_the_machine_that_has_the_output_of_a_check(self):
         first, second = self.cluster((), ())
         self.register(first, "external", "critical", Address="db.example.com")
