@@ -71,7 +71,7 @@ static const struct setting kv_flags[] = {
     {"wait", NULL, "set, delete, import, endorse: wait until the write is on all live members, and on two disks",
      KV_FLAG(wait, SETTING_SWITCH, 0, 1, FLAG_WAIT)},
     {"disks", "N", "with --wait: fail unless the write is in files on this many machines",
-     KV_FLAG(disks, SETTING_COUNT, 1, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
+     KV_FLAG(disks, SETTING_COUNT, 0, SELKIE_KV_DISKS_MAX, FLAG_WAIT)},
     {"timeout", "TIME", "with --wait: fail after this time instead of 5 s",
      KV_FLAG(timeout_us, SETTING_DURATION, SELKIE_MS(1), SELKIE_S(KV_CONFIRM_TIMEOUT_MAX_S), FLAG_WAIT)},
     {"stale", NULL, "get, list, watch, export, import, set, delete: go ahead although the agent may lack entries",

@@ -7,7 +7,7 @@
 struct kv_options {
     struct client_options common;
     uint64_t ttl_us;     /* 0: no expiry */
-    uint64_t disks;      /* 0: not given */
+    uint64_t disks;      /* 0: the default rule applies */
     uint64_t timeout_us; /* 0: not given */
     bool ephemeral, wait, stale, prefix, replace, dry_run, force, orphans, missing;
 };

@@ -43,6 +43,13 @@ class Disks(unittest.TestCase):
         put(self.writer, "key", "on both disks", wait=True, disks=2)
         self.assertEqual([b"on both disks" in file.read_bytes() for file in self.files], [True, True])
 
+    def test_a_cluster_without_files_confirms_a_write_on_zero_disks(self):
+        """The recipe that replaces machines passes the number of those with a file."""
+        alone = self.agents.start()
+        _kv.until_synced(alone)
+        self.assertEqual(run(alone, "set", "key", "1", "--wait", "--disks", "0")[::2], (0, ""))
+        self.assertEqual(run(alone, "set", "key", "2", "--wait", "--disks", "1")[0], 1)
+
     def test_each_write_fails_with_too_few_disks_and_is_not_undone(self):
         for arguments in WRITES:
             code, _, err = run(self.writer, *arguments, "--wait", "--disks", "3", data=FILE)
@@ -55,7 +62,7 @@ class Disks(unittest.TestCase):
     def test_a_number_of_disks_that_cannot_be_checked_is_refused(self):
         for flags, message in (
             (("--disks", "1"), "--disks needs --wait"),
-            (("--wait", "--disks", "0"), "--disks"),
+            (("--wait", "--disks", "-1"), "--disks"),
             (("--wait", "--disks", "17"), "16"),
             (("--wait", "--disks", "1", "--ephemeral"), "ephemeral entry"),
         ):
