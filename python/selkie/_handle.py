@@ -38,7 +38,8 @@ class Handle:
         started, message = ffi.new("selkie_thread **"), ffi.new("char[]", lib.SELKIE_ERRMSG_SIZE)
         error = lib.start(started, thread.pointer, node.pointer, options.profile, message)
         if error != 0:
-            raise Error(text_of(message), code=code_of(error))
+            # The package does not install the program that the library recommends.
+            raise Error(text_of(message).replace("`selkie keygen`", "`print(selkie.keygen())`"), code=code_of(error))
         self._started = started
         self._native: list[Any] = [started[0]]  # empty once it is stopped. Never put the pointer into a variable
         self.has_tenures = options.node["owns_among"] != ffi.NULL

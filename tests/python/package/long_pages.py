@@ -74,6 +74,23 @@ class Pages(Case):
         await until(lambda: f"{address_of(self.clusters[1])} joined" in self.lines)
         self.assertIn(f" {address_of(self.clusters[0])} {{'role': 'web'}}", self.lines)
         await asyncio.gather(*(cluster.stop() for cluster in self.clusters), *programs)
+        self.assertEqual([line for line in self.lines if "owners" in line], [])
+
+    async def test_the_command_makes_a_private_key_file_and_never_replaces_it(self):
+        command = re.search(r"(?m)^    (test -s cluster.key .*)", (SOURCE / "python/README.md").read_text())[1]
+        directory = self.stack.enter_context(tempfile.TemporaryDirectory())
+        key_file = pathlib.Path(directory, "cluster.key")
+
+        def follow(python):
+            script = f"umask 022; {command.replace('venv/bin/python3', python)}"
+            return subprocess.run(script, shell=True, cwd=directory).returncode, key_file.read_text()
+
+        self.assertEqual(follow("false"), (1, ""))
+        first = follow(sys.executable)
+        self.assertEqual(follow(sys.executable), first)
+        self.assertEqual((first[0], key_file.stat().st_mode & 0o777), (0, 0o600))
+        async with self.create(None, key_file=key_file, **OPTIONS):
+            pass
 
     async def test_the_dict_of_peers_has_a_key_without_the_generation(self):
         watcher = await self.start_member()

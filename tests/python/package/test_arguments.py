@@ -1,6 +1,7 @@
 """Each argument does what it says or is refused, and values behave like other values of Python."""
 
 import asyncio
+import contextlib
 import copy
 import dataclasses
 import json
@@ -122,6 +123,17 @@ class Arguments(Case):
         print(key, file=file, flush=True)
         first = await self.start(key_file=file.name)
         self.assertEqual((await self.start(first, keys=key)).state, "joined")
+
+    async def test_the_advice_for_a_file_without_a_key_needs_only_the_package(self):
+        for content in ("", "password"):
+            file = self.stack.enter_context(tempfile.NamedTemporaryFile("w"))
+            print(content, file=file, flush=True)
+            with self.assertRaises(selkie.Error) as caught:
+                await self.start(key_file=file.name)
+            _, advice, _ = str(caught.exception).split("`")
+            with open(file.name, "w") as output, contextlib.redirect_stdout(output):
+                exec(advice, {"selkie": selkie})
+            await self.start(key_file=file.name)
 
     async def test_values_can_be_hashed_copied_and_serialised(self):
         first, second = await self.start_two()

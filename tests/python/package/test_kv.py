@@ -174,13 +174,14 @@ class Store(Case):
     async def test_calls_fail_without_a_running_store(self):
         self.assertRaises(RuntimeError, self.make().kv.get, "key")
         without = await self.start(kv=False)
-        for call in (lambda: without.kv.get("key"), lambda: len(without.kv), lambda: without.kv.set("key", "")):
-            with self.fails("NO_KV"):
+        kv = without.kv
+        for call in (lambda: kv.get("key"), lambda: len(kv), lambda: kv.set("key", ""), lambda: kv.merge("kv.aside")):
+            with self.fails("NO_KV") as caught:
                 call()
-        with self.fails("NO_KV"):
-            await without.kv.synced()
-        with self.fails("NO_KV"):
-            without.kv.merge("kv.aside")
+            self.assertIn("kv=True", str(caught.exception))
+        with self.fails("NO_KV") as caught:
+            await kv.synced()
+        self.assertIn("kv=True", str(caught.exception))
 
     async def test_stopping_ends_watches_and_waits(self):
         cluster = await self.start()
