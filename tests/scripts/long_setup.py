@@ -87,18 +87,20 @@ class Archive(unittest.TestCase):
         self.assertRegex(before, r"(?s)minutes on two fast cores.* GB.*packages.* ninja-build")
         self.assertRegex(after, "apt-get install .* ninja-build")
 
-    def test_the_first_tests_need_only_cmocka_and_python_beyond_the_demo(self):
+    def packages_on_a_bare_machine(self, task):
         for tool in self.tools.iterdir():
             if tool.name not in ("apt-get", "apt-cache", "id", *TOOLS, "xargs"):
                 tool.unlink()
+        (self.tree / "archive").touch()
+        output = call("/bin/sh", self.tree / "scripts/setup", task, env={"PATH": str(self.tools)})
+        return set(re.search(r"selkie: installing (.*)", output)[1].split())
 
-        def packages(task):
-            (self.tree / "archive").touch()
-            output = call("/bin/sh", self.tree / "scripts/setup", task, env={"PATH": str(self.tools)})
-            return set(re.search(r"selkie: installing (.*)", output)[1].split())
-
-        more = packages("test") - packages("demo")
+    def test_the_first_tests_need_only_cmocka_and_python_beyond_the_demo(self):
+        more = self.packages_on_a_bare_machine("test") - self.packages_on_a_bare_machine("demo")
         self.assertEqual({name for name in more if not name.startswith("python3")}, {"libcmocka-dev"})
+
+    def test_building_the_packages_does_not_need_the_tool_that_tests_them(self):
+        self.assertEqual(self.packages_on_a_bare_machine("packages") & {"debhelper", "lintian"}, {"debhelper"})
 
     def test_a_package_that_the_archive_lacks_is_no_reason_to_call_apt(self):
         self.assertNotIn("apt-get", self.set_up_tests("make"))
