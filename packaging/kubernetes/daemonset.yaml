@@ -7,6 +7,10 @@
 # Replace `registry.example.com/selkie:latest` with your copy of the selkie image. Give each installation its own key
 # and its own name in --cluster: agents that share both merge into one cluster.
 #
+# The agents use the network and the directories of their nodes. If Pod Security is enforced, Kubernetes therefore
+# creates their pods only in a namespace with the label pod-security.kubernetes.io/enforce=privileged. Give them a
+# namespace of their own.
+#
 # Nodes come and go, and Kubernetes reports those that fail. So --forget-after lets the agents forget a node an hour
 # after it has gone. Remove that flag if your nodes are permanent. See docs/maintenance.md.
 #

@@ -153,8 +153,9 @@ class Manifests(unittest.TestCase):
         self.resolve_in_an_ordinary_pod("web")
 
     def test_a_pod_resolves_the_services_of_the_daemon_set_after_a_rollout(self):
-        self.use_namespace("nodes", "privileged")
-        self.apply(self.with_dns(read_manifest("daemonset")))
+        manifest = read_manifest("daemonset")
+        self.use_namespace("nodes", re.search(r"pod-security.kubernetes.io/enforce=(\w+)", manifest)[1])
+        self.apply(self.with_dns(manifest))
         CLUSTER.succeed(f"kubectl rollout status daemonset selkie {TIMEOUT}")
         CLUSTER.succeed("kubectl run server --image=localhost/application:test -l app=server")
         CLUSTER.succeed(f"kubectl wait --for=condition=Ready pod/server {TIMEOUT}")
