@@ -1,6 +1,6 @@
 """The manual's recipes that reboot, restart and retire machines, in situations in which they could do harm.
 
-Each test ends with a restart of all agents, and then checks DNS, the leader and the store."""
+Most tests end with a restart of all agents, and then check DNS, the leader and the store."""
 
 import subprocess
 import unittest
@@ -9,9 +9,10 @@ import _manual
 import _network
 import slow_manual
 from _network import _agents
-from slow_manual import LOGGER, REBOOT, install
+from slow_manual import LOGGER, REBOOT, install, reboot_without
 
 (RESTART,) = _manual.section("docs/maintenance.md", "Restart only the agent")
+(RETIRE,) = _manual.section("docs/maintenance.md", "Retire a machine")
 (CONFIRM,) = _manual.section("docs/kv.md", "Restarting and replacing machines")
 (REMOVE_VOTER,) = _manual.section("docs/leader.md", "Adding, removing and replacing voters")
 SUPERVISED = _manual.file("docs/leader.md", "/etc/selkie/conf.d/scheduler.conf")
@@ -116,6 +117,41 @@ class Recipes(unittest.TestCase):
             self.assert_refused(third, recipe, "selkie wait: ")
         self.network.filter()
         self.restart_and_check(machines, [second, third])
+
+    def test_a_voter_that_the_quorum_needs_is_not_rebooted(self):
+        machines = first, _, third = self.start_cluster(*(Machine(self, n, WEB + VOTER * (n < 3)) for n in (1, 2, 3)))
+        self.until_serving(machines, machines)
+        first.until("selkie status", "^Healthy.*no spare voter")
+        self.assert_refused(first, REBOOT, "cannot fail over")
+        self.assertTrue(third.paste(reboot_without(4)), third.output)
+        self.assertIn("systemctl reboot", third.calls())
+        self.until_serving(machines, machines[:2])
+
+    def test_a_machine_whose_own_server_is_failing_is_rebooted(self):
+        broken = Machine(self, 3, VOTER + "service web:80 check-ttl=1h\n")
+        machines = first, second = Machine(self, 1, VOTER), Machine(self, 2, VOTER + WEB)
+        for machine in (*machines, broken):
+            machine.boot()
+        broken.run("selkie report web failing; selkie wait --members 3 --synced; selkie kv set --wait db/host db-2")
+        self.until_serving([*machines, broken], [second])
+        self.assert_refused(broken, reboot_without(3), "1 of 2 members")
+        self.assert_refused(broken, reboot_without(2), "web is failing its health checks on host3")
+        for _ in range(2):
+            self.assertTrue(broken.paste(reboot_without(2, 3)), broken.output)
+        self.assertIn("systemctl reboot", broken.calls())
+        broken.shut_down()
+        self.until_serving(machines, [second])
+
+    def test_the_last_machine_of_a_service_is_retired_without_a_warning(self):
+        first, _, last = self.start_cluster(Machine(self, 1, ""), Machine(self, 2, ""), Machine(self, 3, WEB))
+        self.assert_refused(last, REBOOT, "1 of 2 members")
+        checks = reboot_without(2, 5, 6, 7, 8)
+        self.assertFalse(last.paste("systemctl() { false; }\n" + checks + RETIRE))
+        last.run("test -d /var/lib/selkie; selkie members", "retired")
+        self.assertTrue(last.paste(RETIRE), last.output)
+        last.run("test ! -e /var/lib/selkie")
+        last.shut_down()
+        first.until("selkie status", "^Healthy.*host3 left")
 
     def test_old_machines_stay_until_the_new_machines_have_the_store(self):
         old = self.start_cluster(*(Machine(self, number, "") for number in (1, 2, 3)))
