@@ -1,13 +1,17 @@
-"""With the recipe of contrib/redis, a primary that restarts without its data does not erase the replicas."""
+"""With the recipe of contrib/redis, a primary that restarts without its data does not erase the replicas, and a
+backup can be restored."""
 
 import shutil
+import subprocess
 import time
 
+import _manual
 import _network
 import _redis
 from _agents import until
 
 RESTARTS = 20
+SET_ASIDE, INSTALL_BACKUP = _manual.section("contrib/redis/README.md", "Restore a backup")
 
 # Holds the first promotion back for as long as the file `held` exists.
 SLOW_CLI = """#!/bin/sh
@@ -52,6 +56,32 @@ class Restarts(_redis.Case):
         (folder / "held").unlink()
         self.assertIsNot(self.next_write(time.monotonic())[1], successor)
         self.assert_kept(began)
+
+    def follow(self, machine, recipe, systemctl="true"):
+        """The test stops Redis itself, and has no user for it. Returns whether the recipe has succeeded."""
+        script = recipe.replace("/var/lib/redis", str(machine.folder)).replace("systemctl", systemctl)
+        script = script.replace("-o redis -g redis", "")
+        return subprocess.run(script, shell=True, cwd=self.network.agents.folder).returncode == 0
+
+    def test_a_backup_replaces_the_later_data_of_all_servers(self):
+        primary = self.until_healthy()
+        until(lambda: primary.ask("set", "state", "saved") == "OK\n")
+        primary.ask("--rdb", self.network.agents.folder / "backup.rdb")
+        for _ in range(2):
+            primary.run("leader", "db", "--transfer")  # the backup has an older term than the data
+            primary = self.until_healthy()
+            self.assertEqual(primary.ask("set", "state", "damaged"), "OK\n")
+            self.assertFalse(self.follow(primary, SET_ASIDE, systemctl="false"))
+            self.assertTrue((primary.folder / "appendonlydir").exists())
+            for machine in self.machines:
+                machine.kill_redis()
+                self.assertTrue(self.follow(machine, SET_ASIDE) and self.follow(machine, SET_ASIDE))
+            restored, _ = self.replicas_of(primary)
+            self.assertTrue(self.follow(restored, INSTALL_BACKUP))
+            for machine in (*self.replicas_of(restored), restored):  # the empty servers have a head start
+                machine.start_redis()
+            primary = self.until_healthy()
+            self.assertEqual([machine.ask("get", "state") for machine in self.machines], 3 * ["saved\n"])
 
 
 if __name__ == "__main__":
