@@ -81,11 +81,11 @@ void peak_restore(selkie_node *node, struct election *election, uint32_t quorum,
 void peak_apply_quorum(selkie_node *node, struct election *election) {
     struct peak *peak = &election->peak;
     SELKIE_ASSERT(election->is_voter && election->quorum != 0);
-    if (peak->quorum != election->quorum) { /* P36.46 */
-        peak->quorum = election->quorum;
+    /* P36.46: only a majority ends the peak. Another quorum that is too small may have been set in a partition. */
+    peak->quorum = election->quorum;
+    record_peak(node, peak, peak->recorded);
+    if (!is_too_many_for_quorum(peak, peak->voters)) {
         peak->voters = 0;
-        round_close(&peak->round);
-        record_peak(node, peak, 0);
     }
 }
 

@@ -15,7 +15,7 @@ struct election;
 
 struct peak {
     uint32_t recorded;   /* the number that the snapshot keeps; 0: there is no peak */
-    uint32_t quorum;     /* the latest with which this node has voted. `recorded` applies only to this quorum */
+    uint32_t quorum;     /* the latest with which this node has voted */
     uint32_t voters;     /* the number in force: at most the known voters, and 0 if the quorum is their majority */
     uint64_t shrinks_at; /* `recorded` does not fall before this time */
     struct round round;  /* counts the voters that run */

@@ -176,18 +176,36 @@ ELECTION_TEST(voters_that_crash_and_are_replaced_immediately_make_no_peak) {
 }
 
 /* Rules: P36.46 */
-ELECTION_TEST(another_quorum_resets_the_peak) {
-    settle(6, 6, 1);
-    for (unsigned i = 2; i < 6; i++) {
-        network_crash(&cluster, i);
+ELECTION_TEST(another_quorum_that_is_too_small_keeps_the_peak_in_a_split) {
+    for (uint32_t quorum = 1; quorum <= 3; quorum += 2) {
+        settle(6, 6, SMALL_QUORUM);
+        cluster.partition = 3;
+        network_run(&cluster, FAILOVER_US);
+        /* On the side without the leader, two voters get the new quorum by a reload, and one by a restart. */
+        elected.quorum = quorum;
+        assert_int_equal(vote_in(election_node(3), ELECTION, quorum), 0);
+        assert_int_equal(vote_in(election_node(4), ELECTION, quorum), 0);
+        crash_and_start(5);
+        network_run(&cluster, 2 * FAILOVER_US);
+        assert_int_equal(peak_at(3), 6);
+        assert_int_equal(peak_at(5), 6);
+        assert_int_equal(elected.terms, 1);
+        network_free(&cluster);
     }
+}
+
+/* Rules: P36.46 */
+ELECTION_TEST(a_majority_as_the_quorum_ends_the_peak_for_good) {
+    settle(3, 3, 1);
+    network_crash(&cluster, 2);
+    assert_int_equal(vote_in(election_node(0), ELECTION, 2), 0);
+    assert_int_equal(peak_at(0), 0);
+    /* The operator of a site with a right quorum can lower it, to let the last voter lead. */
+    network_crash(&cluster, 1);
     network_run(&cluster, FAILOVER_US);
     assert_int_equal(named_holder(ELECTION), NOBODY);
-    /* One voter gets the new quorum by a reload, and the other by a restart. */
-    elected.quorum = 2;
-    assert_int_equal(vote_in(election_node(0), ELECTION, elected.quorum), 0);
-    crash_and_start(1);
-    (void)election_wait(0, 2, FAILOVER_US);
+    assert_int_equal(vote_in(election_node(0), ELECTION, 1), 0);
+    assert_int_equal(election_wait(0, 1, FAILOVER_US), 0);
 }
 
 static unsigned pre_votes;
