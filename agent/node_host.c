@@ -87,6 +87,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     catalog_follow_entry(agent_of(ctx)->catalog, entry);
     lost_follow_entry(&agent_of(ctx)->lost, entry);
     job_store_follow_entry(&agent_of(ctx)->jobs, entry);
+    job_placement_follow_entry(&agent_of(ctx)->jobs, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(&agent_of(ctx)->consul, entry);
 }

@@ -104,6 +104,18 @@ static struct job_calls *find_or_add_calls(struct jobs *jobs, const char *name) 
     return &called->calls;
 }
 
+/* A time in the entry would be of its writer's clock, and a wrong clock is one reason why an owner calls late. */
+void job_placement_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry) {
+    if (!job_store_is_definition(entry)) {
+        return;
+    }
+    for (size_t i = 0; i < jobs->called_count; i++) {
+        if (strncmp(jobs->called[i].stem, entry->key, JOB_KEY_STEM_LENGTH) == 0) {
+            jobs->called[i].calls.stored_ms = job_clock_ms();
+        }
+    }
+}
+
 void job_placement_stop(struct jobs *jobs) {
     free(jobs->called);
     jobs->called = NULL;
@@ -127,8 +139,10 @@ static bool has_restarted(const selkie_node *node, const struct selkie_inet *add
            selkie_inet_generation(&member.address) != selkie_inet_generation(address);
 }
 
-/* Returns false if the store cannot tell whether the job runs: it is off or not synced, or has no room for the job. */
-static bool describe_call(const struct jobs *jobs, const char *name, struct job_call *call) {
+/* `owner` may be NULL. Returns false if the store cannot tell whether the job runs: it is off or not synced, or has no
+ * room for the job. */
+static bool describe_call(const struct jobs *jobs, const char *name, const struct selkie_inet *owner,
+                          struct job_call *call) {
     const struct job_filter filter = {jobs->context->member->node, name, NULL};
     struct job job;
     if (!job_store_find(jobs, name, &job) || !selkie_node_kv_is_synced(filter.node)) {
@@ -143,38 +157,45 @@ static bool describe_call(const struct jobs *jobs, const char *name, struct job_
                               .wall_ms = job_clock_ms()};
     call->machine = last.state != JOB_NEVER_RAN ? find_machine(&filter, &last.address) : LAST_MACHINE_NONE;
     call->stored_by = job.caller.calls > 0 ? find_machine(&filter, &job.caller.address) : LAST_MACHINE_NONE;
+    if (owner != NULL) {
+        const struct selkie_node_member self = own_member(filter.node);
+        call->is_owner = selkie_inet_same_address(owner, &self.address);
+        call->is_stored_by_owner = job.caller.calls > 0 && selkie_inet_same_address(owner, &job.caller.address);
+    }
     return true;
 }
 
 bool job_placement_defers(const struct jobs *jobs, const char *name) {
     static const struct job_calls no_calls;
+    const struct selkie_node_member self = own_member(jobs->context->member->node);
     struct job_call call;
-    if (!describe_call(jobs, name, &call)) {
+    if (!describe_call(jobs, name, &self.address, &call)) {
         return false;
     }
-    call.is_owner = true;
     const struct called_job *called = find_called_job(jobs, name);
     return stand_in_keeps_job(called != NULL ? &called->calls : &no_calls, &call);
 }
 
 bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
-                             char last_id[JOB_RUN_ID_SIZE]) {
+                             struct job_stand_in *stand_in) {
     struct job_call call;
     const bool is_unrecorded = owner != NULL && selkie_node_kv_is_off_at(jobs->context->member->node, owner);
-    if (is_unrecorded || !describe_call(jobs, name, &call)) {
+    if (is_unrecorded || !describe_call(jobs, name, owner, &call)) {
         return false;
     }
     const struct job_filter filter = {jobs->context->member->node, name, NULL};
     const struct selkie_node_member self = own_member(filter.node);
-    call.is_owner = owner != NULL && selkie_inet_same_address(owner, &self.address);
     const bool may_stand_in = owner != NULL && !call.is_owner && is_eligible(&filter, &self);
     struct job_calls *calls = find_or_add_calls(jobs, name);
     const bool stands_in = may_stand_in && stand_in_is_needed(calls, &call);
+    if (stands_in) {
+        memcpy(stand_in->last_id, call.last.id, sizeof stand_in->last_id);
+        stand_in->wait_ms = stand_in_wait_ms(calls, &call);
+    }
     if (job_calls_add(calls, &call)) {
         struct job_caller caller = {.address = self.address, .calls = calls->count};
         memcpy(caller.last_id, calls->run_id, sizeof caller.last_id);
         job_store_set_caller(jobs, name, &caller);
     }
-    memcpy(last_id, call.last.id, JOB_RUN_ID_SIZE);
     return stands_in;
 }

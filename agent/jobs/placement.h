@@ -6,6 +6,7 @@
 #include "agent/jobs/record.h"
 
 struct jobs;
+struct selkie_kv_entry;
 
 /* Returns true if this agent reaches no other machine, and misses two or more that are eligible for the job. `among` is
  * as for selkie_node_job_owners. */
@@ -17,10 +18,18 @@ bool job_placement_has_never_joined(const struct jobs *jobs);
 /* Returns true if this machine, as the owner, leaves the job's next call to a stand-in. */
 bool job_placement_defers(const struct jobs *jobs, const char *name);
 
+struct job_stand_in {
+    char last_id[JOB_RUN_ID_SIZE]; /* of the run that started last */
+    uint64_t wait_ms;              /* for the owner */
+};
+
 /* Notes a call that this machine does not run as the owner, and stores it if the rule asks for that.
- * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets `last_id` to the latest run. */
+ * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets *stand_in. */
 bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
-                             char last_id[JOB_RUN_ID_SIZE]);
+                             struct job_stand_in *stand_in);
+
+/* Call it for each change of the store. */
+void job_placement_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry);
 
 void job_placement_stop(struct jobs *jobs);
 

@@ -87,6 +87,21 @@ bool stand_in_is_needed(const struct job_calls *remembered, const struct job_cal
     return count_call(earlier, call).count == JOB_MISS_CALLS;
 }
 
+/* An owner that always calls later than the stand-in starts would defer for ever. Having seen the last run, it runs the
+ * job at its next call, so the stand-in waits for that call. Waiting loses no run if the call does not come. */
+uint64_t stand_in_wait_ms(const struct job_calls *remembered, const struct job_call *call) {
+    const uint64_t previous_ms = remembered->previous_ms;
+    const bool has_owner_called_since =
+        call->is_stored_by_owner && previous_ms < remembered->stored_ms && remembered->stored_ms <= call->wall_ms;
+    if (call->machine != LAST_MACHINE_SELF || remembered->count == 0 || !has_owner_called_since) {
+        return STAND_IN_WAIT_MS;
+    }
+    const uint64_t lag_ms = remembered->stored_ms - previous_ms;
+    /* A later call may have been the owner's call for this period, which it has left to us. */
+    const bool was_of_previous_period = lag_ms <= (call->wall_ms - previous_ms) / PERIOD_PARTS;
+    return was_of_previous_period ? lag_ms + STAND_IN_WAIT_MS : STAND_IN_WAIT_MS;
+}
+
 bool job_calls_add(struct job_calls *calls, const struct job_call *call) {
     const bool defers = stand_in_keeps_job(calls, call), is_first = calls->count == 0;
     *calls = count_call(recall(calls, call), call);

@@ -14,7 +14,7 @@
 
 #include "agent/jobs/record.h"
 
-/* A stand-in waits this long for the owner. It then starts only if no other machine has started the job meanwhile. */
+/* A stand-in waits at least this long for the owner. It then starts only if no other machine has started the job. */
 enum { STAND_IN_WAIT_MS = 3000 };
 
 /* With random delays, two calls fit between the runs of two periods. Three show that a period had no run. */
@@ -27,6 +27,7 @@ struct job_calls {
     uint64_t seen_ms;             /* when the first of them came, on a clock that is never set */
     uint64_t counted_ms;          /* when the latest of them was counted, on that clock */
     uint64_t previous_ms;         /* the wall-clock time of the previous call */
+    uint64_t stored_ms;           /* the wall-clock time at which this machine saw the stored calls change */
 };
 
 /* The machine of a job's last run, or of its stored calls. */
@@ -45,6 +46,7 @@ struct job_call {
     bool is_running;    /* on any machine */
     bool is_owner;
     enum last_machine stored_by; /* the machine whose calls the store has for the last run */
+    bool is_stored_by_owner;
     unsigned stored_count;
     uint64_t steady_ms, wall_ms;
 };
@@ -54,6 +56,9 @@ bool stand_in_keeps_job(const struct job_calls *remembered, const struct job_cal
 
 /* Returns true if an eligible machine that is not the owner tries to stand in at this call. */
 bool stand_in_is_needed(const struct job_calls *remembered, const struct job_call *call);
+
+/* Returns how long it then waits for the owner. */
+uint64_t stand_in_wait_ms(const struct job_calls *remembered, const struct job_call *call);
 
 /* Adds a call, after the questions above. Returns true if the calls have to replace those in the store. */
 bool job_calls_add(struct job_calls *calls, const struct job_call *call);

@@ -1,12 +1,13 @@
-"""Four real agents call twelve jobs in twelve periods, through a crash and a return. Each period has one run."""
+"""Real agents call jobs for several periods, through a crash and a return or with delays. Each period has one run."""
 
 import concurrent.futures
 import signal
+import time
 import unittest
 
 import _agents
 from _agents import request, until
-from _jobs import call
+from _jobs import PATIENT, call, start_cluster, until_state
 
 JOBS = [f"job-{number}" for number in range(12)]
 
@@ -46,6 +47,23 @@ class Periods(unittest.TestCase):
 
     def test_one_machine_lacks_the_line(self):
         self.check(without_line=(3,))
+
+
+class LateOwner(unittest.TestCase):
+    def test_an_owner_that_always_calls_after_the_stand_in_has_started_takes_the_job_back(self):
+        machines = start_cluster(self.enterContext(_agents.Agents()), 2, *PATIENT)
+        early, owner = sorted(machines, key=lambda agent: agent.json("owner", "--job", "backup")["owners"][0]["self"])
+        began = time.monotonic()
+        self.assertEqual(call([early], "backup"), [early])
+        until_state(owner, "backup", "succeeded")
+        time.sleep(1)
+        self.assertEqual(call([owner], "backup"), [])
+        lag = time.monotonic() - began
+        time.sleep(10 * lag)  # the rest of a period in whose first tenth both have called
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            first = pool.submit(call, [early], "backup")
+            time.sleep(lag)
+            self.assertEqual((call([owner], "backup"), first.result()), ([owner], []))
 
 
 if __name__ == "__main__":

@@ -144,6 +144,7 @@ static void call_job(unsigned index, uint64_t now_ms) {
                                   .is_running = is_running(now_ms, NOBODY),
                                   .is_owner = is_owner,
                                   .stored_by = find_machine(site.stored.machine, index),
+                                  .is_stored_by_owner = site.stored.machine == find_owner(),
                                   .stored_count = site.stored.count,
                                   .steady_ms = now_ms,
                                   .wall_ms = now_ms};
@@ -159,12 +160,15 @@ static void call_job(unsigned index, uint64_t now_ms) {
         return;
     }
     if (!is_owner && stand_in_is_needed(&machine->calls, &call)) {
-        machine->stand_in_ms = now_ms + STAND_IN_WAIT_MS;
+        machine->stand_in_ms = now_ms + stand_in_wait_ms(&machine->calls, &call);
         memcpy(machine->last_id, site.last.record.id, sizeof machine->last_id);
     }
     if (job_calls_add(&machine->calls, &call)) {
         site.stored.machine = index;
         site.stored.count = machine->calls.count;
+        for (unsigned i = 0; i < MACHINES; i++) {
+            site.machines[i].calls.stored_ms = now_ms;
+        }
     }
 }
 
@@ -394,6 +398,32 @@ TEST(an_owner_that_calls_first_takes_the_job_back_after_one_more_run) {
         EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
         const struct period period = run_calls(offsets_ms, NEVER);
         EXPECT(period.runs == 1 && period.runner == 0);
+    }
+}
+
+TEST(an_owner_that_always_calls_last_takes_the_job_back_after_one_more_run) {
+    for (unsigned offset_ms = 0; offset_ms <= PERIOD_MS / 10; offset_ms += 2500) {
+        const unsigned offsets_ms[MACHINES] = {offset_ms, 0, 0, 0, 0};
+        (void)create_site_with_stand_in(offset_ms);
+        EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
+        for (unsigned i = 0; i < 3; i++) {
+            const struct period period = run_calls(offsets_ms, NEVER);
+            EXPECT(period.runs == 1 && period.runner == 0 && period.delay_ms == 0);
+        }
+    }
+}
+
+TEST(a_single_late_call_of_the_owner_costs_no_run_and_delays_at_most_one) {
+    static const unsigned at_once_ms[MACHINES];
+    for (unsigned offset_ms = 5000; offset_ms < PERIOD_MS; offset_ms += 30000) {
+        const unsigned offsets_ms[MACHINES] = {offset_ms, 0, 0, 0, 0};
+        (void)create_site_with_stand_in(offset_ms);
+        EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
+        site.machines[0].has_line = false; /* that was a call by hand */
+        EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
+        EXPECT(site.last.record.started_ms % PERIOD_MS <= PERIOD_MS / 10 + STAND_IN_WAIT_MS);
+        EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
+        EXPECT(site.last.record.started_ms % PERIOD_MS == STAND_IN_WAIT_MS);
     }
 }
 
