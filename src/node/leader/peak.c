@@ -78,15 +78,11 @@ void peak_restore(selkie_node *node, struct election *election, uint32_t quorum,
     }
 }
 
-void peak_apply_quorum(selkie_node *node, struct election *election) {
-    struct peak *peak = &election->peak;
+/* P36.46: the next review ends a peak of which this quorum is a majority. Any other quorum keeps the peak, because it
+ * may have been set during a network partition. */
+void peak_apply_quorum(struct election *election) {
     SELKIE_ASSERT(election->is_voter && election->quorum != 0);
-    /* P36.46: only a majority ends the peak. Another quorum that is too small may have been set in a partition. */
-    peak->quorum = election->quorum;
-    record_peak(node, peak, peak->recorded);
-    if (!is_too_many_for_quorum(peak, peak->voters)) {
-        peak->voters = 0;
-    }
+    election->peak.quorum = election->quorum;
 }
 
 /* P36.42, P36.45. A voter that leaves stops counting immediately, but the record falls only when no voter can be behind

@@ -24,8 +24,8 @@ struct peak {
 /* Takes the peak from the snapshot. */
 void peak_restore(selkie_node *node, struct election *election, uint32_t quorum, uint32_t voters);
 
-/* This node is a voter, and its quorum may be new. */
-void peak_apply_quorum(selkie_node *node, struct election *election);
+/* This node is a voter, and its quorum may be new. Schedule a review afterwards. */
+void peak_apply_quorum(struct election *election);
 
 /* The voters may have changed: review the peak soon. */
 void peak_schedule_review(selkie_node *node, struct election *election);

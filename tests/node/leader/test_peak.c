@@ -199,6 +199,7 @@ ELECTION_TEST(a_majority_as_the_quorum_ends_the_peak_for_good) {
     settle(3, 3, 1);
     network_crash(&cluster, 2);
     assert_int_equal(vote_in(election_node(0), ELECTION, 2), 0);
+    network_run(&cluster, SELKIE_MS(10));
     assert_int_equal(peak_at(0), 0);
     /* The operator of a site with a right quorum can lower it, to let the last voter lead. */
     network_crash(&cluster, 1);
