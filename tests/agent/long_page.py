@@ -109,6 +109,17 @@ class Page(unittest.TestCase):
         self.assertEqual(reasons["first"], {})
         self.assertIn("connection refused", reasons["second"]["web"])
 
+    def test_a_warning_is_reported_unless_it_could_pass_for_the_failure_of_another_instance(self):
+        agent = self.enterContext(_agents.Agents()).start("--http", "127.0.0.1:0")
+        states = {"api": ["warning"], "db": ["warning", "failing"], "queue": ["failing", "warning"], "web": ["passing"]}
+        for service, of_instances in states.items():
+            for number, state in enumerate(of_instances):
+                agent.run("register", f"{service}:80", "--id", f"{service}-{number}", "--check-ttl", "1h")
+                agent.run("report", f"{service}-{number}", state)
+        until(lambda: all(one["health"] != "starting" for one in agent.json("services")["services"]), agent)
+        (answer,) = json.loads(get(agent, "/v1/reasons")[2])["members"]
+        self.assertEqual(list(answer["reasons"]), ["api"])
+
 
 class InBrowser(unittest.TestCase):
     def test_the_ui_shows_a_crash(self):
@@ -598,7 +609,10 @@ class Views(unittest.TestCase):
         browser.wait_for_text("db:5432 (pg-main) warning", selector="#table")
         for term in "warning", "db:5432", "pg-main":
             self.assertEqual(browser.search(term), ["db-1"], term)
-        self.view("db-1", "a check reports a warning", "stays in use")
+        self.view("db-1", "a check reports a warning: reported a warning", "stays in use")
+        agent.run("report", "db", "failing")
+        browser.wait_for_text("failing", selector="#instances")
+        self.assertNotIn("warning", browser.text("#instances"))
         agent.run("register", "api:1", "--check-failures", "1", "--check-grace", "0", "--check-path", 30 * "/segment")
         browser.wait_for_text("...: connection refused", selector="#instances")  # the URL is truncated
 

@@ -22,9 +22,11 @@ function drawInstance(item, instance, kind) {
 function describeRemarks(instance) {
   const {condition, since, warning, in_dns: isInDns} = instance;
   const failsUnnoticed = condition === 'draining' && instance.health === 'failing';
+  const warningReason = isWarned(instance) && reasonOf(instance);
   return [...condition === 'lost' ? [`, ${ago(localTime(since))}`] : [],
     ...failsUnnoticed ? [', and failing: ', make('bdi', '', reasonOf(instance) || 'no reason yet')] : [],
-    ...warning ? [', but a check reports a warning'] : [], ...isInDns === false ? [', not in DNS'] : []];
+    ...isInDns === false ? [', not in DNS'] : [], ...warning ? [', but a check reports a warning'] : [],
+    ...warningReason ? [': ', make('bdi', '', warningReason)] : []];
 }
 
 function adviseOnInstance(instance) {
