@@ -72,12 +72,15 @@ const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_no
 }
 
 char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
-                         const char *cause, bool is_client) {
+                         const char *shown_id, const char *cause, bool is_client) {
     char text[INSTANCE_ID_SIZE], time[LOG_TIME_SIZE], ip[SELKIE_INET_TEXT_SIZE];
     address_text_format_ip(selkie_inet_is_unspecified(&id->address) ? &member->address : &id->address, ip);
     json_t *object = json_object();
     json_put(object, "name", json_text(id->service));
     json_put(object, "id", json_text(instance_id_format_endpoint(id, text)));
+    if (shown_id != NULL) {
+        json_put(object, "instance_id", json_text(shown_id));
+    }
     json_put(object, "address",
              describe_host_and_port(id->host[0] != '\0' ? id->host : ip, selkie_inet_port(&id->address)));
     json_put(object, "state", json_string("lost"));

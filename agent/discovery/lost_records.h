@@ -23,9 +23,9 @@ bool loss_is_key_of_member(const char *key, const char *address);
  * member address gets the port 0. The result is either `lasting` or `key`. */
 const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_node *node, const char *key);
 
-/* The caller frees the text. */
+/* `shown_id` is the ID that the instance had in the API, or NULL if that is unknown. The caller frees the text. */
 char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
-                         const char *cause, bool is_client);
+                         const char *shown_id, const char *cause, bool is_client);
 
 /* Returns true if a parsed record has the fields that readers need. */
 bool loss_is_valid(const json_t *record);

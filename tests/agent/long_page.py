@@ -557,10 +557,10 @@ class Views(unittest.TestCase):
 
     def test_losses_and_history_belong_to_the_name_and_not_to_the_address(self):
         browser, address = self.browser, _loopback.member_address()
-        old = self.start("old-x7kq", "--service", "ledger:80", bind=address)
-        browser.wait_for_text("ledger: 1 of 1", selector="#services")
+        old = self.start("old-x7kq", "--service", "ledger:80 id=main", bind=address)
+        browser.wait_for_text("ledger:80 (main)", selector="#table")
         old.signal(signal.SIGKILL)
-        self.view(address, "old-x7kq failed", "member failed")
+        self.view(address, "old-x7kq failed", "member failed", "ID main")
         self.view(self.first.address, "Alive")
         self.assertTrue(self.is_green())  # the finding names it only as the accuser
 
@@ -573,7 +573,7 @@ class Views(unittest.TestCase):
         self.assertEqual(len(browser.search(":")), 3)
         self.assertEqual(browser.text("#found"), "2 of 2 members, and 1 former member")
         browser.activate("#services a", "old-x7kq")
-        browser.wait_for_text("old-x7kq", "no longer lists", "lost", "Failed", selector="#detail")
+        browser.wait_for_text("old-x7kq", "no longer lists", "lost", "ID main", "Failed", selector="#detail")
 
         returned = self.start("old-x7kq")
         self.view(returned.address, "Alive", f"Failed at {address}")
@@ -609,7 +609,7 @@ class Views(unittest.TestCase):
         browser.wait_for_text("db:5432 (pg-main) warning", selector="#table")
         for term in "warning", "db:5432", "pg-main":
             self.assertEqual(browser.search(term), ["db-1"], term)
-        self.view("db-1", "a check reports a warning: reported a warning", "stays in use")
+        self.view("db-1", "a check warns: TTL check: reported a warning", "stays in use")
         agent.run("report", "db", "failing")
         browser.wait_for_text("failing", selector="#instances")
         self.assertNotIn("warning", browser.text("#instances"))

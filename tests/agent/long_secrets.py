@@ -154,7 +154,7 @@ class Secrets(unittest.TestCase):
         self.assertEqual(reasons(json.loads(_selkie.run("services", "--json", "--socket", client_socket)[1])), own)
         for checks in ask(agent, "agent/checks").json.values(), ask(agent, "health/state/any").json:
             self.assertEqual({check["Output"] for check in checks if check["ServiceName"]}, set(own.values()))
-        until(lambda: public["page"] in get(agent, "/v1/reasons"), agent)  # for the web UI
+        until(lambda: all(own[name] in get(agent, "/v1/reasons") for name in ("page", "warns")), agent)  # the web UI
         self.assertNotIn(SECRET, get(agent, "/v1/reasons"))
         until(lambda: events.exists() and all(name in events.read_text() for name in public), agent)
         self.assertNotIn(SECRET, events.read_text())

@@ -56,7 +56,8 @@ class Site(unittest.TestCase):
         program = cls.enterClassContext(subprocess.Popen(command, stdout=subprocess.DEVNULL))
         cls.addClassCleanup(program.kill)
         until(lambda: len(cls.first.members()) == 13, cls.first)
-        command = [_selkie.SELKIE, "register", "--socket", cls.short_ip.socket, "ledger-export:7000", "--", "cat"]
+        command = [_selkie.SELKIE, "register", "--socket", cls.short_ip.socket, "ledger-export:7000"]
+        command += "--id", "nightly", "--", "cat"
         with subprocess.Popen(command, stdin=subprocess.PIPE) as register:
             cls.first.until_prints("ledger-export +passing", "services")
             register.kill()
@@ -156,10 +157,10 @@ class Site(unittest.TestCase):
             browser.wait_for_text("All members", selector="main")
             self.assertIn(name, "".join(browser.texts("a:focus")))
 
-    def test_a_lost_instance_has_no_id(self):
+    def test_a_lost_instance_keeps_its_id(self):
         self.browser.open(f"{URL}#member={SHORT_IP}")
-        self.browser.wait_for_text("ID payments-api-internal", "address 10.120.33.17:7000", selector="#instances")
-        self.assertNotIn("ID ledger-export", self.browser.text("#instances"))
+        identities = "ID payments-api-internal:8080", "ID nightly", "address 10.120.33.17:7000"
+        self.browser.wait_for_text(*identities, selector="#instances")
 
     def test_an_address_of_nothing_says_so(self):
         for fragment in "member=10.120.33.99:7946", "service=%3Cimg%20src=x%3E", "member=nobody":
@@ -178,6 +179,7 @@ class Site(unittest.TestCase):
             "team=card payments": [SECOND],
             "service=ledger-export": [SHORT_IP],
             "lost": [SHORT_IP],
+            "nightly": [SHORT_IP],
             "canary lost": [],
         }
         for text, names in searches.items():

@@ -25,7 +25,7 @@ function describeRemarks(instance) {
   const warningReason = isWarned(instance) && reasonOf(instance);
   return [...condition === 'lost' ? [`, ${ago(localTime(since))}`] : [],
     ...failsUnnoticed ? [', and failing: ', make('bdi', '', reasonOf(instance) || 'no reason yet')] : [],
-    ...isInDns === false ? [', not in DNS'] : [], ...warning ? [', but a check reports a warning'] : [],
+    ...isInDns === false ? [', not in DNS'] : [], ...warning ? [', but a check warns'] : [],
     ...warningReason ? [': ', make('bdi', '', warningReason)] : []];
 }
 
@@ -35,11 +35,17 @@ function adviseOnInstance(instance) {
   return lacksReason ? 'The member has given no reason yet. `selkie services` there has the reason.' : '';
 }
 
-/* The ID is in the instance's record, which can go with the instance or its member. `id` then only has the port. */
-function describeIdentity({id, endpoint, address, tags = [], member, condition}) {
-  const hasId = condition !== 'lost' && (endpoint || isLive(member));
+/* The ID is in the instance's record, which can go with the instance or its member. `id` then only has the port, but
+ * the loss may have kept the ID. */
+function findId({id, instance_id: keptId, endpoint, member, condition}) {
+  if (condition === 'lost') return keptId;
+  return endpoint || isLive(member) ? id : member.lost.find((loss) => loss.id === id)?.instance_id;
+}
+
+function describeIdentity(instance) {
+  const {address, tags = []} = instance, id = findId(instance);
   const fact = (label, ...value) => make('span', 'fact', make('span', 'quiet', `${label} `), ...value);
-  return [...hasId ? [fact('ID', make('bdi', '', id))] : [],
+  return [...id ? [fact('ID', make('bdi', '', id))] : [],
     ...address ? [' ', fact('address', make('bdi', '', address))] : [],
     ...tags.length > 0 ? [' ', fact('tags', ...formatTags(tags))] : []];
 }

@@ -7,7 +7,7 @@ function wordsOf(member) {
     const instances = [...member.services, ...member.lost];
     const words = [member.name, member.address, `state=${member.status}`, ...member.pairs,
       ...labelInstances(member).flatMap(({id, endpoint, state}) => [id, endpoint, state]),
-      ...instances.map(({address}) => address),
+      ...instances.flatMap(({address, instance_id: keptId}) => [address, keptId]),
       inMaintenance(member) && 'maintenance', member.problem && 'problem',
       ...instances.flatMap(({name, tags = []}) => [`service=${name}`, ...tags.map((tag) => `tag=${tag}`)]),
       ...memberNotes(member), ...credentialLabels(member)];
