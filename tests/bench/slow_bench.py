@@ -67,6 +67,12 @@ class Tables(unittest.TestCase):
             self.assertIn(f"`{operation}`", (SOURCE / "bench/README.md").read_text())
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    def test_a_young_and_an_aged_site_are_measured(self):
+        _, *rows = self.rows(SOURCE / "bench/aged-site", "--workers", 2, separator=" | ")
+        self.assertEqual([row[0] for row in rows], ["0", "0", "2", "2"])
+        self.assertTrue(all(float(row[2]) > 0 for row in rows), rows)
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_a_cluster_of_agents_is_measured(self):
         flags = "--systems selkie --members 3 --crashes 1 --rest 2 --partition 1".split()
         names, row = self.rows(SOURCE / "bench/compare", *flags, separator=" | ")

@@ -17,6 +17,7 @@ import _kv  # isort: skip
 from _virtual_clock import HOUR  # isort: skip
 
 FORGET_AFTER = 30  # seconds
+WORKERS = 1020  # their jobs exceed the limit of 1,000
 AT_A_TIME = 20  # workers
 IDLE = 240  # seconds
 

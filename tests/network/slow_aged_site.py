@@ -1,6 +1,6 @@
 """A site that has seen a thousand disposable workers does its everyday work like a young site, in virtual time.
 
-SELKIE_WORKERS overrides their number."""
+SELKIE_WORKERS overrides their number. bench/aged-site compares the CPU times, which vary with the machine's load."""
 
 import json
 import os
@@ -8,7 +8,7 @@ import signal
 import unittest
 
 import _network
-from _aged_site import FORGET_AFTER, Costs, Site
+from _aged_site import FORGET_AFTER, WORKERS, Site
 from _network import _selkie
 from _virtual_cluster import NOTHING, Answers
 
@@ -18,8 +18,7 @@ import _kv  # isort: skip
 from _credentials import write_secret  # isort: skip
 from _status import problems  # isort: skip
 
-WORKERS = int(os.environ.get("SELKIE_WORKERS", 1020))  # their jobs exceed the limit of 1,000
-SLACK = Costs(cpu_us=500, network_bytes=50, disk_bytes=50)  # CPU time varies with the machine's load
+SLACK = 50  # bytes
 EVENTS = 15
 WEB = Answers(2, 2)
 RECOVERY = 30  # seconds
@@ -205,11 +204,12 @@ class AgedSite(unittest.TestCase):
         self.doCleanups()
         return costs
 
-    def test_it_works_like_a_young_site_and_costs_at_most_three_times_as_much(self):
-        for young, aged in zip(self.operate(0), self.operate(WORKERS)):
-            for name, young_cost, aged_cost, slack in zip(Costs._fields, young, aged, SLACK):
+    def test_it_works_like_a_young_site_and_sends_and_writes_at_most_three_times_as_much(self):
+        worker_count = int(os.environ.get("SELKIE_WORKERS", WORKERS))
+        for young, aged in zip(self.operate(0), self.operate(worker_count)):
+            for name in "network_bytes", "disk_bytes":
                 with self.subTest(name):
-                    self.assertLessEqual(aged_cost, 3 * young_cost + slack)
+                    self.assertLessEqual(getattr(aged, name), 3 * getattr(young, name) + SLACK)
 
 
 if __name__ == "__main__":
