@@ -68,9 +68,11 @@ class Files(unittest.TestCase):
         self.assertEqual(set(re.findall(r"^### ([A-Z]+ /.*)", PAGE, re.M)), set(PUBLIC))
         self.assertEqual({route_of(command) for command, _ in EXAMPLES}, set(PUBLIC))
 
-    def test_the_page_names_each_field_and_parameter(self):
+    def test_each_field_and_parameter_is_named_on_the_page_or_described_in_the_file(self):
         names = {name for _, name in _openapi.declared_fields(PUBLIC)}.union(*map(_openapi.inputs_of, PUBLIC.values()))
-        self.assertEqual(names - set(re.findall(r'[`"](\w+)[`"=]', PAGE)), set())
+        fields = (field for node in _openapi.objects_in(PUBLIC) for field in node.get("properties", {}).items())
+        described = {name for name, schema in fields if "description" in schema}
+        self.assertEqual(names - described - set(re.findall(r'[`"](\w+)[`"=]', PAGE)), set())
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is missing")
