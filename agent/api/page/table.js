@@ -19,10 +19,12 @@ function describeName(member) {
 }
 
 function describeInstances(member) {
-  return labelInstances(member).flatMap(({name, id, endpoint = id, state}, i) => {
+  return labelInstances(member).flatMap(({name, id, endpoint = id, state}, i, all) => {
     const label = make('span', 'whole', serviceLink(name, endpoint),
       ...id !== endpoint ? [' (', make('bdi', '', id), ')'] : [], ...state ? [' ', make('b', '', state)] : []);
-    return i === 0 ? [label] : [', ', label];
+    if (i === all.length - 1) return [label];
+    label.append(',');    /* after a label that wraps, the comma would begin a line */
+    return [label, ' '];
   });
 }
 
