@@ -1,7 +1,7 @@
 /* Tests whether this node loses most of its packets (P44.2, P44.3).
  *
  * A missed probe says little, because the other member may have crashed. So the test pings only members that have just
- * sent us a packet. Each member gets so few pings that its silence alone cannot make the test fail. A *ping* is a Who,
+ * sent us a packet. Each machine gets so few pings that its silence alone cannot make the test fail. A *ping* is a Who,
  * and its answer is a Me (transport/who.h). */
 #ifndef SELKIE_NODE_IMPAIRMENT_LOSS_TEST_H
 #define SELKIE_NODE_IMPAIRMENT_LOSS_TEST_H
