@@ -8,6 +8,7 @@
 
 #include "common/node_calls.h"
 #include "common/test.h"
+#include "node/join/overdue.h"
 
 enum { OBSERVER, SECOND, THIRD, AGENTS, PROGRAM = AGENTS, OTHER_PROGRAM, MEMBERS };
 
@@ -374,6 +375,36 @@ NETWORK_TEST(a_program_that_left_before_a_reboot_is_replaced_after_it) {
     assert_false(selkie_node_has_forgotten(node_of(OBSERVER), address, ""));
     start_on_free_port(OTHER_PROGRAM, OBSERVER);
     assert_true(selkie_node_has_forgotten(node_of(OBSERVER), address, ""));
+}
+
+static unsigned visit_count;
+
+bool __real_selkie_next_(const selkie *, struct selkie_cursor *, struct selkie_member *, size_t); // NOLINT
+bool __wrap_selkie_next_(const selkie *, struct selkie_cursor *, struct selkie_member *, size_t); // NOLINT
+
+bool __wrap_selkie_next_(const selkie *engine, struct selkie_cursor *cursor, struct selkie_member *member, // NOLINT
+                         size_t size) {
+    visit_count++;
+    return __real_selkie_next_(engine, cursor, member, size);
+}
+
+NETWORK_TEST(a_review_searches_the_members_once_for_the_replacements_of_all_programs) {
+    enum { WITH_PROGRAMS = 16 };
+    network_init(&network, WITH_PROGRAMS, 1);
+    for (unsigned i = 0; i < AGENTS; i++) {
+        start_agent(i, ALL_SEEDS);
+    }
+    for (unsigned i = AGENTS; i < WITH_PROGRAMS; i++) {
+        start_on_free_port(i, THIRD);
+    }
+    for (unsigned i = THIRD; i < WITH_PROGRAMS; i++) {
+        network_crash(&network, i);
+    }
+    network_run(&network, SELKIE_S(120));
+    assert_int_equal(status_of(PROGRAM), SELKIE_MEMBER_FAILED);
+    visit_count = 0;
+    overdue_run(node_of(OBSERVER));
+    assert_in_range(visit_count, WITH_PROGRAMS - 1, 2 * WITH_PROGRAMS);
 }
 
 /* ---- A restart in a cut ---- */
