@@ -502,11 +502,13 @@ static bool can_know_of_leave(const struct process *reader, unsigned machine) {
 static bool reaches_most(const struct process *reader) {
     const struct world *world = reader->world;
     unsigned members = 0, reached = 0;
+    uint64_t silent_us = NEVER;
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         members += !can_know_of_leave(reader, i);
         reached += reaches(reader, i);
+        silent_us = reaches(reader, i) ? silent_us : smaller(silent_us, unreachable_since(reader, i));
     }
-    return reached > 1 && 2 * reached > members;
+    return reached > 1 && 2 * reached > members + workers_count_left_behind(world, silent_us);
 }
 
 /* An agent without a store sees fewer instances. */
@@ -571,7 +573,11 @@ static enum counter find_excuse(const struct process *reader, const struct proce
     if ((failed_while_down || differed_before) && has_failed_alone(reader, machine)) {
         return EXCUSE_ONE_BY_ONE;
     }
-    if (claim_failed_first(offers_more ? neighbour : reader, machine)) {
+    const struct process *lacking = offers_more ? neighbour : reader;
+    if (has_failed_alone(reader, machine) && workers_was_killed_beside(lacking, gone_us)) {
+        return EXCUSE_PROGRAM_FAILED_TOO;
+    }
+    if (claim_failed_first(lacking, machine)) {
         return EXCUSE_FAILED_FIRST;
     }
     const uint64_t changed_us = world->guest->episode.cut_us != NEVER

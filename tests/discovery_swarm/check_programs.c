@@ -26,13 +26,13 @@ static void check_own_machine(struct process *reader) {
     }
 }
 
-/* A program that fails on a third machine may be the first sign of a cut. */
-static bool has_third_machine_lost_program(const struct process *reader, const struct machine *dead,
-                                           uint64_t since_us) {
-    const struct world *world = reader->world;
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        const bool is_third = i != dead->index && i != reader->machine->index;
-        if (is_third && world->guest->workers.killed_us[i] > since_us) {
+/* A program that fails on a third machine may be the first sign of a cut. A former address is such a machine. */
+static bool has_third_machine_lost_program(const struct process *reader, const struct machine *dead) {
+    const struct guest_world *world = reader->world->guest;
+    const struct workers *workers = &world->workers;
+    for (const struct worker *worker = workers->items; worker < workers->items + workers->count; worker++) {
+        const bool is_third = worker->address != dead->address && worker->address != reader->machine->address;
+        if (is_third && workers_may_fail_together(worker, world->sites[dead->index].stopped_us)) {
             return true;
         }
     }
@@ -57,7 +57,7 @@ static void check_single_crash(struct process *reader, const struct machine *dea
     if (!is_cut_off && !member->may_be_partitioned) {
         return;
     }
-    if (!is_cut_off && has_third_machine_lost_program(reader, dead, site->stopped_us - 2 * CALM_US)) {
+    if (!is_cut_off && has_third_machine_lost_program(reader, dead)) {
         count(world, EXCUSE_PROGRAM_FAILED_TOO);
     } else {
         violate(world, PROGRAMS_CHANGE_NOTHING, NO_SUBJECTS, "%s takes the crash of %s and its programs for a cut",

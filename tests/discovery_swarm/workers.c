@@ -318,6 +318,7 @@ static void start_worker(struct world *world, struct machine *machine, enum work
                               .number = number,
                               .address = machine->address,
                               .wake_us = NEVER,
+                              .killed_us = worker->killed_us,
                               .trust = machine->trust};
     snprintf(worker->name, sizeof worker->name, "w%u", worker->number % WORKERS_MAX);
     note_keys(worker);
@@ -334,8 +335,40 @@ static void start_worker(struct world *world, struct machine *machine, enum work
 
 static void end_worker(struct worker *worker, const char *how) {
     trace(worker->world, TOPIC_FAULTS, NULL, "%s %s", worker->name, how);
-    worker->world->guest->workers.killed_us[worker->machine->index] = worker->world->now_us;
+    worker->killed_us = worker->world->now_us;
     free_node(worker);
+}
+
+/* ---- Failures that can look like a cut ---- */
+
+#define TOGETHER_US SELKIE_S(35) /* a little longer than the time within which failures belong together */
+
+bool workers_may_fail_together(const struct worker *worker, uint64_t silent_us) {
+    return worker->killed_us != 0 && worker->killed_us + 2 * TOGETHER_US > silent_us;
+}
+
+bool workers_was_killed_beside(const struct process *agent, uint64_t silent_us) {
+    const struct workers *workers = &agent->world->guest->workers;
+    for (const struct worker *worker = workers->items; worker < workers->items + workers->count; worker++) {
+        const bool is_near =
+            workers_may_fail_together(worker, silent_us) && worker->killed_us < silent_us + TOGETHER_US;
+        if (is_near && worker->address == agent->machine->address) {
+            return true;
+        }
+    }
+    return false;
+}
+
+unsigned workers_count_left_behind(const struct world *world, uint64_t silent_us) {
+    const struct workers *workers = &world->guest->workers;
+    unsigned left_behind = 0;
+    for (const struct worker *worker = workers->items; worker < workers->items + workers->count; worker++) {
+        const bool is_at_former_address = worker->address != worker->machine->address;
+        if (worker->kind == WORKER_SERVER && is_at_former_address && workers_may_fail_together(worker, silent_us)) {
+            left_behind++;
+        }
+    }
+    return left_behind;
 }
 
 /* ---- The workers of a machine ---- */

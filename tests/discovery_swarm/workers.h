@@ -28,6 +28,7 @@ struct worker {
     selkie_node *node; /* NULL: it has ended */
     bool is_leaving;
     uint64_t wake_us;
+    uint64_t killed_us;   /* when it last ended without leaving; 0: never */
     char name[NAME_SIZE]; /* "w12" */
 
     /* What it has loaded from the files of its machine. */
@@ -40,7 +41,6 @@ struct workers {
     struct draw draw;
     unsigned planned[MACHINES_MAX];             /* how many run on each machine */
     enum worker_kind first_kinds[MACHINES_MAX]; /* of one of them; the others are disposable */
-    uint64_t killed_us[MACHINES_MAX];           /* when one last ended without leaving; 0: never */
     struct worker items[WORKERS_MAX];
     unsigned count;
 };
@@ -70,6 +70,16 @@ void workers_lose_power(struct world *world, const struct machine *machine);
 void workers_leave(struct world *world, const struct machine *machine);
 
 unsigned workers_count_running(const struct world *world, const struct machine *machine);
+
+/* Returns true if agents may see the worker fail together with a machine that went silent at this time. An agent that
+ * restarts lists a dead worker as failed only after its wait of 30 s. */
+bool workers_may_fail_together(const struct worker *worker, uint64_t silent_us);
+
+/* Returns true if that holds for a worker of this agent's machine. It is a second failure only for the other agents. */
+bool workers_was_killed_beside(const struct process *agent, uint64_t silent_us);
+
+/* Counts such workers that had an instance at a former address of their machine. Each is a failed machine (P45.1). */
+unsigned workers_count_left_behind(const struct world *world, uint64_t silent_us);
 
 /* Call it for each sample of an agent. */
 void workers_count_situations(const struct process *agent);
