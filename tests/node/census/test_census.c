@@ -439,3 +439,38 @@ NETWORK_TEST(it_still_asks_about_them_when_it_joins) {
     network_run(&network, SELKIE_S(2));
     assert_int_equal(status_of(THIRD), SELKIE_MEMBER_LEFT);
 }
+
+/* The observer restarts in a cut, which ends only after the observer has listed both others as failed. */
+static void join_after_the_wait(void) {
+    settle();
+    network.partition = SECOND;
+    start_agent(OBSERVER, ALL_SEEDS);
+    network_run(&network, SELKIE_S(180));
+    assert_int_equal(status_of(THIRD), SELKIE_MEMBER_FAILED);
+    network.partition = 0;
+    RUN_UNTIL(status_of(SECOND) == SELKIE_MEMBER_ALIVE, SELKIE_S(60));
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 2);
+}
+
+/* Rules: P33.9 */
+NETWORK_TEST(a_node_that_joins_after_the_wait_learns_who_has_left) {
+    form();
+    settle();
+    network_crash(&network, OBSERVER);
+    assert_int_equal(selkie_node_leave(node_of(THIRD), SELKIE_S(5)), 0);
+    join_after_the_wait();
+    assert_int_equal(status_of(THIRD), SELKIE_MEMBER_LEFT);
+}
+
+/* Rules: P33.9, P33.14 */
+NETWORK_TEST(a_node_that_joins_after_the_wait_learns_who_has_changed) {
+    form();
+    settle();
+    network_crash(&network, OBSERVER);
+    assert_int_equal(selkie_node_set_maintenance(node_of(THIRD), "retired"), 0);
+    settle();
+    network_crash(&network, THIRD);
+    join_after_the_wait();
+    assert_int_equal(selkie_node_failure_age(node_of(OBSERVER), &network.members[THIRD].address), UINT64_MAX);
+}
