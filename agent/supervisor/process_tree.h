@@ -24,6 +24,8 @@ struct process_list process_list_children(void);
 /* Appends the descendants of the listed processes. Parents come before their children. */
 void process_list_add_descendants(struct process_list *list);
 
+/* Which processes of a command count although their parent has exited. In a terminal, the guard of `register` kills
+ * only those that are still in the caller's group. */
 enum orphans { ORPHANS_IN_OUR_GROUP, ORPHANS_IN_ANY_GROUP };
 
 /* Appends the descendants of the listed processes, and the orphans that have the mark of `owner`. It stops them all as

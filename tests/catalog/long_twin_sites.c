@@ -1,5 +1,5 @@
 /* Random sites, each with and without programs that have no instances or votes. Some minutes after a fault, the first
- * agent has to answer alike on both, apart from the differences that docs/catalog.md names. */
+ * agent has to answer alike on both, apart from the differences that docs/protocol/catalog.md names. */
 #include "reader.h"
 
 #include "common/node_calls.h"
