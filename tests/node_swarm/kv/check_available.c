@@ -92,6 +92,60 @@ static bool waits_for_orphans(const struct process *process) {
     return false;
 }
 
+/* Returns false for a machine that is cut off, or that has not run since the process started. So a seed in a crash loop
+ * answers, and so does one with a slow or lossy link. */
+static bool can_answer(const struct process *process, const struct machine *seed) {
+    const struct world *world = process->world;
+    bool has_run = seed->process != NULL;
+    for (const struct process *later = process; later < world->processes + world->process_count; later++) {
+        has_run |= later->machine == seed;
+    }
+    return has_run && !network_is_cut_off(world, seed);
+}
+
+typedef bool process_predicate(const struct process *process);
+
+/* P39.29. In a breakage, all machines are seeds, unless `only_seed` is set. `is_waiting` selects the seeds that do not
+ * count as answers, and may be NULL. */
+static bool has_too_few_seeds(const struct process *process, process_predicate *is_waiting) {
+    const struct world *world = process->world;
+    const struct selkie_inet *only_seed = &process->machine->only_seed;
+    const bool has_only_seed = selkie_inet_port(only_seed) != 0;
+    unsigned answers = 0;
+    bool needs_majority = false;
+    for (const struct machine *seed = world->machines; seed < world->machines + world->plan->machine_count; seed++) {
+        const bool is_seed = has_only_seed ? seed->address == network_address(only_seed) : seed != process->machine;
+        if (!is_seed || !can_answer(process, seed)) {
+            continue;
+        }
+        if (seed->plan->kv_size == 0) {
+            needs_majority = true;
+        }
+        if (is_waiting == NULL || seed->process == NULL || !is_waiting(seed->process)) {
+            answers++;
+        }
+    }
+    const unsigned seeds = has_only_seed ? 1 : world->plan->machine_count - 1;
+    return needs_majority ? 2 * answers <= seeds : 2 * answers < seeds;
+}
+
+static bool may_begin_store(const struct process *process) {
+    return process->kv.keys != NULL && !process->kv.has_synced_file;
+}
+
+static bool lacks_seeds(const struct process *process) {
+    return may_begin_store(process) && has_too_few_seeds(process, NULL);
+}
+
+static bool waits_for_seeds(const struct process *process) {
+    FOR_EACH_PROCESS(process->world, other) {
+        if (other->kv.keys != NULL && is_synced(other) && can_answer(process, other->machine)) {
+            return false;
+        }
+    }
+    return may_begin_store(process) && has_too_few_seeds(process, lacks_seeds);
+}
+
 static const struct {
     const char *name;
     bool (*applies)(const struct process *process);
@@ -102,6 +156,7 @@ static const struct {
     [EXCEPT_FILE_ASIDE] = {"file-aside", waits_with_file_aside},
     [EXCEPT_ORPHANS] = {"orphans", waits_for_orphans},
     [EXCEPT_SILENT_SEEDS] = {"silent-seeds", available_has_silent_seeds},
+    [EXCEPT_TOO_FEW_SEEDS] = {"too-few-seeds", waits_for_seeds},
     [EXCEPT_STALLED] = {"stalled-by-larger-limit", is_stalled_by_larger_limit},
 };
 
