@@ -10,7 +10,7 @@
 #include "selkie/node.h"
 
 struct kv_seed_wait {
-    bool is_initialized; /* see selkie_node_kv_init */
+    bool is_initialized; /* by selkie_node_kv_init, in this run or in that of our file */
     bool has_reached_seed;
     bool lacks_seeds; /* as of the latest run of the timer, for our member data */
     bool is_logged;

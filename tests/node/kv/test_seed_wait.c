@@ -92,6 +92,30 @@ STORES_TEST(init_ends_the_wait_for_all_members_and_lasts_over_a_restart) {
     STORES_UNTIL(stores_status(1).is_synced, SELKIE_S(16));
 }
 
+/* Rules: P39.25, P39.29 */
+STORES_TEST(init_lasts_in_an_empty_file_until_another_machine_was_met) {
+    const char *const seeds = "10.0.0.1,10.0.0.2,10.0.0.3";
+    stores_init(3, LIMIT);
+    start(0, seeds);
+    assert_int_equal(selkie_node_kv_init(stores_node(0)), 0);
+    for (unsigned restarts = 0; restarts < 2; restarts++) { /* the second run has to keep the flag too */
+        stores_run(LONG_US);
+        stores_restart(0, 0);
+        STORES_UNTIL(stores_status(0).is_synced, SELKIE_S(16));
+    }
+    stores_set(0, "a", "1");
+    assert_int_equal(stores_wait(0, 0), 0); /* although two seeds are silent */
+    stores_delete(0, "a");
+
+    /* From now on, silent seeds may have newer entries. */
+    stores_start(1, 0);
+    stores_run(LONG_US);
+    stores_crash(1);
+    stores_restart(0, 0);
+    stores_run(LONG_US);
+    assert_true(waits(0));
+}
+
 /* Rules: P39.19 */
 STORES_TEST(init_at_the_start_still_takes_the_store_of_a_running_cluster) {
     stores_init(2, LIMIT);
