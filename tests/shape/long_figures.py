@@ -10,6 +10,7 @@ KILLED = r"killed process after \| # s \| Serf and memberlist # s"
 CRASHED = r"crashed machine after \| # s \| Serf and memberlist # s"
 WINS = r"ahead under # of the \d+ faults, and Consul under #"
 LEAD_POINTS = 2
+FOCA_SIZES = 3
 
 # The words in the README, the page, and the words there. Each # stands for a figure.
 COUNTS = [
@@ -26,6 +27,7 @@ ROUNDED = [
     (r"new data after \| # ms \| memberlist # ms", COMPARISON, r"change of data, ms \| # \| #"),
     (r"with updates \| # \| foca #", PERFORMANCE, r"in each Ack \| # / #"),
     (r"with 1,000 members \| # \| foca #", PERFORMANCE, r"in each Ack (?:\|[^|]*){2}\| # / #"),
+    (r"four new broadcasts \| # \| foca #", PERFORMANCE, r"replace queued ones \| # / #"),
 ]
 # The words in the README, and those of two tables of the comparison. Of their times, selkie's longer one and the
 # shorter one of the others count.
@@ -64,6 +66,13 @@ def read_faults():
     return {name: [list(map(float, re.findall(r"[\d.]+", cell)[-2:])) for cell in cells] for name, *cells in rows}
 
 
+def read_foca_wins():
+    """For each operation and each size of the cluster, whether foca needs fewer instructions."""
+    section = read(PERFORMANCE).partition("### Beside foca")[2].replace(",", "")
+    cells = [int(foca) < int(selkie) for selkie, foca in re.findall(r"(\d+) / (\d+)", section)]
+    return [cells[first : first + FOCA_SIZES] for first in range(0, len(cells), FOCA_SIZES)]
+
+
 def is_ahead(percentages, others):
     return any(round(other - own, 1) > LEAD_POINTS for own, other in zip(percentages, others))
 
@@ -83,6 +92,11 @@ for in_readme, *in_tables in MEASURED_TWICE:
     selkie_times, other_times = zip(*(find(in_table, COMPARISON) for in_table in in_tables), strict=True)
     check(in_readme, rounded([max(selkie_times), min(other_times)]))
 check(r"# KB of flash", rounded(size / 1000 for size in find(r"\| plain build \| #", "docs/firmware.md")))
+
+foca_wins = read_foca_wins()
+among_ten = sum(row[0] for row in foca_wins)
+check(r"for # of # operations", [among_ten, len(foca_wins)])
+check(r"the other #, and for all # with 1,000", [len(foca_wins) - among_ten, sum(not row[-1] for row in foca_wins)])
 
 faults = read_faults()
 for in_readme, word in WORST_LOSSES:
