@@ -116,6 +116,28 @@ STORES_TEST(init_lasts_in_an_empty_file_until_another_machine_was_met) {
     assert_true(waits(0));
 }
 
+/* The file is as old after a rewrite that has failed, and after a rollback to a version that does not know the flag. */
+/* Rules: P39.29 */
+STORES_TEST(init_does_not_return_with_an_old_copy_of_the_file) {
+    stores_init(3, LIMIT);
+    start(0, "10.0.0.1,10.0.0.2,10.0.0.3");
+    assert_int_equal(selkie_node_kv_init(stores_node(0)), 0);
+    stores_run(LONG_US);
+    const struct stores_file copy = stores_copy_file(0);
+    stores_start(1, 0);
+    stores_run(LONG_US);
+    stores_set(1, "a", "1");
+    stores_run(SELKIE_S(1));
+    stores_crash(1);
+    stores_crash(0);
+    stores_put_file(0, copy.bytes, copy.size);
+    free(copy.bytes);
+    stores_run(SELKIE_S(1));
+    stores_start(0, 0);
+    stores_run(LONG_US);
+    assert_true(waits(0));
+}
+
 /* Rules: P39.19 */
 STORES_TEST(init_at_the_start_still_takes_the_store_of_a_running_cluster) {
     stores_init(2, LIMIT);
