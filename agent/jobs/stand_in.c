@@ -8,7 +8,8 @@ enum {
     CALL_GAP_MS = 10000,   /* calls that are closer, as those of an event handler, say nothing about periods */
     SAME_MOMENT_MS = 2000, /* cron starts the calls of all machines within this time, before any of them sees the run */
     HANDOVER_MS = SAME_MOMENT_MS + STAND_IN_WAIT_MS, /* from the owner's call to the start of the stand-in's run */
-    PERIOD_PARTS = 10 /* a call in the first of these parts belongs to the period that has just begun */
+    SHORT_LAG_MS = 60000, /* a wait of this length does little harm if the owner does not call */
+    PERIOD_PARTS = 10     /* a call in the first of these parts belongs to the period that has just begun */
 };
 
 static bool has_seen_last_run(const struct job_calls *calls, const struct job_call *call) {
@@ -87,24 +88,33 @@ bool stand_in_is_needed(const struct job_calls *remembered, const struct job_cal
     return count_call(earlier, call).count == JOB_MISS_CALLS;
 }
 
-/* An owner that always calls later than the stand-in starts would defer for ever. Having seen the last run, it runs the
- * job at its next call, so the stand-in waits for that call. Waiting loses no run if the call does not come. */
-uint64_t stand_in_wait_ms(const struct job_calls *remembered, const struct job_call *call) {
+/* Returns how long after our previous call the owner has called for the same period, or 0 if it has not. */
+static uint64_t find_lag_of_owner_ms(const struct job_calls *remembered, const struct job_call *call) {
     const uint64_t previous_ms = remembered->previous_ms;
     const bool has_owner_called_since =
         call->is_stored_by_owner && previous_ms < remembered->stored_ms && remembered->stored_ms <= call->wall_ms;
     if (call->machine != LAST_MACHINE_SELF || remembered->count == 0 || !has_owner_called_since) {
-        return STAND_IN_WAIT_MS;
+        return 0;
     }
     const uint64_t lag_ms = remembered->stored_ms - previous_ms;
     /* A later call may have been the owner's call for this period, which it has left to us. */
-    const bool was_of_previous_period = lag_ms <= (call->wall_ms - previous_ms) / PERIOD_PARTS;
-    return was_of_previous_period ? lag_ms + STAND_IN_WAIT_MS : STAND_IN_WAIT_MS;
+    return lag_ms <= (call->wall_ms - previous_ms) / PERIOD_PARTS ? lag_ms : 0;
+}
+
+/* An owner that always calls later than the stand-in starts would defer for ever. Having seen the last run, it runs the
+ * job at its next call, so the stand-in waits for that call. A single call may have been made by hand, and must not
+ * delay the next run of a daily job by hours. */
+uint64_t stand_in_wait_ms(const struct job_calls *remembered, const struct job_call *call) {
+    const uint64_t lag_ms = find_lag_of_owner_ms(remembered, call);
+    const bool expects_owner = lag_ms <= SHORT_LAG_MS || remembered->was_owner_late;
+    return expects_owner ? lag_ms + STAND_IN_WAIT_MS : STAND_IN_WAIT_MS;
 }
 
 bool job_calls_add(struct job_calls *calls, const struct job_call *call) {
     const bool defers = stand_in_keeps_job(calls, call), is_first = calls->count == 0;
+    const bool was_owner_late = find_lag_of_owner_ms(calls, call) > 0;
     *calls = count_call(recall(calls, call), call);
+    calls->was_owner_late = was_owner_late;
     if (call->machine == LAST_MACHINE_NONE) {
         return false;
     }

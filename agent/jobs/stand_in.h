@@ -28,6 +28,7 @@ struct job_calls {
     uint64_t counted_ms;          /* when the latest of them was counted, on that clock */
     uint64_t previous_ms;         /* the wall-clock time of the previous call */
     uint64_t stored_ms;           /* the wall-clock time at which this machine saw the stored calls change */
+    bool was_owner_late;          /* it called after us in the period before that of the previous call */
 };
 
 /* The machine of a job's last run, or of its stored calls. */

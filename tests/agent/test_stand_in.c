@@ -9,7 +9,7 @@
 #include "common/test.h"
 
 enum { MACHINES = 5, SEEDS = 500, PERIODS = 144, NOBODY = MACHINES, RUNS_MAX = 16 };
-enum { PERIOD_MS = 3600000, CRON_SPREAD_MS = 1000, RANDOM_SPREAD_MS = 20000 };
+enum { MINUTE_MS = 60000, PERIOD_MS = 3600000, CRON_SPREAD_MS = 1000, RANDOM_SPREAD_MS = 20000 };
 #define NEVER UINT64_MAX
 
 struct machine {
@@ -401,11 +401,14 @@ TEST(an_owner_that_calls_first_takes_the_job_back_after_one_more_run) {
     }
 }
 
-TEST(an_owner_that_always_calls_last_takes_the_job_back_after_one_more_run) {
+TEST(an_owner_that_always_calls_last_takes_the_job_back_after_one_or_two_more_runs) {
     for (unsigned offset_ms = 0; offset_ms <= PERIOD_MS / 10; offset_ms += 2500) {
         const unsigned offsets_ms[MACHINES] = {offset_ms, 0, 0, 0, 0};
         (void)create_site_with_stand_in(offset_ms);
         EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
+        if (offset_ms > MINUTE_MS) {
+            EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
+        }
         for (unsigned i = 0; i < 3; i++) {
             const struct period period = run_calls(offsets_ms, NEVER);
             EXPECT(period.runs == 1 && period.runner == 0 && period.delay_ms == 0);
@@ -413,7 +416,7 @@ TEST(an_owner_that_always_calls_last_takes_the_job_back_after_one_more_run) {
     }
 }
 
-TEST(a_single_late_call_of_the_owner_costs_no_run_and_delays_at_most_one) {
+TEST(a_single_late_call_of_the_owner_costs_no_run_and_delays_one_by_at_most_a_minute) {
     static const unsigned at_once_ms[MACHINES];
     for (unsigned offset_ms = 5000; offset_ms < PERIOD_MS; offset_ms += 30000) {
         const unsigned offsets_ms[MACHINES] = {offset_ms, 0, 0, 0, 0};
@@ -421,7 +424,7 @@ TEST(a_single_late_call_of_the_owner_costs_no_run_and_delays_at_most_one) {
         EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
         site.machines[0].has_line = false; /* that was a call by hand */
         EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
-        EXPECT(site.last.record.started_ms % PERIOD_MS <= PERIOD_MS / 10 + STAND_IN_WAIT_MS);
+        EXPECT(site.last.record.started_ms % PERIOD_MS <= MINUTE_MS + STAND_IN_WAIT_MS);
         EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
         EXPECT(site.last.record.started_ms % PERIOD_MS == STAND_IN_WAIT_MS);
     }
