@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/node_calls.h"
 #include "common/test.h"
 #include "node/join/overdue.h"
@@ -375,6 +376,29 @@ NETWORK_TEST(a_program_that_left_before_a_reboot_is_replaced_after_it) {
     assert_false(selkie_node_has_forgotten(node_of(OBSERVER), address, ""));
     start_on_free_port(OTHER_PROGRAM, OBSERVER);
     assert_true(selkie_node_has_forgotten(node_of(OBSERVER), address, ""));
+}
+
+/* Rules: P45.4 */
+NETWORK_TEST(a_replacement_is_found_after_a_lack_of_memory_although_no_member_changes) {
+    static struct memory memory;
+    const struct selkie_allocator allocator = memory_allocator(&memory);
+    network_init(&network, MEMBERS, 1);
+    network.options.allocator = &allocator;
+    start_agent(OBSERVER, ALL_SEEDS);
+    network.options.allocator = NULL;
+    start_agent(SECOND, ALL_SEEDS);
+    start_on_free_port(PROGRAM, SECOND);
+    start_on_free_port(OTHER_PROGRAM, SECOND);
+    network_crash(&network, PROGRAM);
+    for (unsigned steps = 0; status_of(PROGRAM) != SELKIE_MEMBER_FAILED; steps++) {
+        assert_true(steps < 3000);
+        network_run(&network, SELKIE_MS(10));
+    }
+    memory.chance = 100;
+    network_run(&network, SELKIE_S(3));
+    memory.chance = 0;
+    settle();
+    assert_int_equal(status_of(PROGRAM), SELKIE_MEMBER_LEFT);
 }
 
 static unsigned visit_count;
