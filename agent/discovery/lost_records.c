@@ -98,6 +98,11 @@ char *loss_format_record(const selkie_node *node, const struct selkie_node_membe
     return json_line(object);
 }
 
+static bool is_text_or_absent(const json_t *record, const char *field) {
+    const json_t *value = json_object_get(record, field);
+    return value == NULL || json_is_string(value) || json_is_null(value);
+}
+
 bool loss_is_valid(const json_t *record) {
     static const char *const fields[] = {"name", "id", "state", "member", "member_address", "cause", "since", NULL};
     for (const char *const *field = fields; *field != NULL; field++) {
@@ -105,7 +110,7 @@ bool loss_is_valid(const json_t *record) {
             return false;
         }
     }
-    return true;
+    return is_text_or_absent(record, "address") && is_text_or_absent(record, "instance_id");
 }
 
 bool loss_is_of_client(const struct lost_instances *lost, const struct instance_id *id) {

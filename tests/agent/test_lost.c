@@ -1,6 +1,7 @@
 /* The memory of lost instances. */
 #define _POSIX_C_SOURCE 200809L
 #include "agent/discovery/lost.h"
+#include "agent/discovery/lost_records.h"
 #include "served.h"
 
 #include <stdio.h>
@@ -55,4 +56,17 @@ TEST(the_losses_of_failed_members_do_not_count_as_announced) {
     lost_announce(lost, &(struct instance_id){.service = "web", .address.port = {0, 80}}, "ttl-expired");
     assert_int_equal(lost_count_announced(lost), 1);
     served_free(&served);
+}
+
+/* Any member can write such a record, and the page's search fails on a value that is not text. */
+TEST(the_optional_texts_of_a_record_are_texts) {
+    static const char *const fields[] = {"address", "instance_id"};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        json_t *record = json_pack("{ss ss ss ss ss ss ss}", "name", "web", "id", "web:80", "state", "lost", "member",
+                                   "web-1", "member_address", "10.0.0.1:7946", "cause", "ttl-expired", "since", "");
+        assert_true(loss_is_valid(record));
+        assert_int_equal(json_object_set_new(record, fields[i], json_integer(80)), 0);
+        assert_false(loss_is_valid(record));
+        json_decref(record);
+    }
 }
