@@ -169,6 +169,29 @@ class Store(Case):
         self.assertEqual(entry["value"].strip(), '{"replaced_by":"selkie/lost/web/127.0.15.1:17946/web:82"}')
         self.assertEqual(self.api("services?stale=true").get("lost", []), [])
 
+    @reads("0.15", "ids.kv ids.snapshot.lost")
+    def test_the_ids_of_the_lost_instances_of_version_0_15(self):
+        """web-1 wrote both files. On web-2, the TTL of one instance had expired, and then its agent was killed."""
+        self.set_date(1799180731 + 60)  # a minute after the files were written
+        self.start("--bind 127.0.15.1:7946 --name web-1 --snapshot ids.snapshot --kv-file ids.kv --service web:80")
+        lost = self.api("services?stale=true")["lost"]
+        self.assertEqual({pick(one, "member member_address") for one in lost}, {("web-2", "127.0.15.2:7946")})
+        self.assertEqual(
+            sorted(pick(one, "id instance_id address cause since") for one in lost),
+            [
+                ("cache:6379", "cache-grün", "127.0.15.2:6379", "ttl-expired", "2027-01-05T20:25:05.601Z"),
+                ("web:80", "web-blue", "127.0.15.2:80", "member-failed", "2027-01-05T20:25:11.350Z"),
+            ],
+        )
+
+    @reads("0.15", "init.kv")
+    def test_the_initialized_empty_store_of_version_0_15(self):
+        """Both seeds of the writer were silent, and it had got `selkie kv init`. Without that, it would wait."""
+        self.start("--bind 127.0.16.1:7946 --join 127.0.16.2,127.0.16.3 --kv-file init.kv")
+        self.clock.run(20)
+        self.assertEqual(self.api("kv")["entries"], [])
+        self.selkie("kv set flags/checkout on --wait")
+
 
 class Credentials(Case):
     """An authority of version 0.4 has issued three credentials, and revoked that of web-1."""
