@@ -300,7 +300,7 @@ class Shortage(Case):
         with contextlib.suppress(OSError), open(disk / "large", "wb", buffering=0) as file:
             while True:
                 file.write(bytes(4096))
-        self.start(FAULTY)
+        _kv.until_synced(self.start(FAULTY))  # without a link to another store, a write needs the file
         self.network.agree("the faulty agent is back")
         self.write(FAULTY, make_entries("flags/", "new " * 50) | make_entries("ban/new/", "http"), wait=False)
         _agents.until(lambda: _kv.status(self.agents[FAULTY])["file"]["failing"])
