@@ -383,6 +383,7 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
         {"on", "event:deploy*=./a SECRET", "not a pattern"},
         {"on", "event:=./a", "an empty filter"},
         {"on", "service:a/b=./a", "matches no instance"},
+        {"on", "member-join:service=web=./a", "write service:NAME=PROGRAM"},
         {"on", "member-join:role=db,member-left=./a", "after the last event"},
         {"service", "a:1 check-path=/up,strict", "strict follows a comma"},
         {"service", "a:1 id=a,check-https,b", "check-https follows a comma"},
