@@ -1,9 +1,11 @@
 """The recipe of contrib/redis, with its files as they are written there, and a client that keeps writing."""
 
+import contextlib
 import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import time
 import unittest
@@ -111,6 +113,15 @@ class Machine(Server):
     def crash(self):
         self.network.kill(self.agent)
         self.kill_redis()
+        # A handler outlives its agent, and would reconfigure the Redis of the next boot.
+        until(lambda: not self.kill_remaining_processes())
+
+    def kill_remaining_processes(self):
+        ids = subprocess.check_output(["ip", "netns", "pids", self.host]).split()
+        for process_id in ids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(process_id), signal.SIGKILL)
+        return ids
 
     def run(self, *words):
         status, _, error = self.agent.run(*words)
