@@ -15,7 +15,8 @@ import _dns
 from _registration import instances, request
 
 KILLS = int(os.environ.get("SELKIE_KILLS", 20))
-REGISTRATIONS = int(os.environ.get("SELKIE_REGISTRATIONS", 1000))
+WARM_UP = 1100  # registrations until each agent's list of the last 1,000 removed instances is full
+REGISTRATIONS = WARM_UP + int(os.environ.get("SELKIE_REGISTRATIONS", 500))
 PER_SECOND = 10
 AT_ONCE = 50  # registrations in the cluster
 
@@ -85,7 +86,7 @@ class Registrations(unittest.TestCase):
             if number >= AT_ONCE:
                 member, name = instance(number - AT_ONCE)
                 self.assertEqual(request(member, "POST", "deregister", {"service": name})[0], 200)
-            if number == REGISTRATIONS // 2:
+            if number == WARM_UP:
                 memory, heaps, files = (list(map(size, self.members)) for size in (private_kib, heap_kib, open_files))
         growth = [private_kib(each) - before for each, before in zip(self.members, memory)]
         heap_growth = [heap_kib(each) - before for each, before in zip(self.members, heaps)]
@@ -93,12 +94,12 @@ class Registrations(unittest.TestCase):
         wanted = {instance(number)[1]: "passing" for number in range(REGISTRATIONS - AT_ONCE, REGISTRATIONS)}
         _agents.until(lambda: all(instances(each) == wanted for each in self.members))
         print(f"{REGISTRATIONS} in {ended - begin:.0f} s; agreement {time.monotonic() - ended:.2f} s later", flush=True)
-        print(f"KiB at half time: {memory}, growth: {growth}, of the heap: {heap_growth}", flush=True)
+        print(f"KiB after the warm-up: {memory}, growth: {growth}, of the heap: {heap_growth}", flush=True)
         self.assertLess(time.monotonic() - ended, 5)
         self.assertEqual(reports.failures(), [])
         self.assertLess(max(heap_growth), 96)
         elsewhere = [total - heap for total, heap in zip(growth, heap_growth)]
-        self.assertLess(max(elsewhere), 384)  # the history, whose size is fixed, fills another 320 KiB
+        self.assertLess(max(elsewhere), 384)  # the history, whose size is fixed, fills up to 320 KiB
         _agents.until(lambda: all(open_files(each) <= before for each, before in zip(self.members, files)))
 
 
