@@ -56,8 +56,9 @@ STORES_TEST(records_have_the_documented_format) {
                   .mark = {network_address("10.0.0.1:7946"), TAG_NUMBER, 9, {0}});
     EXPECT_FORMAT("\x1e" IDENTITY TAG "\x09\0\0\0\0\0\0\0\x07\x03\x02k/", 0, KV_SCOPED_MARK,
                   .mark = {network_address("10.0.0.1:7946"), TAG_NUMBER, 9, {7, 3, "\x02k/"}});
-    EXPECT_FORMAT("\x1b\x01\x07\x01" TAG, 1, KV_CLUSTER, .cluster = {true, false, false, 7, 0});
-    EXPECT_FORMAT("\x1b\x06\x07\0", 0, KV_CLUSTER, .cluster = {false, true, true, 7, 0});
+    EXPECT_FORMAT("\x1b\x01\x07\x01" TAG, 1, KV_CLUSTER, .cluster = {true, false, false, false, 7, 0});
+    EXPECT_FORMAT("\x1b\x06\x07\0", 0, KV_CLUSTER, .cluster = {false, true, true, false, 7, 0});
+    EXPECT_FORMAT("\x1b\x11\x07\0", 0, KV_CLUSTER, .cluster = {true, false, false, true, 7, 0});
 }
 
 /* Rules: P39.1 */
