@@ -4,6 +4,7 @@ writes to Redis, cron jobs on every machine, and Prometheus.
 The durations of the shipped alert rules are divided by 6 or 12, except for cuts of gossip. A thread replaces cron, and
 the test starts the services instead of systemd. The tests are slow_site_*.py."""
 
+import concurrent.futures
 import contextlib
 import shutil
 import subprocess
@@ -194,9 +195,11 @@ class Case(_redis.Case):
             self.crontab[name] = line.split(maxsplit=5)[5].replace("/usr/local/bin", str(self.folder))
 
     def run_job(self, name):
-        for machine in self.site:
-            if machine.is_on:
-                machine.shell(self.crontab[name])
+        """On all machines at once, as cron does. Calls in sequence would each wait for a stand-in, and could not be
+        told from those of the next period."""
+        machines = [machine for machine in self.site if machine.is_on]
+        with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
+            list(pool.map(lambda machine: machine.shell(self.crontab[name]), machines))
 
     def count_runs(self, name):
         return len((self.folder / f"{name}.runs").read_text().splitlines())
