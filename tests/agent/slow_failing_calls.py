@@ -256,7 +256,12 @@ class Steps(Site):
         def step(number):
             ask(self.peer, "event", {"name": "e", "payload": f"e{number}"})
             until(lambda: self.holds("ran", f"e{number}"), self.agent)
-            ask(self.agent, "kv/set", {"key": f"h/k{number}", "value": "1"})
+            try:
+                ask(self.agent, "kv/set", {"key": f"h/k{number}", "value": "1"})
+            except Refused as refusal:
+                # A lone store says this until it has rewritten its file. The handler must run nevertheless.
+                if not re.search("the write is in effect.*see the agent's log", str(refusal)):
+                    raise
             until(lambda: self.holds("ran", f"h/k{number}"), self.agent)
 
         self.sweep(step)
