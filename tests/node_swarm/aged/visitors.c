@@ -193,6 +193,9 @@ static void end_visit(struct world *world, const struct action *action) {
     const bool crashes = draw_chance(&world->visitors.draw, world->plan->ageing.past.crash_percent);
     trace(world, TOPIC_MEMBERS, NULL, "%s %s", visitor->name, crashes ? "crashes" : "leaves");
     if (crashes) {
+        struct selkie_kv_status status = {.struct_size = sizeof status};
+        selkie_node_kv_get_status(visitor->node, &status);
+        world->visitors.missed_stores += status.limit > 0 && world->plan->ageing.past.forget_after_us == 0;
         free_node(visitor);
     } else {
         expect_success(visitor, "leave", selkie_node_leave(visitor->node, LEAVE_TIMEOUT_US));

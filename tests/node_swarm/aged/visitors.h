@@ -23,6 +23,7 @@ struct visitors {
     struct draw draw;
     struct visitor items[VISITORS_MAX];
     unsigned count;
+    unsigned missed_stores; /* those with a store that have crashed, and are not disposable */
 };
 
 static inline bool is_visitor(const struct selkie_inet *address) {

@@ -21,6 +21,9 @@ void kv_wait(struct process *process, uint32_t disks, bool must_succeed) {
         wait->members |= kv_lists_store(process, other) ? bit(other->index) : 0;
         wait->generations[other->machine->index] = kv_generation(other);
     }
+    if (wait->members == 0 && world->visitors.missed_stores >= 2) {
+        wait->must_succeed = false; /* the last of three or more machines with the store */
+    }
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {
         process->kv.keys[key].awaited = process->kv.keys[key].own;
     }
