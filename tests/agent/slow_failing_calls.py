@@ -12,6 +12,7 @@ import json
 import mmap
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -213,10 +214,19 @@ class Steps(Site):
         """The agent's own trouble fails no service. failing_calls.c resolves loopback.test."""
         server = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=1000))
         targets = "true", f"tcp:loopback.test:{server.getsockname()[1]}", f"http://{self.peer_http}/healthz"
+        server.settimeout(_agents.DEADLINE)
+
+        def await_whole_round():
+            """On a busy machine, the first round of checks can end before calls fail again."""
+            while select.select([server], [], [], 0)[0]:
+                server.accept()[0].close()
+            for _ in range(2):
+                server.accept()[0].close()
 
         def step(number):
             checks = (f"check c{number}=every=100ms timeout=1m failures=1 {target}" for target in targets)
             self.without_faults(lambda: self.reload(number, f"service c{number}:80", *checks))
+            await_whole_round()
             until(lambda: f"service c{number}:80 passing" in self.agent.text(), self.agent)
             if self.shared.error not in LOST_CONNECTION:
                 self.assertNotIn(f"the service c{number}:80 is failing", self.agent.text())
