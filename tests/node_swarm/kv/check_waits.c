@@ -10,6 +10,14 @@
 
 enum { DEFAULT_DISKS = 2 };
 
+static unsigned count_missed_stores(const struct world *world) {
+    unsigned count = world->visitors.missed_stores;
+    for (unsigned i = 0; i < world->plan->machine_count; i++) {
+        count += world->machines[i].is_lost && world->machines[i].plan->kv_size != 0;
+    }
+    return count;
+}
+
 void kv_wait(struct process *process, uint32_t disks, bool must_succeed) {
     struct world *world = process->world;
     struct kv_wait *wait = &process->kv.wait;
@@ -21,7 +29,7 @@ void kv_wait(struct process *process, uint32_t disks, bool must_succeed) {
         wait->members |= kv_lists_store(process, other) ? bit(other->index) : 0;
         wait->generations[other->machine->index] = kv_generation(other);
     }
-    if (wait->members == 0 && world->visitors.missed_stores >= 2) {
+    if (wait->members == 0 && count_missed_stores(world) >= 2) {
         wait->must_succeed = false; /* the last of three or more machines with the store */
     }
     for (unsigned key = 0; key < world->plan->kv.key_count; key++) {

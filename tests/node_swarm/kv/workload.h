@@ -40,8 +40,9 @@ void kv_workload_fill(struct process *process);
 uint64_t kv_workload_merged_size(struct world *world);
 uint64_t kv_workload_capacity(struct world *world);
 
-/* Does what an operator has to do after the faults: merges or discards the files that are aside. After
- * kv_workload_begin_making_space, which returns true if there is a need, it also deletes what does not fit. */
+/* Does what an operator has to do after the faults: merges or discards the files that are aside, and begins a store
+ * that is lost with its seeds. After kv_workload_begin_making_space, which returns true if there is a need, it also
+ * deletes what does not fit. */
 void kv_workload_operate(struct world *world);
 bool kv_workload_begin_making_space(struct world *world);
 
