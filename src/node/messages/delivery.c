@@ -17,8 +17,9 @@ size_t message_cost(const struct message *message) {
     return heap_cost(message_size(message)) + heap_cost(sizeof(struct delivery)) + route; /* P34.22 */
 }
 
-struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,
+struct message *message_new(const selkie_node *node, const struct message *preset, const struct frame_header *head,
                             struct selkie_writer *body) {
+    struct message fields = *preset;
     fields.references = 1;
     fields.frame_size = FRAME_HEAD + head->size;
     fields.kind = (uint8_t)head->kind;

@@ -71,11 +71,11 @@ size_t message_size(const struct message *message);
 /* Returns the bytes that one delivery of a message is charged against the memory limits. */
 size_t message_cost(const struct message *message);
 
-/* Creates a message with one reference, in a single allocation. In `fields`, the caller sets what applies of
+/* Creates a message with one reference, in a single allocation. In `preset`, the caller sets what applies of
  * created_at, key_size, among_size and owners_max; the last three reserve space behind the frame. Writes the frame's
  * header, and sets *body to a writer with which the caller fills in the rest of the frame. Returns NULL if out of
  * memory. */
-struct message *message_new(const selkie_node *node, struct message fields, const struct frame_header *head,
+struct message *message_new(const selkie_node *node, const struct message *preset, const struct frame_header *head,
                             struct selkie_writer *body);
 
 /* Fills in the key and `among` of a new message. */

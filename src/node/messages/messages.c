@@ -66,7 +66,7 @@ static struct message *make_message(const selkie_node *node, const struct selkie
         fields.owners_max = node->messages.deliveries_max;
     }
     struct selkie_writer body;
-    struct message *message = message_new(node, fields, &head, &body);
+    struct message *message = message_new(node, &fields, &head, &body);
     if (message != NULL) {
         selkie_put(&body, given->name, name_size);
         selkie_put(&body, given->payload, given->payload_size);

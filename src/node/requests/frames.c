@@ -34,7 +34,7 @@ struct message *frames_new_request(const selkie_node *node, uint64_t id, const s
         fields.owners_max = node->messages.deliveries_max;
     }
     struct selkie_writer body;
-    struct message *message = message_new(node, fields, &head, &body);
+    struct message *message = message_new(node, &fields, &head, &body);
     if (message == NULL) {
         return NULL;
     }
@@ -62,7 +62,7 @@ static struct message *new_nameless_frame(const selkie_node *node, struct frame_
                                           const void *payload, size_t size) {
     struct selkie_writer body;
     head.size = (uint32_t)(1 + REQUEST_ID_SIZE + size);
-    struct message *message = message_new(node, (struct message){0}, &head, &body);
+    struct message *message = message_new(node, &(struct message){0}, &head, &body);
     if (message != NULL) {
         selkie_put_u8(&body, 0);
         selkie_put_u64(&body, id);
