@@ -20,13 +20,13 @@ EXPECTED = ROOT / "tests/determinism/expected.txt"
 FLAGS = ["-std=c11", "-I", ROOT / "include", "-I", ROOT / "src", "-I", ROOT / "tests"]
 FOLDERS = ["src/base", "src/engine", "src/codec", "src/parts", "src/sim"]
 
-I386 = "gcc -O2 -m32"
+I386 = "i386 gcc -O2"
 NATIVE = {
     "gcc -O0": (["gcc", "-O0"], []),
     "gcc -O2": (["gcc", "-O2"], []),
     "clang -O0": (["clang", "-O0"], []),
     "clang -O2": (["clang", "-O2"], []),
-    I386: (["gcc", "-O2", "-m32", "-idirafter", "/usr/include/x86_64-linux-gnu"], []),  # asm/errno.h
+    I386: (["i686-linux-gnu-gcc", "-O2", "-static"], []),
     "gcc -O2 -funsigned-char": (["gcc", "-O2", "-funsigned-char"], []),
 }
 CROSS = {"s390x gcc -O2": (["s390x-linux-gnu-gcc", "-O2", "-static"], ["qemu-s390x"])}

@@ -62,7 +62,7 @@ RISC_V = Machine(
     ["qemu-riscv32"],
 )
 # It gets no definition, so the amalgamation has to recognise WASI by itself.
-WASM = Machine("WebAssembly", "clang --target=wasm32-wasi", [], ["node", "--no-warnings", HERE / "wasi.js"])
+WASM = Machine("WebAssembly", "clang --target=wasm32-wasi", [], ["node", "--no-warnings", HERE / "wasi.mjs"])
 BOARDS = [CORTEX_M4, CORTEX_M0, RISC_V]
 MACHINES = [HOST, *BOARDS, WASM]
 
