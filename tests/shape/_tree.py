@@ -14,6 +14,8 @@ SKIPPED = 77  # exit code of a check that could not be made here
 WARNINGS = "-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror".split()
 C11 = ["-std=c11", "-Wstrict-prototypes", *WARNINGS]
 CXX17 = ["-std=c++17", *WARNINGS]
+C23 = ["-std=c2x", *WARNINGS]  # GCC 12 does not know the name c23
+CXX23 = ["-std=c++23", *WARNINGS]
 
 
 def c_files(*folders):

@@ -1,4 +1,4 @@
-"""Each public header compiles alone, as C11 and as C++17, with gcc and clang, with all warnings."""
+"""Each public header compiles alone with all warnings: as C11 and C++17 with gcc and clang, and as C23 and C++23."""
 
 import shutil
 
@@ -9,6 +9,8 @@ COMPILERS = [
     ("clang", "c", _tree.C11),
     ("g++", "c++", _tree.CXX17),
     ("clang++", "c++", _tree.CXX17),
+    ("gcc", "c", _tree.C23),
+    ("g++", "c++", _tree.CXX23),
 ]
 
 SYSTEM = {"uv.h": ["-D_POSIX_C_SOURCE=200809L"]}  # what the header of libuv requires in strict C11

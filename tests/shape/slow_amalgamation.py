@@ -1,5 +1,5 @@
-"""The amalgamation compiles as C11 and as C++17 without a warning, only selkie_* leaves it, and programs made of it
-run: a tiny one, that of the README, and the tests of the hosted parts. Without the hosted parts it needs four
+"""The amalgamation compiles as C11, C23, C++17 and C++23 without a warning, only selkie_* leaves it, and programs made
+of it run: a tiny one, that of the README, and the tests of the hosted parts. Without the hosted parts it needs four
 functions of the C library."""
 
 import re
@@ -16,6 +16,8 @@ COMPILERS = [
     ("clang", "clang", "c", _tree.C11),
     ("g++", "gcc", "c++", _tree.CXX17),
     ("clang++", "clang", "c++", _tree.CXX17),
+    ("gcc", "gcc", "c", _tree.C23),
+    ("g++", "gcc", "c++", _tree.CXX23),
 ]
 NEEDS = {"memcpy", "memmove", "memset", "memcmp", "selkie_panic", "_GLOBAL_OFFSET_TABLE_"}
 
