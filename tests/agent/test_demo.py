@@ -113,13 +113,16 @@ class FailedDemo(unittest.TestCase):
             self.skipTest("only root can change the root directory")
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         libraries = subprocess.run(["ldd", _selkie.SELKIE], capture_output=True, text=True).stdout
-        for library in re.findall(r"(/\S+) \(0x", libraries):
+        paths = re.findall(r"(/\S+) \(0x", libraries)
+        for library in paths:
             (root / library[1:]).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(library, root / library[1:])
         shutil.copy(_selkie.SELKIE, root)
         (root / "cluster.key").touch()
         command = ["unshare", f"--root={root}", "/selkie", "demo"]
-        done = subprocess.run(command, env={**os.environ, "TMPDIR": "/missing"}, capture_output=True, text=True)
+        directories = ":".join(map(os.path.dirname, paths))  # the new root has no ld.so.cache
+        environment = {**os.environ, "TMPDIR": "/missing", "LD_LIBRARY_PATH": directories}
+        done = subprocess.run(command, env=environment, capture_output=True, text=True)
         self.assertIn("cannot create a directory in /missing", done.stderr)
         self.assertTrue((root / "cluster.key").exists())
 
