@@ -83,7 +83,8 @@ class Roles(_consul_api.Case):
         self.become(second, "primary")
         until_finding(second, "SelkieServiceFails", "the tag replica (db).")
 
-    def test_the_log_names_the_role_that_has_failed_and_the_role_that_passes(self):
+    def assert_log_names(self, actual):
+        """Each role needs its own cluster: records lag behind member data, and may still show the previous role."""
         first, second = self.cluster((), ())
 
         def until_logged(change):
@@ -92,11 +93,16 @@ class Roles(_consul_api.Case):
 
         for role in ROLES:
             self.register(first, role, "critical", Tags=[role])
-        for role in ROLES:
-            self.become(first, role)
-            until_logged(f"passing, id={role}")
-            self.become(first, None)
-            until_logged(f"failing, id={role}")
+        self.become(first, actual)
+        until_logged(f"passing, id={actual}")
+        self.become(first, None)
+        until_logged(f"failing, id={actual}")
+
+    def test_the_log_names_a_primary_that_passes_and_fails(self):
+        self.assert_log_names("primary")
+
+    def test_the_log_names_a_replica_that_passes_and_fails(self):
+        self.assert_log_names("replica")
 
     def test_the_list_names_the_machine_that_has_the_output_of_a_check(self):
         first, second = self.cluster((), ())
