@@ -54,7 +54,7 @@ enum selkie_contact {
     SELKIE_ALONE       /* none is live, and at most one is missing */
 };
 
-/* The members for whose sake a machine is *awaited*. A member of unknown kind is in every scope. */
+/* The members for whose sake a machine is *awaited*. One of unknown kind may be an agent, but has no store. */
 enum selkie_census_scope {
     SELKIE_CENSUS_SERVERS, /* all but clients. In a cluster without agents, also clients with the store */
     SELKIE_CENSUS_STORE,   /* of those, the ones with the store */

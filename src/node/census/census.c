@@ -162,16 +162,14 @@ static bool is_more_disposable(const selkie_node *node, const void *data, size_t
 
 static bool is_in_scope(const struct survey *survey, const void *data, size_t size) {
     const enum selkie_member_kind kind = machines_read_kind(data, size);
-    if (kind == SELKIE_KIND_UNKNOWN) {
-        return true; /* the network partition may have begun while we joined, before an agent's data arrived */
-    }
     const bool has_store = tags_read_section(data, size, SECTION_KV).left > 0;
     const bool serves = kind != SELKIE_KIND_CLIENT || (has_store && !survey->has_agent);
     switch (survey->filter.scope) {
     case SELKIE_CENSUS_STORE:
         return serves && has_store && !is_more_disposable(survey->node, data, size);
-    case SELKIE_CENSUS_JOBS:
-        return kind == SELKIE_KIND_AGENT && !is_more_disposable(survey->node, data, size);
+    case SELKIE_CENSUS_JOBS: /* a network partition can begin while we join, before an agent's data has arrived */
+        return (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN) &&
+               !is_more_disposable(survey->node, data, size);
     case SELKIE_CENSUS_SERVERS:
         break;
     }

@@ -178,7 +178,7 @@ NETWORK_TEST(a_filter_selects_the_machines_that_are_missed) {
 }
 
 /* Rules: P45.2 */
-NETWORK_TEST(a_machine_whose_data_never_arrived_is_missed_in_each_scope) {
+NETWORK_TEST(a_machine_whose_data_never_arrived_is_missed_for_jobs) {
     network_init(&network, MEMBERS, 1);
     network.on_datagram = newcomer_is_hidden;
     start_agent(OBSERVER, ALL_SEEDS);
@@ -188,9 +188,8 @@ NETWORK_TEST(a_machine_whose_data_never_arrived_is_missed_in_each_scope) {
     network_crash(&network, SECOND);
     settle();
     assert_int_equal(selkie_node_kind_of(node_of(OBSERVER), &network.members[SECOND].address), SELKIE_KIND_UNKNOWN);
-    for (enum selkie_census_scope scope = SELKIE_CENSUS_SERVERS; scope <= SELKIE_CENSUS_JOBS; scope++) {
-        assert_int_equal(count_missing((struct selkie_census_filter){.scope = scope}), 1);
-    }
+    assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_JOBS}), 1);
+    assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_STORE}), 0);
 }
 
 /* ---- Starts ---- */
