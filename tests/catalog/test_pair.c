@@ -84,3 +84,22 @@ PAIR_TEST(a_peer_behind_a_congested_link_does_not_flap) {
         assert_false(member_at(PEER)->is_unresponsive);
     }
 }
+
+/* A suspended machine notices the last failure of a cut long after the others, and then has a single peer. */
+PAIR_TEST(the_last_peer_of_a_reader_that_is_cut_off_and_then_paused_is_kept) {
+    start_members(3, 5);
+    OFFER(PEER, "web");
+    network_crash(&network, THIRD);
+    RUN_UNTIL(member_at(THIRD)->is_suspect, 5)
+    run_ms(4500); /* so the first failure comes less than a probe period into the cut */
+    network.partition = 1;
+    RUN_UNTIL(member_at(THIRD)->is_failed, 1)
+    assert_false(member_at(PEER)->is_suspect);
+
+    const uint64_t pause_us = SELKIE_S(60); /* failures within 30 s would count as simultaneous */
+    network.members[READER].paused_until = network.now + pause_us;
+    network_run(&network, pause_us);
+    RUN_UNTIL(member_at(PEER)->is_failed, 30)
+    run_ms(5000);
+    assert_true(catalog_is_kept(catalog, service("web")->instances.items[0]));
+}
