@@ -53,9 +53,10 @@ class Paths(unittest.TestCase):
             one, _, far = members = list(network.members)
             for member in members:
                 until(lambda: member.run("wait", "--members", "3", "--synced")[0] == 0)
-            for member in members:  # a bridge forwards a batch of UDP segmentation offload whatever its MTU
+            for member in members:  # the filter would see a batch of UDP segmentation offload as one large packet
                 _network.run("ip", "-n", member.namespace, "link", "set", "eth0", "gso_max_segs", "1")
-            _network.run("ip", "link", "set", far.namespace, "mtu", str(mtu - 4))  # a bridge allows 4 bytes more
+            # A port with a small MTU would not do: a bridge with netfilter fragments the datagrams of a batch.
+            network.filter(*(f'{port} "{far.namespace}" ip length > {mtu} drop' for port in ("iifname", "oifname")))
             self.assertEqual(one.run("kv", "set", "page", value)[0], 0)
             report = r"(?s)member-3 \S+ does not reach member-\d and member-\d\n.*lower max-datagram-size"
             one.until_prints(report, "reachability", "--all")
