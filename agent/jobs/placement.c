@@ -37,15 +37,8 @@ static bool is_eligible(const struct job_filter *filter, const struct selkie_nod
     return !has_certificate || rights_require(info.rights, "job:", filter->name, &ignored);
 }
 
-static bool has_filter(const char *among) {
-    return among != NULL && among[0] != '\0';
-}
-
-static bool would_be_eligible(const void *context, const struct selkie_node_member *member) {
-    const struct job_filter *filter = context;
-    if (selkie_node_kind_of(filter->node, &member->address) == SELKIE_KIND_UNKNOWN) {
-        return !has_filter(filter->among); /* like a silent seed */
-    }
+/* A member whose data never arrived has no tags, so it counts only for jobs without a filter, like a silent seed. */
+static bool would_be_eligible(const void *filter, const struct selkie_node_member *member) {
     struct selkie_node_member alive = *member;
     alive.status = SELKIE_MEMBER_ALIVE;
     return is_eligible(filter, &alive);
@@ -54,7 +47,7 @@ static bool would_be_eligible(const void *context, const struct selkie_node_memb
 bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among) {
     const struct job_filter job = {jobs->context->member->node, name, among};
     const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = would_be_eligible, .ctx = &job};
-    if (has_filter(among) && job_placement_has_never_joined(jobs)) {
+    if (among != NULL && among[0] != '\0' && job_placement_has_never_joined(jobs)) {
         return false; /* the census then counts seeds, and nothing says that they pass the filter */
     }
     return !selkie_node_is_in_contact(job.node) && selkie_node_census(job.node, &filter).contact == SELKIE_CUT_OFF;

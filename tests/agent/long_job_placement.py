@@ -139,6 +139,22 @@ class CutOff(unittest.TestCase):
         self.assertEqual(last.run("force-leave", "m1")[0], 0)
         self.assertEqual(call([last], "backup"), [last])  # the survivor of a pair, which prints no warning
 
+    def test_a_machine_that_restarts_alone_misses_the_machines_that_its_snapshot_selects(self):
+        role = "--tag", "role=db"
+        others = start_cluster(self.agents, 2, *role)
+        flags = "--name", "m2", "--tag", "m2=1", *role, "--snapshot", self.agents.folder / "m2.snapshot"
+        last = self.agents.start(*flags, join=others[0])
+        address = last.address
+        until(lambda: last.run("members")[1].count("role=db") == 3, last)
+        last.process.terminate()
+        last.process.wait()
+        for agent in others:
+            agent.signal(signal.SIGKILL)
+        last = self.agents.start(*flags, bind=address)
+        code, out, err = last.run("run", "--one", "dump", *role, "echo", "x")
+        self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
+        self.assertEqual(call([last], "own", *on(2)), [last])
+
     def test_machines_without_the_right_to_a_job_are_not_missed_for_it(self):
         authority = Authority(self.agents.folder)
 
