@@ -25,7 +25,7 @@ static char directory[100], path[120];
 
 static struct {
     atomic_bool is_full, is_stuck, fails_to_sync, is_emptied_in_sync, is_removed_in_sync;
-    atomic_bool is_emptied_in_directory_sync, is_removed_in_directory_sync;
+    atomic_bool is_emptied_in_directory_sync, is_removed_in_directory_sync, fails_to_describe_lock;
     atomic_bool has_unsynced_data, has_unsynced_name, has_renamed_unsynced_data;
 } disk;
 
@@ -78,6 +78,14 @@ int rename(const char *from, const char *to) {
     return (int)syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
+int lstat(const char *name, struct stat *about) {
+    if (disk.fails_to_describe_lock && strstr(name, ".lock") != NULL) {
+        errno = EIO;
+        return -1;
+    }
+    return fstatat(AT_FDCWD, name, about, AT_SYMLINK_NOFOLLOW);
+}
+
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
 
 static void assert_all_is_synced(void) {
@@ -89,7 +97,7 @@ static void assert_all_is_synced(void) {
 static int make_directory(void **state) {
     (void)state;
     disk.is_full = disk.is_stuck = disk.fails_to_sync = disk.is_emptied_in_sync = disk.is_removed_in_sync = false;
-    disk.is_emptied_in_directory_sync = disk.is_removed_in_directory_sync = false;
+    disk.is_emptied_in_directory_sync = disk.is_removed_in_directory_sync = disk.fails_to_describe_lock = false;
     disk.has_unsynced_data = disk.has_unsynced_name = disk.has_renamed_unsynced_data = false;
     snprintf(directory, sizeof directory, "/tmp/selkie-kv-XXXXXX");
     assert_non_null(mkdtemp(directory));
@@ -339,6 +347,17 @@ WITH_DIRECTORY(a_rewrite_takes_a_removed_lock_again) {
     assert_refused(store_options(NULL, path), SELKIE_NODE_E_BAD_KV_FILE, "another member is using it");
     stop(thread);
     assert_stored("key", "value");
+}
+
+WITH_DIRECTORY(an_error_of_the_disk_is_not_reported_as_the_lock_of_another_node) {
+    selkie_thread *thread = start_store(NULL, path);
+    store(thread, "key", "old");
+    disk.fails_to_describe_lock = true;
+    assert_int_equal(unlink(path), 0); /* so the next write is a rewrite, which checks the lock */
+    set(thread, "key", "value");
+    await_log(thread, "i/o error");
+    disk.fails_to_describe_lock = false;
+    (void)selkie_thread_stop(thread, SELKIE_MS(100));
 }
 
 WITH_DIRECTORY(a_rewrite_spares_the_file_of_a_node_that_has_taken_the_lock) {
