@@ -70,3 +70,20 @@ TEST(the_optional_texts_of_a_record_are_texts) {
         json_decref(record);
     }
 }
+
+/* The page's search would take the field for a list. */
+TEST(a_listed_record_has_no_tags) {
+    struct lost_instances *lost = &served.agent.lost;
+    served_init(&served);
+    crash_member(lost, 0);
+    void *first = json_object_iter(json_object_get(lost->records, "job-0"));
+    char key[200], text[1000];
+    snprintf(key, sizeof key, "%s", json_object_iter_key(first));
+    snprintf(text, sizeof text, "{\"tags\": 5, %s", loss_text_of(json_object_iter_value(first)) + 1);
+    loss_remember(lost, key, (struct loss_record){.text = text});
+    json_t *list = lost_list(lost, &(struct service_filter){0});
+    assert_int_equal(json_array_size(list), 1);
+    assert_null(json_object_get(json_array_get(list, 0), "tags"));
+    json_decref(list);
+    served_free(&served);
+}
