@@ -9,6 +9,7 @@ import resource
 import signal
 import stat
 import subprocess
+import time
 import unittest
 
 import _agents
@@ -46,8 +47,15 @@ class LoneAgent(Case):
         agent = self.start()
         post(agent, "merge", path=str(self.folder / "other"))
         agent = self.crash_and_restart(agent)
-        put(agent, "plain", "2")
-        self.assertEqual(values(self.crash_and_restart(agent)), {"merged": "1", "plain": "2"})
+
+        def write_in_time():
+            """After 250 ms, the agent answers without waiting any longer for a slow disk."""
+            start = time.monotonic()
+            put(agent, "plain", str(start))
+            return time.monotonic() - start < 0.2 and str(start)
+
+        value = until(write_in_time, agent)
+        self.assertEqual(values(self.crash_and_restart(agent)), {"merged": "1", "plain": value})
 
     @unittest.skipUnless(hasattr(resource, "prlimit"), "it limits the size of the agent's files")
     def test_a_plain_write_and_a_merge_fail_with_the_file(self):

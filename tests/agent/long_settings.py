@@ -187,7 +187,7 @@ class Settings(unittest.TestCase):
             ("http 127.0.0.1:x", '"127.0.0.1:x" is not an address'),
         ):
             with self.subTest(line=line[:20]):
-                self.config.write_text(good.replace("warning", "info").replace("web", "db") + f"{line}\n")
+                self.config.write_text(good.replace("warning", "info").replace("=web", "=db") + f"{line}\n")
                 refusals = agent.text().count("reload failed, keeping the current settings: ")
                 code, out, err = agent.run("reload")
                 self.assertEqual((code, out), (1, ""))
@@ -195,7 +195,7 @@ class Settings(unittest.TestCase):
                 self.assertEqual(in_use(), before)
                 self.assertEqual(agent.text().count("keeping the current settings: "), refusals + 1)
         self.assertNotIn(" info ", agent.text())
-        self.config.write_text(good.replace("one", "two").replace("web", "db"))
+        self.config.write_text(good.replace("name one", "name two").replace("=web", "=db"))
         waiting = "name changed: restart the agent to apply it\n"
         self.assertEqual(agent.run("reload"), (0, waiting, ""))
         self.assertEqual(agent.json("reload"), {"waiting_for_restart": ["name"], "warnings": []})
