@@ -2,6 +2,7 @@
 
 Most tests end with a restart of all agents, and then check DNS, the leader and the store."""
 
+import contextlib
 import subprocess
 import unittest
 
@@ -185,6 +186,8 @@ class Recipes(unittest.TestCase):
         shell = self.start_blocked(old[0], CONFIRM.split("selkie status &&")[1])  # the status warns only after a while
         self.network.divide(old, new)
         old[0].until("selkie members --status failed | grep -c ^host", "^3$")
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            shell.wait(BLOCKED_S)  # the write counts the members only four times a second, and could miss their absence
         self.network.filter(LARGE_PACKETS)  # they are members again, and still lack the store
         self.assertEqual(shell.wait(_agents.DEADLINE), 1, old[0].log.read_text())
 
