@@ -66,6 +66,15 @@ bool job_placement_has_never_joined(const struct jobs *jobs) {
     return !selkie_node_is_in_contact(node) && selkie_node_census(node, &filter).missing > 0;
 }
 
+bool job_placement_has_silent_seeds(const struct jobs *jobs) {
+    const selkie_node *node = jobs->context->member->node;
+    if (selkie_node_is_in_contact(node)) {
+        return false; /* which spares the pass over all members */
+    }
+    const struct selkie_census census = selkie_node_census(node, NULL);
+    return census.expects_machine && !census.has_met_machine;
+}
+
 /* ---- This machine's calls ---- */
 
 static struct called_job *find_called_job(const struct jobs *jobs, const char *name) {

@@ -153,7 +153,22 @@ class CutOff(unittest.TestCase):
         last = self.agents.start(*flags, bind=address)
         code, out, err = last.run("run", "--one", "dump", *role, "echo", "x")
         self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
-        self.assertEqual(call([last], "own", *on(2)), [last])
+        self.assertEqual(last.run("run", "--one", "own", *on(2), "echo", "x")[:2], (0, "x\n"))
+
+    def test_a_machine_that_saw_the_others_leave_runs_jobs_after_a_restart_and_warns_of_its_silent_seeds(self):
+        others = start_cluster(self.agents, 2)
+        flags = "--snapshot", self.agents.folder / "last.snapshot", "--join", ",".join(one.address for one in others)
+        last = self.agents.start(*flags)
+        address = last.address
+        last.until_prints("3 members are alive", "wait", "--members", "3")
+        for agent in others:
+            agent.process.terminate()
+        until(lambda: list(last.members().values()).count("left") == 2, last)
+        self.assertEqual(last.run("run", "--one", "backup", "echo", "x"), (0, "x\n", ""))
+        last.process.terminate()
+        last.process.wait()
+        code, out, err = self.agents.start(*flags, bind=address).run("run", "--one", "backup", "echo", "x")
+        self.assertEqual((code, out, "warning: no seed answers" in err), (0, "x\n", True), err)
 
     def test_machines_without_the_right_to_a_job_are_not_missed_for_it(self):
         authority = Authority(self.agents.folder)
