@@ -137,3 +137,11 @@ void crash(unsigned member) {
     network_crash(&network, member);
     RUN_UNTIL(member_at(member) == NULL || member_at(member)->is_failed, 20)
 }
+
+void hear_of_suspicion(unsigned member) {
+    selkie *engine = (selkie *)selkie_node_engine(node_of(READER));
+    const struct selkie_member suspect = {
+        .struct_size = sizeof suspect, .identity = &network.members[member].address, .state = SELKIE_SUSPECT};
+    assert_int_equal(selkie_apply_many(engine, &suspect, 1, false), 0);
+    selkie_node_wake(node_of(READER));
+}

@@ -4,15 +4,6 @@
 
 enum { OTHER = 6, WEB = 7 };
 
-/* Injects the gossip into the reader, because the other members would confirm a real suspicion immediately. */
-static void hear_of_suspicion(unsigned member) {
-    selkie *engine = (selkie *)selkie_node_engine(node_of(READER));
-    const struct selkie_member suspect = {
-        .struct_size = sizeof suspect, .identity = &network.members[member].address, .state = SELKIE_SUSPECT};
-    assert_int_equal(selkie_apply_many(engine, &suspect, 1, false), 0);
-    selkie_node_wake(node_of(READER));
-}
-
 TEST_WITH(a_member_that_was_suspect_when_another_failed_is_kept_however_late_it_fails, NULL, tear_down) {
     set_up_network();
     network.options.failed_after_us = SELKIE_S(30);
@@ -23,7 +14,7 @@ TEST_WITH(a_member_that_was_suspect_when_another_failed_is_kept_however_late_it_
 
     /* The members that could confirm the first suspicion leave. The second suspicion then expects no confirmation. */
     network.partition = OTHER;
-    hear_of_suspicion(WEB);
+    hear_of_suspicion(WEB); /* the other members would confirm a real suspicion immediately */
     for (unsigned i = READER + 1; i < OTHER; i++) {
         assert_int_equal(selkie_node_leave(node_of(i), SELKIE_S(1)), 0);
     }
