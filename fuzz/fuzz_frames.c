@@ -7,6 +7,7 @@
 #include "fuzz/wire.h"
 #include "node/messages/wire.h"
 #include "node/transport/envelope.h"
+#include "selkie/private/agent.h"
 #include "selkie/services.h"
 
 enum { STEPS_MAX = 100, BODY_MAX = 255 };

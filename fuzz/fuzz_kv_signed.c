@@ -8,6 +8,7 @@
 #include "fuzz/wire.h"
 #include "node/call.h"
 #include "node/kv/signing.h"
+#include "selkie/private/kv.h"
 
 #define FORBIDDEN_INSTANCE "selkie/services/db/1"
 

@@ -7,6 +7,8 @@
 #include "node/core/codec.h"
 #include "node/core/state.h"
 #include "node/leader/wire.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 #include "selkie/services.h"
 
 enum { PACKET_MAX = 1200, STEPS_MAX = 200, SECTION_SIZE = SECTION_HEADER_SIZE + 1 };

@@ -28,7 +28,6 @@ CONCEPTS = {
         "propagation": "Propagation latency",
         "node_members": "Members and their changes",
         "node_stats": "Counters of a node",
-        "census": "The census of machines",
     },
     "Utilities": {"basics": "Basics", "inet": "Addresses and sockets", "key_file": "Key files", "file": "Files"},
     "Simulation": {"sim_node": "Simulated nodes", "sim": "The simulator"},

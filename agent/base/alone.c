@@ -1,6 +1,6 @@
 #include "agent/base/alone.h"
 
-#include "selkie/census.h"
+#include "selkie/private/census.h"
 
 enum { JOIN_TIMEOUT_MS = 3000 /* that of the node */ };
 

@@ -1,6 +1,7 @@
 /* What the node's census means for this agent's answers. The census has the counts. This file adds what only the
  * catalog has seen: whether the agent has joined, whether the last member left, and which failures came together. */
 #include "agent/catalog/state.h"
+#include "selkie/private/members.h"
 
 /* ---- Joining ---- */
 

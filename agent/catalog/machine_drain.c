@@ -10,6 +10,7 @@
 #include "agent/catalog/machine_drain.h"
 
 #include "agent/catalog/state.h"
+#include "selkie/private/members.h"
 
 const char *machine_drain_reason(const struct catalog_member *member) {
     if (member->maintenance == NULL && member->is_machine_drained && member->instances.count > 0) {

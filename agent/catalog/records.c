@@ -13,6 +13,8 @@
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 #include "base/minmax.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 #include <stdio.h>
 #include <stdlib.h>

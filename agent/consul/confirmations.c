@@ -3,6 +3,7 @@
 #include "agent/consul/call.h"
 #include "agent/kv/store.h"
 #include "cli/memory.h"
+#include "selkie/private/kv.h"
 
 #include <stdlib.h>
 

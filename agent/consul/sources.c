@@ -2,6 +2,7 @@
 
 #include "agent/base/rights.h"
 #include "agent/kv/store.h"
+#include "selkie/private/kv.h"
 
 enum { MEETING_MS = 10000 };
 

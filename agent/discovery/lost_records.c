@@ -4,6 +4,7 @@
 #include "agent/base/disposable.h"
 #include "agent/base/log.h"
 #include "agent/events/describe.h"
+#include "selkie/private/kv.h"
 
 #include <stdio.h>
 #include <string.h>

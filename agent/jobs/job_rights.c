@@ -2,6 +2,7 @@
 
 #include "selkie/credential.h"
 #include "selkie/owners.h"
+#include "selkie/private/members.h"
 
 #include <string.h>
 

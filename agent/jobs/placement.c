@@ -7,7 +7,7 @@
 #include "agent/jobs/stand_in.h"
 #include "base/minmax.h"
 #include "cli/memory.h"
-#include "selkie/census.h"
+#include "selkie/private/census.h"
 
 #include <stdlib.h>
 #include <string.h>

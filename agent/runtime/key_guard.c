@@ -1,4 +1,5 @@
 #include "agent/runtime/key_guard.h"
+#include "selkie/private/members.h"
 
 #include <string.h>
 

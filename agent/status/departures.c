@@ -1,4 +1,5 @@
 #include "agent/status/departures.h"
+#include "selkie/private/members.h"
 
 #include <strings.h>
 

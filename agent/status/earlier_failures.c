@@ -3,6 +3,7 @@
 #include "agent/runtime/agent_state.h"
 #include "agent/status/phrases.h"
 #include "cli/memory.h"
+#include "selkie/private/members.h"
 #include "selkie/services.h"
 
 #include <stdlib.h>

@@ -4,6 +4,7 @@
 #include "agent/status/elections.h"
 #include "agent/status/own_state.h"
 #include "base/minmax.h"
+#include "selkie/private/agent.h"
 
 enum {
     PAUSE_MIN_MS = 30000,         /* between two changes of the published code */

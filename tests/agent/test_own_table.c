@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/agent.h"
 
 static struct served served;
 static struct own_table table;

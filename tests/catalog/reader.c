@@ -1,4 +1,5 @@
 #include "reader.h"
+#include "selkie/private/agent.h"
 
 struct network network;
 struct catalog *catalog;

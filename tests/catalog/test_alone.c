@@ -3,6 +3,7 @@
 #include "reader.h"
 
 #include "common/node_calls.h"
+#include "selkie/private/members.h"
 
 static void restart_reader(const char *seeds, const char *saved) {
     network_crash(&network, READER);

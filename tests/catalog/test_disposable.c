@@ -1,5 +1,6 @@
 /* What readers of the catalog see of disposable members. */
 #include "reader.h"
+#include "selkie/private/agent.h"
 
 #include "selkie/services.h"
 

@@ -2,6 +2,7 @@
 #include "agent/events/views.h"
 #include "common/authority.h"
 #include "reader.h"
+#include "selkie/private/agent.h"
 
 static void set_record(const char *id, enum check_status status) {
     PUBLISH(READER, "web", .id = id, .checks = &(struct record_check){.id = "c", .status = status}, .check_count = 1);

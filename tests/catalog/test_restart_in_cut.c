@@ -1,5 +1,7 @@
 /* A gossip cut empties no service, whenever the agent restarts. tests/discovery_swarm has found these orders. */
 #include "reader.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/kv.h"
 
 static bool is_kept(const char *name) {
     return service(name) != NULL && catalog_is_kept(catalog, service(name)->instances.items[0]);

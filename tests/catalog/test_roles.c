@@ -2,6 +2,7 @@
 #include "reader.h"
 
 #include "agent/instances/instance.h"
+#include "selkie/private/agent.h"
 
 enum { STANDBY = 2, OTHER_STANDBY = 3, BYSTANDER = 6, PRIMARY = 7 };
 

@@ -2,6 +2,7 @@
 #include "agent/catalog/state.h"
 #include "agent/consul/catalog_reads.h"
 #include "reader.h"
+#include "selkie/private/agent.h"
 
 enum { WEB = 1, DB, COUNT };
 

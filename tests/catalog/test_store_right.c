@@ -2,6 +2,7 @@
 #include "reader.h"
 
 #include "common/authority.h"
+#include "selkie/private/agent.h"
 
 enum { SERVER = 1 };
 

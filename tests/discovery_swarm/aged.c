@@ -5,6 +5,7 @@
 #include "operator.h"
 
 #include "common/node_calls.h"
+#include "selkie/private/agent.h"
 
 #define REALLY_GONE_US MINUTES(61)
 #define AFTER_SKIP_US SELKIE_S(10)

@@ -5,6 +5,7 @@
 
 #include "check_truth.h"
 #include "node_swarm/inside.h"
+#include "selkie/private/members.h"
 
 #define PROVEN_US SELKIE_MS(2600) /* by an answer: two probe periods on a slow clock, and the time between samples */
 #define SAMPLE_US SELKIE_MS(500)

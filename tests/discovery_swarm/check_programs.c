@@ -3,6 +3,7 @@
 
 #include "check_absence.h"
 #include "check_truth.h"
+#include "selkie/private/members.h"
 
 #define CALM_US SELKIE_S(35)    /* longer than the time within which failures belong together */
 #define DECIDED_US SELKIE_S(15) /* after a failure, until another machine has answered a probe */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/members.h"
 
 #define HOUR SELKIE_S(3600)
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/members.h"
 #include "selkie/services.h"
 
 static uint64_t now(void *ctx) {

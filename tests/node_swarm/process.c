@@ -10,6 +10,7 @@
 #include "world.h"
 
 #include "common/node_calls.h"
+#include "selkie/private/agent.h"
 
 #define START_RETRY_US SELKIE_MS(300)
 #define SEED_NAME "cluster.test" /* resolves to the current address of every machine */

@@ -1,6 +1,7 @@
 #include "node/census/absentees.h"
 
 #include "node/core/state.h"
+#include "selkie/private/members.h"
 #include "selkie/services.h"
 
 /* Returns true for a member of the snapshot that has not left, and has not returned in this run. A member that the

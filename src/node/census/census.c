@@ -9,6 +9,7 @@
 #include "node/census/seed_count.h"
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
+#include "selkie/private/members.h"
 
 enum trait {
     AGENT = 1 << 0,

@@ -1,12 +1,12 @@
 /* Counts machines and seeds (P45.1 to P45.3). Whoever asks whether this node is alone or cut off reads this count.
- * selkie/census.h defines the terms, and has the calls.
+ * selkie/private/census.h defines the terms, and has the calls.
  *
  * Some rules ask instead whether any *member* is active, because they need somebody to send to: the life cycle, events,
  * queries and the store's tree. A program on the same machine serves them as well as another machine. */
 #ifndef SELKIE_NODE_CENSUS_CENSUS_H
 #define SELKIE_NODE_CENSUS_CENSUS_H
 
-#include "selkie/census.h"
+#include "selkie/private/census.h"
 
 /* The latest count. The engine does not notify us of all that affects it, so it lasts only until the next call that may
  * change the node. Readers such as DNS ask far more often than that. */

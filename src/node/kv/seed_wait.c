@@ -3,6 +3,7 @@
 #include "node/census/census.h"
 #include "node/census/seed_count.h"
 #include "node/kv/store.h"
+#include "selkie/private/kv.h"
 
 #define KV_SEED_POLL_US SELKIE_S(1) /* seeds can change without a notification, as when a name resolves to us */
 #define KV_LOG_WAIT_US SELKIE_S(15)

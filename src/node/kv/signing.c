@@ -7,6 +7,7 @@
 #include "node/kv/key_rights.h"
 #include "node/kv/store.h"
 #include "node/members/signed_data.h"
+#include "selkie/private/kv.h"
 
 #define KV_TIME_AHEAD_MAX (UINT64_C(1) << 61)
 

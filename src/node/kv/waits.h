@@ -11,6 +11,7 @@
 #include "selkie/node.h"
 
 #include "base/list.h"
+#include "selkie/private/kv.h"
 
 /* What a member has answered. */
 struct kv_confirmation {

@@ -1,7 +1,7 @@
 /* The census of machines: who counts as one, the four states, and the seeds. */
 #include "node/signers.h"
 
-#include "selkie/census.h"
+#include "selkie/private/census.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +10,8 @@
 #include "common/node_calls.h"
 #include "common/test.h"
 #include "node/join/overdue.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 enum { OBSERVER, SECOND, THIRD, AGENTS, PROGRAM = AGENTS, OTHER_PROGRAM, MEMBERS };
 

@@ -6,6 +6,7 @@
 #include "selkie/services.h"
 
 #include "common/test.h"
+#include "selkie/private/host.h"
 
 enum { QUESTION = 3 }; /* the first byte of a discovery request */
 

@@ -1,6 +1,7 @@
 /* What a program can do with the key-value store of one member: read, write, and call it from its callbacks. */
 #include "common/seed.h"
 #include "node/kv/stores.h"
+#include "selkie/private/kv.h"
 
 /* ---- Reading and writing ---- */
 

@@ -1,5 +1,6 @@
 /* A member that hears nobody does not blame its neighbours for the timeouts of its links. */
 #include "node/kv/stores.h"
+#include "selkie/private/kv.h"
 
 enum { COUNT = 3, LAST = COUNT - 1 };
 

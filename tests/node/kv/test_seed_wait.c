@@ -1,6 +1,7 @@
 /* A member that has never had the store waits for its seeds, and one that may be cut off confirms no write.
  * Member n has the address 10.0.0.(n + 1). */
 #include "node/kv/stores.h"
+#include "selkie/private/kv.h"
 
 #define LONG_US SELKIE_S(40) /* longer than all timeouts of a catch-up */
 

@@ -1,5 +1,6 @@
 /* The reserved keys have their own space in the key-value store. */
 #include "node/kv/certified.h"
+#include "selkie/private/kv.h"
 
 /* Each record and each value of stores_fill counts COST bytes, so FULL of them fill a space. */
 enum { COST = 1000, FULL = 8, SMALL_LIMIT = FULL * COST, VALUE = COST - SELKIE_KV_ENTRY_COST - 6 };

@@ -1,6 +1,7 @@
 /* Waiting until the writes of a member are on all members and on disks, and leaving. */
 #include "node/kv/certified.h"
 #include "node/kv/scripted.h"
+#include "selkie/private/kv.h"
 
 static void expect_missing(unsigned member, unsigned missing) {
     assert_int_equal(stores.hosts[member].waited.missing_total, 1);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/members.h"
 
 /* Members 0 to 4 have names of their own, and watch. The others are called "web". */
 enum { MEMBERS = 12, OTHERS = 5, LAST = MEMBERS - 1 };

@@ -10,6 +10,7 @@
 
 #include "common/node_calls.h"
 #include "common/test.h"
+#include "selkie/private/agent.h"
 
 static void form(unsigned count, uint64_t seed) {
     form_cluster(count, seed);

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 enum { CODE = 25, LATER_CODE = 200, SECTION_SIZE = 4 };
 

@@ -7,6 +7,7 @@
 #include "common/memory.h"
 #include "common/node_calls.h"
 #include "common/test.h"
+#include "selkie/private/members.h"
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
 

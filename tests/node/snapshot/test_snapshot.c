@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/host.h"
 
 static void form(unsigned count, uint64_t seed) {
     form_cluster(count, seed);

@@ -7,6 +7,8 @@
 
 #include "common/authority.h"
 #include "node_swarm/world.h"
+#include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 #define LATENCY_US SELKIE_MS(1)
 #define STAY_US SELKIE_MS(500)

@@ -1,16 +1,11 @@
-/* The census: which other machines a node reaches, and which it misses. All of this file is only for selkie's own
- * programs, and can change in any release.
+/* The census: which other machines a node reaches, and which it misses.
  *
  * Each agent is a machine, also if several agents have one IP address. A program belongs to the machine at its IP
  * address. No network partition separates the members of one machine, so the node's own machine is never counted. */
-#ifndef SELKIE_CENSUS_H
-#define SELKIE_CENSUS_H
+#ifndef SELKIE_PRIVATE_CENSUS_H
+#define SELKIE_PRIVATE_CENSUS_H
 
 #include "selkie/inet.h"
-
-#ifdef __cplusplus
-extern "C" {
-#endif
 
 struct selkie_node;
 struct selkie_node_member;
@@ -112,9 +107,5 @@ SELKIE_API struct selkie_census selkie_node_census(const struct selkie_node *nod
  * members while an agent or a server on another machine is live. */
 SELKIE_API bool selkie_node_is_in_contact(const struct selkie_node *node);
 SELKIE_API bool selkie_node_has_witness(const struct selkie_node *node);
-
-#ifdef __cplusplus
-}
-#endif
 
 #endif

@@ -1,0 +1,38 @@
+/* What an agent publishes in its member data beyond what programs can. This directory is only for selkie's own
+ * programs: it is not installed, and can change in any release. */
+#ifndef SELKIE_PRIVATE_AGENT_H
+#define SELKIE_PRIVATE_AGENT_H
+
+#include "selkie/node.h"
+
+/* Instances and digests leave room for maintenance, or fail with TOO_LARGE. While this is allowed, they may use that
+ * room, as tags always may. */
+SELKIE_API void selkie_node_allow_reserve(selkie_node *node, bool is_allowed);
+
+/* Sets what selkie_node_record_digest returns for this node. TOO_LARGE, LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) SELKIE_CHECK;
+
+/* The same, and sets what selkie_node_record_state returns. */
+SELKIE_API int selkie_node_announce_records(selkie_node *node, uint32_t digest, uint32_t state) SELKIE_CHECK;
+
+/* Returns the digest of the records in which an agent describes its instances in the store, or 0 if it has none. */
+SELKIE_API uint32_t selkie_node_record_digest(const struct selkie_node_member *member);
+
+/* Returns the hash of the addresses, drains and failures in a member's records, or 0 if it announces none. */
+SELKIE_API uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address);
+
+/* Sets the code of this agent's first local problem, or 0 for none. The member data has the code whenever there is
+ * space, so no call fails because of it. It causes no change on other members. LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_problem(selkie_node *node, uint8_t code) SELKIE_CHECK;
+
+/* Returns the code that the member at this address publishes, or 0 if it has none, has failed or has left. */
+SELKIE_API uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address);
+
+/* Declares this member disposable: once it has been down for so long, other members forget it. They then list it as
+ * left, and report no change. 0: never. At most a day. INVALID, TOO_LARGE, LEAVING,
+ * NO_MEMORY. */
+SELKIE_API int selkie_node_set_forget_after(selkie_node *node, uint64_t duration_us) SELKIE_CHECK;
+
+#endif

@@ -1,0 +1,36 @@
+/* What the agent needs of the key-value store beyond selkie/kv.h. */
+#ifndef SELKIE_PRIVATE_KV_H
+#define SELKIE_PRIVATE_KV_H
+
+#include "selkie/node.h"
+
+/* Saves the time for signing on a node that only tries writes out: nobody would accept its records. Rights and quotas
+ * still apply. */
+SELKIE_API void selkie_node_kv_skip_signatures(struct selkie_node *node);
+
+/* Like selkie_node_kv_delete, but allows a reserved key. */
+SELKIE_API int selkie_node_kv_delete_reserved(struct selkie_node *node, const char *key,
+                                              bool is_ephemeral) SELKIE_CHECK;
+
+/* Returns true if this node is not synced, and knows of a seed, a member or a file aside that may have further entries. */
+SELKIE_API bool selkie_node_kv_may_lack_entries(const struct selkie_node *node);
+
+/* The same as has_met_member of the status, but for a member on another machine. */
+SELKIE_API bool selkie_node_kv_has_met_machine(const struct selkie_node *node);
+
+/* Returns the part of kv_link_timeouts that was counted while this node heard no member at all, or just
+ * afterwards. */
+SELKIE_API uint64_t selkie_node_kv_isolated_timeouts(const struct selkie_node *node);
+
+/* What a wait covers. */
+enum selkie_kv_wait_scope {
+    SELKIE_KV_WAIT_CLUSTER, /* as selkie_node_kv_wait */
+    SELKIE_KV_WAIT_LIVE,    /* the same, but the live members are enough, also if this machine may be cut off */
+    SELKIE_KV_WAIT_FILE     /* all entries so far are in this node's file, if it has one. No member is asked */
+};
+
+/* Like selkie_node_kv_wait_disks, with a scope. */
+SELKIE_API int selkie_node_kv_wait_for(struct selkie_node *node, enum selkie_kv_wait_scope scope, uint32_t disks,
+                                       uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+
+#endif
