@@ -61,7 +61,9 @@ static void expect_enabled(const struct fixture *f, enum selkie_notification_kin
         [SELKIE_NOTIFY_MEMBER_SUSPECT] = SELKIE_OBSERVE_MEMBER_SUSPECT,
         [SELKIE_NOTIFY_MEMBER_REFUTED] = SELKIE_OBSERVE_MEMBER_REFUTED,
         [SELKIE_NOTIFY_MEMBER_REMOVED] = SELKIE_OBSERVE_MEMBER_REMOVED,
-        [SELKIE_NOTIFY_MEMBER_ACCUSED] = SELKIE_OBSERVE_MEMBER_ACCUSED};
+        [SELKIE_NOTIFY_MEMBER_ACCUSED] = SELKIE_OBSERVE_MEMBER_ACCUSED,
+        [SELKIE_NOTIFY_MEMBER_ADDED_DOWN] = SELKIE_OBSERVE_MEMBER_ADDED_DOWN,
+        [SELKIE_NOTIFY_MEMBER_MARKED_LEFT] = SELKIE_OBSERVE_MEMBER_MARKED_LEFT};
     struct selkie_config config;
     SELKIE_INIT(&config);
     selkie_get_config(f->engine, &config);
@@ -80,6 +82,8 @@ static void add_notification(char line[TEXT_MAX], const struct selkie_notificati
     case SELKIE_NOTIFY_MEMBER_REMOVED:
     case SELKIE_NOTIFY_MEMBER_DATA:
     case SELKIE_NOTIFY_MEMBER_ACCUSED:
+    case SELKIE_NOTIFY_MEMBER_ADDED_DOWN:
+    case SELKIE_NOTIFY_MEMBER_MARKED_LEFT:
         text_add(line, " ");
         text_add_member(line, &n->member);
         break;

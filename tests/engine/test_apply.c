@@ -296,6 +296,36 @@ ENGINE_TEST(a_member_that_is_forgotten_is_notified_when_its_slot_is_free) {
     expect(f, "member-removed D1@7 down", "member-up F1@0 alive");
 }
 
+/* Rules: P20.14 */
+ENGINE_TEST(a_member_that_is_first_heard_of_as_down_is_notified) {
+    struct fixture *f = *state;
+    f->config.observe = SELKIE_OBSERVE_MEMBER_ADDED_DOWN;
+    restart(f);
+    know(f, "B1@0 alive");
+    learn(f, "C1@0 down");
+    assert_int_equal(count_lines(f, "member-added-down C1@0 down"), 1);
+    forget(f);
+    learn(f, "C1@0 down left, B1@0 down, D1@0 alive"); /* each is known or active, and nobody has asked for leaves */
+    assert_int_equal(count_lines(f, "member-added-down"), 0);
+    assert_int_equal(count_lines(f, "member-marked-left"), 0);
+}
+
+/* Rules: P20.14 */
+ENGINE_TEST(a_failed_member_that_is_marked_as_left_is_notified_once) {
+    struct fixture *f = *state;
+    f->config.observe = SELKIE_OBSERVE_MEMBER_MARKED_LEFT;
+    f->config.refutable_down = true; /* otherwise a failure is as final as a leave */
+    restart(f);
+    know(f, "B1@0 alive, C1@0 down, D1@0 down, E1@0 down, F1@0 alive");
+    learn(f, "C1@0 down left");
+    assert_int_equal(count_lines(f, "member-marked-left C1@0 down left"), 1);
+    forget(f);
+    /* A repetition, a later failure, another identity, an active member and an unknown member. */
+    learn(f, "C1@1 down left, D1@1 down, E2@0 down left, F1@0 down left, G1@0 down left");
+    assert_int_equal(count_lines(f, "member-marked-left"), 0);
+    assert_int_equal(count_lines(f, "member-added-down"), 0);
+}
+
 /* Rules: P20.5 */
 ENGINE_TEST(notifications_that_were_not_asked_for_do_not_come) {
     struct fixture *f = *state;

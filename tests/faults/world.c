@@ -227,7 +227,8 @@ static void init_config(struct selkie_config *config) {
     config->periodic_gossip.every_us = SELKIE_MS(600);
     config->observe = SELKIE_OBSERVE_DATA_RECEIVED | SELKIE_OBSERVE_DATA_SENT | SELKIE_OBSERVE_PROBE_FAILED |
                       SELKIE_OBSERVE_MEMBER_SUSPECT | SELKIE_OBSERVE_MEMBER_ACCUSED | SELKIE_OBSERVE_MEMBER_REFUTED |
-                      SELKIE_OBSERVE_MEMBER_REMOVED;
+                      SELKIE_OBSERVE_MEMBER_REMOVED | SELKIE_OBSERVE_MEMBER_ADDED_DOWN |
+                      SELKIE_OBSERVE_MEMBER_MARKED_LEFT;
 }
 
 void world_init(struct world *world, bool by_equal_keys) {
