@@ -4,6 +4,37 @@
 
 #include "selkie/node.h"
 
+/* What has become of a member, as this node sees it. */
+enum selkie_standing {
+    SELKIE_STANDING_NONE,   /* the table has no row for it */
+    SELKIE_STANDING_ABSENT, /* only the snapshot has it, and it had not left */
+    SELKIE_STANDING_ALIVE,
+    SELKIE_STANDING_SUSPECT,
+    SELKIE_STANDING_FAILED,
+    SELKIE_STANDING_LEFT,
+    SELKIE_STANDING_FORCED_OUT, /* it had failed here, and was then marked as left */
+    SELKIE_STANDING_REVOKED,    /* it is down without having left, and its certificate is revoked */
+    SELKIE_STANDING_FORGOTTEN,  /* it is disposable, and has been down for its time. It may still be running */
+    SELKIE_STANDING_REPLACED    /* it had failed, and a later member has its name */
+};
+
+/* Where the data of a member comes from. */
+enum selkie_source {
+    SELKIE_SOURCE_GOSSIP,           /* it has none: we have only heard of it as down */
+    SELKIE_SOURCE_THIS_RUN,         /* it has been active in this run. Its data, if any, is the latest that we have */
+    SELKIE_SOURCE_SNAPSHOT,         /* it has not returned, and is listed with the data of the snapshot */
+    SELKIE_SOURCE_CHANGED_SNAPSHOT, /* the same, but another member saw it fail with other data (P33.14) */
+    SELKIE_SOURCE_EXPIRED_SNAPSHOT  /* the same, but it has been gone for a long time (P33.14) */
+};
+
+static inline bool selkie_standing_is_live(enum selkie_standing standing) {
+    return standing == SELKIE_STANDING_ALIVE || standing == SELKIE_STANDING_SUSPECT;
+}
+
+static inline bool selkie_source_is_snapshot(enum selkie_source source) {
+    return source >= SELKIE_SOURCE_SNAPSHOT;
+}
+
 /* Returns the field `absent` of the census (selkie/census.h), for failures within this time. */
 SELKIE_API size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us);
 

@@ -103,6 +103,7 @@ void data_review_member(selkie_node *node, const struct selkie_member *member) {
         verify_again(node, member);
     }
     expel_if_revoked(node, member);
+    member_follow_revocation(node, member);
 }
 
 void data_review_all(selkie_node *node) {
