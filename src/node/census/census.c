@@ -9,7 +9,6 @@
 #include "node/census/seed_count.h"
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
-#include "selkie/private/members.h"
 
 enum trait {
     AGENT = 1 << 0,
@@ -202,7 +201,7 @@ static unsigned find_traits_of_down_member(const struct survey *survey, const st
     }
     const enum selkie_member_kind kind = machines_kind_of(node, member);
     const unsigned recent = selkie_node_failure_age(node, member->identity) <= survey->filter.recent_us ? RECENT : 0;
-    if (forgetting_is_forgotten(node, member)) {
+    if (member_standing(node, member->slot) == SELKIE_STANDING_FORGOTTEN) {
         return recent | (kind != SELKIE_KIND_CLIENT ? FORGOTTEN : 0);
     }
     size_t size = 0;
