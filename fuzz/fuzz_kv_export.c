@@ -5,6 +5,7 @@
 #include "agent/base/kv_entry.h"
 #include "commands/kv_export_file.h"
 #include "fuzz/input.h"
+#include "selkie/private/kv.h"
 
 static void must_survive_export(json_t *object) {
     static struct kv_write write;
@@ -16,9 +17,8 @@ static void must_survive_export(json_t *object) {
                                           .key = write.key,
                                           .value = write.value.bytes,
                                           .value_size = write.value.size,
-                                          .ttl_us = write.ttl_us,
-                                          .may_be_reserved = true};
-    FUZZ_MUST(selkie_node_kv_validate(NULL, &entry, complaint) == NULL);
+                                          .ttl_us = write.ttl_us};
+    FUZZ_MUST(selkie_node_kv_validate_reserved(NULL, &entry, complaint) == NULL);
     json_t *exported = json_object();
     kv_value_put(exported, write.value.bytes, write.value.size);
     FUZZ_MUST(kv_value_read(&again, exported, &error));

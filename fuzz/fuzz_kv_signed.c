@@ -42,10 +42,9 @@ static void write_entry(struct input *input) {
                                           .value = &what,
                                           .value_size = 1,
                                           .ttl_us = what & 32 ? SELKIE_S(2) : 0,
-                                          .is_ephemeral = (what & 8) != 0,
-                                          .may_be_reserved = true};
+                                          .is_ephemeral = (what & 8) != 0};
     const int error = what & 16 ? selkie_node_kv_delete_reserved(world.victim, entry.key, entry.is_ephemeral)
-                                : selkie_node_kv_set(world.victim, &entry);
+                                : selkie_node_kv_set_reserved(world.victim, &entry);
     FUZZ_MUST(error == 0 || error == SELKIE_NODE_E_KV_FULL);
     const struct kv_name name = {entry.key, strlen(entry.key), entry.is_ephemeral ? node_self(world.victim) : NULL};
     if (error == 0 && (what & 64)) {

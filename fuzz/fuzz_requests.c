@@ -15,6 +15,7 @@
 #include "agent/status/earlier_failures.h"
 #include "fuzz/input.h"
 #include "selkie/codec.h"
+#include "selkie/private/kv.h"
 #include "tests/agent/served.h"
 
 #define TOKEN "0123456789abcdef"
@@ -153,9 +154,8 @@ static void store_entry(struct agent *agent, const char *part, size_t size) {
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
                                           .key = key,
                                           .value = newline + 1,
-                                          .value_size = (size_t)(part + size - newline) - 1,
-                                          .may_be_reserved = true};
-    if (selkie_node_kv_set(agent->member.node, &entry) == 0) {
+                                          .value_size = (size_t)(part + size - newline) - 1};
+    if (selkie_node_kv_set_reserved(agent->member.node, &entry) == 0) {
         lost_follow_entry(&agent->lost, &entry);
     }
 }

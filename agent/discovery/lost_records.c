@@ -273,13 +273,9 @@ bool loss_is_claim(const char *value) {
 }
 
 bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text, uint64_t ttl_us) {
-    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
-                                          .key = key,
-                                          .value = text,
-                                          .value_size = strlen(text),
-                                          .ttl_us = ttl_us,
-                                          .may_be_reserved = true};
-    return selkie_node_kv_set(lost->node, &entry) == 0;
+    const struct selkie_kv_entry entry = {
+        .struct_size = sizeof entry, .key = key, .value = text, .value_size = strlen(text), .ttl_us = ttl_us};
+    return selkie_node_kv_set_reserved(lost->node, &entry) == 0;
 }
 
 bool loss_delete_entry(struct lost_instances *lost, const char *key) {

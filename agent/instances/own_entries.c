@@ -34,21 +34,22 @@ static unsigned rank_in_entry(const struct own_instance *instance) {
 
 /* Begins the entry for the row's endpoint: sets its service, address and has_record from the instances in the scope.
  * Returns false if the scope has no instance. */
-static bool begin_entry(const struct own_instance *row, enum entry_scope scope, struct selkie_node_instance *entry) {
-    *entry = (struct selkie_node_instance){.struct_size = sizeof *entry, .address = own_id(row)->address};
+static bool begin_entry(const struct own_instance *row, enum entry_scope scope, struct selkie_node_entry *entry) {
+    *entry = (struct selkie_node_entry){
+        .instance = {.struct_size = sizeof entry->instance, .address = own_id(row)->address}};
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
         if (!own_entries_include(scope, each)) {
             continue;
         }
-        if (entry->service == NULL) {
-            entry->service = spec->id.service;
+        if (entry->instance.service == NULL) {
+            entry->instance.service = spec->id.service;
         }
         if (each->has_record) {
             entry->has_record = true;
         }
     }
-    return entry->service != NULL;
+    return entry->instance.service != NULL;
 }
 
 /* Gives the entry the health, drain and weight of the best instance, and makes it strict if any instance is strict.
@@ -56,8 +57,7 @@ static bool begin_entry(const struct own_instance *row, enum entry_scope scope, 
  * Besides the instances in the scope, all offered instances with a record count if the entry has `has_record`. The
  * reason is that readers then apply the entry's health to all records at the endpoint. If a passing instance outside
  * the scope were ignored here, a failing entry would make it fail for readers. */
-static void set_entry_health(const struct own_instance *row, enum entry_scope scope,
-                             struct selkie_node_instance *entry) {
+static void set_entry_health(const struct own_instance *row, enum entry_scope scope, struct selkie_node_entry *entry) {
     const struct own_instance *best = NULL;
     OWN_PEERS_EACH (each, row, OWN_BY_ENDPOINT) {
         const struct instance_spec *spec = &each->definition.spec;
@@ -66,13 +66,13 @@ static void set_entry_health(const struct own_instance *row, enum entry_scope sc
             continue;
         }
         if (spec->is_strict) {
-            entry->is_strict = true;
+            entry->instance.is_strict = true;
         }
         if (best == NULL || rank_in_entry(each) > rank_in_entry(best)) {
             best = each;
-            entry->weight = spec->weight != 0 ? spec->weight : 1;
-            entry->health = each->health;
-            entry->is_draining = each->drain != NULL;
+            entry->instance.weight = spec->weight != 0 ? spec->weight : 1;
+            entry->instance.health = each->health;
+            entry->instance.is_draining = each->drain != NULL;
         }
     }
 }
@@ -140,12 +140,12 @@ static int set_entry_drain(const struct own_table *table, const struct own_insta
     return ignore_unknown_service(selkie_node_drain_instance(table->node, id->service, address, should_drain));
 }
 
-static bool is_same_except_drain(const struct selkie_node_instance *a, const struct selkie_node_instance *b) {
-    if (strcmp(a->service, b->service) != 0 || strcmp(a->tags, b->tags) != 0) {
+static bool is_same_except_drain(const struct selkie_node_entry *a, const struct selkie_node_entry *b) {
+    if (strcmp(a->instance.service, b->instance.service) != 0 || strcmp(a->instance.tags, b->instance.tags) != 0) {
         return false;
     }
-    return a->weight == b->weight && a->is_strict == b->is_strict && a->health == b->health &&
-           a->has_record == b->has_record;
+    return a->instance.weight == b->instance.weight && a->instance.is_strict == b->instance.is_strict &&
+           a->instance.health == b->instance.health && a->has_record == b->has_record;
 }
 
 static void mark_rows_in_entry(const struct own_instance *row, enum entry_scope scope) {
@@ -156,28 +156,28 @@ static void mark_rows_in_entry(const struct own_instance *row, enum entry_scope 
 
 /* Adds the entry `wanted` to member data. The node needs one call for the entry, and another for its drain. */
 static int add_entry(const struct own_table *table, const struct own_instance *row, enum entry_scope scope,
-                     const struct selkie_node_instance *wanted) {
+                     const struct selkie_node_entry *wanted) {
     /* Other members can see the result of each call. So a drained instance is first added as unchecked: otherwise they
      * would see it passing until the drain follows. */
-    struct selkie_node_instance initial = *wanted;
-    initial.health = wanted->is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->health;
-    int failed = selkie_node_set_instance(table->node, &initial);
+    struct selkie_node_entry initial = *wanted;
+    initial.instance.health = wanted->instance.is_draining ? SELKIE_HEALTH_UNCHECKED : wanted->instance.health;
+    int failed = selkie_node_set_entry(table->node, &initial);
     if (failed != 0) {
         return failed;
     }
     mark_rows_in_entry(row, scope); /* if a later step fails, the entry must still be withdrawn */
-    if (wanted->is_draining) {
+    if (wanted->instance.is_draining) {
         failed = set_entry_drain(table, row, true);
         if (failed != 0) {
             return failed;
         }
-        return selkie_node_set_instance(table->node, wanted); /* now with its real health */
+        return selkie_node_set_entry(table->node, wanted); /* now with its real health */
     }
 
     /* The entry must not be drained, but the node may have applied a drain of the previous run from its snapshot. So
      * the drain is ended, unless the entry is seen to have none. */
-    struct selkie_node_instance actual;
-    if (own_table_find_entry(table, own_id(row), &actual) && !actual.is_draining) {
+    struct selkie_node_entry actual;
+    if (own_table_find_entry(table, own_id(row), &actual) && !actual.instance.is_draining) {
         return 0;
     }
     return set_entry_drain(table, row, false);
@@ -187,22 +187,22 @@ static int add_entry(const struct own_table *table, const struct own_instance *r
  * other fields, and other members can see the result of each call. So a drain begins before the other fields change,
  * and ends after they have changed. The instance then gets no traffic in the state between the calls. */
 static int change_entry(const struct own_table *table, const struct own_instance *row,
-                        const struct selkie_node_instance *actual, const struct selkie_node_instance *wanted) {
+                        const struct selkie_node_entry *actual, const struct selkie_node_entry *wanted) {
     /* This is compared first, because the texts of `actual` point into member data, which the calls below change. */
     const bool has_same_fields = is_same_except_drain(wanted, actual);
-    if (wanted->is_draining && !actual->is_draining) {
+    if (wanted->instance.is_draining && !actual->instance.is_draining) {
         const int failed = set_entry_drain(table, row, true);
         if (failed != 0) {
             return failed;
         }
     }
     if (!has_same_fields) {
-        const int failed = selkie_node_set_instance(table->node, wanted);
+        const int failed = selkie_node_set_entry(table->node, wanted);
         if (failed != 0) {
             return failed;
         }
     }
-    if (!wanted->is_draining && actual->is_draining) {
+    if (!wanted->instance.is_draining && actual->instance.is_draining) {
         return set_entry_drain(table, row, false);
     }
     return 0;
@@ -229,14 +229,14 @@ static int remove_entry(const struct own_table *table, const struct own_instance
 /* Adds, changes or removes the entry at the row's endpoint, so that it stands for the instances in the scope. */
 static int apply_difference(const struct own_table *table, const struct own_instance *row, enum entry_scope scope) {
     struct instance_spec tag_buffer = {.details = NULL};
-    struct selkie_node_instance wanted, actual;
+    struct selkie_node_entry wanted, actual;
     if (!begin_entry(row, scope, &wanted)) {
         return remove_entry(table, row);
     }
     set_entry_health(row, scope, &wanted);
-    set_entry_tags(row, scope, &tag_buffer, &wanted);
+    set_entry_tags(row, scope, &tag_buffer, &wanted.instance);
     if (table->failing_machine_check != NULL) {
-        wanted.health = SELKIE_HEALTH_FAILING;
+        wanted.instance.health = SELKIE_HEALTH_FAILING;
     }
     if (has_published_entry(row) && own_table_find_entry(table, own_id(row), &actual)) {
         return change_entry(table, row, &actual, &wanted);

@@ -2,7 +2,7 @@
  * of the store, under selkie/services/NAME/HASH. NAME is in lower case, and HASH is that of the ID. A record does not
  * name its member: it belongs to the owner of the entry. docs/protocol/node.md has the format.
  *
- * If the instance is also in member data, set selkie_node_instance.has_record there. Publish the record first, and
+ * If the instance is also in member data, set selkie_node_entry.has_record there. Publish the record first, and
  * withdraw it last. */
 #ifndef SELKIE_AGENT_INSTANCES_RECORD_H
 #define SELKIE_AGENT_INSTANCES_RECORD_H

@@ -3,6 +3,7 @@
 #include "agent/base/own_member.h"
 #include "agent/instances/own_states.h"
 #include "agent/registry/contents.h"
+#include "selkie/private/kv.h"
 #include "served.h"
 
 #include <stdio.h>
@@ -79,11 +80,11 @@ static const char *published(void) {
 
 static void fill_reserved_space(void) {
     char key[32];
-    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key, .may_be_reserved = true};
+    const struct selkie_kv_entry filler = {.struct_size = sizeof filler, .key = key};
     unsigned count = 0;
     do {
         snprintf(key, sizeof key, SELKIE_KV_RESERVED_PREFIX "%u", count++);
-    } while (selkie_node_kv_set(table.node, &filler) == 0);
+    } while (selkie_node_kv_set_reserved(table.node, &filler) == 0);
 }
 
 static void set_status(const char *id, enum check_status status) {
@@ -207,10 +208,10 @@ static void fill_member_data(void) {
 }
 
 static const char *entry_state(void) {
-    struct selkie_node_instance entry;
+    struct selkie_node_entry entry;
     commit();
     assert_true(own_table_find_entry(&table, own_id(own_table_look_up(&table, "a")), &entry));
-    return selkie_service_state_name(entry.state);
+    return selkie_service_state_name(entry.instance.state);
 }
 
 /* Readers show no record at an endpoint as better than its entry. */
@@ -233,10 +234,10 @@ TABLE_TEST(an_entry_has_the_state_of_an_instance_whose_tags_do_not_fit) {
 }
 
 static const char *entry_tags(void) {
-    struct selkie_node_instance entry;
+    struct selkie_node_entry entry;
     commit();
     assert_true(own_table_find_entry(&table, own_id(own_table_look_up(&table, "a")), &entry));
-    return entry.tags;
+    return entry.instance.tags;
 }
 
 static void put_replica(void) {

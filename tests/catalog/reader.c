@@ -1,5 +1,6 @@
 #include "reader.h"
 #include "selkie/private/agent.h"
+#include "selkie/private/kv.h"
 
 struct network network;
 struct catalog *catalog;
@@ -97,10 +98,10 @@ int tear_down(void **state) {
     return 0;
 }
 
-void offer(unsigned member, struct selkie_node_instance instance) {
+void offer(unsigned member, struct selkie_node_instance instance, bool has_record) {
     instance.struct_size = sizeof instance;
     selkie_inet_set_port(&instance.address, 80);
-    assert_int_equal(selkie_node_set_instance(node_of(member), &instance), 0);
+    assert_int_equal(selkie_node_set_entry(node_of(member), &(struct selkie_node_entry){instance, has_record}), 0);
     run_ms(3000);
 }
 
@@ -111,9 +112,8 @@ void store_record(unsigned member, struct instance_record record) {
                                           .key = record_key(record.service, record.id, key),
                                           .value = bytes,
                                           .value_size = record_encode(&record, bytes),
-                                          .is_ephemeral = true,
-                                          .may_be_reserved = true};
-    assert_int_equal(selkie_node_kv_set(node_of(member), &entry), 0);
+                                          .is_ephemeral = true};
+    assert_int_equal(selkie_node_kv_set_reserved(node_of(member), &entry), 0);
 }
 
 void publish(unsigned member, struct instance_record record) {

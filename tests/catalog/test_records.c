@@ -3,13 +3,14 @@
 #include "common/authority.h"
 #include "reader.h"
 #include "selkie/private/agent.h"
+#include "selkie/private/kv.h"
 
 static void set_record(const char *id, enum check_status status) {
     PUBLISH(READER, "web", .id = id, .checks = &(struct record_check){.id = "c", .status = status}, .check_count = 1);
 }
 
 static void set_in_member_data(enum selkie_health health, bool has_record) {
-    OFFER(READER, "web", .health = health, .has_record = has_record);
+    offer(READER, (struct selkie_node_instance){.service = "web", .health = health}, has_record);
 }
 
 /* "a passing, b critical" */
@@ -99,13 +100,9 @@ CLUSTER_TEST(no_instance_is_healthier_than_member_data_says_of_its_endpoint) {
 }
 
 static void write_raw(const char *key, const void *value, size_t size, bool is_ephemeral) {
-    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
-                                          .key = key,
-                                          .value = value,
-                                          .value_size = size,
-                                          .is_ephemeral = is_ephemeral,
-                                          .may_be_reserved = true};
-    assert_int_equal(selkie_node_kv_set(node_of(READER), &entry), 0);
+    const struct selkie_kv_entry entry = {
+        .struct_size = sizeof entry, .key = key, .value = value, .value_size = size, .is_ephemeral = is_ephemeral};
+    assert_int_equal(selkie_node_kv_set_reserved(node_of(READER), &entry), 0);
 }
 
 CLUSTER_TEST(only_the_invalid_record_is_ignored) {

@@ -93,7 +93,7 @@ CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones) {
     crash(2);
     crash(3);
     assert_int_equal(selkie_node_set_record_digest(node_of(4), 1), 0);
-    OFFER(4, "web", .has_record = true);
+    OFFER_WITH_RECORD(4, "web");
     assert_int_equal(service("web")->incomplete_count, 1);
     assert_true(is_kept("web"));
 }

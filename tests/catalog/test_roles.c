@@ -30,17 +30,17 @@ static const struct catalog_instance *instance_at(unsigned member) {
 /* The entry stands for a second ID too, whose record has not arrived. */
 CLUSTER_TEST(an_entry_improves_a_record_only_if_it_has_its_dns_tags) {
     FAIL(STANDBY, "Primary", "v=15");
-    OFFER(STANDBY, "db", .tags = "prim,primary-2,replica", .has_record = true);
+    OFFER_WITH_RECORD(STANDBY, "db", .tags = "prim,primary-2,replica");
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
-    OFFER(STANDBY, "db", .tags = "eu,primary", .has_record = true);
+    OFFER_WITH_RECORD(STANDBY, "db", .tags = "eu,primary");
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
 }
 
 CLUSTER_TEST(a_record_whose_tags_do_not_fit_into_its_entry_passes_until_the_entry_fails) {
     PASS(STANDBY, "late");
-    OFFER(STANDBY, "db", .tags = "first", .has_record = true);
+    OFFER_WITH_RECORD(STANDBY, "db", .tags = "first");
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_PASSING);
-    OFFER(STANDBY, "db", .tags = "first", .has_record = true, .health = SELKIE_HEALTH_FAILING);
+    OFFER_WITH_RECORD(STANDBY, "db", .tags = "first", .health = SELKIE_HEALTH_FAILING);
     assert_int_equal(instance_at(STANDBY)->health, INSTANCE_FAILING);
 }
 
@@ -56,11 +56,11 @@ static enum instance_health health_of_former_primary(enum check_status as_replic
     const struct record_check check = {.id = "c", .name = "c", .type = "", .status = as_replica};
     PASS(PRIMARY, "primary");
     publish(PRIMARY, replica_with(&check));
-    OFFER(PRIMARY, "db", .tags = "primary", .has_record = true);
+    OFFER_WITH_RECORD(PRIMARY, "db", .tags = "primary");
     crash(PRIMARY);
     start_named(PRIMARY, "m7");
     assert_int_equal(selkie_node_announce_records(node_of(PRIMARY), 1, 1), 0); /* any digest that the reader lacks */
-    OFFER(PRIMARY, "db", .tags = entry_tags, .has_record = true);
+    OFFER_WITH_RECORD(PRIMARY, "db", .tags = entry_tags);
     assert_false(member_at(PRIMARY)->is_failed);
     assert_int_equal(member_at(PRIMARY)->instances.count, 2);
     return member_at(PRIMARY)->instances.items[0]->health;
@@ -222,10 +222,10 @@ CLUSTER_TEST(an_equal_instance_that_passed_before_the_cut_replaces_nothing) {
 CLUSTER_TEST(an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_passes) {
     PASS(PRIMARY, "primary");
     cut_off_primary();
-    OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_FAILING);
+    OFFER_WITH_RECORD(STANDBY, "db", .is_strict = true, .health = SELKIE_HEALTH_FAILING);
     assert_true(instance_at(STANDBY)->is_incomplete);
     assert_true(is_primary_kept());
-    OFFER(STANDBY, "db", .is_strict = true, .has_record = true, .health = SELKIE_HEALTH_PASSING);
+    OFFER_WITH_RECORD(STANDBY, "db", .is_strict = true, .health = SELKIE_HEALTH_PASSING);
     assert_false(is_primary_kept());
     assert_non_null(catalog_unavailable(catalog, "db"));
     PASS(STANDBY, "primary");

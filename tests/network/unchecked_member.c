@@ -5,6 +5,7 @@
 #include "node/core/state.h"
 #include "node/credentials/trust.h"
 #include "node/kv/store.h"
+#include "selkie/private/kv.h"
 #include "selkie/uv.h"
 
 #include <err.h>
@@ -19,7 +20,7 @@ enum { REPEAT_MS = 300 };
 
 static int set_flag(selkie_node *node) {
     const struct selkie_kv_entry flag = {.struct_size = sizeof flag, .key = FLAG, .value = "off", .value_size = 3};
-    return selkie_node_kv_set(node, &flag);
+    return selkie_node_kv_set_reserved(node, &flag);
 }
 
 static int delete_flag(selkie_node *node) {
@@ -75,16 +76,12 @@ static int write_record(selkie_node *node, const struct selkie_inet *owner, cons
         hash = (hash ^ (unsigned char)*at) * UINT64_C(0x100000001b3);
     }
     snprintf(key, sizeof key, "selkie/services/%s/%016" PRIx64, service, hash);
-    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
-                                          .key = key,
-                                          .value = value,
-                                          .value_size = size,
-                                          .is_ephemeral = true,
-                                          .may_be_reserved = true};
+    const struct selkie_kv_entry entry = {
+        .struct_size = sizeof entry, .key = key, .value = value, .value_size = size, .is_ephemeral = true};
     struct selkie_inet *identity = (struct selkie_inet *)node_self(node);
     const struct selkie_inet self = *identity;
     node->kv->own.identity = *identity = *owner;
-    const int error = selkie_node_kv_set(node, &entry);
+    const int error = selkie_node_kv_set_reserved(node, &entry);
     node->kv->own.identity = *identity = self;
     return error;
 }

@@ -5,6 +5,17 @@
 
 #include "selkie/node.h"
 
+/* An entry in the list of instances in member data. */
+struct selkie_node_entry {
+    struct selkie_node_instance instance;
+    bool has_record; /* the agent describes the instance further in the store */
+};
+
+/* Like selkie_node_set_instance and selkie_node_next_instance, but with `has_record`. */
+SELKIE_API int selkie_node_set_entry(selkie_node *node, const struct selkie_node_entry *entry) SELKIE_CHECK;
+SELKIE_API bool selkie_node_next_entry(const struct selkie_node_member *member, struct selkie_cursor *cursor,
+                                       struct selkie_node_entry *entry);
+
 /* Instances and digests leave room for maintenance, or fail with TOO_LARGE. While this is allowed, they may use that
  * room, as tags always may. */
 SELKIE_API void selkie_node_allow_reserve(selkie_node *node, bool is_allowed);

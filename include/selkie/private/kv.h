@@ -8,9 +8,18 @@
  * still apply. */
 SELKIE_API void selkie_node_kv_skip_signatures(struct selkie_node *node);
 
-/* Like selkie_node_kv_delete, but allows a reserved key. */
+/* Like selkie_node_kv_set, selkie_node_kv_validate and selkie_node_kv_delete, but these allow a reserved key. */
+SELKIE_API int selkie_node_kv_set_reserved(struct selkie_node *node, const struct selkie_kv_entry *entry) SELKIE_CHECK;
+SELKIE_API const char *selkie_node_kv_validate_reserved(const struct selkie_node *node,
+                                                        const struct selkie_kv_entry *entry,
+                                                        char text[SELKIE_ERRMSG_SIZE]);
 SELKIE_API int selkie_node_kv_delete_reserved(struct selkie_node *node, const char *key,
                                               bool is_ephemeral) SELKIE_CHECK;
+
+/* Like selkie_node_kv_set_reserved, but never fails with KV_FULL. It is for an ephemeral entry that replaces an entry of
+ * the previous run. */
+SELKIE_API int selkie_node_kv_set_over_limit(struct selkie_node *node,
+                                             const struct selkie_kv_entry *entry) SELKIE_CHECK;
 
 /* Returns true if this node is not synced, and knows of a seed, a member or a file aside that may have further entries. */
 SELKIE_API bool selkie_node_kv_may_lack_entries(const struct selkie_node *node);

@@ -7,8 +7,11 @@
 
 #include "selkie/node.h"
 
+/* What a write may do. Each value allows all that the previous value does. */
+enum kv_privilege { KV_UNPRIVILEGED, KV_MAY_BE_RESERVED, KV_MAY_EXCEED_LIMIT };
+
 /* See selkie_node_kv_set and selkie_node_kv_delete. */
-int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given);
-int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral, bool may_be_reserved);
+int kv_set_entry(selkie_node *node, const struct selkie_kv_entry *given, enum kv_privilege privilege);
+int kv_delete_entry(selkie_node *node, const char *key, bool is_ephemeral, enum kv_privilege privilege);
 
 #endif

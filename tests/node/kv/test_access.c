@@ -82,8 +82,9 @@ STORES_TEST(input_over_a_limit_is_refused_with_the_limit_in_the_message) {
     expect_refusal((struct selkie_kv_entry){.key = "a"}, SELKIE_NODE_E_KV_FULL, "20000");
     stores_fill(0, 0, 1, 20000 - (96 + 255 + 16384) - (96 + 6)); /* that does not enlarge the store */
     stores_delete(0, stores_key(0));
-    const struct selkie_kv_entry own = {.struct_size = sizeof own, .key = "selkie/x", .may_be_reserved = true};
-    assert_int_equal(selkie_node_kv_set(stores_node(0), &own), 0);
+    const struct selkie_kv_entry own = {.struct_size = sizeof own, .key = "selkie/x"};
+    assert_int_equal(selkie_node_kv_set(stores_node(0), &own), SELKIE_NODE_E_INVALID);
+    assert_int_equal(selkie_node_kv_set_reserved(stores_node(0), &own), 0);
     assert_int_equal(selkie_node_kv_delete(stores_node(0), own.key, false), SELKIE_NODE_E_INVALID);
     assert_int_equal(selkie_node_kv_delete(stores_node(0), own.key, true), SELKIE_NODE_E_INVALID);
     assert_int_equal(stores_status(0).entries, 2);

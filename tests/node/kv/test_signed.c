@@ -3,15 +3,12 @@
 
 #include "node/call.h"
 #include "node/kv/signing.h"
+#include "selkie/private/kv.h"
 
 static int try_reserved(unsigned member, const char *key, bool is_ephemeral) {
-    const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
-                                          .key = key,
-                                          .value = "1",
-                                          .value_size = 1,
-                                          .is_ephemeral = is_ephemeral,
-                                          .may_be_reserved = true};
-    return selkie_node_kv_set(stores_node(member), &entry);
+    const struct selkie_kv_entry entry = {
+        .struct_size = sizeof entry, .key = key, .value = "1", .value_size = 1, .is_ephemeral = is_ephemeral};
+    return selkie_node_kv_set_reserved(stores_node(member), &entry);
 }
 
 static char deleted_by[65];
@@ -434,7 +431,7 @@ STORES_TEST(restricted_writers_leave_a_quarter_of_the_limit) {
     stores_until_equal(SELKIE_S(1));
     assert_int_equal(stores_try(1, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry, .key = "k"};
-    assert_non_null(strstr(selkie_node_kv_validate(stores_node(1), &entry, text), "without store:*"));
+    assert_non_null(strstr(selkie_node_kv_validate_reserved(stores_node(1), &entry, text), "without store:*"));
 
     for (unsigned member = 1; member <= 4; member++) {
         stores_node(member)->kv->limit = LIMIT;
@@ -531,11 +528,12 @@ STORES_TEST(a_restart_takes_no_space_from_other_members) {
     stores_run(SELKIE_S(1));
     assert_int_equal(stores_status(0).entries, 4);
     assert_non_null(
-        strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets 2000 bytes, has 1896"));
+        strstr(selkie_node_kv_validate_reserved(stores_node(2), &entry, text), "its name gets 2000 bytes, has 1896"));
     stores_set(4, "k2", value + 1400); /* overwriting the value of another name frees none of the quota */
     stores_run(SELKIE_S(1));
-    assert_non_null(strstr(selkie_node_kv_validate(stores_node(2), &entry, text), "its name gets"));
-    assert_non_null(strstr(selkie_node_kv_validate(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
+    assert_non_null(strstr(selkie_node_kv_validate_reserved(stores_node(2), &entry, text), "its name gets"));
+    assert_non_null(
+        strstr(selkie_node_kv_validate_reserved(stores_node(3), &entry, text), "they get 6000 bytes, have 5688"));
 }
 
 /* Rules: P43.7 */
@@ -548,7 +546,8 @@ STORES_TEST(the_quota_is_blamed_for_overwriting_a_value_of_an_unrestricted_certi
     certified_issue(0, 0, "store:k*", 2);
     stores_fill(0, 0, 2, VALUE);
     assert_int_equal(stores_try(0, "k", "", 0, false), SELKIE_NODE_E_KV_FULL);
-    assert_non_null(strstr(selkie_node_kv_validate(stores_node(0), &entry, text), "gets 2000 bytes, has 2000"));
+    assert_non_null(
+        strstr(selkie_node_kv_validate_reserved(stores_node(0), &entry, text), "gets 2000 bytes, has 2000"));
 }
 
 STORES_TEST(a_flood_of_deletes_evicts_only_its_own) {

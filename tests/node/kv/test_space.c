@@ -16,14 +16,13 @@ static struct selkie_kv_entry *record(unsigned number) {
     entry = (struct selkie_kv_entry){.struct_size = sizeof entry,
                                      .key = key,
                                      .value = value,
-                                     .value_size = COST - SELKIE_KV_ENTRY_COST - strlen(key),
-                                     .may_be_reserved = true};
+                                     .value_size = COST - SELKIE_KV_ENTRY_COST - strlen(key)};
     return &entry;
 }
 
 static void set_records(unsigned member, unsigned first, unsigned count) {
     for (unsigned i = first; i < first + count; i++) {
-        assert_int_equal(selkie_node_kv_set(stores_node(member), record(i)), 0);
+        assert_int_equal(selkie_node_kv_set_reserved(stores_node(member), record(i)), 0);
     }
     stores_run(SELKIE_MS(100));
 }
@@ -38,8 +37,8 @@ static bool has_record(unsigned member, unsigned number) {
 
 static void expect_no_space_for_record(unsigned member, const char *message) {
     char text[SELKIE_ERRMSG_SIZE];
-    assert_int_equal(selkie_node_kv_set(stores_node(member), record(999)), SELKIE_NODE_E_KV_FULL);
-    assert_non_null(strstr(selkie_node_kv_validate(stores_node(member), record(999), text), message));
+    assert_int_equal(selkie_node_kv_set_reserved(stores_node(member), record(999)), SELKIE_NODE_E_KV_FULL);
+    assert_non_null(strstr(selkie_node_kv_validate_reserved(stores_node(member), record(999), text), message));
     assert_int_equal(stores_logged(member, message), 1);
 }
 

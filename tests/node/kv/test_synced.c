@@ -1,5 +1,6 @@
 /* When a member counts its key-value store as synced, also while files of another cluster are aside. */
 #include "node/kv/scripted.h"
+#include "selkie/private/kv.h"
 
 static const unsigned char keys[2][SELKIE_KEY_SIZE] = {{1}, {2}};
 
@@ -110,9 +111,8 @@ STORES_TEST(an_empty_store_waits_for_its_seeds) {
     stores_run(SELKIE_S(1));
     stores_crash(0);
     stores_start(1, 0);
-    const struct selkie_kv_entry reserved = {
-        .struct_size = sizeof reserved, .key = "selkie/a", .value = "", .may_be_reserved = true};
-    assert_int_equal(selkie_node_kv_set(stores_node(1), &reserved), 0);
+    const struct selkie_kv_entry reserved = {.struct_size = sizeof reserved, .key = "selkie/a", .value = ""};
+    assert_int_equal(selkie_node_kv_set_reserved(stores_node(1), &reserved), 0);
     stores_run(SELKIE_S(30));
     assert_true(!stores_status(1).is_synced && stores_status(1).are_seeds_silent);
     stores.network.delay_us = SELKIE_MS(50);
@@ -322,8 +322,8 @@ static void replace_key_offline(bool keeps_file) {
     for (unsigned i = 1; i < 3; i++) {
         start_with_mismatch(i, keeps_file);
     }
-    const struct selkie_kv_entry job = {.struct_size = sizeof job, .key = "selkie/job", .may_be_reserved = true};
-    assert_int_equal(selkie_node_kv_set(stores_node(0), &job), 0);
+    const struct selkie_kv_entry job = {.struct_size = sizeof job, .key = "selkie/job"};
+    assert_int_equal(selkie_node_kv_set_reserved(stores_node(0), &job), 0);
     for (unsigned run = 0; run < 2; run++) {
         stores_run(SELKIE_S(40));
         stores_expect_everywhere("selkie/job=");

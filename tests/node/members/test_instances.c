@@ -312,10 +312,9 @@ NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes) {
 /* Rules: P31.52 */
 NETWORK_TEST(marks_and_the_digest_survive_other_changes) {
     form(2, 12);
-    struct selkie_node_instance instance = instance_at("web", "0.0.0.0:81");
-    instance.has_record = 1;
+    struct selkie_node_entry entry = {.instance = instance_at("web", "0.0.0.0:81"), .has_record = true};
     assert_int_equal(selkie_node_set_record_digest(node_of(0), 0x04030201), 0);
-    assert_int_equal(selkie_node_set_instance(node_of(0), &instance), 0);
+    assert_int_equal(selkie_node_set_entry(node_of(0), &entry), 0);
     set(0, "web", "0.0.0.0:80", SELKIE_HEALTH_PASSING);
     set(0, "web", "0.0.0.0:82", SELKIE_HEALTH_PASSING);
     assert_int_equal(selkie_node_set_maintenance(node_of(0), "r"), 0);
@@ -326,8 +325,8 @@ NETWORK_TEST(marks_and_the_digest_survive_other_changes) {
     assert_memory_equal(member.services, expected, sizeof expected - 1);
     assert_int_equal(selkie_node_record_digest(&member), 0x04030201);
     unsigned count = 0;
-    for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(&member, &cursor, &instance); count++) {
-        assert_int_equal(instance.has_record, selkie_inet_port(&instance.address) == 81);
+    for (struct selkie_cursor cursor = {0}; selkie_node_next_entry(&member, &cursor, &entry); count++) {
+        assert_int_equal(entry.has_record, selkie_inet_port(&entry.instance.address) == 81);
     }
     assert_int_equal(count, 3);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node_swarm/world.h"
+#include "selkie/private/kv.h"
 
 #define ROUND_US SELKIE_S(2)
 
@@ -38,7 +39,7 @@ uint64_t heartbeats_missing_since(const struct process *reader, const struct pro
 
 static int set_entry(struct process *process, const struct selkie_kv_entry *entry) {
     process->world->kv.bytes += KEY_COST + entry->value_size;
-    int error = selkie_node_kv_set(process->node, entry);
+    int error = selkie_node_kv_set_reserved(process->node, entry);
     trace(process->world, TOPIC_HEARTBEATS, process, "%s: SETS %u, %zu bytes: %s", entry->key,
           *(const unsigned char *)entry->value, entry->value_size, selkie_node_error_name(error));
     process_after_call(process);
@@ -82,8 +83,7 @@ static void write_heartbeat(struct process *process, enum key_space space) {
                                           .value = value,
                                           .value_size = is_large ? heartbeats->value_sizes[space] : 1,
                                           .is_ephemeral = heartbeats->are_ephemeral[space] &&
-                                                          breakage_is_healthy(world, process->machine),
-                                          .may_be_reserved = true};
+                                                          breakage_is_healthy(world, process->machine)};
     const struct selkie_kv_status before = kv_status(process);
     uint64_t growth = log->count == 0 ? KEY_COST + heartbeats->value_sizes[space] : 0;
     heartbeats->sizes[space] += growth;
