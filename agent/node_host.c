@@ -106,13 +106,6 @@ static void on_kv_waited(void *ctx, const struct selkie_kv_wait_result *result) 
     job_runs_waited(&agent_of(ctx)->jobs, result);
 }
 
-static void on_state_changed(void *ctx, enum selkie_node_state state) {
-    struct agent *agent = agent_of(ctx);
-    if (state == SELKIE_NODE_STATE_JOINED) {
-        agent->context.has_joined = true;
-    }
-}
-
 static void on_left(void *ctx, bool heard) {
     struct agent *agent = agent_of(ctx);
     if (heard) {
@@ -160,7 +153,6 @@ static const char *on_store_keys(void *ctx, const struct selkie_node_key_change 
 
 const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .changed = on_changed,
-                                       .state_changed = on_state_changed,
                                        .left = on_left,
                                        .log = on_log,
                                        .resolve = on_look_up,

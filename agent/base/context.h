@@ -13,7 +13,6 @@ struct agent_context {
     const char *snapshot_conflict; /* why the agent does not use its --snapshot; or NULL */
     uint64_t start_ms;             /* in loop time */
     bool remembers_members;        /* the snapshot had other members */
-    bool has_joined;               /* at any time since the start */
     bool is_leaving, has_left;
     bool is_validating; /* `selkie validate` has set the agent up, and it will never run */
 };

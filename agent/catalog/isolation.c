@@ -1,7 +1,6 @@
 /* What the node's census means for this agent's answers. The census has the counts. This file adds what only the
  * catalog has seen: whether the agent has joined, whether the last member left, and which failures came together. */
 #include "agent/catalog/state.h"
-#include "selkie/private/members.h"
 
 /* ---- Joining ---- */
 
@@ -64,7 +63,7 @@ static bool is_absence_over(const struct catalog *catalog) {
 }
 
 bool isolation_has_absent_machine(const struct catalog *catalog) {
-    return !is_absence_over(catalog) && selkie_node_absent_count(catalog->options.node, SELKIE_MS(REALLY_GONE_MS)) > 0;
+    return !is_absence_over(catalog) && selkie_node_census(catalog->options.node, NULL).absent > 0;
 }
 
 /* The catalog learns of earlier failures only some time after the join, and errs on the side of a cut until then. */

@@ -24,7 +24,7 @@ bool consul_store_awaits_cluster(const struct consul *consul) {
     }
     /* An agent without a seed expects nobody once it has joined, but its store still has to catch up. */
     const selkie_node *node = consul->context->member->node;
-    return selkie_active_count(selkie_node_engine(node)) > 0 || selkie_node_census(node, NULL).expects_machine;
+    return !selkie_node_is_only_member(node) || selkie_node_census(node, NULL).expects_machine;
 }
 
 const char *consul_store_unavailable(struct consul *consul) {
@@ -57,7 +57,8 @@ bool consul_source_is_starting(const struct consul *consul, enum consul_source s
         const struct selkie_kv_status status = kv_status_of(consul->store);
         return kv_is_on(consul->store) && !status.is_stalled && !status.waits_for_orphans;
     }
-    if (!consul->context->has_joined || view->readiness == CATALOG_JOINING || view->readiness == CATALOG_ARRIVING) {
+    if (!catalog_has_joined(consul->catalog) || view->readiness == CATALOG_JOINING ||
+        view->readiness == CATALOG_ARRIVING) {
         return true;
     }
     /* An agent that restarts after many failures counts as cut off until it has met most members again. */

@@ -47,32 +47,14 @@ static bool would_be_eligible(const void *filter, const struct selkie_node_membe
 bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among) {
     const struct job_filter job = {jobs->context->member->node, name, among};
     const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = would_be_eligible, .ctx = &job};
-    if (among != NULL && among[0] != '\0' && job_placement_has_never_joined(jobs)) {
-        return false; /* the census then counts seeds, and nothing says that they pass the filter */
-    }
-    return !selkie_node_is_in_contact(job.node) && selkie_node_census(job.node, &filter).contact == SELKIE_CUT_OFF;
-}
-
-static bool awaits_no_member(const void *context, const struct selkie_node_member *member) {
-    (void)context;
-    (void)member;
-    return false;
-}
-
-/* If no member is awaited, only seeds can be missing, and they count only until a machine is known. */
-bool job_placement_has_never_joined(const struct jobs *jobs) {
-    const selkie_node *node = jobs->context->member->node;
-    const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = awaits_no_member};
-    return !selkie_node_is_in_contact(node) && selkie_node_census(node, &filter).missing > 0;
-}
-
-bool job_placement_has_silent_seeds(const struct jobs *jobs) {
-    const selkie_node *node = jobs->context->member->node;
-    if (selkie_node_is_in_contact(node)) {
+    if (selkie_node_is_in_contact(job.node)) {
         return false; /* which spares the pass over all members */
     }
-    const struct selkie_census census = selkie_node_census(node, NULL);
-    return census.expects_machine && !census.has_met_machine;
+    const struct selkie_census census = selkie_node_census(job.node, &filter);
+    if (among != NULL && among[0] != '\0' && census.has_only_silent_seeds) {
+        return false; /* the census then counts seeds, and nothing says that they pass the filter */
+    }
+    return census.contact == SELKIE_CUT_OFF;
 }
 
 /* ---- This machine's calls ---- */

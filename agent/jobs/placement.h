@@ -12,12 +12,6 @@ struct selkie_kv_entry;
  * as for selkie_node_job_owners. */
 bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among);
 
-/* Returns true if a seed is silent, and this agent knows no other machine, not even from its snapshot. */
-bool job_placement_has_never_joined(const struct jobs *jobs);
-
-/* Returns true if a seed or the snapshot names another machine, and this agent has met none since its start. */
-bool job_placement_has_silent_seeds(const struct jobs *jobs);
-
 /* Returns true if this machine, as the owner, leaves the job's next call to a stand-in. */
 bool job_placement_defers(const struct jobs *jobs, const char *name);
 

@@ -4,6 +4,7 @@
 #include "agent/catalog/catalog.h"
 #include "agent/elections/elections.h"
 #include "agent/runtime/agent_state.h"
+#include "selkie/private/census.h"
 
 #define LEAVE_TIMEOUT SELKIE_S(5)
 
@@ -24,8 +25,7 @@ static void on_delay_over(uv_timer_t *timer) {
  * that nearly all instances are gone, and its clients would keep that answer until it is back. */
 static void leave(void *host) {
     struct agent *agent = host;
-    const bool is_alone = selkie_active_count(selkie_node_engine(agent->member.node)) == 0;
-    if (is_alone || catalog_update(agent->catalog)->self->instances.count == 0) {
+    if (selkie_node_is_only_member(agent->member.node) || catalog_update(agent->catalog)->self->instances.count == 0) {
         leave_now(agent);
         return;
     }

@@ -4,6 +4,7 @@
 
 #include "node/core/state.h"
 #include "node/queries/answers.h"
+#include "selkie/private/census.h"
 #include "selkie/services.h"
 
 #include <stdio.h>
@@ -214,8 +215,8 @@ NETWORK_TEST(old_failures_displace_neither_live_members_nor_recent_failures_from
     assert_true(network.members[0].snapshot_size > 250 << 10);
     network.partition = 1;
     restart(0);
-    assert_int_equal(selkie_node_absent_count(node_of(0), 0), SERVERS - 2);
-    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(900)), SERVERS - 1);
+    assert_int_equal(selkie_node_census(node_of(0), NULL).vanished, SERVERS - 2);
+    assert_int_equal(selkie_node_census(node_of(0), NULL).absent, SERVERS - 1);
 }
 
 /* Rules: P33.8 */
@@ -236,7 +237,7 @@ NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot) {
     network.partition = 1;
     restart(0);
     assert_in_range(node_of(0)->snapshot.former.count, LEFT / 2, LEFT - 1);
-    assert_int_equal(selkie_node_absent_count(node_of(0), 0), 1);
+    assert_int_equal(selkie_node_census(node_of(0), NULL).vanished, 1);
 }
 
 /* Rules: P33.5 */

@@ -84,18 +84,14 @@ struct selkie_census {
     uint32_t vanished;       /* of those, the ones on which such a member was alive */
     uint32_t failed_earlier; /* of the others, the silent ones */
 
-    /* Each entry in the list of seeds is one seed, unless it is `lan` or leads to this node. Of an only entry, each
-     * address is a seed. */
-    uint32_t seeds;
-    uint32_t answered_seeds; /* of those, the ones at which another member is live */
+    /* The seeds at which no other member is live. Each entry in the list of seeds is one seed, unless it is `lan` or
+     * leads to this node. Of an only entry, each address is a seed. */
+    uint32_t unanswered_seeds;
 
-    bool is_own_seed;     /* an entry in that list leads only to this node */
-    bool has_other_seed;  /* an entry in that list, also `lan`, may lead to another member */
-    bool has_met_machine; /* another machine has been live since this node's start */
-    bool expects_machine; /* a seed or the snapshot says that another machine exists. `lan` does not say that */
-    /* A live machine shows that this one has its network. Machines with only clients may be containers on this machine.
-     * So if several machines are missing, they show it only as a majority. */
-    bool has_witness;
+    bool is_own_seed;           /* an entry in that list leads only to this node */
+    bool has_met_machine;       /* another machine has been live since this node's start */
+    bool expects_machine;       /* a seed or the snapshot says that another machine exists. `lan` does not say that */
+    bool has_only_silent_seeds; /* a seed is silent, and the node knows no other machine, not even from its snapshot */
 };
 
 /* Counts the machines. `filter` may be NULL. That takes a pass over all members, unless the node has not changed since
@@ -103,9 +99,16 @@ struct selkie_census {
 SELKIE_API struct selkie_census selkie_node_census(const struct selkie_node *node,
                                                    const struct selkie_census_filter *filter);
 
-/* Return whether the census has the state SELKIE_IN_CONTACT, and whether it has a witness. They take no pass over all
- * members while an agent or a server on another machine is live. */
+/* ---- Questions that usually take no pass over all members -------------------------------------------------------- */
+
+/* Returns true if no other member is live, not even a program on this machine. */
+SELKIE_API bool selkie_node_is_only_member(const struct selkie_node *node);
+
+/* Returns true if another machine is live, which is the state SELKIE_IN_CONTACT. */
 SELKIE_API bool selkie_node_is_in_contact(const struct selkie_node *node);
+
+/* Returns true if a live machine shows that this machine has its network. Machines with only clients may be containers
+ * on this machine. So if several machines are missing, they show it only as a majority. */
 SELKIE_API bool selkie_node_has_witness(const struct selkie_node *node);
 
 #endif

@@ -1,4 +1,4 @@
-/* What the agent needs of the key-value store beyond selkie/kv.h. */
+/* What the agent and the Python package need of the key-value store beyond selkie/kv.h. */
 #ifndef SELKIE_PRIVATE_KV_H
 #define SELKIE_PRIVATE_KV_H
 

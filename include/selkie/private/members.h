@@ -4,9 +4,6 @@
 
 #include "selkie/node.h"
 
-/* Returns the field `absent` of the census (selkie/census.h), for failures within this time. */
-SELKIE_API size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us);
-
 /* Returns true while a member of the snapshot has not returned, left or failed. An agent awaits no program without
  * instances or votes. */
 SELKIE_API bool selkie_node_awaits_absent(const selkie_node *node);

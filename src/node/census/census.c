@@ -357,20 +357,17 @@ static struct selkie_census take_census(const selkie_node *node, const struct se
     struct selkie_census *count = &survey.count;
     const struct seed_count seeds = seed_count_take(node, NULL);
     count_machines(&survey);
-    count->seeds = seeds.all;
-    count->answered_seeds = seeds.answered;
+    count->unanswered_seeds = seeds.all - seeds.answered;
     count->is_own_seed = seeds.has_own;
-    count->has_other_seed = seeds.has_remote || seeds.has_local || seeds.has_lan;
     count->has_met_machine = node->machines.has_met_machine || machines_reach_another(node);
-    if (!count->has_met_machine && !survey.knows_machine) {
+    count->has_only_silent_seeds = seeds.silent > 0 && !count->has_met_machine && !survey.knows_machine;
+    if (count->has_only_silent_seeds) {
         count->missing = max_u32(count->missing, seeds.silent);
     }
     /* A seed on this machine may be another agent. But if a program answers there, it may be all that there is. */
     const bool has_only_local_programs = survey.has_local_program && !machines_reach_another(node);
     count->expects_machine = seeds.has_remote || (seeds.has_local && !has_only_local_programs) || count->absent > 0;
     count->contact = decide_contact(node, count, &seeds);
-    const bool are_clients_enough = count->missing < 2 || count->live >= count->missing + count->silent_clients;
-    count->has_witness = count->contact == SELKIE_IN_CONTACT && (count->live_servers > 0 || are_clients_enough);
     return *count;
 }
 
@@ -391,19 +388,21 @@ struct selkie_census selkie_node_census(const selkie_node *node, const struct se
     return cache->count;
 }
 
+bool selkie_node_is_only_member(const selkie_node *node) {
+    return selkie_active_count(node->engine) == 0;
+}
+
 bool selkie_node_is_in_contact(const selkie_node *node) {
     return machines_reach_another(node);
 }
 
 bool selkie_node_has_witness(const selkie_node *node) {
-    return machines_reach_server(node) || (machines_reach_another(node) && selkie_node_census(node, NULL).has_witness);
-}
-
-size_t selkie_node_absent_count(const selkie_node *node, uint64_t failed_within_us) {
-    if (node->snapshot.former.count == 0) {
-        return 0;
+    if (!machines_reach_another(node)) {
+        return false;
     }
-    const struct selkie_census_filter filter = {.recent_us = failed_within_us};
-    const struct selkie_census count = selkie_node_census(node, &filter);
-    return failed_within_us == 0 ? count.vanished : count.absent;
+    if (machines_reach_server(node)) {
+        return true;
+    }
+    const struct selkie_census count = selkie_node_census(node, NULL);
+    return count.live_servers > 0 || count.missing < 2 || count.live >= count.missing + count.silent_clients;
 }

@@ -12,7 +12,7 @@ bool targets_is_own_address(const selkie_node *node, const struct selkie_inet *a
 bool target_is_missing(const selkie_node *node, const struct target *target);
 
 struct seed_count {
-    uint32_t all, answered; /* as in struct selkie_census */
+    uint32_t all, answered; /* see `unanswered_seeds` in struct selkie_census */
     uint32_t silent;        /* of the others, those that are on another machine, and whose member has not left */
     uint32_t local;         /* of the answered seeds, those at which only members of this machine are live */
     uint32_t waiting;       /* of the answered seeds, those whose members all wait for seeds themselves (P39.29) */

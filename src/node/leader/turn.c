@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "node/census/seed_count.h"
 #include "node/core/state.h"
 #include "node/leader/voters.h"
 
@@ -59,8 +60,9 @@ bool turn_has_all_member_data(const selkie_node *node) {
 
 static bool knows_cluster(const selkie_node *node, const struct turn *turn) {
     if (node->leader.joined_at == NEVER) {
-        return node->now - turn->seed_wait_began >=
-               (selkie_node_census(node, NULL).has_other_seed ? SEED_WAIT_US : JOIN_GRACE_US);
+        const struct seed_count seeds = seed_count_take(node, NULL);
+        const bool has_other_seed = seeds.has_remote || seeds.has_local || seeds.has_lan;
+        return node->now - turn->seed_wait_began >= (has_other_seed ? SEED_WAIT_US : JOIN_GRACE_US);
     }
     return node->now - node->leader.joined_at >= JOIN_GRACE_US && turn_has_all_member_data(node);
 }

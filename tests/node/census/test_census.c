@@ -1,6 +1,7 @@
 /* The census of machines: who counts as one, the four states, and the seeds. */
 #include "node/signers.h"
 
+#include "node/census/seed_count.h"
 #include "selkie/private/census.h"
 
 #include <stdio.h>
@@ -59,7 +60,7 @@ static void expect(enum selkie_contact contact, uint32_t live, uint32_t missing)
     assert_int_equal(census().live, live);
     assert_int_equal(census().missing, missing);
     assert_int_equal(selkie_node_is_in_contact(node_of(OBSERVER)), contact == SELKIE_IN_CONTACT);
-    assert_int_equal(selkie_node_has_witness(node_of(OBSERVER)), census().has_witness);
+    assert_true(contact == SELKIE_IN_CONTACT || !selkie_node_has_witness(node_of(OBSERVER)));
 }
 
 static void crash_other_agents(void) {
@@ -146,12 +147,12 @@ NETWORK_TEST(a_minority_of_containers_is_no_witness) {
     settle();
     crash_other_agents();
     expect(SELKIE_IN_CONTACT, 1, 2);
-    assert_false(census().has_witness);
+    assert_false(selkie_node_has_witness(node_of(OBSERVER)));
     network_date(&network, OTHER_PROGRAM);
     network_start(&network, OTHER_PROGRAM, ALL_SEEDS);
     settle();
     expect(SELKIE_IN_CONTACT, 2, 2);
-    assert_true(census().has_witness);
+    assert_true(selkie_node_has_witness(node_of(OBSERVER)));
 }
 
 /* ---- Filters ---- */
@@ -267,8 +268,8 @@ NETWORK_TEST(silent_seeds_are_missing_until_a_machine_has_been_met) {
 
 static void expect_seeds(const char *seeds, uint32_t count, uint32_t answered_count) {
     start_alone(seeds);
-    assert_int_equal(census().seeds, count);
-    assert_int_equal(census().answered_seeds, answered_count);
+    assert_int_equal(seed_count_take(node_of(OBSERVER), NULL).all, count);
+    assert_int_equal(census().unanswered_seeds, count - answered_count);
 }
 
 /* Rules: P45.3 */

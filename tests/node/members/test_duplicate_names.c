@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/test.h"
+#include "selkie/private/census.h"
 #include "selkie/private/members.h"
 
 /* Members 0 to 4 have names of their own, and watch. The others are called "web". */
@@ -208,7 +209,8 @@ NETWORK_TEST(a_program_does_not_stand_for_an_agent_of_the_snapshot) {
     network_start(&network, 1, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
     assert_int_equal(network_status(&network, 1, 6), SELKIE_MEMBER_ALIVE);
-    assert_int_equal(selkie_node_absent_count(network.members[1].node, UINT64_MAX), 1);
+    const struct selkie_census_filter filter = {.recent_us = UINT64_MAX};
+    assert_int_equal(selkie_node_census(network.members[1].node, &filter).absent, 1);
 }
 
 NETWORK_TEST(a_member_that_was_only_partitioned_returns) {

@@ -7,6 +7,7 @@
 #include "common/memory.h"
 #include "common/node_calls.h"
 #include "common/test.h"
+#include "selkie/private/census.h"
 #include "selkie/private/members.h"
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
@@ -272,7 +273,8 @@ NETWORK_TEST(a_revoked_member_is_not_missed_after_a_restart) {
     revoke_behind_member_2();
     network_crash(&network, 1);
     network_start(&network, 0, "");
-    assert_int_equal(selkie_node_absent_count(node_of(0), SELKIE_S(3600)), 1); /* member 2 */
+    const struct selkie_census_filter filter = {.recent_us = SELKIE_S(3600)};
+    assert_int_equal(selkie_node_census(node_of(0), &filter).absent, 1); /* member 2 */
     network.options.revocations = NULL;
     network_start(&network, 2, "10.0.0.1");
     network_run(&network, SELKIE_S(130));
