@@ -4,7 +4,7 @@
 
 enum { JOIN_TIMEOUT_MS = 3000 /* that of the node */ };
 
-bool agent_is_alone(const struct agent_context *context) {
+bool agent_has_nobody_to_await(const struct agent_context *context) {
     const selkie_node *node = context->member->node;
     const enum selkie_node_state state = selkie_node_get_state(node);
     if (state != SELKIE_NODE_STATE_JOINED) {

@@ -5,6 +5,6 @@
 #include "agent/base/context.h"
 
 /* Returns true if the agent reaches no other machine, and is not about to join one. */
-bool agent_is_alone(const struct agent_context *context);
+bool agent_has_nobody_to_await(const struct agent_context *context);
 
 #endif

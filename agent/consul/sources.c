@@ -7,7 +7,7 @@
 enum { MEETING_MS = 10000 };
 
 /* A store also counts as synced after some time alone. The other members may have no store, so do not wait for long. */
-static bool is_store_alone(const struct consul *consul) {
+static bool awaits_first_comparison(const struct consul *consul) {
     const selkie_node *node = consul->context->member->node;
     if (catalog_has_been_joined_for(consul->catalog, MEETING_MS) || selkie_node_kv_has_met_machine(node)) {
         return false;
@@ -20,7 +20,7 @@ static bool is_store_alone(const struct consul *consul) {
 bool consul_store_awaits_cluster(const struct consul *consul) {
     const struct selkie_kv_status status = kv_status_of(consul->store);
     if (status.is_synced) {
-        return is_store_alone(consul);
+        return awaits_first_comparison(consul);
     }
     /* An agent without a seed expects nobody once it has joined, but its store still has to catch up. */
     const selkie_node *node = consul->context->member->node;
@@ -41,7 +41,7 @@ const char *consul_store_unavailable(struct consul *consul) {
     if (!status.is_synced) {
         return "the key-value store is not synced yet";
     }
-    if (is_store_alone(consul)) {
+    if (awaits_first_comparison(consul)) {
         return "this agent has not compared its store with another member yet";
     }
     (void)json_object_clear(consul->unread_keys);

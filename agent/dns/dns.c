@@ -89,7 +89,7 @@ static void warn_of_cap(struct dns *dns, const struct dns_client *client) {
 /* Joining usually takes milliseconds. That is worth waiting for, because nginx fails a request at the first SERVFAIL. */
 static bool is_answer_imminent(const struct dns *dns) {
     return dns->reply.result == DNS_WAS_NOT_READY && dns_awaits_members(&dns->responder) &&
-           !agent_is_alone(dns->context);
+           !agent_has_nobody_to_await(dns->context);
 }
 
 static const struct dns_reply *on_question(void *context, const struct dns_client *client, const void *bytes,
