@@ -4,6 +4,31 @@
 
 /* ---- Joining ---- */
 
+/* The node has joined once it has met anybody. Programs on this machine suffice only if nobody else is expected. */
+bool isolation_has_met_cluster(const struct catalog *catalog) {
+    const selkie_node *node = catalog->options.node;
+    if (selkie_node_get_state(node) != SELKIE_NODE_STATE_JOINED) {
+        return false;
+    }
+    if (selkie_node_is_in_contact(node)) {
+        return true;
+    }
+    if (selkie_node_census(node, NULL).expects_machine) {
+        return false;
+    }
+    /* The only seed of a cluster first waits until that cluster has found it (must_wait_as_only_seed). But the members
+     * of a snapshot may be just these programs, and a single machine must not wait at each restart. */
+    return catalog->view.readiness == CATALOG_READY || selkie_node_former_address(node) != NULL;
+}
+
+bool catalog_has_joined(const struct catalog *catalog) {
+    return catalog->readiness.has_joined;
+}
+
+bool catalog_has_been_joined_for(const struct catalog *catalog, uint64_t duration_ms) {
+    return catalog->readiness.has_joined && catalog->now_ms - catalog->readiness.self_joined_ms >= duration_ms;
+}
+
 bool catalog_is_searching(const struct catalog *catalog) {
     const selkie_node *node = catalog->options.node;
     if (catalog->readiness.has_joined || selkie_node_is_in_contact(node)) {
@@ -64,6 +89,14 @@ static bool is_absence_over(const struct catalog *catalog) {
 
 bool isolation_has_absent_machine(const struct catalog *catalog) {
     return !is_absence_over(catalog) && selkie_node_census(catalog->options.node, NULL).absent > 0;
+}
+
+bool isolation_is_cluster_of_one(const struct catalog *catalog) {
+    const struct readiness *state = &catalog->readiness;
+    if (catalog->view.readiness != CATALOG_CUT_OFF || state->has_joined || state->is_leaving) {
+        return false;
+    }
+    return !isolation_has_absent_machine(catalog);
 }
 
 /* The catalog learns of earlier failures only some time after the join, and errs on the side of a cut until then. */
