@@ -1,5 +1,5 @@
-"""Each public header compiles alone with all warnings: as C11 also with the distribution's older GCC, as C23, and as
-C++17 to C++26."""
+"""Each header in include/ compiles alone with all warnings: as C11 also with the distribution's older GCC, as C23, and
+as C++17 to C++26."""
 
 import pathlib
 import shutil
@@ -22,9 +22,10 @@ complaints = []
 compiled = 0
 with tempfile.TemporaryDirectory() as directory:
     sources = []
-    for header in sorted((_tree.SOURCE / "include" / "selkie").glob("*.h")):
-        sources.append(pathlib.Path(directory, f"{header.stem}.c"))
-        sources[-1].write_text(SYSTEM.get(header.name, "") + f'#include "selkie/{header.name}"\n' * 2)
+    for header in sorted((_tree.SOURCE / "include").rglob("*.h")):
+        name = header.relative_to(_tree.SOURCE / "include").as_posix()
+        sources.append(pathlib.Path(directory, f"{len(sources)}-{header.stem}.c"))
+        sources[-1].write_text(SYSTEM.get(header.name, "") + f'#include "{name}"\n' * 2)
     for compiler, language, options in COMPILERS:
         if not shutil.which(compiler):
             print(f"skipped: {compiler}: it is not installed")

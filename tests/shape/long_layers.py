@@ -77,6 +77,9 @@ MAY = {
 # one that is listed follows its rules.
 USERS = (PUBLIC | {"common"}, None)
 
+# These folders are installed, or are compiled with the installed headers.
+INSTALLED_ONLY = ("include/selkie", "tests/upgrade/program", "examples")
+
 # The doors through which a folder sees more of the system than others of its kind.
 DOORS = {
     "src/base/allocator.h": {"stdlib.h"},
@@ -106,6 +109,8 @@ def complain(path, line, include, quoted):
     first = include.split("/")[0]
     if ".." in include.split("/"):
         return "reaches out of its folder"
+    if include.startswith("selkie/private/") and folder in INSTALLED_ONLY:
+        return "is not installed"
     if not quoted and first not in PUBLIC:
         allowed = system is None or include in system or include in DOORS.get(_tree.name_of(path), ())
         return None if allowed else "is not a header of the freestanding language"
