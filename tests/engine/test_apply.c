@@ -317,11 +317,11 @@ ENGINE_TEST(a_failed_member_that_is_marked_as_left_is_notified_once) {
     f->config.refutable_down = true; /* otherwise a failure is as final as a leave */
     restart(f);
     know(f, "B1@0 alive, C1@0 down, D1@0 down, E1@0 down, F1@0 alive");
-    learn(f, "C1@0 down left");
-    assert_int_equal(count_lines(f, "member-marked-left C1@0 down left"), 1);
+    learn(f, "C1@65535 down left");
+    assert_int_equal(count_lines(f, "member-marked-left C1@65535 down left"), 1);
     forget(f);
     /* A repetition, a later failure, another identity, an active member and an unknown member. */
-    learn(f, "C1@1 down left, D1@1 down, E2@0 down left, F1@0 down left, G1@0 down left");
+    learn(f, "C1@65535 down left, D1@1 down, E2@65535 down left, F1@65535 down left, G1@65535 down left");
     assert_int_equal(count_lines(f, "member-marked-left"), 0);
     assert_int_equal(count_lines(f, "member-added-down"), 0);
 }
