@@ -28,9 +28,7 @@ static struct agent *agent_of(void *member) {
 }
 
 static void on_changed(void *ctx, enum selkie_node_change change, const struct selkie_node_member *member) {
-    struct agent *agent = agent_of(ctx);
-    catalog_follow(agent->catalog, change, member);
-    accusers_follow(&agent->accused, change, member);
+    accusers_follow(&agent_of(ctx)->accused, change, member);
 }
 
 static void on_event(void *ctx, const struct selkie_node_event *event) {

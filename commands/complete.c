@@ -30,7 +30,8 @@ struct source {
 static const struct source files = {.kind = SOURCE_FILES};
 static const struct source members = {SOURCE_NAMES, .target = "/v1/members"};
 static const struct source live_members = {SOURCE_NAMES, .target = "/v1/members?status=alive&status=suspect"};
-static const struct source silent_members = {SOURCE_NAMES, .target = "/v1/members?status=failed&status=suspect"};
+static const struct source silent_members = {SOURCE_NAMES,
+                                             .target = "/v1/members?status=failed&status=absent&status=suspect"};
 static const struct source services = {SOURCE_NAMES, .target = "/v1/services?stale=true"};
 static const struct source own_services = {SOURCE_NAMES, .target = "/v1/services?self=true"};
 static const struct source elections = {SOURCE_NAMES, .target = "/v1/elections"};
@@ -89,7 +90,7 @@ static const struct rule {
     {"leader", FIRST_WORD, NULL, &elections},
     {"leader", VALUE_OF, "transfer", &live_members},
     {"members", VALUE_OF, "name", &members},
-    {"members", VALUE_OF, "status", CHOICES("alive", "suspect", "left", "failed")},
+    {"members", VALUE_OF, "status", CHOICES("alive", "suspect", "left", "failed", "absent")},
     {"monitor", ANY_WORD, NULL, &events},
     {"owner", FIRST_WORD, "job", &jobs},
     {"owner", VALUE_OF, "service", &services},

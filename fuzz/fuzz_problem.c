@@ -8,7 +8,6 @@
 #include "node/core/state.h"
 #include "node/leader/wire.h"
 #include "selkie/private/agent.h"
-#include "selkie/private/members.h"
 #include "selkie/services.h"
 
 enum { PACKET_MAX = 1200, STEPS_MAX = 200, SECTION_SIZE = SECTION_HEADER_SIZE + 1 };
@@ -49,10 +48,10 @@ static void receive_data(const uint8_t *data, size_t size) {
     deliver_data(host.node, &other, data, size);
     FUZZ_MUST(selkie_node_problem(host.node, &other) == (has_code ? section.next[0] : 0));
     FUZZ_MUST(!selkie_node_is_expected_back(host.node, &other, &election));
-    const uint64_t forget_after_us = selkie_node_forget_after(host.node, &other);
+    const uint64_t forget_after_us = selkie_node_row(host.node, &other).forget_after_us;
     FUZZ_MUST(forget_after_us <= SELKIE_S(86400));
     FUZZ_MUST(call_end(host.node, leave_declare(call_begin(host.node), &other, true)) >= 0);
-    FUZZ_MUST(selkie_node_forget_after(host.node, &other) == forget_after_us);
+    FUZZ_MUST(selkie_node_row(host.node, &other).forget_after_us == forget_after_us);
     FUZZ_MUST(selkie_node_problem(host.node, &other) == 0);
     if (selkie_node_is_expected_back(host.node, &other, &election) && election != NULL) {
         FUZZ_MUST(election[0] != '\0' && entry_is_name(election));
@@ -105,7 +104,7 @@ static void compare_nodes(struct input *input) {
         /* A section may also need the byte that ends an empty list of services. */
         const bool has_space = plain.node->tags.size + SECTION_SIZE + 1 <= SELKIE_DATA_MAX;
         FUZZ_MUST(published == code || (published == 0 && !has_space));
-        FUZZ_MUST(selkie_node_record_state(troubled.node, self) == selkie_node_record_state(plain.node, self));
+        FUZZ_MUST(selkie_node_row(troubled.node, self).record_state == selkie_node_row(plain.node, self).record_state);
     }
     host_end(&plain);
     host_end(&troubled);

@@ -92,7 +92,7 @@ WHOLE_FILES = {
 
 # Files that also do other work. Their parsers are the functions that PARSING finds, and those named here.
 PARTLY = {
-    "src/node/members/slots.c": "",
+    "src/node/members/summary.c": "",
     "src/node/members/forgetting.c": "read_section forgetting_read_time",
     "src/node/members/signed_data.c": "verify_data",
     "src/node/events/events.c": "validate_event_body",

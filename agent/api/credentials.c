@@ -2,6 +2,7 @@
 #include "agent/api/requests.h"
 #include "agent/events/describe.h"
 #include "cli/memory.h"
+#include "selkie/private/members.h"
 
 #include <stdlib.h>
 
@@ -54,13 +55,9 @@ static json_t *describe_free_bytes(const struct listing *listing, const struct s
     if (has_overflowing_instances(catalog_find_member(listing->catalog, address))) {
         return json_null();
     }
-    const selkie *engine = selkie_node_engine(listing->node);
-    const size_t limit = selkie_data_limit(engine);
-    size_t size;
-    if (selkie_member_data(engine, address, &size) == NULL) {
-        return json_null();
-    }
-    return json_count(size < limit ? limit - size : 0);
+    const size_t limit = selkie_data_limit(selkie_node_engine(listing->node));
+    const struct selkie_row row = selkie_node_row(listing->node, address);
+    return row.has_data ? json_count(row.data_size < limit ? limit - row.data_size : 0) : json_null();
 }
 
 static bool list_next_member(void *context, json_t *members) {

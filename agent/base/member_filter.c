@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const status_names[FILTER_STATUS_COUNT + 1] = {"alive", "suspect", "left", "failed", NULL};
+static const char *const status_names[FILTER_STATUS_COUNT + 1] = {"alive", "suspect", "left", "failed", "absent", NULL};
 
 bool member_filter_add_status(struct member_filter *filter, const char *status, struct error *error) {
     size_t i = 0;

@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <stddef.h>
 
-enum { FILTER_STATUS_COUNT = 4, FILTER_TAGS_MAX = 64 };
+enum { FILTER_STATUS_COUNT = 5, FILTER_TAGS_MAX = 64 };
 
 struct member_filter {
     const char *name; /* can contain * and ?; NULL: any */

@@ -2,13 +2,15 @@
 #ifndef SELKIE_AGENT_BASE_OWN_MEMBER_H
 #define SELKIE_AGENT_BASE_OWN_MEMBER_H
 
-#include "selkie/node.h"
+#include "selkie/private/members.h"
 
 /* Its strings are valid until the node changes. */
 struct selkie_node_member own_member(const selkie_node *node);
 
 /* The address of own_member, at a fraction of its cost. */
 struct selkie_inet own_address(const selkie_node *node);
+
+struct selkie_row own_row(const selkie_node *node);
 
 /* The bytes for our name, tags and instances, as text for a message. The limit depends on max-datagram-size. The
  * text is valid until the next call. */

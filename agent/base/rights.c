@@ -34,6 +34,10 @@ struct rights own_rights(const selkie_node *node) {
     return rights;
 }
 
+bool own_find_credential(const selkie_node *node, struct selkie_credential_info *info) {
+    return selkie_node_find_credential(node, NULL, info);
+}
+
 bool own_is_revoked(const selkie_node *node) {
     struct selkie_credential_info info;
     return selkie_node_find_credential(node, NULL, &info) && info.is_revoked;

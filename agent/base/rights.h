@@ -22,6 +22,8 @@ struct rights {
 /* Returns "all" for an agent without a certificate. */
 struct rights own_rights(const selkie_node *node);
 
+bool own_find_credential(const selkie_node *node, struct selkie_credential_info *info);
+
 bool own_is_revoked(const selkie_node *node);
 
 /* Returns the HTTP header that marks a response as stale (RFC 7234, section 5.5.1), or NULL if it is not revoked. */

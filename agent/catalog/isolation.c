@@ -127,7 +127,7 @@ const char *isolation_explain_cut_off(struct catalog *catalog) {
     }
     if (!state->has_met_most && !are_most_back(catalog)) {
         return "half or more of the members failed before this agent's restart: if they are gone, run "
-               "`selkie force-leave` once `selkie members` lists them as failed";
+               "`selkie force-leave`";
     }
     state->has_met_most = true; /* a later failure does not begin that wait again */
     state->earlier_silent_clients = 0;

@@ -10,7 +10,6 @@
 #include "agent/catalog/machine_drain.h"
 
 #include "agent/catalog/state.h"
-#include "selkie/private/members.h"
 
 const char *machine_drain_reason(const struct catalog_member *member) {
     if (member->maintenance == NULL && member->is_machine_drained && member->instances.count > 0) {
@@ -37,19 +36,13 @@ static bool is_drained(const struct catalog *catalog, const struct catalog_membe
     return agent != NULL ? agent->maintenance != NULL : was_drained;
 }
 
-/* selkie_node_is_agent alone is also false for a member that the node has dropped since its report. */
-static bool is_program(const selkie_node *node, const struct selkie_inet *address) {
-    struct selkie_node_member found;
-    return !selkie_node_is_agent(node, address) && selkie_node_find(node, address, &found);
-}
-
 void machine_drain_update(const struct catalog *catalog, const struct catalog_member *before,
                           const struct selkie_node_member *data, struct catalog_member *next) {
     if (next->is_self) {
         next->is_agent = true;
     } else if (data != NULL && data->name[0] != '\0') {
         /* Agents have names. A member that has restarted keeps its role until its new data arrives. */
-        next->is_agent = !is_program(catalog->options.node, &data->address);
+        next->is_agent = catalog_find_row(catalog, &data->address).kind == SELKIE_KIND_AGENT;
     }
     const bool has_restarted = selkie_inet_generation(&before->address) != selkie_inet_generation(&next->address);
     next->is_machine_drained =

@@ -14,7 +14,6 @@
 #include "base/fnv.h"
 #include "base/minmax.h"
 #include "selkie/private/agent.h"
-#include "selkie/private/members.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,14 +60,14 @@ uint64_t records_hash_definition(const struct instance_record *record) {
 /* Makes a known_record from an entry of the store. It notes the serial of the writer's credential, so that the record
  * can be dropped if that credential is revoked later. An entry with an invalid value also gets a known_record, because
  * its key counts in the member's digest. */
-static struct known_record *decode_entry(const selkie_node *node, const struct selkie_kv_entry *entry) {
+static struct known_record *decode_entry(const struct catalog *catalog, const struct selkie_kv_entry *entry) {
     const size_t key_size = strlen(entry->key) + 1;
     struct known_record *known = memory_zeroed(1, sizeof *known + key_size);
     struct selkie_credential_info credential;
     memcpy(known->key, entry->key, key_size);
     known->references = 1;
     known->writer = entry->member;
-    known->serial = selkie_node_find_credential(node, &entry->member, &credential) ? credential.serial : 0;
+    known->serial = rows_find_credential(catalog, &entry->member, &credential) ? credential.serial : 0;
     known->record = record_decode(entry->key, entry->value, entry->value_size);
     if (known->record != NULL) {
         known->endpoint = record_identity(known->record).address;
@@ -244,36 +243,34 @@ static bool put_record(struct member_records *records, struct known_record *know
 /* ---- Records that are not in the store ---- */
 
 /* A member that announces no digest has nothing that could be missing. */
-static bool matches_digest(uint32_t digest, const struct selkie_node_member *member) {
-    const uint32_t announced = selkie_node_record_digest(member);
+static bool matches_digest(uint32_t digest, uint32_t announced) {
     return announced == 0 || announced == digest;
 }
 
 /* Compares the generation too. */
-static bool is_written_by(const struct known_record *known, const struct selkie_node_member *member) {
-    return memcmp(&member->address, &known->writer, sizeof known->writer) == 0;
+static bool is_written_by(const struct known_record *known, const struct selkie_row *row) {
+    return memcmp(&row->identity, &known->writer, sizeof known->writer) == 0;
 }
 
 /* Returns true if the record's writer has failed or restarted. */
-static bool has_lost_writer(const struct known_record *known, const struct selkie_node_member *member) {
-    return member->status == SELKIE_MEMBER_FAILED || !is_written_by(known, member);
+static bool has_lost_writer(const struct known_record *known, const struct selkie_row *row) {
+    return row->standing == SELKIE_STANDING_FAILED || !is_written_by(known, row);
 }
 
 /* Marks a stale record as orphaned if its writer has failed or restarted. Any other stale record was withdrawn by its
  * member, and is removed VANISHED_MS after it left the store. The removal does not wait until the member's digest
- * matches, because that may never happen while the member keeps registering instances. `member` is NULL if the node has
- * forgotten the member, and then orphaned records are removed too. */
-static void orphan_or_expire_stale(struct member_records *records, const struct selkie_node_member *member,
-                                   uint64_t now_ms) {
+ * matches, because that may never happen while the member keeps registering instances. If the node no longer lists the
+ * member, orphaned records are removed too. */
+static void orphan_or_expire_stale(struct member_records *records, const struct selkie_row *row, uint64_t now_ms) {
     for (size_t i = records->by_key.count; i > 0; i--) {
         struct known_record *known = records->by_key.items[i - 1];
         if (known->state == RECORD_STORED) {
             continue;
         }
-        if (member != NULL && has_lost_writer(known, member)) {
+        if (row->is_listed && has_lost_writer(known, row)) {
             known->state = RECORD_ORPHANED;
         }
-        const bool is_orphaned = member != NULL && known->state == RECORD_ORPHANED;
+        const bool is_orphaned = row->is_listed && known->state == RECORD_ORPHANED;
         if (!is_orphaned && now_ms - known->vanished_ms >= VANISHED_MS) {
             remove_record(records, known);
         }
@@ -294,12 +291,11 @@ static uint64_t lowest_valid_serial(const selkie_node *node, const struct selkie
 
 /* Removes the orphaned records that were signed with a revoked credential, or whose service the member's current
  * credential does not allow. The store cannot do that, because it no longer has them. Waiting until the member's digest
- * matches would be unsafe: the member chooses its digest, and could make the records stay forever. `member` is NULL if
- * the node does not list it. */
-static void remove_unauthorized_orphans(const selkie_node *node, struct member_records *records,
-                                        const struct selkie_node_member *member) {
+ * matches would be unsafe: the member chooses its digest, and could make the records stay forever. */
+static void remove_unauthorized_orphans(const struct catalog *catalog, struct member_records *records,
+                                        const struct selkie_row *row) {
     struct selkie_credential_info credential;
-    if (!selkie_node_find_credential(node, &records->address, &credential)) {
+    if (!rows_find_credential(catalog, &records->address, &credential)) {
         return;
     }
     uint64_t lowest_valid = UINT64_MAX; /* not looked up yet */
@@ -310,11 +306,11 @@ static void remove_unauthorized_orphans(const selkie_node *node, struct member_r
         }
         /* If the writer is still the current generation, it has signed its records again with its new credential. The
          * store does not report that, so the serial is updated here. */
-        if (member != NULL && is_written_by(known, member)) {
+        if (row->is_listed && is_written_by(known, row)) {
             known->serial = credential.serial;
         }
         if (lowest_valid == UINT64_MAX) {
-            lowest_valid = lowest_valid_serial(node, &credential);
+            lowest_valid = lowest_valid_serial(catalog->options.node, &credential);
         }
         const bool is_revoked = known->serial != 0 && known->serial < lowest_valid;
         if (is_revoked || !records_is_allowed(known, &credential)) {
@@ -323,54 +319,31 @@ static void remove_unauthorized_orphans(const selkie_node *node, struct member_r
     }
 }
 
-bool records_is_member_hidden(const selkie_node *node, const struct selkie_inet *address) {
-    struct selkie_node_member listed;
-    struct selkie_member member;
-    if (selkie_node_find(node, address, &listed)) {
-        return false;
-    }
-    return selkie_find(selkie_node_engine(node), address, &member) && member.state != SELKIE_DOWN;
-}
-
 /* Removes all stale records of a member in two cases: the member has left, or the store has all the records that its
  * digest announces. The first case does not apply while this agent is leaving too, because then the members are
- * probably restarting together. `member` is NULL if the node does not list it. Its name is empty until its member data
- * has arrived. */
+ * probably restarting together. */
 static void remove_stale_if_left_or_complete(const struct catalog *catalog, struct member_records *records,
-                                             const struct selkie_node_member *member) {
-    if (member == NULL) {
-        return;
-    }
-    const bool has_left = member->status == SELKIE_MEMBER_LEFT && !catalog->readiness.is_leaving;
-    const bool has_data = member->status != SELKIE_MEMBER_FAILED && member->name[0] != '\0';
-    const bool is_complete = has_data && matches_digest(records->digest, member);
+                                             const struct selkie_row *row) {
+    const bool has_left = selkie_row_is_listed_as_left(row) && !catalog->readiness.is_leaving;
+    const bool has_data = row->is_listed && row->standing != SELKIE_STANDING_FAILED && row->has_name;
+    const bool is_complete = has_data && matches_digest(records->digest, row->record_digest);
     if (has_left || is_complete) {
         remove_stale(records);
     }
-}
-
-/* Fills in and returns `member`, or returns NULL if the node does not list the member that has these records. */
-static const struct selkie_node_member *find_listed_member(const struct catalog *catalog,
-                                                           const struct member_records *records,
-                                                           struct selkie_node_member *member) {
-    return selkie_node_find(catalog->options.node, &records->address, member) ? member : NULL;
 }
 
 /* Removes those stale records of one member that are no longer needed, and returns true if it has removed any. All of
  * them go if the member has left, or if the store has all its records. Otherwise those go that the member has
  * withdrawn, or that its credential no longer allows. */
 static bool prune_stale(const struct catalog *catalog, struct member_records *records) {
-    const selkie_node *node = catalog->options.node;
-    struct selkie_node_member found;
-    const struct selkie_node_member *member = find_listed_member(catalog, records, &found);
+    const struct selkie_row row = catalog_find_row(catalog, &records->address);
     const size_t count_before = records->by_key.count;
-    remove_stale_if_left_or_complete(catalog, records, member);
+    remove_stale_if_left_or_complete(catalog, records, &row);
 
-    /* The node does not list a hidden member, so the calls below would take it for a forgotten one and remove its
-     * records. But it is listed again as soon as its signed data arrives. */
-    if (has_stale(records) && !records_is_member_hidden(node, &records->address)) {
-        orphan_or_expire_stale(records, member, catalog->now_ms);
-        remove_unauthorized_orphans(node, records, member);
+    /* An unverified member is not listed, but keeps its records: it is listed again when its signed data arrives. */
+    if (has_stale(records) && !selkie_row_is_unverified(&row)) {
+        orphan_or_expire_stale(records, &row, catalog->now_ms);
+        remove_unauthorized_orphans(catalog, records, &row);
     }
     return records->by_key.count != count_before;
 }
@@ -455,7 +428,7 @@ static void limit_stale(struct catalog *catalog, size_t total_cost) {
     const size_t count = list_length(&catalog->stale);
     struct stale_member *members = memory_zeroed(count, sizeof *members), *next = members;
     LIST_EACH (records, &catalog->stale, struct member_records, stale_link) {
-        *next++ = (struct stale_member){records, selkie_node_failure_age(catalog->options.node, &records->address)};
+        *next++ = (struct stale_member){records, rows_failure_age(catalog, &records->address)};
     }
     qsort(members, count, sizeof *members, compare_oldest_failure_first);
     for (size_t i = 0; i < count && total_cost > STALE_COST_MAX; i++) {
@@ -494,7 +467,7 @@ void records_review_member(struct catalog *catalog, const struct selkie_inet *ad
  * start. */
 void records_add_saved(struct catalog *catalog, const struct selkie_kv_entry *entry) {
     struct member_records *records = find_or_add_records(catalog, &entry->member);
-    struct known_record *known = decode_entry(catalog->options.node, entry);
+    struct known_record *known = decode_entry(catalog, entry);
     if (put_record(records, known)) {
         mark_vanished(records, known, catalog->now_ms);
         known->state = RECORD_ORPHANED;
@@ -507,7 +480,7 @@ void records_add_saved(struct catalog *catalog, const struct selkie_kv_entry *en
 void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry *entry) {
     struct member_records *records = find_or_add_records(catalog, &entry->member);
     if (entry->value != NULL) {
-        (void)put_record(records, decode_entry(catalog->options.node, entry));
+        (void)put_record(records, decode_entry(catalog, entry));
     } else {
         struct known_record *known = sorted_find(&records->by_key, order_by_key, entry->key);
         /* The removal of a former generation's entry must not remove the record of the current generation. */
@@ -517,14 +490,14 @@ void records_follow_entry(struct catalog *catalog, const struct selkie_kv_entry 
     }
     /* This is the only test for unneeded stale records that is cheap enough to run for each entry of a burst. The other
      * tests visit all records of the member, so records_review runs them periodically. */
-    struct selkie_node_member found;
-    remove_stale_if_left_or_complete(catalog, records, find_listed_member(catalog, records, &found));
+    const struct selkie_row row = catalog_find_row(catalog, &records->address);
+    remove_stale_if_left_or_complete(catalog, records, &row);
     finish_change(catalog, records);
 }
 
 bool records_are_complete(const struct catalog *catalog, const struct selkie_node_member *member) {
     const struct member_records *records = records_find(catalog, &member->address);
-    return matches_digest(records != NULL ? records->digest : 0, member);
+    return matches_digest(records != NULL ? records->digest : 0, selkie_node_record_digest(member));
 }
 
 bool records_are_complete_with_stale(const struct catalog *catalog, const struct selkie_node_member *member) {
@@ -533,7 +506,7 @@ bool records_are_complete_with_stale(const struct catalog *catalog, const struct
     for (size_t i = 0; records != NULL && i < records->by_key.count; i++) {
         digest += record_key_digest(((const struct known_record *)records->by_key.items[i])->key);
     }
-    return matches_digest(digest, member);
+    return matches_digest(digest, selkie_node_record_digest(member));
 }
 
 void records_free(struct catalog *catalog) {

@@ -83,6 +83,7 @@ struct catalog *discovery_open(struct discovery *discovery, const struct agent_c
                                             .lacks_saved = on_lacks_saved,
                                             .context = discovery};
     *discovery = (struct discovery){.context = context, .catalog = catalog_new(&catalog)};
+    selkie_node_follow_rows(context->member->node, catalog_follow, discovery->catalog);
     (void)uv_timer_init(context->loop, &discovery->timer);
     uv_unref((uv_handle_t *)&discovery->timer);
     discovery->timer.data = discovery;
@@ -93,7 +94,7 @@ struct catalog *discovery_open(struct discovery *discovery, const struct agent_c
 void discovery_start(struct discovery *discovery) {
     const struct agent_context *context = discovery->context;
     saved_file_open(&discovery->file, context, CATALOG_FILE_SUFFIX, load_catalog, discovery->catalog);
-    catalog_start(discovery->catalog, context->remembers_members);
+    catalog_start(discovery->catalog);
 }
 
 static void on_closed(uv_handle_t *timer) {

@@ -5,6 +5,7 @@
 #include "agent/base/log.h"
 #include "agent/events/describe.h"
 #include "selkie/private/kv.h"
+#include "selkie/private/members.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,8 +62,7 @@ const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_no
     if (!parse_member_of_key(key, &address)) {
         return key;
     }
-    const enum selkie_member_kind kind = selkie_node_kind_of(node, &address);
-    if (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN) {
+    if (!selkie_kind_is_program(selkie_node_kind_of(node, &address))) {
         return key;
     }
     const char *rest = loss_parse_key(key, service) + 1;
@@ -196,18 +196,18 @@ void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t 
     }
 }
 
-/* The node reports no change when a failed member is forced to leave, or is forgotten. And after a restart of this
- * agent, the return of a process that had failed looks like any other join. */
-static bool has_member_left_or_returned(const selkie_node *node, const char *key, uint64_t failed_generation) {
+/* After a restart of this agent, the catalog may never list the member, and the return of a process that had failed
+ * looks like any other join. So this reads the member's row. */
+static bool has_member_left_or_returned(const struct catalog *catalog, const char *key, uint64_t failed_generation) {
     struct selkie_inet address;
-    struct selkie_node_member member;
-    if (!parse_member_of_key(key, &address) || !selkie_node_find(node, &address, &member)) {
+    if (!parse_member_of_key(key, &address)) {
         return false;
     }
+    const struct selkie_row row = catalog_find_row(catalog, &address);
     /* Gossip alone can name a member that is gone, but does not bring its name. */
-    const bool has_data = member.name[0] != '\0';
-    const bool is_same_process = selkie_inet_generation(&member.address) == failed_generation;
-    return member.status == SELKIE_MEMBER_LEFT || (member.status == SELKIE_MEMBER_ALIVE && has_data && is_same_process);
+    const bool is_back = row.is_listed && row.standing == SELKIE_STANDING_ALIVE && row.has_name;
+    return selkie_row_is_listed_as_left(&row) ||
+           (is_back && selkie_inet_generation(&row.identity) == failed_generation);
 }
 
 bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age_us) {
@@ -228,7 +228,7 @@ bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age
 
 bool loss_has_ended(const struct lost_instances *lost, const char *key, const json_t *record) {
     const uint64_t age_us = loss_age_of(lost, record);
-    return age_us >= LOSS_KEPT_US || has_member_left_or_returned(lost->node, key, loss_generation_of(record)) ||
+    return age_us >= LOSS_KEPT_US || has_member_left_or_returned(lost->catalog, key, loss_generation_of(record)) ||
            loss_is_left_behind(lost->node, loss_text_of(record), age_us);
 }
 

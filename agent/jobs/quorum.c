@@ -3,6 +3,7 @@
 #include "agent/base/own_member.h"
 #include "agent/jobs/jobs.h"
 #include "cli/memory.h"
+#include "selkie/private/members.h"
 #include "selkie/schedule.h"
 
 #include <limits.h>
@@ -40,12 +41,8 @@ struct job_quorum {
 /* ---- Counting ---- */
 
 static bool find_slot(const selkie_node *node, const struct selkie_node_member *member, uint32_t *slot) {
-    struct selkie_member found;
-    if (member->is_self || !selkie_find(selkie_node_engine(node), &member->address, &found)) {
-        return false;
-    }
-    *slot = found.slot;
-    return found.slot < SLOT_COUNT;
+    *slot = selkie_node_row(node, &member->address).slot; /* this member has none */
+    return *slot < SLOT_COUNT;
 }
 
 static bool lacks_answer(const struct quorum_check *check, const selkie_node *node,

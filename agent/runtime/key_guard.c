@@ -1,5 +1,6 @@
 #include "agent/runtime/key_guard.h"
-#include "selkie/private/members.h"
+
+#include "selkie/private/census.h"
 
 #include <string.h>
 
@@ -61,7 +62,7 @@ size_t key_guard_count_cut_off(const struct key_history *history, const selkie_n
     size_t live = 0, failed = 0;
     struct selkie_node_member member;
     for (struct selkie_cursor cursor = {0}; selkie_node_next(node, &cursor, &member);) {
-        if (member.is_self || !selkie_node_is_agent(node, &member.address)) {
+        if (member.is_self || selkie_kind_is_program(selkie_node_kind_of(node, &member.address))) {
             continue;
         }
         if (member.status == SELKIE_MEMBER_ALIVE || member.status == SELKIE_MEMBER_SUSPECT) {

@@ -39,7 +39,7 @@ static bool is_known(const struct agent *agent, const struct selkie_inet *addres
             return true;
         }
     }
-    return selkie_node_find(agent->member.node, address, &member);
+    return selkie_node_find_known(agent->member.node, address, &member);
 }
 
 struct names earlier_failures_find_unknown(const struct agent *agent, const char *answer) {
@@ -115,7 +115,7 @@ static const struct catalog_member *find_oldest_agent(const struct agent *agent)
         const struct catalog_member *member = view->members.items[i];
         const bool is_older = selkie_inet_generation(&member->address) < selkie_inet_generation(&oldest->address);
         const bool can_be_asked = member->has_name && !member->is_failed && !member->is_suspect;
-        if (is_older && can_be_asked && selkie_node_is_agent(agent->member.node, &member->address)) {
+        if (is_older && can_be_asked && member->is_agent) {
             oldest = member;
         }
     }

@@ -1,5 +1,6 @@
 #include "agent/status/own_problem.h"
 
+#include "agent/base/own_member.h"
 #include "agent/runtime/agent_state.h"
 #include "agent/status/elections.h"
 #include "agent/status/own_state.h"
@@ -38,9 +39,7 @@ static uint64_t choose_pause_ms(const selkie_node *node) {
             problem_count++;
         }
     }
-    const selkie *engine = selkie_node_engine(node);
-    size_t data_size = 0;
-    (void)selkie_member_data(engine, selkie_identity(engine), &data_size);
+    const size_t data_size = own_row(node).data_size;
     const uint64_t per_problem_ms = max_u64(PAUSE_PER_PROBLEM_MS, data_size * PAUSE_PER_BYTE_MS);
     return max_u64(PAUSE_MIN_MS, problem_count * per_problem_ms);
 }

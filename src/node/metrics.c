@@ -245,7 +245,7 @@ size_t selkie_node_metrics(const selkie_node *node, char *bytes, size_t size) {
     struct text text = {.bytes = bytes, .capacity = size};
     struct selkie_stats engine;
     selkie_get_stats(node->engine, &engine);
-    engine.members_flapped = node->slots.flap_count;
+    engine.members_flapped = node->rows.flap_count;
     print_members(&text, node);
     print_kv(&text, node);
     print_credentials(&text, node);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/made_up_row.h"
 #include "common/test.h"
 
 enum { ADDRESSES = 6, NAMES = 4, STEPS = 60, SEEDS = 3000 };
@@ -57,7 +58,7 @@ static void report(struct catalog **catalog, enum selkie_node_change change, str
         member.status = change == SELKIE_NODE_LEFT ? SELKIE_MEMBER_LEFT : SELKIE_MEMBER_FAILED;
     }
     catalog_observe(*catalog, &observer);
-    catalog_follow(*catalog, change, &member);
+    made_up_report(*catalog, change, &member);
     catalog_unobserve(*catalog, &observer);
 }
 

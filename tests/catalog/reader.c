@@ -1,6 +1,7 @@
 #include "reader.h"
 #include "selkie/private/agent.h"
 #include "selkie/private/kv.h"
+#include "selkie/private/members.h"
 
 struct network network;
 struct catalog *catalog;
@@ -10,11 +11,6 @@ selkie_node *node_of(unsigned member) {
     return network.members[member].node;
 }
 
-static void on_changed(void *context, enum selkie_node_change kind, const struct selkie_node_member *member) {
-    (void)context;
-    catalog_follow(catalog, kind, member);
-}
-
 static void on_entry(void *context, const struct selkie_kv_entry *entry) {
     (void)context;
     catalog_follow_entry(catalog, entry);
@@ -22,7 +18,6 @@ static void on_entry(void *context, const struct selkie_kv_entry *entry) {
 
 static void on_host(struct member *member, struct selkie_host *host) {
     if (member == &network.members[READER]) {
-        host->changed = on_changed;
         host->kv_changed = on_entry;
     }
 }
@@ -53,9 +48,10 @@ void start_reader_keeping(const char *saved, unsigned keep_s) {
     start_named(READER, "reader");
     catalog = catalog_new(
         &(struct catalog_options){.node = node_of(READER), .has_store = true, .keep_failed_us = SELKIE_S(keep_s)});
+    selkie_node_follow_rows(node_of(READER), catalog_follow, catalog);
     view = catalog_view(catalog);
     assert_null(saved != NULL ? catalog_load(catalog, saved, strlen(saved)) : NULL);
-    catalog_start(catalog, saved != NULL);
+    catalog_start(catalog);
 }
 
 void start_others(void) {

@@ -38,17 +38,6 @@ static unsigned random_below(unsigned limit) {
 
 /* ---- The reader ---- */
 
-static void on_changed(void *context, enum selkie_node_change kind, const struct selkie_node_member *member) {
-    (void)context;
-    catalog_follow(cluster.catalog, kind, member);
-}
-
-static void on_host(struct member *member, struct selkie_host *host) {
-    if (member == &cluster.network.members[READER]) {
-        host->changed = on_changed;
-    }
-}
-
 static void on_wake(void *context) {
     (void)context;
     cluster.tick_at_us = 0;
@@ -129,14 +118,14 @@ static unsigned count_instances(unsigned members) {
 static void start_cluster(unsigned members, uint64_t seed) {
     network_init(&cluster.network, members, seed);
     cluster.network.wants_moves = true;
-    cluster.network.on_host = on_host;
     cluster.network.on_datagram = on_datagram;
     cluster.instances = count_instances(members);
     cluster.tick_at_us = 0;
     start_member(READER);
     cluster.catalog = catalog_new(&(struct catalog_options){
         .node = cluster.network.members[READER].node, .keep_failed_us = SELKIE_S(900), .wake = on_wake});
-    catalog_start(cluster.catalog, false);
+    selkie_node_follow_rows(cluster.network.members[READER].node, catalog_follow, cluster.catalog);
+    catalog_start(cluster.catalog);
     for (unsigned member = 1; member < members; member++) {
         network_run(&cluster.network, random_below(2 * 1000 * STARTS_MS / members));
         start_member(member);

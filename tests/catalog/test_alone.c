@@ -12,11 +12,12 @@ static void restart_reader(const char *seeds, const char *saved) {
     network_date(&network, READER);
     network_start(&network, READER, seeds);
     catalog = catalog_new(&(struct catalog_options){.node = node_of(READER), .has_store = true});
+    selkie_node_follow_rows(node_of(READER), catalog_follow, catalog);
     view = catalog_view(catalog);
     if (saved != NULL) {
         assert_null(catalog_load(catalog, saved, strlen(saved)));
     }
-    catalog_start(catalog, selkie_node_get_state(node_of(READER)) == SELKIE_NODE_STATE_JOINING);
+    catalog_start(catalog);
 }
 
 CLUSTER_TEST(the_search_ends_for_good_when_all_others_are_forced_to_leave) {

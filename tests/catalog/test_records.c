@@ -245,7 +245,7 @@ static void return_with_wrong_digest(const char *rights) {
     crash(1);
     certify(1, "m1", rights, 5);
     start_named(1, "m1");
-    assert_int_equal(selkie_node_set_record_digest(node_of(1), 12345), 0);
+    assert_int_equal(selkie_node_announce_records(node_of(1), 12345, 0), 0);
     RUN_UNTIL(member_at(1) != NULL && !member_at(1)->is_failed, 40)
 }
 

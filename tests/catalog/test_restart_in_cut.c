@@ -81,7 +81,7 @@ CLUSTER_TEST(a_late_member_gets_two_seconds_for_its_records) {
     restart_reader();
     run_ms(19500);
     start_numbered(7);
-    assert_int_equal(selkie_node_set_record_digest(node_of(7), 1), 0);
+    assert_int_equal(selkie_node_announce_records(node_of(7), 1, 0), 0);
     RUN_UNTIL(member_at(7) != NULL, 1)
     run_ms(1500);
     assert_int_equal(view->readiness, CATALOG_ARRIVING);
@@ -92,7 +92,7 @@ CLUSTER_TEST(an_instance_without_its_record_does_not_replace_the_kept_ones) {
     OFFER(3, "web");
     crash(2);
     crash(3);
-    assert_int_equal(selkie_node_set_record_digest(node_of(4), 1), 0);
+    assert_int_equal(selkie_node_announce_records(node_of(4), 1, 0), 0);
     OFFER_WITH_RECORD(4, "web");
     assert_int_equal(service("web")->incomplete_count, 1);
     assert_true(is_kept("web"));
@@ -142,7 +142,7 @@ CLUSTER_TEST(saved_records_are_not_offered_if_their_member_has_announced_others)
     PUBLISH(6, "web", .id = "a");
     run_ms(15000);
     char *saved = catalog_save(catalog);
-    assert_int_equal(selkie_node_set_record_digest(node_of(6), 0), 0);
+    assert_int_equal(selkie_node_announce_records(node_of(6), 0, 0), 0);
     run_ms(15000);
     free(kill_reader());
     network.partition = 6;

@@ -3,6 +3,7 @@
 
 #include "agent/instances/instance.h"
 #include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 enum { STANDBY = 2, OTHER_STANDBY = 3, BYSTANDER = 6, PRIMARY = 7 };
 
@@ -134,7 +135,10 @@ CLUSTER_TEST(a_former_primary_without_checks_keeps_its_id_if_member_data_repeats
 
     struct selkie_node_member faulty = catalog_describe_member(member_at(PRIMARY));
     faulty.services = repeated;
-    catalog_follow(catalog, SELKIE_NODE_SERVICES, &faulty);
+    catalog_follow(catalog, &(struct selkie_row_change){.row = catalog_find_row(catalog, &faulty.address),
+                                                        .member = &faulty,
+                                                        .reported = &faulty,
+                                                        .kind = SELKIE_NODE_SERVICES});
     assert_int_equal(member_at(PRIMARY)->instances.count, 2);
     const struct catalog_instance *former = member_at(PRIMARY)->instances.items[0];
     assert_int_equal(former->health, INSTANCE_STARTING);

@@ -49,7 +49,9 @@ static void check_single_crash(struct process *reader, const struct machine *dea
     }
     const struct selkie_inet address = network_inet(world, dead->address);
     const struct catalog_member *member = catalog_find_member(reader->guest->catalog, &address);
-    if (member == NULL || !member->is_failed || selkie_node_failure_age(reader->node, &address) < DECIDED_US) {
+    const struct selkie_row row = selkie_node_row(reader->node, &address);
+    if (member == NULL || !member->is_failed ||
+        selkie_row_failure_age(&row, selkie_node_now(reader->node)) < DECIDED_US) {
         return;
     }
     count_check(world, PROGRAMS_CHANGE_NOTHING);

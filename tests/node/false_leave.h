@@ -15,7 +15,7 @@ static inline int announce_false_leave(selkie_node *node, const struct selkie_in
     if (!selkie_find(selkie_node_engine(node), address, &member)) {
         return error;
     }
-    return call_end(node, leave_declare_to_all(call_begin(node), &member));
+    return call_end(node, leave_declare_to_all(call_begin(node), *(const struct selkie_inet *)member.identity));
 }
 
 #endif

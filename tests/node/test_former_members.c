@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "common/test.h"
-#include "selkie/private/members.h"
 
 #define HOUR SELKIE_S(3600)
 
@@ -236,7 +235,7 @@ NETWORK_TEST(members_that_left_displace_no_live_member_from_the_snapshot) {
     network_run(&network, SELKIE_S(15));
     network.partition = 1;
     restart(0);
-    assert_in_range(node_of(0)->snapshot.former.count, LEFT / 2, LEFT - 1);
+    assert_in_range(node_of(0)->rows.remembered_count, LEFT / 2, LEFT - 1);
     assert_int_equal(selkie_node_census(node_of(0), NULL).vanished, 1);
 }
 
@@ -278,9 +277,8 @@ NETWORK_TEST(the_snapshot_keeps_only_the_name_of_a_member_that_has_left) {
     network_run(&network, SELKIE_S(15));
     assert_in_range(network.members[0].snapshot_size, 1, 200);
     for (unsigned i = 0; i < 2; i++) {
-        struct remembered member;
         restart(0);
-        assert_true(remembered_find_former(node_of(0), &network.members[1].address, &member));
+        const struct remembered member = *rows_find(node_of(0), &network.members[1].address)->remembered;
         assert_string_equal(tags_read(member.data, member.data_size).name, "m1");
     }
 }

@@ -135,8 +135,8 @@ TEST_WITH(forget_after_takes_up_to_nine_bytes_unless_the_program_does_not_know_i
         selkie_node *older = start_disposable(offsetof(struct selkie_node_options, forget_after_us));
         selkie_node *node = start_disposable(sizeof options);
         assert_int_equal(measure_space_for_tags(older) - measure_space_for_tags(node), accepts_messages ? 8 : 9);
-        assert_int_equal(selkie_node_forget_after(older, &options.address), 0);
-        assert_int_equal(selkie_node_forget_after(node, &options.address), SELKIE_S(10));
+        assert_int_equal(selkie_node_row(older, &options.address).forget_after_us, 0);
+        assert_int_equal(selkie_node_row(node, &options.address).forget_after_us, SELKIE_S(10));
         selkie_node_free(older);
         selkie_node_free(node);
     }

@@ -18,3 +18,18 @@ unsigned inside_availability(const selkie_node *node, const struct selkie_inet *
 bool inside_is_revoked(const selkie_node *node, uint32_t slot) {
     return signed_data_is_revoked(node, slot);
 }
+
+size_t inside_row_count(const selkie_node *node) {
+    return node->rows.by_address.count;
+}
+
+bool inside_has_row(const selkie_node *node, const struct selkie_row *row) {
+    const struct member_row *found =
+        row->slot != SELKIE_NO_SLOT ? rows_at(node, row->slot) : rows_find(node, &row->identity);
+    return found != NULL && node_same_identity(&found->identity, &row->identity) && found->standing == row->standing &&
+           found->source == row->source;
+}
+
+bool inside_has_gaps(const selkie_node *node) {
+    return node->changes.has_gaps;
+}

@@ -2,7 +2,7 @@
 #ifndef NODE_SWARM_INSIDE_H
 #define NODE_SWARM_INSIDE_H
 
-#include "selkie/node.h"
+#include "selkie/private/members.h"
 
 /* Returns the memory of the payloads that wait for handshakes. */
 size_t inside_waiting_bytes(const selkie_node *node);
@@ -15,5 +15,14 @@ unsigned inside_availability(const selkie_node *node, const struct selkie_inet *
 
 /* Returns true if the node has found the certificate of the member in this slot revoked. */
 bool inside_is_revoked(const selkie_node *node, uint32_t slot);
+
+/* Returns the size of the table of members. */
+size_t inside_row_count(const selkie_node *node);
+
+/* Returns true if the table has a row with this identity, standing and source. */
+bool inside_has_row(const selkie_node *node, const struct selkie_row *row);
+
+/* Returns true until the node has made up for failed allocations. */
+bool inside_has_gaps(const selkie_node *node);
 
 #endif

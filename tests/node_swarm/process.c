@@ -341,8 +341,10 @@ static int create_node(struct process *process) {
     }
     if (error != 0) {
         kv_on_failed_start(process);
+        return error;
     }
-    return error;
+    mirror_start(process, NULL, NULL);
+    return 0;
 }
 
 /* Repeats a call until the node has memory for it. */
@@ -445,6 +447,7 @@ void process_wake(struct process *process) {
 
 void process_after_call(struct process *process) {
     if (process->node != NULL) {
+        mirror_check_call(process);
         members_check_failures(process);
     }
     if (process->node != NULL && process->world->plan->focus != FOCUS_STORE) {
@@ -490,4 +493,5 @@ void process_end(struct process *process) {
     process->node = NULL;
     process->machine->process = NULL;
     selkie_node_free(node);
+    mirror_free(process);
 }

@@ -9,6 +9,7 @@
 #include "check_messages.h"
 #include "check_peers.h"
 #include "check_replay.h"
+#include "check_rows.h"
 #include "check_tenure.h"
 #include "node_swarm/credentials/check_revocations.h"
 #include "node_swarm/credentials/check_rights.h"
@@ -42,6 +43,7 @@ struct process {
     struct leader_view leader;
     struct member_view members;
     struct peer_view peers;
+    struct row_mirror mirror;
     struct message_view messages;
     struct tenure_view tenure;
     struct kv_view kv;

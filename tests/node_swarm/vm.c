@@ -136,7 +136,9 @@ static void restore_checks(struct process *process, const struct vm_snapshot *sn
     struct world *world = process->world;
     const struct vm vm = process->vm;
     const struct kv_ephemeral_view ephemeral = process->kv.ephemeral;
+    const struct row_mirror mirror = process->mirror;
     *process = snapshot->process;
+    process->mirror = mirror;
     process->peers.lacks_name_since_us = 0;
     process->vm = vm;
     process->paused_until_us = world->now_us; /* what was due in the meantime is late */
@@ -162,6 +164,7 @@ bool vm_restore(struct process *process, bool clock_continues) {
     struct machine *machine = process->machine;
     restore_blocks(&process->vm);
     restore_checks(process, snapshot);
+    mirror_start(process, process->mirror.next, process->mirror.next_context); /* the table has gone back in time */
     kv_disk_replace(world, machine, &snapshot->file);
     if (clock_continues) {
         machine->clock = (struct clock){snapshot->local_us, world->now_us, machine->clock.rate};

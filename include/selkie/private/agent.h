@@ -20,18 +20,12 @@ SELKIE_API bool selkie_node_next_entry(const struct selkie_node_member *member, 
  * room, as tags always may. */
 SELKIE_API void selkie_node_allow_reserve(selkie_node *node, bool is_allowed);
 
-/* Sets what selkie_node_record_digest returns for this node. TOO_LARGE, LEAVING,
- * NO_MEMORY. */
-SELKIE_API int selkie_node_set_record_digest(selkie_node *node, uint32_t digest) SELKIE_CHECK;
-
-/* The same, and sets what selkie_node_record_state returns. */
+/* Sets what selkie_node_record_digest returns for this node, and announces `state`: the hash of the addresses, drains
+ * and failures in our records, or 0. TOO_LARGE, LEAVING, NO_MEMORY. */
 SELKIE_API int selkie_node_announce_records(selkie_node *node, uint32_t digest, uint32_t state) SELKIE_CHECK;
 
 /* Returns the digest of the records in which an agent describes its instances in the store, or 0 if it has none. */
 SELKIE_API uint32_t selkie_node_record_digest(const struct selkie_node_member *member);
-
-/* Returns the hash of the addresses, drains and failures in a member's records, or 0 if it announces none. */
-SELKIE_API uint32_t selkie_node_record_state(const selkie_node *node, const struct selkie_inet *address);
 
 /* Sets the code of this agent's first local problem, or 0 for none. The member data has the code whenever there is
  * space, so no call fails because of it. It causes no change on other members. LEAVING,

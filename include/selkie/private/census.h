@@ -20,16 +20,19 @@ enum selkie_member_kind {
     SELKIE_KIND_AGENT    /* it has the option runs_jobs */
 };
 
+/* A member of unknown kind is neither an agent nor a program. */
+static inline bool selkie_kind_is_program(enum selkie_member_kind kind) {
+    return kind == SELKIE_KIND_CLIENT || kind == SELKIE_KIND_SERVER;
+}
+
+/* Returns true if two different members with one IP address are on one machine. */
+static inline bool selkie_kinds_share_machine(enum selkie_member_kind one, enum selkie_member_kind other) {
+    return one != SELKIE_KIND_AGENT || other != SELKIE_KIND_AGENT;
+}
+
 /* Returns the kind of the member at this address, which may be this node. */
 SELKIE_API enum selkie_member_kind selkie_node_kind_of(const struct selkie_node *node,
                                                        const struct selkie_inet *address);
-
-/* Returns true if two members are on one machine. A member is a program until its data says otherwise. */
-SELKIE_API bool selkie_node_share_machine(const struct selkie_node *node, const struct selkie_inet *one,
-                                          const struct selkie_inet *other);
-
-/* Returns true if the member is on this node's machine. */
-SELKIE_API bool selkie_node_is_local(const struct selkie_node *node, const struct selkie_inet *address);
 
 /* Counts the answers to this node's probes that have come from other machines. */
 SELKIE_API uint64_t selkie_node_remote_answer_count(const struct selkie_node *node);

@@ -1,14 +1,12 @@
-/* Each member of the engine and of the snapshot becomes an *entry* with a set of traits. The entries are sorted by
+/* Each row of the table of members becomes an *entry* with a set of traits. The entries are sorted by
  * address, and a machine has the traits of all its entries. */
 #include "node/census/census.h"
 
 #include <stdlib.h>
 
-#include "node/census/absentees.h"
 #include "node/census/partition.h"
 #include "node/census/seed_count.h"
 #include "node/core/state.h"
-#include "node/snapshot/remembered.h"
 
 enum trait {
     AGENT = 1 << 0,
@@ -32,6 +30,7 @@ struct entry {
 struct survey {
     const selkie_node *node;
     struct selkie_census_filter filter;
+    uint64_t now_us;
     bool has_agent;         /* the cluster has or had one */
     bool has_local_program; /* that is live */
     bool knows_machine;     /* with an agent or a server, in whatever status */
@@ -87,22 +86,11 @@ static int compare_addresses(const void *one, const void *other) {
     return memcmp(one, other, SELKIE_INET_ADDR_SIZE);
 }
 
-/* Joins the traits of the entries at the address of entries[*index], and advances past them. A member can have one
- * entry from the engine, and one from the snapshot. */
-static unsigned join_member(const struct entry *entries, size_t count, size_t *index) {
-    const struct entry *first = &entries[*index];
-    unsigned traits = 0;
-    for (; *index < count && compare_addresses(first, &entries[*index]) == 0; ++*index) {
-        traits |= entries[*index].traits;
-    }
-    return traits;
-}
-
 /* The entries have one IP address. If several agents have it, a program could belong to any, and so counts for none. */
 static void count_ip(struct selkie_census *count, const struct entry *entries, size_t entry_count) {
     unsigned all_traits = 0, agent_count = 0;
-    for (size_t i = 0; i < entry_count;) {
-        const unsigned traits = join_member(entries, entry_count, &i);
+    for (size_t i = 0; i < entry_count; i++) {
+        const unsigned traits = entries[i].traits;
         all_traits |= traits;
         if ((traits & AGENT) != 0) {
             agent_count++;
@@ -112,8 +100,8 @@ static void count_ip(struct selkie_census *count, const struct entry *entries, s
         count_machine(count, all_traits);
         return;
     }
-    for (size_t i = 0; i < entry_count;) {
-        const unsigned traits = join_member(entries, entry_count, &i);
+    for (size_t i = 0; i < entry_count; i++) {
+        const unsigned traits = entries[i].traits;
         if ((traits & AGENT) != 0) {
             count_machine(count, traits);
         }
@@ -194,14 +182,16 @@ static bool is_awaited(const struct survey *survey, const struct selkie_inet *ad
 }
 
 /* A member that has left, or that the program does not see, has no traits. */
-static unsigned find_traits_of_down_member(const struct survey *survey, const struct selkie_member *member) {
+static unsigned find_traits_of_down_member(const struct survey *survey, const struct member_row *row,
+                                           const struct selkie_member *member) {
     const selkie_node *node = survey->node;
     if (member_has_left(node, member) || member_is_hidden(node, member)) {
         return 0;
     }
     const enum selkie_member_kind kind = machines_kind_of(node, member);
-    const unsigned recent = selkie_node_failure_age(node, member->identity) <= survey->filter.recent_us ? RECENT : 0;
-    if (member_standing(node, member->slot) == SELKIE_STANDING_FORGOTTEN) {
+    const struct selkie_row state = {.standing = row->standing, .source = row->source, .since_us = row->since_us};
+    const unsigned recent = selkie_row_failure_age(&state, survey->now_us) <= survey->filter.recent_us ? RECENT : 0;
+    if (row->standing == SELKIE_STANDING_FORGOTTEN) {
         return recent | (kind != SELKIE_KIND_CLIENT ? FORGOTTEN : 0);
     }
     size_t size = 0;
@@ -216,56 +206,50 @@ static unsigned find_traits_of_down_member(const struct survey *survey, const st
     return traits;
 }
 
-static void add_present_member(struct survey *survey, const struct selkie_member *member) {
+static unsigned find_traits_of_record(struct survey *survey, const struct member_row *row) {
     const selkie_node *node = survey->node;
-    const enum selkie_member_kind kind = machines_kind_of(node, member);
-    if (selkie_inet_same_address(member->identity, node_self(node))) {
-        return; /* the engine may list our previous identity as down */
+    struct selkie_member member;
+    if (!row_find_record(node, row, &member)) {
+        return 0;
     }
-    if (machines_is_local_kind(node, member->identity, kind)) {
-        if (member->state != SELKIE_DOWN && kind != SELKIE_KIND_UNKNOWN) {
+    const enum selkie_member_kind kind = machines_kind_of(node, &member);
+    if (machines_is_local_kind(node, &row->identity, kind)) {
+        if (member.state != SELKIE_DOWN && kind != SELKIE_KIND_UNKNOWN) {
             survey->has_local_program = true;
         }
-        return;
+        return 0;
     }
-    unsigned traits = 0;
-    if (member->state == SELKIE_DOWN) {
-        traits = find_traits_of_down_member(survey, member);
-    } else if (!absentee_is_only_suspected(node, member)) {
-        traits = LIVE | traits_of_kind(kind);
+    if (member.state == SELKIE_DOWN) {
+        return find_traits_of_down_member(survey, row, &member);
     }
-    if (traits != 0) {
-        add_entry(survey, member->identity, traits);
-    }
+    return remembered_is_only_suspected(row) ? 0 : LIVE | traits_of_kind(kind);
 }
 
 /* A member that was alive at the stop is absent for 24 hours, but it is missing for as long as we list it. */
-static void add_former_member(struct survey *survey, const struct remembered *former) {
+static unsigned find_traits_of_entry(struct survey *survey, const struct member_row *row) {
     const selkie_node *node = survey->node;
-    const enum selkie_member_kind kind = machines_read_kind(former->data, former->data_size);
-    if (selkie_inet_same_address(&former->identity, node_self(node)) ||
-        machines_is_local_kind(node, &former->identity, kind)) {
-        return;
+    const struct remembered *entry = row->remembered;
+    const enum selkie_member_kind kind = machines_read_kind(entry->data, entry->data_size);
+    if (machines_is_local_kind(node, &row->identity, kind)) {
+        return 0;
     }
     if (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_SERVER) {
         survey->knows_machine = true;
     }
-    if (former->status == SELKIE_MEMBER_LEFT || !absentee_is_missed(node, former)) {
-        return;
+    if (!remembered_is_missed(node, row)) {
+        return 0;
     }
     unsigned traits = traits_of_kind(kind);
-    if (is_awaited(survey, &former->identity, former->data, former->data_size)) {
-        const uint64_t age_ms = remembered_age_ms(node, former);
+    if (is_awaited(survey, &row->identity, entry->data, entry->data_size)) {
+        const uint64_t age_ms = remembered_age_ms(node, entry);
         traits |= AWAITED;
-        if (former->status == SELKIE_MEMBER_ALIVE && age_ms < REMEMBERED_FOR_MS) {
+        if (entry->status == SELKIE_MEMBER_ALIVE && age_ms < REMEMBERED_FOR_MS) {
             traits |= ABSENT | VANISHED;
-        } else if (former->status == SELKIE_MEMBER_FAILED && age_ms < survey->filter.recent_us / 1000) {
+        } else if (entry->status == SELKIE_MEMBER_FAILED && age_ms < survey->filter.recent_us / 1000) {
             traits |= ABSENT;
         }
     }
-    if (traits != 0) {
-        add_entry(survey, &former->identity, traits);
-    }
+    return traits;
 }
 
 /* The entry of a member that has left does not tell its kind. */
@@ -273,16 +257,14 @@ static bool knows_agent(const selkie_node *node) {
     if (tags_is_agent(node)) {
         return true;
     }
-    struct selkie_member member;
-    for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
-        if (machines_kind_of(node, &member) == SELKIE_KIND_AGENT && !member_has_left(node, &member)) {
+    FOR_EACH_ROW (node, row) {
+        const struct remembered *entry = row->remembered;
+        if (entry != NULL && entry->status != SELKIE_MEMBER_LEFT &&
+            machines_read_kind(entry->data, entry->data_size) == SELKIE_KIND_AGENT) {
             return true;
         }
-    }
-    struct remembered former;
-    for (size_t offset = 0; remembered_next_former(node, &offset, &former);) {
-        if (former.status != SELKIE_MEMBER_LEFT &&
-            machines_read_kind(former.data, former.data_size) == SELKIE_KIND_AGENT) {
+        struct selkie_member member;
+        if (row->kind == SELKIE_KIND_AGENT && row_find_record(node, row, &member) && !member_has_left(node, &member)) {
             return true;
         }
     }
@@ -291,19 +273,20 @@ static bool knows_agent(const selkie_node *node) {
 
 static void count_machines(struct survey *survey) {
     const selkie_node *node = survey->node;
-    const size_t size = (selkie_member_count(node->engine) + node->snapshot.former.count) * sizeof *survey->entries;
+    const size_t size = node->rows.by_address.count * sizeof *survey->entries;
     if (size == 0) {
         return;
     }
     survey->has_agent = knows_agent(node);
     survey->entries = node_allocate(node, size);
-    struct selkie_member member;
-    for (struct selkie_cursor cursor = {0}; selkie_next(node->engine, &cursor, &member);) {
-        add_present_member(survey, &member);
-    }
-    struct remembered former;
-    for (size_t offset = 0; remembered_next_former(node, &offset, &former);) {
-        add_former_member(survey, &former);
+    FOR_EACH_ROW (node, row) {
+        unsigned traits = find_traits_of_record(survey, row);
+        if (row->remembered != NULL) {
+            traits |= find_traits_of_entry(survey, row);
+        }
+        if (traits != 0) {
+            add_entry(survey, &row->identity, traits);
+        }
     }
     if (survey->entries != NULL) {
         count_entries(survey);
@@ -318,14 +301,11 @@ enum sought_seed { POSSIBLE_SERVER, POSSIBLE_STORE };
 /* The seeds of the snapshot (P33.5) include members that it does not describe. */
 static bool has_snapshot_seed_elsewhere(const selkie_node *node, enum sought_seed sought) {
     for (uint32_t i = 0; i < node->snapshot.count; i++) {
-        const struct selkie_inet *seed = &node->snapshot.members[i];
-        struct remembered former = {.data_size = 0};
-        const size_t size = remembered_find_former(node, seed, &former) ? former.data_size : 0;
-        const enum selkie_member_kind kind = machines_read_kind(former.data, size);
+        const struct snapshot_seed *seed = &node->snapshot.seeds[i];
         const bool is_sought = sought == POSSIBLE_STORE
-                                   ? size == 0 || tags_read_section(former.data, size, SECTION_KV).left > 0
-                                   : kind != SELKIE_KIND_CLIENT && !remembered_seed_has_left(node, seed);
-        if (is_sought && !machines_is_local_kind(node, seed, kind)) {
+                                   ? seed->may_have_store
+                                   : seed->kind != SELKIE_KIND_CLIENT && !snapshot_seed_has_left(node, seed);
+        if (is_sought && !machines_is_local_kind(node, &seed->address, seed->kind)) {
             return true;
         }
     }
@@ -352,7 +332,7 @@ static enum selkie_contact decide_contact(const selkie_node *node, const struct 
 }
 
 static struct selkie_census take_census(const selkie_node *node, const struct selkie_census_filter *filter) {
-    struct survey survey = {.node = node, .filter = *filter};
+    struct survey survey = {.node = node, .filter = *filter, .now_us = selkie_node_now(node)};
     struct selkie_census *count = &survey.count;
     const struct seed_count seeds = seed_count_take(node, NULL);
     count_machines(&survey);

@@ -8,7 +8,7 @@
 
 #include "selkie/private/census.h"
 
-/* The latest count. The engine does not notify us of all that affects it, so it lasts only until the next call that may
+/* The latest count. It also depends on the seeds and on time, so it lasts only until the next call that may
  * change the node. Readers such as DNS ask far more often than that. */
 struct census_cache {
     bool is_valid;

@@ -85,13 +85,14 @@ void problem_allow_next(selkie_node *node, enum problem problem) {
 }
 
 /* Returns true if the address belongs to a member that is down, and not revoked. This reads the flag in the member's
- * slot, which stays set even if we no longer trust the authority that revoked the member. */
+ * row, which stays set even if we no longer trust the authority that revoked the member. */
 static bool is_down_and_not_revoked(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member = {.struct_size = sizeof member};
     if (!selkie_find(node->engine, address, &member) || member.state != SELKIE_DOWN) {
         return false;
     }
-    const bool is_revoked = member.slot < node->slots.capacity && node->slots.items[member.slot].signer.is_revoked;
+    const struct member_row *row = rows_at(node, member.slot);
+    const bool is_revoked = row != NULL && row->signer.is_revoked;
     return !is_revoked;
 }
 

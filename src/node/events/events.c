@@ -533,13 +533,13 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
 
 /* Reacts to a change of a member. If the member returns, repair must also offer the events from its absence. If it may
  * have a later clock than ours, we need a clock check. If it is the first member that we see, we start asking for the
- * cluster's clock. A member's `history` says since when the member had been silent. */
+ * cluster's clock. Its row says since when the member had been silent. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification) {
     struct events *events = &node->events;
-    const struct member_history *history = history_find(node, notification->member.slot);
-    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && history != NULL && history->silent_since != 0) {
+    const struct member_row *row = rows_at(node, notification->member.slot);
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP && row != NULL && row->silent_since != 0) {
         /* A member is back, so repair looks further back by the time that it was away. */
-        uint64_t absence_us = node->now - history->silent_since;
+        uint64_t absence_us = node->now - row->silent_since;
         if (absence_us > events->absence_us || node->now >= events->absence_until) {
             events->absence_us = absence_us;
         }

@@ -127,7 +127,7 @@ bool events_is_awaiting_clock(const struct events *events);
 /* Completes the join: events up to `base` predate our membership. */
 void events_learn_clock(selkie_node *node, uint64_t base);
 
-/* Handles a notification of the engine. Call it before members/slots.h is updated. */
+/* Handles a notification of the engine. Call it before members/rows.h is updated. */
 void events_notify(selkie_node *node, const struct selkie_notification *notification);
 
 /* Publishes the queued events that are ready, and copies the next event for the host to *next. Returns false if there

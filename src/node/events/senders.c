@@ -22,7 +22,7 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
                                         const char *certified_name) {
     struct selkie_member member;
     if (selkie_inet_same_address(identity, node_self(node)) || !node_find_active(node, identity, &member) ||
-        !node_same_identity(member.identity, identity) || slots_find(node, member.slot) == NULL) {
+        !node_same_identity(member.identity, identity) || rows_at(node, member.slot) == NULL) {
         return NULL;
     }
     const char *name = "";
@@ -32,7 +32,7 @@ static struct event_sender *find_sender(const selkie_node *node, const struct se
             return NULL;
         }
     }
-    struct event_sender *sender = &slots_find(node, member.slot)->event_sender;
+    struct event_sender *sender = &rows_at(node, member.slot)->event_sender;
     const uint64_t hash = sender_hash(node, identity, name);
     /* If the slot's state is unused, or is that of another identity or name, start afresh. */
     if (sender->hash != hash) {
@@ -165,15 +165,15 @@ void event_sender_note_eviction(selkie_node *node, const struct event *event) {
         return;
     }
     (void)find_sender(node, &head.sender, head.certificate.name); /* resets the state of an earlier identity */
-    struct member_slot *slot = slots_find(node, member.slot);
-    if (slot != NULL && slot->event_sender.hash == sender_hash(node, &head.sender, head.certificate.name)) {
-        slot->event_sender.floor = max_u64(slot->event_sender.floor, event->time);
+    struct member_row *row = rows_at(node, member.slot);
+    if (row != NULL && row->event_sender.hash == sender_hash(node, &head.sender, head.certificate.name)) {
+        row->event_sender.floor = max_u64(row->event_sender.floor, event->time);
     }
 }
 
 void event_senders_forget_floors(selkie_node *node) {
-    for (uint32_t i = 0; i < node->slots.capacity; i++) {
-        slots_find(node, i)->event_sender = (struct event_sender){0};
+    FOR_EACH_ROW (node, row) {
+        row->event_sender = (struct event_sender){0};
     }
 }
 

@@ -45,13 +45,10 @@ bool leave_deliver(selkie_node *node);
 int leave_declare(selkie_node *node, const struct selkie_inet *identity, bool spread);
 
 /* Marks a member as left, whatever its state, and notifies all members. Returns 0 or NO_MEMORY. */
-int leave_declare_to_all(selkie_node *node, const struct selkie_member *member);
+int leave_declare_to_all(selkie_node *node, struct selkie_inet identity);
 
 /* See selkie_node_force_leave: an operator knows that the machine of this member is gone for good. */
 int leave_force(selkie_node *node, const struct selkie_inet *address);
-
-/* Call it after the engine has handled a notice. Has the snapshot stored if the notice is about a forced leave. */
-void leave_note_forced(selkie_node *node, const struct notice *notice);
 
 /* Handles DEADLINE_FORCED_NOTICES. */
 void leave_send_forced_notices(selkie_node *node);

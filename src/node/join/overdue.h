@@ -1,14 +1,14 @@
-/* The review that forgets disposable members once their time has passed: see members/forgetting.h. It is not in that
- * module, because it also considers the snapshot and the wait for absent members. */
+/* The review of what changes with time alone. It forgets disposable members (members/forgetting.h), removes
+ * replaced members (members/duplicate_names.h), and lets the entries of the snapshot expire (P33.14). */
 #ifndef SELKIE_NODE_JOIN_OVERDUE_H
 #define SELKIE_NODE_JOIN_OVERDUE_H
 
 #include "selkie/node.h"
 
-/* Starts the reviews if the snapshot has a disposable member. Gossip may name it as down, and bring no data. */
+/* Runs the first review, if the snapshot has members. */
 void overdue_init(selkie_node *node);
 
-/* Handles DEADLINE_DISPOSABLE. */
+/* Handles DEADLINE_OVERDUE. */
 void overdue_run(selkie_node *node);
 
 #endif

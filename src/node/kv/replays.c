@@ -2,40 +2,19 @@
 
 #include "node/kv/store.h"
 
-enum { KV_MEMBER_HORIZONS_FIRST = 16 };
-
 /* ---- Horizons (P43.15) ---- */
 
-void kv_member_horizons_free(selkie_node *node) {
-    struct kv_member_horizons *horizons = &node->kv->member_horizons;
-    node_release(node, horizons->by_slot, horizons->capacity * sizeof *horizons->by_slot);
+/* Returns the latest time of an ephemeral tombstone of this identity that we have collected, or NULL. */
+static uint64_t *find_member_horizon(const selkie_node *node, const struct selkie_inet *identity) {
+    struct member_row *row = rows_find(node, identity);
+    return row != NULL && node_same_identity(&row->identity, identity) ? &row->kv_horizon : NULL;
 }
 
-static struct kv_member_horizon *find_member_horizon(const selkie_node *node, const struct selkie_inet *identity) {
-    const struct kv_member_horizons *horizons = &node->kv->member_horizons;
-    struct selkie_member member;
-    if (!selkie_find(node->engine, identity, &member) || member.slot >= horizons->capacity) {
-        return NULL;
-    }
-    struct kv_member_horizon *horizon = &horizons->by_slot[member.slot];
-    return node_same_identity(&horizon->member, identity) ? horizon : NULL; /* slots are reused */
-}
-
-/* Raises the horizon of an active member's ephemeral entries. Without memory the horizon stays, and a replayed entry
- * appears until its member deletes it again. */
 static void raise_member_horizon(selkie_node *node, const struct selkie_inet *identity, uint64_t time) {
-    struct kv_member_horizons *horizons = &node->kv->member_horizons;
-    const struct kv_member_horizon *former = find_member_horizon(node, identity);
-    const struct kv_member_horizon raised = {*identity, max_u64(time, former != NULL ? former->time : 0)};
+    uint64_t *horizon = find_member_horizon(node, identity);
     struct selkie_member member;
-    if (!kv_find_active(node, identity, &member)) {
-        return;
-    }
-    struct kv_member_horizon *by_slot = node_grow_array(node, horizons->by_slot, &horizons->capacity, sizeof *by_slot,
-                                                        member.slot, KV_MEMBER_HORIZONS_FIRST);
-    if (by_slot != NULL) {
-        horizons->by_slot = by_slot;
-        by_slot[member.slot] = raised;
+    if (horizon != NULL && kv_find_active(node, identity, &member)) {
+        *horizon = max_u64(*horizon, time);
     }
 }
 
@@ -68,9 +47,9 @@ void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombsto
 }
 
 void kv_replays_allow_return(selkie_node *node, const struct kv_entry *value) {
-    struct kv_member_horizon *horizon = find_member_horizon(node, kv_entry_member(value));
-    if (horizon != NULL && value->time <= horizon->time) {
-        horizon->time = value->time - min_u64(value->time, 1);
+    uint64_t *horizon = find_member_horizon(node, kv_entry_member(value));
+    if (horizon != NULL && value->time <= *horizon) {
+        *horizon = value->time - min_u64(value->time, 1);
     }
 }
 
@@ -100,8 +79,8 @@ static bool is_at_or_before_horizon(const selkie_node *node, uint64_t time, uint
 static bool is_behind_horizon(const selkie_node *node, const struct kv_update *update) {
     const struct kv_tombstones *tombstones = &node->kv->tombstones;
     if (update->is_ephemeral) {
-        const struct kv_member_horizon *horizon = find_member_horizon(node, &update->member);
-        return horizon != NULL && is_at_or_before_horizon(node, update->time, horizon->time);
+        const uint64_t *horizon = find_member_horizon(node, &update->member);
+        return horizon != NULL && *horizon != 0 && is_at_or_before_horizon(node, update->time, *horizon);
     }
     const struct kv_prefix_horizons *prefixes = &node->kv->prefix_horizons;
     for (unsigned i = 0; i < prefixes->count; i++) {

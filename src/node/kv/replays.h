@@ -10,17 +10,6 @@
 
 #include "node/kv/entry.h"
 
-/* The latest time of an ephemeral tombstone that we have collected, by the slot of its member. */
-struct kv_member_horizons {
-    struct kv_member_horizon {
-        struct selkie_inet member;
-        uint64_t time;
-    } *by_slot;
-    uint32_t capacity;
-};
-
-void kv_member_horizons_free(selkie_node *node);
-
 /* Raises the horizon that covers the key of a tombstone, which is about to be removed. */
 void kv_replays_note_collected(selkie_node *node, const struct kv_entry *tombstone);
 

@@ -22,7 +22,7 @@ static uint32_t find_machine(const selkie_node *node, const struct kv_tally *tal
                              const struct selkie_inet *member) {
     uint32_t lowest = 0;
     for (uint32_t i = 0; i < tally->files; i++) {
-        if (selkie_node_share_machine(node, &machines[i], member)) {
+        if (machines_share(node, &machines[i], member)) {
             return i;
         }
         if (tally->stored[i] < tally->stored[lowest]) {
@@ -40,7 +40,7 @@ static void count_file(const selkie_node *node, struct kv_tally *tally, struct s
     } else if (confirmation->stored <= tally->stored[index]) {
         /* A program shares its machine with each agent at its address, and so would hide all but one of them. */
         if (selkie_node_kind_of(node, &confirmation->member) == SELKIE_KIND_AGENT &&
-            selkie_node_share_machine(node, &machines[index], &confirmation->member)) {
+            machines_share(node, &machines[index], &confirmation->member)) {
             machines[index] = confirmation->member;
         }
         return;

@@ -6,7 +6,7 @@
 #include "node/leader/voters.h"
 #include "node/snapshot/remembered.h"
 
-/* The length of a round that counts the voters. A forced leave has no notification, so a peak is reviewed as often. */
+/* The length of a round that counts the voters. A peak shrinks with time, so it is reviewed as often. */
 #define REVIEW_US SELKIE_S(1)
 
 /* Longer than it takes to suspect the voters behind a new network partition. */
@@ -32,23 +32,17 @@ static struct active_voters count_active_voters(const selkie_node *node, const s
     return count;
 }
 
-/* Gossip can bring a member's new generation without its data. */
-static bool is_or_was_voter(const selkie_node *node, const struct election *election, const struct remembered *member) {
-    struct remembered former;
-    if (member->data_size == 0 && remembered_find_former(node, &member->identity, &former)) {
-        member = &former;
-    }
-    return entry_find(member->data, member->data_size, election->name).is_voter;
-}
-
 /* Counts the voters that may be running. After a restart in a network partition, the engine does not list those on the
  * other side, so this counts the members that a snapshot would keep. */
 static uint32_t count_known_voters(const selkie_node *node, const struct election *election) {
-    struct remembered_cursor cursor = {.former = 0};
     struct remembered member;
     uint32_t count = election->is_voter;
-    while (remembered_next(node, &cursor, &member)) {
-        if (member.status != SELKIE_MEMBER_LEFT && is_or_was_voter(node, election, &member)) {
+    FOR_EACH_ROW (node, row) {
+        if (!remembered_describe(node, row, &member) || member.status == SELKIE_MEMBER_LEFT) {
+            continue;
+        }
+        remembered_find_data(node, row, &member); /* gossip can bring a member's new generation without its data */
+        if (entry_find(member.data, member.data_size, election->name).is_voter) {
             count++;
         }
     }

@@ -40,8 +40,8 @@ void turn_clear_vacancy(struct election *election) {
 /* ---- Does this node know enough to tell that nobody leads? (P36.16) ---- */
 
 static uint64_t time_since_first_seen(const selkie_node *node, const struct selkie_member *member) {
-    const struct member_history *history = history_find(node, member->slot);
-    return history != NULL ? node->now - history->known_since : NEVER;
+    const struct member_row *row = rows_at(node, member->slot);
+    return row != NULL ? node->now - row->known_since : NEVER;
 }
 
 /* We wait at most DATA_WAIT_US for each member. */

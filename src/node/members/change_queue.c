@@ -39,8 +39,12 @@ void change_queue_note_gap(selkie_node *node) {
     node_lower_deadline(node, DEADLINE_CHANGES, node->now + CHANGE_QUEUE_RETRY_US);
 }
 
+bool change_queue_has_reader(const selkie_node *node) {
+    return node->host.changed != NULL || node->rows.follower != NULL;
+}
+
 bool change_queue_append(selkie_node *node, enum selkie_node_change change, const struct selkie_node_member *member) {
-    if (node->host.changed == NULL) {
+    if (!change_queue_has_reader(node)) {
         return true;
     }
     struct change item = {.change = change};
@@ -56,6 +60,10 @@ bool change_queue_append(selkie_node *node, enum selkie_node_change change, cons
     return true;
 }
 
+struct change *change_queue_peek(const selkie_node *node) {
+    return node->changes.first != node->changes.end ? &node->changes.items[node->changes.first] : NULL;
+}
+
 bool change_queue_deliver(selkie_node *node) {
     struct change_queue *changes = &node->changes;
     if (changes->first == changes->end) {
@@ -65,7 +73,9 @@ bool change_queue_deliver(selkie_node *node) {
     if (changes->first == changes->end) {
         changes->first = changes->end = 0;
     }
-    node->host.changed(node->host.ctx, item.change, &item.member);
+    if (node->host.changed != NULL) {
+        node->host.changed(node->host.ctx, item.change, &item.member);
+    }
     free_item(node, &item);
     return true;
 }

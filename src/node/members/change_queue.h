@@ -15,6 +15,7 @@ struct change {
     struct selkie_node_member member;
     void *strings; /* of `member` */
     size_t strings_size;
+    bool has_row_report; /* see row_reports.c */
 };
 
 struct change_queue {
@@ -25,11 +26,16 @@ struct change_queue {
     bool is_self_impaired; /* as the host knows it */
 };
 
+bool change_queue_has_reader(const selkie_node *node);
+
 /* Appends a change, with a deep copy of the member. Returns false if there is no memory. */
 bool change_queue_append(selkie_node *node, enum selkie_node_change change, const struct selkie_node_member *member);
 
 /* Records a gap, and arms DEADLINE_CHANGES. */
 void change_queue_note_gap(selkie_node *node);
+
+/* Returns the next change, or NULL. */
+struct change *change_queue_peek(const selkie_node *node);
 
 /* Passes the next change to the host. Returns false if there is none. */
 bool change_queue_deliver(selkie_node *node);

@@ -9,7 +9,7 @@
 #define ASK_EVERY_US SELKIE_MS(250)
 
 static struct data_signer *signer_at(const selkie_node *node, const struct selkie_member *member) {
-    return &slots_find(node, member->slot)->signer;
+    return &rows_at(node, member->slot)->signer;
 }
 
 /* Gives this node a new identity. The engine renews its identity when it learns that the current one is down for good,
@@ -103,7 +103,7 @@ void data_review_member(selkie_node *node, const struct selkie_member *member) {
         verify_again(node, member);
     }
     expel_if_revoked(node, member);
-    member_follow_revocation(node, member);
+    history_follow_revocation(node, member);
 }
 
 void data_review_all(selkie_node *node) {
@@ -116,7 +116,7 @@ void data_review_all(selkie_node *node) {
         renew_identity(node);
     }
     while (selkie_next(node->engine, &cursor, &member)) {
-        if (slots_reserve(node, member.slot) == NULL) {
+        if (history_reserve(node, &member) == NULL) {
             node_set_deadline(node, DEADLINE_SIGNED_DATA, RETRY_US);
         } else if (!selkie_inet_same_address(member.identity, node_self(node))) {
             data_review_member(node, &member);

@@ -12,7 +12,7 @@
  * DEADLINE_SIGNED_DATA. */
 void data_review_all(selkie_node *node);
 
-/* Checks the held data of another member. The caller must have reserved its slot with slots_reserve. */
+/* Checks the held data of another member. It must have a row. */
 void data_review_member(selkie_node *node, const struct selkie_member *member);
 
 #endif

@@ -41,7 +41,7 @@ static bool waits_out_suspicions(const selkie_node *node, const struct selkie_me
 
 /* Returns when we learned of the member's latest run. */
 static uint64_t restarted_us(const selkie_node *node, const struct selkie_member *member) {
-    return history_find(node, member->slot)->known_since;
+    return rows_at(node, member->slot)->known_since;
 }
 
 /* After a single restart, the data may be late because we are cut off. That is no reason to report a failure sooner

@@ -26,15 +26,15 @@ static void count_takeover(selkie_node *node, struct takeovers *takeovers, const
  * generation has risen only slightly, as it does in a renewal and not in a restart. The name must differ, because a
  * program that keeps crashing while its clock is behind also raises its generation in small steps. */
 static void note_holder(selkie_node *node, const struct selkie_member *member) {
-    struct member_slot *state = slots_find(node, member->slot);
+    struct member_row *row = rows_at(node, member->slot);
     const char *name = history_name(node, member);
-    if (state == NULL || name[0] == '\0') {
+    if (name[0] == '\0') {
         return;
     }
     const struct selkie_inet identity = node_identity_of(member);
     const uint64_t generation = selkie_inet_generation(&identity);
     const uint32_t name_hash = fnv_add_string(FNV_INIT, name);
-    struct address_holder *holder = &state->holder;
+    struct address_holder *holder = &row->holder;
     if (name_hash != holder->name_hash && generation - holder->generation <= RENEWAL_STEP_MAX) {
         count_takeover(node, &holder->takeovers, &identity,
                        "members with different names keep replacing each other there; give each its own address");

@@ -60,7 +60,7 @@ void peer_names_fail_or_move(selkie_node *node, const struct selkie_member *memb
 
 static void forget_replaced_members(selkie_node *node, const struct selkie_member *live) {
     struct selkie_member failed;
-    for (uint32_t link = 0; duplicate_names_next_failed(node, live, &link, &failed);) {
+    for (struct member_row *row = NULL; duplicate_names_next_failed(node, live, &row, &failed);) {
         duplicate_names_mark_replaced(node, &failed);
         peer_names_forget(node, &failed);
     }

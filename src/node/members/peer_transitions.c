@@ -20,13 +20,13 @@ struct selkie_node_member peer_describe_end(const selkie_node *node, const struc
 /* ---- Changing a record ---- */
 
 static struct peer_record *record_at(const selkie_node *node, uint32_t slot) {
-    SELKIE_ASSERT(slots_find(node, slot) != NULL);
-    return &slots_find(node, slot)->peer;
+    SELKIE_ASSERT(rows_at(node, slot) != NULL);
+    return &rows_at(node, slot)->peer;
 }
 
-/* Returns NULL, and leaves a gap, if there is no memory. */
-static struct peer_record *reserve_record(selkie_node *node, uint32_t slot) {
-    if (slots_reserve(node, slot) == NULL) {
+/* Returns NULL, and leaves a gap, if there was no memory for the row. */
+static struct peer_record *find_record(selkie_node *node, uint32_t slot) {
+    if (rows_at(node, slot) == NULL) {
         change_queue_note_gap(node);
         return NULL;
     }
@@ -134,7 +134,7 @@ static void report_with_labels(selkie_node *node, struct peer_record *record, en
 /* ---- Transitions that report nothing ---- */
 
 void peer_begin_wait(selkie_node *node, uint32_t slot, uint64_t since_us) {
-    struct peer_record *record = reserve_record(node, slot);
+    struct peer_record *record = find_record(node, slot);
     if (record == NULL || peer_is_waiting(record)) {
         return;
     }
@@ -188,7 +188,7 @@ void peer_restore(selkie_node *node, uint32_t slot, enum reported_status status)
 }
 
 void peer_clear(selkie_node *node, uint32_t slot) {
-    if (slots_find(node, slot) != NULL) {
+    if (rows_at(node, slot) != NULL) {
         set_state(node, record_at(node, slot), PEER_NONE, NULL);
     }
 }
@@ -202,7 +202,7 @@ void peer_join(selkie_node *node, const struct selkie_member *member) {
 }
 
 void peer_update(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
-    struct peer_record *record = node->changes.has_gaps ? NULL : reserve_record(node, member->slot);
+    struct peer_record *record = node->changes.has_gaps ? NULL : find_record(node, member->slot);
     if (record == NULL) {
         return;
     }
@@ -241,7 +241,7 @@ void peer_repeat(selkie_node *node, const struct selkie_member *peer) {
 }
 
 bool peer_end(selkie_node *node, enum selkie_node_change change, const struct selkie_member *member) {
-    struct peer_record *record = node->changes.has_gaps ? NULL : reserve_record(node, member->slot);
+    struct peer_record *record = node->changes.has_gaps ? NULL : find_record(node, member->slot);
     if (record == NULL) {
         return false;
     }

@@ -31,7 +31,7 @@ void peer_end_wait(selkie_node *node, uint32_t slot);
 /* UNLISTED -> LISTED, for late data that equals what we have reported. */
 void peer_confirm_labels(selkie_node *node, uint32_t slot);
 
-/* Notes what the host knows from the previous run of this node. The member's slot must be reserved. */
+/* Notes what the host knows from the previous run of this node. The member must have a row. */
 void peer_restore(selkie_node *node, uint32_t slot, enum reported_status status);
 
 /* Any state -> NONE, for a slot that the engine has released. */

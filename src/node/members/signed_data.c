@@ -136,8 +136,11 @@ static bool check_data(void *ctx, const void *identity, uint32_t version, const 
     selkie_node *node = ctx;
     struct signature_section section;
     struct selkie_member member;
-    if (selkie_find(node->engine, identity, &member) && slots_reserve(node, member.slot) == NULL) {
-        return false; /* the engine asks for the data again */
+    if (selkie_find(node->engine, identity, &member) && rows_at(node, member.slot) == NULL) {
+        return false; /* there was no memory for its row. The engine asks for the data again */
+    }
+    if (node->trust == NULL) {
+        return true;
     }
     enum data_verdict verdict = verify_data(node, identity, data, size, &section);
     if (verdict == DATA_REVOKED && is_our_former_data(node, identity, version)) {
@@ -175,16 +178,16 @@ static bool check_update(void *ctx, const void *identity) {
 }
 
 void signed_data_set_hooks(selkie_node *node) {
-    const struct selkie_data_hooks hooks = {sizeof hooks, node, sign_data, check_data, check_update};
-    const struct selkie_data_hooks without_checks = {sizeof hooks, node, sign_data, NULL, NULL};
-    node_check(node, selkie_set_data_hooks(node->engine, node->trust != NULL ? &hooks : &without_checks));
+    const struct selkie_data_hooks hooks = {sizeof hooks, node, sign_data, check_data,
+                                            node->trust != NULL ? check_update : NULL};
+    node_check(node, selkie_set_data_hooks(node->engine, &hooks));
 }
 
 /* ---- Held data ---- */
 
 static const struct data_signer *signer_of(const selkie_node *node, uint32_t slot) {
-    const struct member_slot *state = slots_find(node, slot);
-    return state != NULL && state->signer.section_offset != 0 ? &state->signer : NULL;
+    const struct member_row *row = rows_at(node, slot);
+    return row != NULL && row->signer.section_offset != 0 ? &row->signer : NULL;
 }
 
 bool signed_data_is_revoked(const selkie_node *node, uint32_t slot) {
@@ -227,7 +230,7 @@ bool signed_data_still_accepts(const selkie_node *node, uint32_t slot, const cha
     if (certified_name == NULL) {
         return trust_accepts_unsigned(node);
     }
-    const struct data_signer *signer = &slots_find(node, slot)->signer;
+    const struct data_signer *signer = &rows_at(node, slot)->signer;
     const struct certificate certificate = {
         .authority = signer->authority, .name = certified_name, .serial = signer->serial};
     const bool is_in_grace_period = node->now < signer->grace_ends_at; /* P41.9 */
@@ -235,9 +238,8 @@ bool signed_data_still_accepts(const selkie_node *node, uint32_t slot, const cha
 }
 
 bool signed_data_is_overdue(const selkie_node *node, const struct selkie_member *member) {
-    const struct member_history *history = history_find(node, member->slot);
-    return signed_data_is_missing(node, member) &&
-           (history == NULL || node->now - history->known_since >= SIGNED_DATA_WAIT_US);
+    const struct member_row *row = rows_at(node, member->slot);
+    return signed_data_is_missing(node, member) && (row == NULL || node->now - row->known_since >= SIGNED_DATA_WAIT_US);
 }
 
 /* Returns NULL if the member has no signed data. */
@@ -309,7 +311,7 @@ static void warn_if_revoked_name_is_back(selkie_node *node, const struct selkie_
 /* Records the signer of the member's data, which has passed verify_data. Data without a certificate of a trusted
  * authority is recorded as unsigned. */
 static void note_signer(selkie_node *node, const struct selkie_member *member) {
-    struct data_signer *signer = &slots_find(node, member->slot)->signer;
+    struct data_signer *signer = &rows_at(node, member->slot)->signer;
     struct signature_section section;
     size_t size;
     const unsigned char *data = history_data(node, member, &size);
@@ -335,7 +337,7 @@ enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie
     size_t size;
     const void *data = history_data(node, member, &size);
     const enum data_verdict verdict = verify_data(node, &identity, data, size, &section);
-    slots_find(node, member->slot)->signer.section_offset = 0;
+    rows_at(node, member->slot)->signer.section_offset = 0;
     if (verdict == DATA_VALID || verdict == DATA_REVOKED) {
         note_signer(node, member);
     }
@@ -343,11 +345,11 @@ enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie
 }
 
 void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
-    slots_find(node, member->slot)->signer.section_offset = 0;
-    history_drop_data(node, member->slot);
+    rows_at(node, member->slot)->signer.section_offset = 0;
+    history_drop_data(node, rows_at(node, member->slot));
     /* A peer that has restarted must still be found under the name that the host knows (P31.70). */
     if (!peer_is_known(peer_record_of(node, member->slot))) {
-        name_index_remove(node, member->slot);
+        name_index_remove(node, rows_at(node, member->slot));
     }
 }
 
@@ -356,14 +358,14 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
  * the revoked member. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
-    if (slots_find(node, member->slot) == NULL) {
+    if (rows_at(node, member->slot) == NULL) {
         return;
     }
     const struct data_signer *signer = signer_of(node, member->slot);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA && node->trust != NULL) {
         /* If the new data is empty, note_signer would fall back on the retained copy, and take it for data that has
          * just been verified. So drop that copy first. */
-        history_drop_data(node, member->slot);
+        history_drop_data(node, rows_at(node, member->slot));
         note_signer(node, member);
     } else if (notification->kind == SELKIE_NOTIFY_RENAME && signer != NULL && !signer->is_revoked) {
         signed_data_forget(node, member);

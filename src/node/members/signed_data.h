@@ -6,7 +6,7 @@
  * is valid. While this node accepts unsigned data, data from an authority that it does not trust counts as unsigned.
  *
  * *Held* data is the member data that we have of another member: the engine's copy, or else the *retained* copy that we
- * made when the member went down (slots.h). Its *signer* is our note of who signed it. Our identity is *disputed* if
+ * made when the member went down (history.h). Its *signer* is our note of who signed it. Our identity is *disputed* if
  * data under another certified name exists for it. */
 #ifndef SELKIE_NODE_MEMBERS_SIGNED_DATA_H
 #define SELKIE_NODE_MEMBERS_SIGNED_DATA_H
@@ -60,7 +60,7 @@ bool signed_data_is_missing(const selkie_node *node, const struct selkie_member 
 /* The same for a member that has just gone down, by the stricter rule for active members. */
 bool signed_data_was_missing(const selkie_node *node, const struct selkie_member *member);
 
-/* Returns true if we would still accept the latest data of the member in this reserved slot, which had this certified
+/* Returns true if we would still accept the latest data of the member in this slot, which had this certified
  * name, or NULL. It does not depend on data_review.c having run, nor on that data still being held. */
 bool signed_data_still_accepts(const selkie_node *node, uint32_t slot, const char *certified_name);
 
@@ -74,7 +74,7 @@ bool signed_data_is_revoked(const selkie_node *node, uint32_t slot);
  * retained data that they would read. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification);
 
-/* Verifies the held data of a member, whose slot is reserved, and records its signer if it is valid or revoked. */
+/* Verifies the held data of a member that has a row, and records its signer if it is valid or revoked. */
 enum data_verdict signed_data_verify_held(selkie_node *node, const struct selkie_member *member);
 
 /* Drops the retained data of a member, and its entry in the index of names, and marks its signer as unsigned. The
@@ -83,7 +83,7 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member);
 
 /* ---- The engine's hooks ---- */
 
-/* Gives the engine its hooks. Without a credential they check nothing. */
+/* Gives the engine its hooks. Without a credential, they check only that the member has a row. */
 void signed_data_set_hooks(selkie_node *node);
 
 /* Returns true if the identity's generation is plausible: at most 2^47 above the wall-clock time. A later process at

@@ -337,8 +337,8 @@ void inbox_reclaim(selkie_node *node, enum channel_kind kind) {
     }
     const bool was_self_paused = node->now - intake->reclaimed_at > SELKIE_S(2); /* since the last run */
     intake->reclaimed_at = node->now;
-    for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
-        struct inbox *inbox = messages->peers[slot].inboxes[kind];
+    FOR_EACH_ROW (node, row) {
+        struct inbox *inbox = row->channels.inboxes[kind];
         if (inbox != NULL && was_self_paused) { /* the sender's silence may be due to our own pause */
             inbox->silent_since = node->now;
         }
@@ -471,7 +471,7 @@ static struct inbox *find_or_add_inbox(selkie_node *node, const struct selkie_in
                sizeof sender->generation) < 0) {
         return NULL;
     }
-    struct peer *peer = peers_find_or_add(node, member.slot);
+    struct peer *peer = peers_find(node, member.slot);
     if (peer == NULL || peer->inboxes[kind] != NULL) {
         return peer != NULL ? peer->inboxes[kind] : NULL;
     }
@@ -524,16 +524,15 @@ static bool accept_sender(selkie_node *node, struct inbox *inbox, const struct s
 /* P42.11: closes the channel of a revoked sender if it has incomplete input or messages that the host has not seen, and
  * drops those messages. An idle channel stays open, because its sender may have a new certificate by now. */
 void inbox_review(selkie_node *node) {
-    struct messages *messages = &node->messages;
     for (unsigned kind = 0; kind < CHANNEL_KINDS; kind++) {
-        for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
-            struct inbox *inbox = messages->peers[slot].inboxes[kind];
+        FOR_EACH_ROW (node, row) {
+            struct inbox *inbox = row->channels.inboxes[kind];
             const bool is_idle = inbox == NULL || (inbox->head_size == 0 && list_is_empty(&inbox->buffered));
             if (!is_idle && certified_sender_is_revoked(node, &inbox->certified)) {
                 close_channel(node, inbox);
             }
         }
-        for (struct received *at = messages->intakes[kind].undelivered, *next; at != NULL; at = next) {
+        for (struct received *at = node->messages.intakes[kind].undelivered, *next; at != NULL; at = next) {
             next = LIST_AFTER(at, struct received, link);
             if (at->own == NULL && certified_sender_is_revoked(node, intake_sender(node, at))) {
                 if (at->inbox != NULL) {
@@ -554,8 +553,8 @@ void inbox_review(selkie_node *node) {
 static void resume_senders(selkie_node *node, enum channel_kind kind) {
     struct messages *messages = &node->messages;
     messages->intakes[kind].is_blocked = false;
-    for (uint32_t slot = 0; slot < messages->peer_capacity; slot++) {
-        struct inbox *inbox = messages->peers[slot].inboxes[kind];
+    FOR_EACH_ROW (node, row) {
+        struct inbox *inbox = row->channels.inboxes[kind];
         if (inbox == NULL || inbox->channel == 0) {
             continue;
         }
@@ -686,7 +685,7 @@ void inbox_forget(selkie_node *node, uint32_t slot) {
 }
 
 void inbox_free_all(selkie_node *node) {
-    for (uint32_t slot = 0; slot < node->messages.peer_capacity; slot++) {
+    for (uint32_t slot = 0; slot < node->rows.capacity; slot++) {
         inbox_forget(node, slot);
     }
     delivery_queue_free(node, &node->messages.own);

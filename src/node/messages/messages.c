@@ -510,5 +510,4 @@ void messages_free(selkie_node *node) {
     delivery_queue_free(node, &node->messages.dropped_links);
     delivery_queue_free(node, &node->messages.early);
     delivery_queue_free(node, &node->messages.lost);
-    node_release(node, node->messages.peers, node->messages.peer_capacity * sizeof *node->messages.peers);
 }

@@ -2,21 +2,9 @@
 
 #include "node/core/state.h"
 
-enum { CAPACITY_FIRST = 64 };
-
 struct peer *peers_find(const selkie_node *node, uint32_t slot) {
-    return slot < node->messages.peer_capacity ? &node->messages.peers[slot] : NULL;
-}
-
-struct peer *peers_find_or_add(selkie_node *node, uint32_t slot) {
-    struct messages *messages = &node->messages;
-    struct peer *peers =
-        node_grow_array(node, messages->peers, &messages->peer_capacity, sizeof *peers, slot, CAPACITY_FIRST);
-    if (peers == NULL) {
-        return NULL;
-    }
-    messages->peers = peers;
-    return &messages->peers[slot];
+    struct member_row *row = rows_at(node, slot);
+    return row != NULL ? &row->channels : NULL;
 }
 
 bool peers_take_messages(const selkie_node *node, const struct selkie_inet *address) {

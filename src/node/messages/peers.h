@@ -8,15 +8,15 @@
 #include "node/messages/route_table.h"
 #include "node/messages/wire.h"
 
-struct messages {
-    struct peer { /* indexed by the engine's slot */
-        struct outbox *outboxes[CHANNEL_KINDS];
-        struct inbox *inboxes[CHANNEL_KINDS];
-        bool is_leaving;    /* at the same time as this node, so it gets no more messages for owners */
-        bool is_notice_due; /* requests/notices.h */
-    } *peers;
-    uint32_t peer_capacity;
+/* A part of each member's row. */
+struct peer {
+    struct outbox *outboxes[CHANNEL_KINDS];
+    struct inbox *inboxes[CHANNEL_KINDS];
+    bool is_leaving;    /* at the same time as this node, so it gets no more messages for owners */
+    bool is_notice_due; /* requests/notices.h */
+};
 
+struct messages {
     /* Outgoing: outbox.h. */
     struct list outboxes;                /* least recently served first */
     size_t outgoing_max;                 /* bytes queued for one receiver */
@@ -62,11 +62,8 @@ struct messages {
     uint32_t senders, senders_before; /* active senders in this interval, and in the previous interval */
 };
 
-/* Returns NULL if there is no state for this slot. */
+/* Returns NULL if the slot has no row. */
 struct peer *peers_find(const selkie_node *node, uint32_t slot);
-
-/* Like peers_find, but grows the table. Returns NULL if out of memory. */
-struct peer *peers_find_or_add(selkie_node *node, uint32_t slot);
 
 /* Returns true if the member accepts messages, or if its member data has not arrived yet. The address may be our own.
  * Returns false for an unknown address. */

@@ -37,8 +37,8 @@ bool routes_is_earlier_owner(const selkie_node *node, struct message *message, c
  * that we already knew when the message was created cannot be such a process. */
 static bool may_be_earlier_owner(const selkie_node *node, const struct message *message,
                                  const struct selkie_member *member) {
-    const struct member_history *history = history_find(node, member->slot);
-    bool was_known = history != NULL && history->known_since != 0 && history->known_since < message->created_at;
+    const struct member_row *row = rows_at(node, member->slot);
+    bool was_known = row != NULL && row->known_since < message->created_at;
     return message->owner_count > 0 && !was_known;
 }
 

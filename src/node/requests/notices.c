@@ -9,10 +9,6 @@ static void send_notices_later(selkie_node *node) {
     requests_retry_later(&node->requests, node->now);
 }
 
-void notices_enable(selkie_node *node) {
-    node->requests.notices.are_enabled = true;
-}
-
 void notices_add_all(selkie_node *node) {
     node->requests.notices.are_due_to_all = true;
     send_notices_later(node);
@@ -20,7 +16,7 @@ void notices_add_all(selkie_node *node) {
 
 /* A needless notice costs only state, so all members get one if there is no memory to remember this member. */
 static void add_notice(selkie_node *node, uint32_t slot) {
-    struct peer *peer = peers_find_or_add(node, slot);
+    struct peer *peer = peers_find(node, slot);
     if (peer == NULL) {
         notices_add_all(node);
         return;
@@ -43,13 +39,11 @@ static bool is_notice_due(const selkie_node *node, uint32_t slot) {
     return peer != NULL && peer->is_notice_due;
 }
 
-/* The engine does not report a member that is already down when we first hear of it. */
-void notices_review(selkie_node *node) {
-    struct notices *notices = &node->requests.notices;
-    if (!notices->are_enabled || notices->reviewed_count == selkie_member_count(node->engine)) {
+void notices_enable(selkie_node *node) {
+    if (node->requests.notices.are_enabled) {
         return;
     }
-    notices->reviewed_count = selkie_member_count(node->engine);
+    node->requests.notices.are_enabled = true;
     struct selkie_cursor cursor = {0};
     struct selkie_member member;
     while (selkie_next(node->engine, &cursor, &member)) {
@@ -67,10 +61,10 @@ void notices_notify(selkie_node *node, const struct selkie_notification *notific
     }
     switch (notification->kind) {
     case SELKIE_NOTIFY_MEMBER_DOWN:
+    case SELKIE_NOTIFY_MEMBER_ADDED_DOWN:
         add_notice(node, member->slot); /* P38.16 */
         return;
     case SELKIE_NOTIFY_MEMBER_REMOVED:
-        notices->reviewed_count = 0; /* an addition can restore the count */
         if (drop_notice(node, member->slot)) {
             notices->forgotten_generation =
                 max_u64(notices->forgotten_generation, selkie_inet_generation(member->identity));

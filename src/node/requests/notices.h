@@ -14,14 +14,11 @@ struct notices {
     bool are_enabled;              /* this node has been a candidate with the option owns_among */
     bool are_due_to_all;           /* the flags of all members have yet to be set */
     bool is_sending_due;           /* an active member may have the flag */
-    uint32_t reviewed_count;       /* of the engine's members, at the last search for those that are down */
     uint64_t forgotten_generation; /* the highest of the members that were removed with the flag */
 };
 
+/* Makes a notice due to each member that is down, now and later. */
 void notices_enable(selkie_node *node);
-
-/* Makes a notice due to each member that is down. Call it before a request is admitted. */
-void notices_review(selkie_node *node);
 
 /* Handles a notification of the engine. */
 void notices_notify(selkie_node *node, const struct selkie_notification *notification);

@@ -337,7 +337,6 @@ void tenure_review(selkie_node *node) {
         tenure->invalidations = invalidations;
         follow_candidates(node, tenure);
     }
-    notices_review(node);
     const bool has_met_cluster = node->joining.state == SELKIE_NODE_STATE_JOINED && !node_awaits_members(node);
     if (tenure->lone_service != NOT_SERVED_ALONE && has_met_cluster) {
         end_lone_service(node, tenure);

@@ -1,8 +1,8 @@
-/* A catalog without a cluster, for the tests and the fuzzer of DNS. They pass its members to catalog_follow. */
+/* A catalog without a cluster, for the tests and the fuzzer of DNS. They pass its members to made_up_report. */
 #ifndef MADE_UP_H
 #define MADE_UP_H
 
-#include "agent/catalog/catalog.h"
+#include "common/made_up_row.h"
 
 extern uint64_t made_up_now_us;
 

@@ -31,7 +31,7 @@ static uint64_t find_round_trip_us(const selkie_node *node, const struct selkie_
 }
 
 void report(const struct selkie_node_member *member) {
-    catalog_follow(catalog, SELKIE_NODE_UPDATED, member);
+    made_up_report(catalog, SELKIE_NODE_UPDATED, member);
 }
 
 struct selkie_node_member *add(const char *name, const char *address, const char *tags) {

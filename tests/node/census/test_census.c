@@ -446,7 +446,7 @@ NETWORK_TEST(a_review_searches_the_members_once_for_the_replacements_of_all_prog
     assert_int_equal(status_of(PROGRAM), SELKIE_MEMBER_FAILED);
     visit_count = 0;
     overdue_run(node_of(OBSERVER));
-    assert_in_range(visit_count, WITH_PROGRAMS - 1, 2 * WITH_PROGRAMS);
+    assert_in_range(visit_count, 0, WITH_PROGRAMS);
 }
 
 /* ---- A restart in a cut ---- */
@@ -514,5 +514,6 @@ NETWORK_TEST(a_node_that_joins_after_the_wait_learns_who_has_changed) {
     settle();
     network_crash(&network, THIRD);
     join_after_the_wait();
-    assert_int_equal(selkie_node_failure_age(node_of(OBSERVER), &network.members[THIRD].address), UINT64_MAX);
+    assert_int_equal(selkie_node_row(node_of(OBSERVER), &network.members[THIRD].address).source,
+                     SELKIE_SOURCE_CHANGED_SNAPSHOT);
 }

@@ -11,6 +11,7 @@
 #include "common/node_calls.h"
 #include "common/test.h"
 #include "selkie/private/agent.h"
+#include "selkie/private/members.h"
 
 static void form(unsigned count, uint64_t seed) {
     form_cluster(count, seed);
@@ -313,7 +314,7 @@ NETWORK_TEST(unknown_sections_are_skipped_and_known_ones_survive_changes) {
 NETWORK_TEST(marks_and_the_digest_survive_other_changes) {
     form(2, 12);
     struct selkie_node_entry entry = {.instance = instance_at("web", "0.0.0.0:81"), .has_record = true};
-    assert_int_equal(selkie_node_set_record_digest(node_of(0), 0x04030201), 0);
+    assert_int_equal(selkie_node_announce_records(node_of(0), 0x04030201, 0), 0);
     assert_int_equal(selkie_node_set_entry(node_of(0), &entry), 0);
     set(0, "web", "0.0.0.0:80", SELKIE_HEALTH_PASSING);
     set(0, "web", "0.0.0.0:82", SELKIE_HEALTH_PASSING);
@@ -346,13 +347,13 @@ NETWORK_TEST(the_state_of_the_records_gives_way_to_tags) {
     form(2, 13);
     selkie_node *node = node_of(0);
     const struct selkie_inet address = find(0, 0).address;
-    assert_int_equal(selkie_node_set_record_digest(node, 1), 0);
+    assert_int_equal(selkie_node_announce_records(node, 1, 0), 0);
     const size_t length_without_state = fill_with_tag(node);
     assert_int_equal(selkie_node_announce_records(node, 1, 2), SELKIE_NODE_E_TOO_LARGE);
     assert_int_equal(selkie_node_set_tag(node, "filler", NULL), 0);
     assert_int_equal(selkie_node_announce_records(node, 1, 2), 0);
     assert_int_equal(selkie_node_set_tag(node, "filler", "short"), 0);
-    assert_int_equal(selkie_node_record_state(node, &address), 2);
+    assert_int_equal(selkie_node_row(node, &address).record_state, 2);
     assert_int_equal(fill_with_tag(node), length_without_state);
-    assert_int_equal(selkie_node_record_state(node, &address), 0);
+    assert_int_equal(selkie_node_row(node, &address).record_state, 0);
 }

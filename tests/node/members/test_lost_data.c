@@ -15,7 +15,8 @@ NETWORK_TEST(a_member_that_returns_without_its_signed_data_is_not_listed) {
     assert_int_equal(network_status(&network, OBSERVER, RETURNER), SELKIE_MEMBER_FAILED);
     struct selkie_member failed;
     assert_true(selkie_find(node_of(OBSERVER)->engine, &identity, &failed));
-    history_drop_data(node_of(OBSERVER), failed.slot); /* as if there had been no memory to keep it */
+    history_drop_data(node_of(OBSERVER),
+                      rows_at(node_of(OBSERVER), failed.slot)); /* as if there had been no memory to keep it */
 
     /* Gossip names the member as alive before its data arrives, so it would be listed without a name. */
     const struct selkie_member alive = {.struct_size = sizeof alive, .identity = &identity, .incarnation = 5};

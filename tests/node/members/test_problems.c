@@ -98,7 +98,7 @@ NETWORK_TEST(the_problem_gives_way_to_tags_and_returns_when_there_is_space) {
         value[length] = 'x';
         assert_int_equal(selkie_node_set_tag(node_of(1), "filler", value), 0);
     }
-    assert_int_equal(selkie_node_record_state(node_of(1), &network.members[1].address), 2);
+    assert_int_equal(selkie_node_row(node_of(1), &network.members[1].address).record_state, 2);
     assert_int_equal(fill_data(1, 0), length_without_problem);
     /* A new code is accepted although it does not fit, and appears without another call. */
     assert_int_equal(selkie_node_set_problem(node_of(1), LATER_CODE), 0);

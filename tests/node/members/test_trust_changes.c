@@ -8,7 +8,6 @@
 #include "common/node_calls.h"
 #include "common/test.h"
 #include "selkie/private/census.h"
-#include "selkie/private/members.h"
 
 static const unsigned char key[SELKIE_KEY_SIZE] = {1};
 
@@ -440,7 +439,7 @@ NETWORK_TEST(a_member_that_returns_and_fails_without_data_is_not_reported) {
     network_crash(&network, 1);
     network_run(&network, SELKIE_S(30));
     assert_true(selkie_find(node_of(0)->engine, &identity, &member));
-    history_drop_data(node_of(0), member.slot); /* as if there had been no memory to keep it */
+    history_drop_data(node_of(0), rows_at(node_of(0), member.slot)); /* as if there had been no memory to keep it */
     for (unsigned i = 0; i < 2; i++) {
         const struct selkie_member update = {.struct_size = sizeof update,
                                              .identity = &identity,

@@ -177,14 +177,8 @@ static void start_named(unsigned member, const char *name, const char *seeds) {
 
 /* Returns how the node remembers a member, or NULL. */
 static const struct remembered *find_remembered(unsigned member, unsigned other) {
-    static struct remembered found;
-    size_t place = 0;
-    while (remembered_next_former(network.members[member].node, &place, &found)) {
-        if (selkie_inet_same_address(&found.identity, &network.members[other].address)) {
-            return &found;
-        }
-    }
-    return NULL;
+    const struct member_row *row = rows_find(network.members[member].node, &network.members[other].address);
+    return row != NULL ? row->remembered : NULL;
 }
 
 static void must_be_remembered(unsigned other, enum selkie_member_status status, const char *name, uint64_t age_ms) {
