@@ -2,7 +2,7 @@
 #ifndef MADE_UP_H
 #define MADE_UP_H
 
-#include "common/made_up_row.h"
+#include "agent/catalog/catalog.h"
 
 extern uint64_t made_up_now_us;
 

@@ -1,5 +1,7 @@
 #include "responder.h"
 
+#include "common/made_up_row.h"
+
 #include "made_up.h"
 
 #include <stdio.h>

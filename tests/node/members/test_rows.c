@@ -1,0 +1,153 @@
+/* The reports of the table of members, above all of the changes that programs do not hear of. */
+#include "common/memory.h"
+#include "node/fixture.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/test.h"
+#include "selkie/private/members.h"
+
+enum { OBSERVER, WITNESS, GONE, MEMBERS };
+
+/* The latest report about the member GONE. */
+static struct selkie_row_change latest;
+
+static const struct selkie_inet *gone(void) {
+    return &network.members[GONE].address;
+}
+
+static void on_row_changed(void *, const struct selkie_row_change *change) {
+    if (selkie_inet_same_address(&change->row.identity, gone())) {
+        assert_int_equal(change->former_standing, latest.row.standing);
+        latest = *change;
+    }
+}
+
+static void start(unsigned member) {
+    char name[8];
+    snprintf(name, sizeof name, "m%u", member);
+    network.options.name = name;
+    network_date(&network, member);
+    memset(network.members[member].changes, 0, sizeof network.members[member].changes);
+    network_start(&network, member, "10.0.0.1,10.0.0.2");
+    if (member == OBSERVER) {
+        latest = (struct selkie_row_change){};
+        selkie_node_follow_rows(node_of(OBSERVER), on_row_changed, nullptr);
+    }
+}
+
+static void form(uint64_t forget_after_us) {
+    network_init(&network, MEMBERS, 1);
+    start(OBSERVER);
+    start(WITNESS);
+    network.options.forget_after_us = forget_after_us;
+    start(GONE);
+    network.options.forget_after_us = 0;
+    network_run(&network, SELKIE_S(30));
+}
+
+static void crash_until_failed(void) {
+    network_crash(&network, GONE);
+    network_run(&network, SELKIE_S(30));
+}
+
+/* Neither member knows what became of the third, except from its snapshot. */
+static void restart_both(void) {
+    network_crash(&network, OBSERVER);
+    network_crash(&network, WITNESS);
+    start(OBSERVER);
+    start(WITNESS);
+}
+
+static void expect_report(enum selkie_standing before, enum selkie_standing after, enum selkie_source source) {
+    assert_int_equal(latest.former_standing, before);
+    assert_int_equal(latest.row.standing, after);
+    assert_int_equal(latest.row.source, source);
+}
+
+NETWORK_TEST(a_forced_leave_is_reported_on_every_member_but_not_to_programs) {
+    form(0);
+    crash_until_failed();
+    assert_int_equal(selkie_node_force_leave(node_of(WITNESS), gone()), 0);
+    network_run(&network, SELKIE_S(1));
+    expect_report(SELKIE_STANDING_FAILED, SELKIE_STANDING_FORCED_OUT, SELKIE_SOURCE_THIS_RUN);
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_LEFT], 0);
+}
+
+NETWORK_TEST(the_end_of_a_disposable_member_is_reported) {
+    form(SELKIE_S(10));
+    crash_until_failed();
+    expect_report(SELKIE_STANDING_FAILED, SELKIE_STANDING_FORGOTTEN, SELKIE_SOURCE_THIS_RUN);
+}
+
+NETWORK_TEST(a_failure_from_before_the_restart_is_reported_with_its_age) {
+    form(0);
+    crash_until_failed();
+    restart_both();
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_FAILED);
+    assert_int_equal(latest.row.source, SELKIE_SOURCE_SNAPSHOT);
+    assert_in_range(selkie_row_failure_age(&latest.row, selkie_node_now(node_of(OBSERVER))), SELKIE_S(20),
+                    SELKIE_S(35));
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 0); /* the previous run has reported it */
+}
+
+/* Rules: P33.9 */
+NETWORK_TEST(an_absent_member_has_a_row_but_stays_out_of_the_engine) {
+    struct selkie_node_member member;
+    form(0);
+    network_crash(&network, GONE);
+    restart_both();
+    expect_report(SELKIE_STANDING_NONE, SELKIE_STANDING_ABSENT, SELKIE_SOURCE_AWAITED);
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(selkie_member_count(selkie_node_engine(node_of(OBSERVER))), 1); /* the witness */
+    assert_false(selkie_node_find(node_of(OBSERVER), gone(), &member));
+    assert_true(selkie_node_find_known(node_of(OBSERVER), gone(), &member));
+    assert_string_equal(member.name, "m2");
+
+    network_run(&network, SELKIE_S(20));
+    expect_report(SELKIE_STANDING_ABSENT, SELKIE_STANDING_FAILED, SELKIE_SOURCE_SNAPSHOT);
+}
+
+/* Rules: P33.9 */
+NETWORK_TEST(an_absent_member_can_be_forced_to_leave_and_can_still_return) {
+    form(0);
+    network_crash(&network, GONE);
+    restart_both();
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(selkie_node_force_leave(node_of(OBSERVER), gone()), 0);
+    network_run(&network, SELKIE_S(1));
+    expect_report(SELKIE_STANDING_ABSENT, SELKIE_STANDING_FORCED_OUT, SELKIE_SOURCE_SNAPSHOT);
+    for (unsigned i = OBSERVER; i <= WITNESS; i++) {
+        struct selkie_node_member member;
+        assert_false(selkie_node_awaits_absent(node_of(i)));
+        assert_true(selkie_node_find_name(node_of(i), "m2", &member));
+        assert_int_equal(member.status, SELKIE_MEMBER_LEFT);
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 1);
+    }
+
+    /* The end of the wait must not report it again, as failed. */
+    network_run(&network, SELKIE_S(150));
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 0);
+    start(GONE);
+    network_run(&network, SELKIE_S(5));
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_ALIVE);
+}
+
+NETWORK_TEST(a_change_is_reported_without_any_memory) {
+    static struct memory memory;
+    static struct selkie_allocator allocator;
+    allocator = memory_allocator(&memory);
+    network_init(&network, MEMBERS, 1);
+    network.options.allocator = &allocator;
+    start(OBSERVER);
+    network.options.allocator = nullptr;
+    start(WITNESS);
+    start(GONE);
+    network_run(&network, SELKIE_S(30));
+    memory.chance = 100;
+    crash_until_failed();
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 0); /* that report needs memory */
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_FAILED);
+}
