@@ -83,11 +83,11 @@ struct catalog *discovery_open(struct discovery *discovery, const struct agent_c
                                             .lacks_saved = on_lacks_saved,
                                             .context = discovery};
     *discovery = (struct discovery){.context = context, .catalog = catalog_new(&catalog)};
-    selkie_node_follow_rows(context->member->node, catalog_follow, discovery->catalog);
     (void)uv_timer_init(context->loop, &discovery->timer);
     uv_unref((uv_handle_t *)&discovery->timer);
     discovery->timer.data = discovery;
     after_poll_init(&discovery->requested_tick, context->loop, tick_catalog, discovery);
+    selkie_node_follow_rows(context->member->node, catalog_follow, discovery->catalog);
     return discovery->catalog;
 }
 

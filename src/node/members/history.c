@@ -106,7 +106,8 @@ static enum selkie_source find_next_source(const struct member_row *row, const s
         const struct remembered *entry = row->remembered;
         const bool is_later = selkie_inet_generation(member->identity) > selkie_inet_generation(&entry->identity);
         const bool has_returned = member->state != SELKIE_DOWN && (is_later || entry->data_size == 0);
-        return has_returned ? SELKIE_SOURCE_THIS_RUN : SELKIE_SOURCE_AWAITED;
+        const bool is_seen_leaving = selkie_standing_is_live(row->standing) && (member->flags & SELKIE_LEFT) != 0;
+        return has_returned || is_seen_leaving ? SELKIE_SOURCE_THIS_RUN : SELKIE_SOURCE_AWAITED;
     }
     const bool is_unseen = row->source == SELKIE_SOURCE_GOSSIP && member->state == SELKIE_DOWN;
     return is_unseen ? SELKIE_SOURCE_GOSSIP : SELKIE_SOURCE_THIS_RUN;
@@ -183,7 +184,9 @@ void history_follow_revocation(selkie_node *node, const struct selkie_member *me
 
 static void follow_leave_after_failure(selkie_node *node, struct member_row *row) {
     if (has_only_failed(row)) { /* a member that is forgotten or replaced stays so */
-        row_set(node, row, row->has_failed ? SELKIE_STANDING_FORCED_OUT : SELKIE_STANDING_LEFT, row->source);
+        const bool ends_wait = row->has_failed && row->source == SELKIE_SOURCE_AWAITED; /* gossip had it as active */
+        row_set(node, row, row->has_failed ? SELKIE_STANDING_FORCED_OUT : SELKIE_STANDING_LEFT,
+                ends_wait ? SELKIE_SOURCE_THIS_RUN : row->source);
     }
     row->has_failed = false;
 }

@@ -119,6 +119,22 @@ void rows_remove(selkie_node *node, struct member_row *row) {
                                .address_link = row->address_link};
 }
 
+void rows_release_slot(selkie_node *node, struct member_row *row) {
+    if (row->source != SELKIE_SOURCE_AWAITED) {
+        rows_remove(node, row);
+        return;
+    }
+    struct remembered *entry = row->remembered;
+    const uint32_t index = row->remembered_index;
+    row->remembered = nullptr;
+    rows_remove(node, row);
+    row->identity = entry->identity;
+    row->remembered = entry;
+    row->index = row->remembered_index = index;
+    node->rows.items[index] = row;
+    row_set(node, row, SELKIE_STANDING_ABSENT, SELKIE_SOURCE_AWAITED);
+}
+
 void row_mark_reported(selkie_node *node, struct member_row *row) {
     row->reported_standing = row->standing;
     row->reported_source = row->source;

@@ -20,8 +20,8 @@
 
 struct member_row {
     struct selkie_inet identity;
-    uint32_t slot;  /* in the engine; SELKIE_NO_SLOT: only the snapshot has it */
-    uint32_t index; /* in rows.items */
+    uint32_t slot;                    /* in the engine; SELKIE_NO_SLOT: only the snapshot has it */
+    uint32_t index, remembered_index; /* in rows.items: now, and at the start */
 
     enum selkie_standing standing, reported_standing; /* only row_set writes `standing` and `source` */
     enum selkie_source source, reported_source;
@@ -57,7 +57,7 @@ struct member_row {
 
 struct rows {
     /* The first `remembered_count` items are for the members of the snapshot, and one for each slot follows. A row
-     * moves when the engine gets its address. That is always forwards, so a cursor never misses a row. */
+     * moves when the engine gets its address. That is forwards, so a cursor does not miss the row. */
     struct member_row **items;
     uint32_t remembered_count, capacity;
     struct hash_table by_address, by_name;
@@ -102,6 +102,9 @@ void row_set(selkie_node *node, struct member_row *row, enum selkie_standing sta
 void row_mark_changed(selkie_node *node, struct member_row *row);
 
 void rows_remove(selkie_node *node, struct member_row *row);
+
+/* For a member that the engine has removed. Removes its row, unless the member is still awaited. */
+void rows_release_slot(selkie_node *node, struct member_row *row);
 
 /* Notes that the row is being reported as it is now. Frees it if it was removed. */
 void row_mark_reported(selkie_node *node, struct member_row *row);

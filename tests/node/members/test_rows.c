@@ -2,11 +2,13 @@
 #include "common/memory.h"
 #include "node/fixture.h"
 
+#include "node/call.h"
+#include "node/core/state.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "common/test.h"
-#include "selkie/private/members.h"
 
 enum { OBSERVER, WITNESS, GONE, MEMBERS };
 
@@ -119,20 +121,86 @@ NETWORK_TEST(an_absent_member_can_be_forced_to_leave_and_can_still_return) {
     assert_int_equal(selkie_node_force_leave(node_of(OBSERVER), gone()), 0);
     network_run(&network, SELKIE_S(1));
     expect_report(SELKIE_STANDING_ABSENT, SELKIE_STANDING_FORCED_OUT, SELKIE_SOURCE_SNAPSHOT);
-    for (unsigned i = OBSERVER; i <= WITNESS; i++) {
-        struct selkie_node_member member;
-        assert_false(selkie_node_awaits_absent(node_of(i)));
-        assert_true(selkie_node_find_name(node_of(i), "m2", &member));
-        assert_int_equal(member.status, SELKIE_MEMBER_LEFT);
-        assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 1);
-    }
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_LEFT], 1);
+    assert_false(selkie_node_awaits_absent(node_of(OBSERVER)));
+    assert_false(selkie_node_awaits_absent(node_of(WITNESS)));
 
     /* The end of the wait must not report it again, as failed. */
     network_run(&network, SELKIE_S(150));
-    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 0);
+    for (unsigned i = OBSERVER; i <= WITNESS; i++) {
+        struct selkie_node_member member;
+        assert_true(selkie_node_find_name(node_of(i), "m2", &member));
+        assert_int_equal(member.status, SELKIE_MEMBER_LEFT);
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 1);
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_FAILED], 0);
+    }
     start(GONE);
     network_run(&network, SELKIE_S(5));
     assert_int_equal(latest.row.standing, SELKIE_STANDING_ALIVE);
+}
+
+NETWORK_TEST(the_forced_leave_of_an_absent_member_survives_a_crash) {
+    form(0);
+    network_crash(&network, GONE);
+    network_crash(&network, WITNESS);
+    network_crash(&network, OBSERVER);
+    start(OBSERVER);
+    network_run(&network, SELKIE_S(20));
+    assert_int_equal(selkie_node_force_leave(node_of(OBSERVER), gone()), 0);
+    network_run(&network, SELKIE_S(12)); /* the longest delay of a snapshot */
+    network_crash(&network, OBSERVER);
+    start(OBSERVER);
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_NONE);
+}
+
+/* Rules: P33.9 */
+NETWORK_TEST(a_program_hears_of_no_leave_if_two_restarts_overlap) {
+    form(0);
+    network_crash(&network, OBSERVER);
+    assert_int_equal(selkie_node_leave(node_of(GONE), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(6));
+    network_crash(&network, GONE);
+    start(OBSERVER);
+    network_run(&network, SELKIE_S(10));
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_LEFT);
+    start(GONE);
+    network_run(&network, SELKIE_S(150));
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_LEFT], 0);
+}
+
+/* Gossip names the member as down, without its data. */
+static void apply_failure(const struct selkie_inet *identity) {
+    const struct selkie_member down = {.struct_size = sizeof down, .identity = identity, .state = SELKIE_DOWN};
+    selkie_node *node = call_begin(node_of(OBSERVER));
+    assert_int_equal(call_end(node, selkie_apply_many(node->engine, &down, 1, false)), 0);
+}
+
+NETWORK_TEST(a_member_that_the_engine_drops_during_the_wait_still_fails_with_its_name) {
+    struct selkie_node_member member;
+    form(0);
+    network_crash(&network, GONE);
+    restart_both();
+    const struct selkie_inet identity = latest.row.identity;
+    apply_failure(&identity);
+    selkie_node *node = call_begin(node_of(OBSERVER));
+    assert_int_equal(call_end(node, selkie_forget(node->engine, &identity)), 0);
+    expect_report(SELKIE_STANDING_FAILED, SELKIE_STANDING_ABSENT, SELKIE_SOURCE_AWAITED);
+    network_run(&network, SELKIE_S(40));
+    assert_true(selkie_node_find_name(node, "m2", &member));
+    assert_int_equal(member.status, SELKIE_MEMBER_FAILED);
+}
+
+NETWORK_TEST(the_former_holder_of_our_address_is_not_reported_under_our_name) {
+    form(0);
+    network_crash(&network, GONE);
+    restart_both();
+    const struct selkie_inet identity = latest.row.identity;
+    assert_int_equal(selkie_node_move(node_of(OBSERVER), &identity), 0);
+    network_run(&network, SELKIE_S(150));
+    const unsigned failures = network.members[OBSERVER].changes[SELKIE_NODE_FAILED]; /* of the witness */
+    apply_failure(&identity);
+    assert_int_equal(latest.row.standing, SELKIE_STANDING_FAILED);
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], failures);
 }
 
 NETWORK_TEST(a_change_is_reported_without_any_memory) {
