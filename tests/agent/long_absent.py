@@ -27,7 +27,8 @@ class Absent(unittest.TestCase):
     def start_all(self):
         first = self.start(0)
         agents = [first, self.start(1, first), self.start(2, first)]
-        until(lambda: all(list(one.members().values()) == ["alive"] * 3 for one in agents), *agents)
+        for agent in agents:
+            agent.until_prints(r"\nm0 .* alive .*\nm1 .* alive .*\nm2 .* alive ", "members")
         return agents
 
     def handled(self, number):
