@@ -14,7 +14,7 @@
 /* ---- Rights (P43.3) ---- */
 
 bool kv_may_write(const selkie_node *node, const struct kv_update *update) {
-    return trust_own(node) == NULL || kv_rights_allow(trust_own(node)->rights, kv_own_name(node), update);
+    return trust_own(node) == NULL || kv_rights_allow(trust_own(node)->rights, tags_own_name(node), update);
 }
 
 int kv_require_write(selkie_node *node, const struct kv_update *update) {

@@ -16,7 +16,7 @@ static const char *member_name_of(const selkie_node *node, const struct certific
     if (selkie_inet_same_address(address, node_self(node))) {
         const bool is_our_certified_name =
             trust_own(node) != NULL && strcmp(trust_own(node)->name, certificate->name) == 0;
-        return is_our_certified_name ? tags_read(node->tags.data, node->tags.size).name : certificate->name;
+        return is_our_certified_name ? tags_own_name(node) : certificate->name;
     }
     const bool has_same_certified_name =
         signed_data_find(node, address, &data) && strcmp(data.certificate.name, certificate->name) == 0;

@@ -83,7 +83,7 @@ static void update_peer(selkie_node *node, enum selkie_node_change change, const
 }
 
 static void check_for_own_name(selkie_node *node, const struct selkie_member *member) {
-    const char *own = tags_read(node->tags.data, node->tags.size).name;
+    const char *own = tags_own_name(node);
     if (own[0] == '\0' || strcmp(member_describe(node, member).name, own) != 0) {
         return;
     }
