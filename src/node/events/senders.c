@@ -156,16 +156,14 @@ void event_sender_learn_floor(selkie_node *node, const struct selkie_inet *from,
  * even if the sender is Down, because it may return with the same identity. */
 void event_sender_note_eviction(selkie_node *node, const struct event *event) {
     struct event_header head;
-    struct selkie_member member;
     /* No floor is needed for an event that was held back and so never delivered (received_at 0), that is unsigned
      * (authority 0), or that is revoked and so cannot be accepted again (ends_at 0). */
     if (event->received_at == 0 || event->authority == 0 || event->ends_at == 0 ||
-        !event_head_read_fields(event->bytes, event->size, &head) ||
-        !selkie_find(node->engine, &head.sender, &member)) {
+        !event_head_read_fields(event->bytes, event->size, &head)) {
         return;
     }
     (void)find_sender(node, &head.sender, head.certificate.name); /* resets the state of an earlier identity */
-    struct member_row *row = rows_at(node, member.slot);
+    struct member_row *row = rows_find(node, &head.sender);
     if (row != NULL && row->event_sender.hash == sender_hash(node, &head.sender, head.certificate.name)) {
         row->event_sender.floor = max_u64(row->event_sender.floor, event->time);
     }

@@ -358,9 +358,6 @@ void signed_data_forget(selkie_node *node, const struct selkie_member *member) {
  * the revoked member. */
 void signed_data_notify(selkie_node *node, const struct selkie_notification *notification) {
     const struct selkie_member *member = &notification->member;
-    if (rows_at(node, member->slot) == NULL) {
-        return;
-    }
     const struct data_signer *signer = signer_of(node, member->slot);
     if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA && node->trust != NULL) {
         /* If the new data is empty, note_signer would fall back on the retained copy, and take it for data that has
