@@ -7,7 +7,7 @@
 
 /* Parses member data into a summary, which locates the labels by their offsets. Data without a name gets no summary,
  * because missing or invalid labels do not point into the data. */
-static struct data_summary summarize_data(const char *data, size_t size) {
+struct data_summary summary_read(const char *data, size_t size) {
     const struct labels labels = tags_read(data, size);
     if (labels.name[0] == '\0') {
         return (struct data_summary){0};
@@ -27,20 +27,6 @@ static struct data_summary summarize_data(const char *data, size_t size) {
         summary.store_flags = store.next[0];
     }
     return summary;
-}
-
-void summary_notify(const selkie_node *node, const struct selkie_notification *notification) {
-    struct member_row *row = rows_at(node, notification->member.slot);
-    if (row == NULL) {
-        return;
-    }
-    if (notification->kind == SELKIE_NOTIFY_MEMBER_DATA) {
-        size_t size;
-        const char *data = selkie_member_data(node->engine, notification->member.identity, &size);
-        row->summary = summarize_data(data, size);
-    } else if (notification->kind == SELKIE_NOTIFY_MEMBER_DOWN || notification->kind == SELKIE_NOTIFY_RENAME) {
-        row->summary = (struct data_summary){0}; /* the engine drops the data (P18.10) */
-    }
 }
 
 const struct data_summary *summary_of(const selkie_node *node, uint32_t slot) {

@@ -22,9 +22,7 @@ struct data_summary {
     uint8_t store_flags; /* its first byte */
 };
 
-/* Handles a notification of the engine: summarizes a member's new data, and clears the summary if the engine drops the
- * data. */
-void summary_notify(const selkie_node *node, const struct selkie_notification *notification);
+struct data_summary summary_read(const char *data, size_t size);
 
 /* Returns NULL if there is no summary, because the engine has no data or the member has no name. The caller must then
  * parse the data. */
