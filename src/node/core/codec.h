@@ -3,6 +3,9 @@
 #ifndef SELKIE_NODE_CORE_CODEC_H
 #define SELKIE_NODE_CORE_CODEC_H
 
+#include <string.h>
+
+#include "base/cursor.h"
 #include "selkie/codec.h"
 #include "selkie/inet.h"
 
@@ -26,6 +29,16 @@ bool codec_get_identity(struct selkie_reader *reader, void *identity, bool v6);
  * have. */
 bool codec_put_marked_identity(struct selkie_writer *writer, const struct selkie_inet *identity);
 bool codec_get_marked_identity(struct selkie_reader *reader, struct selkie_inet *identity);
+
+/* Reads a zero-terminated string, without copying it. Returns false if the zero is missing. */
+static inline bool codec_get_string(struct selkie_reader *reader, const char **string) {
+    const unsigned char *end = reader->left > 0 ? memchr(reader->next, '\0', reader->left) : NULL;
+    if (end == NULL) {
+        return false;
+    }
+    *string = (const char *)reader->next;
+    return reader_pass(reader, (size_t)(end - reader->next) + 1);
+}
 
 /* SipHash-2-4, read as a little-endian number. codec_hash pads its key with zeros. */
 uint64_t codec_secret_hash(const unsigned char secret[16], const void *bytes, size_t size);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "node/core/codec.h"
 #include "node/members/tag_strings.h"
 
 /* ---- Names, which are DNS labels ---- */
@@ -170,23 +171,11 @@ static struct selkie_reader reader_at(const char *list, size_t offset) {
     return (struct selkie_reader){(const unsigned char *)list + offset, instance_list_size(list) - offset, false};
 }
 
-/* Reads a zero-terminated string, which stays in the list. Returns false if the zero is missing. */
-static bool get_list_string(struct selkie_reader *reader, const char **string) {
-    const unsigned char *end = (const unsigned char *)memchr(reader->next, '\0', reader->left);
-    if (end == NULL) {
-        return false;
-    }
-    *string = (const char *)reader->next;
-    reader->left -= (size_t)(end + 1 - reader->next);
-    reader->next = end + 1;
-    return true;
-}
-
 /* Reads what precedes the entries. */
 static bool get_maintenance(struct selkie_reader *reader, const char **reason) {
     uint8_t flags;
     *reason = NULL;
-    return selkie_get_u8(reader, &flags) && ((flags & HAS_MAINTENANCE) == 0 || get_list_string(reader, reason));
+    return selkie_get_u8(reader, &flags) && ((flags & HAS_MAINTENANCE) == 0 || codec_get_string(reader, reason));
 }
 
 /* An invalid reason is returned as "": the member is in maintenance, but its untrusted text is not passed on. */
@@ -259,7 +248,7 @@ static bool get_instance_ip(struct selkie_reader *reader, unsigned flags, struct
  * flags announce them. Returns false if the entry is truncated or invalid. */
 static bool get_instance(struct selkie_reader *reader, const char *previous_name, struct instance *instance) {
     uint8_t flags;
-    if (!get_list_string(reader, &instance->name) || !selkie_get_u8(reader, &flags) ||
+    if (!codec_get_string(reader, &instance->name) || !selkie_get_u8(reader, &flags) ||
         !selkie_get_u16(reader, &instance->port)) {
         return false;
     }
@@ -278,7 +267,7 @@ static bool get_instance(struct selkie_reader *reader, const char *previous_name
         }
     }
     if ((flags & HAS_TAGS) != 0) {
-        return get_list_string(reader, &instance->tags) && instance_tags_are_valid(instance->tags);
+        return codec_get_string(reader, &instance->tags) && instance_tags_are_valid(instance->tags);
     }
     return true;
 }

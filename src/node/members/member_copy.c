@@ -2,16 +2,8 @@
 #include <string.h>
 
 #include "node/members/instance_list.h"
+#include "node/members/tag_strings.h"
 #include "selkie/node.h"
-
-/* Returns the size of a list of strings, including the empty string that ends it. */
-static size_t string_list_size(const char *strings) {
-    const char *end = strings;
-    while (*end != '\0') {
-        end += strlen(end) + 1;
-    }
-    return (size_t)(end - strings) + 1;
-}
 
 /* Copies to *buffer, and advances it. */
 static const char *append_bytes(char **buffer, const char *bytes, size_t size) {
@@ -24,8 +16,8 @@ static const char *append_bytes(char **buffer, const char *bytes, size_t size) {
  * nothing is copied. */
 size_t selkie_node_copy_member(struct selkie_node_member *copy, const struct selkie_node_member *member, void *buffer,
                                size_t size) {
-    size_t name_size = strlen(member->name) + 1, tags_size = string_list_size(member->tags);
-    size_t former_tags_size = member->former_tags != NULL ? string_list_size(member->former_tags) : 0;
+    size_t name_size = strlen(member->name) + 1, tags_size = tags_list_size(member->tags);
+    size_t former_tags_size = member->former_tags != NULL ? tags_list_size(member->former_tags) : 0;
     size_t services_size = member->services != NULL ? instance_list_size(member->services) : 0;
     size_t certified_size = member->certified_name != NULL ? strlen(member->certified_name) + 1 : 0;
     size_t reporter_size = member->reported_by != NULL ? strlen(member->reported_by) + 1 : 0;

@@ -12,12 +12,8 @@ static bool is_same_text(const char *a, const char *b) {
 }
 
 static bool is_same_tags(const char *a, const char *b) {
-    while (*a != '\0' && strcmp(a, b) == 0) {
-        const size_t size = strlen(a) + 1;
-        a += size;
-        b += size;
-    }
-    return *a == '\0' && *b == '\0';
+    const size_t size = tags_list_size(a);
+    return size == tags_list_size(b) && memcmp(a, b, size) == 0;
 }
 
 static bool has_name_and_tags(const struct peer_labels *labels, const struct selkie_node_member *member) {

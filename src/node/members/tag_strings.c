@@ -14,6 +14,14 @@ bool tags_is_name(const char *name) {
     return strlen(name) <= NAME_SIZE_MAX && tags_is_text(name);
 }
 
+size_t tags_list_size(const char *strings) {
+    const char *end = strings;
+    while (*end != '\0') {
+        end += strlen(end) + 1;
+    }
+    return (size_t)(end - strings) + 1;
+}
+
 bool tags_match(const struct selkie_node_member *member, const char *wanted) {
     size_t size = strlen(wanted);
     for (const char *tag = member->tags; *tag != '\0'; tag += strlen(tag) + 1) {

@@ -8,6 +8,9 @@
 /* Returns true if the member has this tag: `role=web`, or `role` for any value. */
 bool tags_match(const struct selkie_node_member *member, const char *wanted);
 
+/* Returns the size of a list of strings, including the empty string that ends it. */
+size_t tags_list_size(const char *strings);
+
 /* Returns true if this is UTF-8 without control characters. */
 bool tags_is_text(const char *text);
 
