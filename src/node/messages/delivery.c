@@ -17,28 +17,31 @@ size_t message_cost(const struct message *message) {
     return heap_cost(message_size(message)) + heap_cost(sizeof(struct delivery)) + route; /* P34.22 */
 }
 
-struct message *message_new(const selkie_node *node, const struct message *preset, const struct frame_header *head,
+struct message *message_new(const selkie_node *node, const struct receivers *receivers, const struct frame_header *head,
                             struct selkie_writer *body) {
-    struct message fields = *preset;
-    fields.references = 1;
-    fields.frame_size = FRAME_HEAD + head->size;
-    fields.kind = head->kind;
-    fields.is_for_all = head->is_for_all;
-    struct message *message = node_allocate(node, message_size(&fields));
-    if (message != NULL) {
-        *message = fields;
-        wire_put_frame(message->frame, head);
-        message->frame[message->frame_size] = 0; /* so that the host can read a text payload as a string */
-        *body = (struct selkie_writer){message->frame + FRAME_HEAD, head->size, false};
+    struct message fields = {
+        .references = 1, .frame_size = FRAME_HEAD + head->size, .kind = head->kind, .is_for_all = head->is_for_all};
+    if (receivers != NULL) {
+        fields.created_at = node->now;
+        fields.key_size = (uint32_t)receivers->key_size;
+        fields.among_size = receivers->among != NULL ? (uint32_t)strlen(receivers->among) + 1 : 0;
+        fields.owners_max = receivers->is_for_owner ? node->messages.deliveries_max : 0;
     }
+    struct message *message = node_allocate(node, message_size(&fields));
+    if (message == NULL) {
+        return NULL;
+    }
+    *message = fields;
+    wire_put_frame(message->frame, head);
+    message->frame[message->frame_size] = 0; /* so that the host can read a text payload as a string */
+    if (receivers != NULL) {
+        struct selkie_writer tail = {message->frame + fields.frame_size + 1,
+                                     (size_t)fields.key_size + fields.among_size, false};
+        selkie_put(&tail, receivers->key, fields.key_size);
+        selkie_put(&tail, receivers->among, fields.among_size);
+    }
+    *body = (struct selkie_writer){message->frame + FRAME_HEAD, head->size, false};
     return message;
-}
-
-void message_set_key(struct message *message, const void *key, const char *among) {
-    struct selkie_writer writer = {message->frame + message->frame_size + 1,
-                                   (size_t)message->key_size + message->among_size, false};
-    selkie_put(&writer, key, message->key_size);
-    selkie_put(&writer, among, message->among_size);
 }
 
 void message_release(selkie_node *node, struct message *message) {

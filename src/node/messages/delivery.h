@@ -71,16 +71,21 @@ size_t message_size(const struct message *message);
 /* Returns the bytes that one delivery of a message is charged against the memory limits. */
 size_t message_cost(const struct message *message);
 
-/* Creates a message with one reference, in a single allocation. In `preset`, the caller sets what applies of
- * created_at, key_size, among_size and owners_max; the last three reserve space behind the frame. Writes the frame's
+/* The receivers of a message. */
+struct receivers {
+    const void *key; /* with is_for_owner */
+    size_t key_size;
+    const char *among; /* NULL: any member */
+    bool is_for_owner, is_for_all;
+};
+
+/* Creates a message with one reference, in a single allocation. A message for an owner also stores its key, and has
+ * space to remember its earlier owners. `receivers` is NULL for a response or a frame of a link. Writes the frame's
  * header, and sets *body to a writer with which the caller fills in the rest of the frame. Returns NULL if out of
  * memory. */
 [[nodiscard]]
-struct message *message_new(const selkie_node *node, const struct message *preset, const struct frame_header *head,
+struct message *message_new(const selkie_node *node, const struct receivers *receivers, const struct frame_header *head,
                             struct selkie_writer *body);
-
-/* Fills in the key and `among` of a new message. */
-void message_set_key(struct message *message, const void *key, const char *among);
 
 void message_release(selkie_node *node, struct message *message);
 

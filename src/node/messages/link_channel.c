@@ -12,7 +12,7 @@ bool link_channel_send(selkie_node *node, const struct selkie_member *member, ui
     if (outbox == NULL) {
         return false;
     }
-    struct message *message = message_new(node, &(struct message){0}, &head, &body);
+    struct message *message = message_new(node, NULL, &head, &body);
     if (message == NULL) {
         return false;
     }

@@ -42,35 +42,18 @@ void messages_init(selkie_node *node, const struct selkie_node_options *options)
 
 /* ---- Creating messages ---- */
 
-/* The receivers of a message. */
-struct receivers {
-    const void *key; /* with is_for_owner */
-    size_t key_size;
-    const char *among; /* NULL: any member */
-    bool is_for_owner, is_for_all;
-};
-
-/* Copies a validated message of the program into a frame. A message for an owner also stores its key, and has space to
- * remember its earlier owners. Returns NULL if out of memory. */
+/* Copies a validated message of the program into a frame. Returns NULL if out of memory. */
 static struct message *make_message(const selkie_node *node, const struct selkie_node_message *given,
                                     const struct receivers *receivers) {
     size_t name_size = strlen(given->name) + 1;
     const struct frame_header head = {.size = (uint32_t)(name_size + given->payload_size),
                                       .is_for_all = receivers->is_for_all,
                                       .number = given->number};
-    struct message fields = {.created_at = node->now, .key_size = (uint32_t)receivers->key_size};
-    if (receivers->among != NULL) {
-        fields.among_size = (uint32_t)strlen(receivers->among) + 1;
-    }
-    if (receivers->is_for_owner) {
-        fields.owners_max = node->messages.deliveries_max;
-    }
     struct selkie_writer body;
-    struct message *message = message_new(node, &fields, &head, &body);
+    struct message *message = message_new(node, receivers, &head, &body);
     if (message != NULL) {
         selkie_put(&body, given->name, name_size);
         selkie_put(&body, given->payload, given->payload_size);
-        message_set_key(message, receivers->key, receivers->among);
     }
     return message;
 }

@@ -26,27 +26,21 @@ struct message *frames_new_request(const selkie_node *node, uint64_t id, const s
         .size = (uint32_t)(name_size + FRAME_REQUEST_FIELDS + target->key_size + request->payload_size),
         .kind = FRAME_REQUEST,
         .number = request->number};
-    struct message fields = {.created_at = node->now, .key_size = (uint32_t)target->key_size};
-    if (target->among != NULL) {
-        fields.among_size = (uint32_t)strlen(target->among) + 1;
-    }
-    if (is_for_owner) {
-        fields.owners_max = node->messages.deliveries_max;
-    }
+    const struct receivers receivers = {
+        .key = target->key, .key_size = target->key_size, .among = target->among, .is_for_owner = is_for_owner};
     struct selkie_writer body;
-    struct message *message = message_new(node, &fields, &head, &body);
+    struct message *message = message_new(node, &receivers, &head, &body);
     if (message == NULL) {
         return NULL;
     }
     selkie_put(&body, request->name, name_size);
     selkie_put_u64(&body, id);
     selkie_put_u64(&body, 0); /* the timeout, which frames_set_timeout writes for each attempt */
-    selkie_put_u32(&body, is_for_owner ? fields.key_size + 1 : 0);
+    selkie_put_u32(&body, is_for_owner ? message->key_size + 1 : 0);
     selkie_put(&body, target->key, target->key_size);
     selkie_put_u8(&body, 0);
     selkie_put(&body, request->payload, request->payload_size);
     SELKIE_ASSERT(body.left == 0 && !body.failed);
-    message_set_key(message, target->key, target->among);
     return message;
 }
 
@@ -62,7 +56,7 @@ static struct message *new_nameless_frame(const selkie_node *node, struct frame_
                                           const void *payload, size_t size) {
     struct selkie_writer body;
     head.size = (uint32_t)(1 + REQUEST_ID_SIZE + size);
-    struct message *message = message_new(node, &(struct message){0}, &head, &body);
+    struct message *message = message_new(node, NULL, &head, &body);
     if (message != NULL) {
         selkie_put_u8(&body, 0);
         selkie_put_u64(&body, id);
