@@ -7,10 +7,10 @@
  *
  * Only the counts of the groups are stored. Whether an instance is left out is computed from them when a reader asks,
  * so a change never visits the instances of other members. */
+#include "agent/base/lower_case.h"
 #include "agent/catalog/state.h"
 #include "base/fnv.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 /* The counts for one tag of one service. The hash of both is its only key. It is freed when both counts are 0. */
@@ -42,12 +42,8 @@ static bool is_replacement(const struct catalog_instance *instance) {
 }
 
 static uint64_t hash_tag(const struct tracked_service *tracked, const char *tag) {
-    uint64_t hash = fnv64_add(FNV64_INIT, tracked->name, strlen(tracked->name) + 1);
-    for (; *tag != '\0'; tag++) {
-        const char lower = (char)tolower((unsigned char)*tag);
-        hash = fnv64_add(hash, &lower, 1);
-    }
-    return hash;
+    const uint64_t hash = fnv64_add(FNV64_INIT, tracked->name, strlen(tracked->name) + 1);
+    return lower_case_hash(hash, tag);
 }
 
 static struct tag_group *find_group(const struct catalog *catalog, uint64_t hash) {

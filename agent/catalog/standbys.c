@@ -3,12 +3,12 @@
  * service. In both tables, a hash is the only key. */
 #include "agent/catalog/standbys.h"
 
+#include "agent/base/lower_case.h"
 #include "base/fnv.h"
 #include "base/hash_table.h"
 #include "base/panic.h"
 #include "cli/memory.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,12 +49,7 @@ struct standbys {
 /* ---- Services and histories ---- */
 
 static uint64_t hash_service(const struct catalog_instance *instance) {
-    uint64_t hash = FNV64_INIT;
-    for (const char *at = instance->record.service; *at != '\0'; at++) {
-        const char lower = (char)tolower((unsigned char)*at);
-        hash = fnv64_add(hash, &lower, 1);
-    }
-    return hash;
+    return lower_case_hash(FNV64_INIT, instance->record.service);
 }
 
 static struct watched_service *find_or_add_service(struct standbys *standbys, const struct catalog_instance *instance) {

@@ -1,5 +1,6 @@
 #include "agent/definitions/fields.h"
 
+#include "agent/base/lower_case.h"
 #include "cli/suggestion.h"
 #include "cli/value.h"
 
@@ -100,9 +101,7 @@ static json_t *convert_value(const struct consul_field *field, json_t *value, st
 
 static bool refuse_unknown_field(const char *name, const struct consul_field *fields, struct error *error) {
     char lower[64] = "";
-    for (size_t i = 0; name[i] != '\0' && i + 1 < sizeof lower; i++) {
-        lower[i] = (char)tolower((unsigned char)name[i]);
-    }
+    lower_case_copy(lower, name, strnlen(name, sizeof lower - 1));
     struct suggestion suggestion = suggestion_for(lower);
     for (; fields->name != NULL; fields++) {
         suggestion_add(&suggestion, fields->name);

@@ -4,12 +4,11 @@
  * `host`. If both are unset, the instance is at the member's address. An identity without a port is a name alone, and
  * stands for a whole service, unless `has_no_port` says that the port is `none`. */
 #include "agent/base/address_text.h"
+#include "agent/base/lower_case.h"
 #include "agent/base/text_copy.h"
 #include "agent/instances/instance.h"
-#include "base/fnv.h"
 #include "base/host_port.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -47,9 +46,7 @@ bool service_name_is_valid(const char *name) {
 
 const char *service_name_lower(const char *name, char lower[SERVICE_NAME_SIZE]) {
     text_copy(lower, SERVICE_NAME_SIZE, name);
-    for (char *c = lower; *c != '\0'; c++) {
-        *c = (char)tolower((unsigned char)*c);
-    }
+    lower_case_copy(lower, lower, strlen(lower));
     return lower;
 }
 
@@ -263,12 +260,7 @@ bool instance_id_equal(const struct instance_id *a, const struct instance_id *b)
 
 uint64_t instance_id_hash(const struct instance_id *id) {
     char text[INSTANCE_ID_SIZE];
-    uint64_t hash = FNV64_INIT;
-    for (const char *at = instance_id_format(id, text); *at != '\0'; at++) {
-        const char lower = (char)tolower((unsigned char)*at);
-        hash = fnv64_add(hash, &lower, 1);
-    }
-    return hash;
+    return lower_case_hash(FNV64_INIT, instance_id_format(id, text));
 }
 
 /* Returns true if the instance matches what a user has typed to select instances: a given ID, NAME:HOST:PORT, NAME or

@@ -1,9 +1,9 @@
 #include "agent/settings/dns.h"
 
 #include "agent/base/address_text.h"
+#include "agent/base/lower_case.h"
 #include "cli/setting.h"
 
-#include <ctype.h>
 #include <string.h>
 
 static struct dns_settings *settings_in(void *values, const struct setting *setting) {
@@ -19,9 +19,7 @@ bool dns_settings_read_domain(void *values, const struct setting *setting, const
     if (length > DNS_DOMAIN_MAX) {
         return error_set(error, "a domain has at most %d characters", DNS_DOMAIN_MAX);
     }
-    for (size_t i = 0; i < length; i++) {
-        domain[i] = (char)tolower((unsigned char)start[i]);
-    }
+    lower_case_copy(domain, start, length);
     domain[length] = '\0';
     if (!address_text_is_host_name(domain)) {
         return error_set(error, "\"%s\" is not a domain: expected one such as consul or cluster.example.com", text);

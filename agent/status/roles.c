@@ -1,9 +1,9 @@
 #include "agent/status/roles.h"
 
+#include "agent/base/lower_case.h"
 #include "base/fnv.h"
 #include "cli/memory.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 /* The sorted hashes of the endpoints and tags of a service's passing instances. */
@@ -13,18 +13,9 @@ struct passing_set {
     uint64_t version; /* of the service */
 };
 
-static uint64_t hash_ignoring_case(const char *text) {
-    uint64_t hash = FNV64_INIT;
-    for (; *text != '\0'; text++) {
-        const char lower = (char)tolower((unsigned char)*text);
-        hash = fnv64_add(hash, &lower, 1);
-    }
-    return hash;
-}
-
 /* The member counts too, because containers on different machines can have the same address. */
 static uint64_t hash_endpoint(const struct catalog_instance *instance) {
-    uint64_t hash = hash_ignoring_case(instance->address);
+    uint64_t hash = lower_case_hash(FNV64_INIT, instance->address);
     hash = fnv64_add(hash, &instance->member->address, SELKIE_INET_ADDR_SIZE);
     return fnv64_add(hash, &instance->record.port, sizeof instance->record.port);
 }
@@ -53,7 +44,7 @@ static void collect_passing(struct passing_set *set, const struct catalog_servic
         }
         add_passing(set, hash_endpoint(instance));
         for (size_t tag = 0; tag < instance->record.tag_count; tag++) {
-            add_passing(set, hash_ignoring_case(instance->record.tags[tag]));
+            add_passing(set, lower_case_hash(FNV64_INIT, instance->record.tags[tag]));
         }
     }
     if (set->count > 1) {
@@ -96,7 +87,7 @@ static bool is_unused_role(struct roles *roles, const struct catalog_instance *i
 static const char *find_missing_tag(struct roles *roles, const struct instance_record *record) {
     const struct passing_set *set = find_passing(roles, record->service);
     for (size_t i = 0; i < record->tag_count; i++) {
-        if (!is_passing(set, hash_ignoring_case(record->tags[i]))) {
+        if (!is_passing(set, lower_case_hash(FNV64_INIT, record->tags[i]))) {
             return record->tags[i];
         }
     }

@@ -3,11 +3,11 @@
  * underscore. */
 #include "agent/tls/name.h"
 
+#include "agent/base/lower_case.h"
 #include "base/host_port.h"
 #include "base/minmax.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <openssl/x509v3.h>
 #include <string.h>
 #include <strings.h>
@@ -22,9 +22,7 @@ struct tls_name tls_name_read(const char *host) {
     const struct host_port parts = host_port_split(host);
     const char *start = parts.host;
     const size_t length = length_without_final_dot(start, min_size(parts.host_length, strcspn(start, "%")));
-    for (size_t i = 0; i < length && i + 1 < sizeof name.text; i++) {
-        name.text[i] = (char)tolower((unsigned char)start[i]);
-    }
+    lower_case_copy(name.text, start, min_size(length, sizeof name.text - 1));
     if (inet_pton(AF_INET, name.text, name.address) == 1) {
         name.address_size = sizeof(struct in_addr);
     } else if (inet_pton(AF_INET6, name.text, name.address) == 1) {
