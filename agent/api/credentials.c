@@ -133,15 +133,6 @@ static bool apply_revocations(struct change_request *change) {
     return failed == 0 || error_set(&change->error, "%s", selkie_node_strerror(failed));
 }
 
-/* A revocation is in force even if it is not stored, so that is only a warning. */
-static void on_revocations_stored(void *request, const char *problem) {
-    json_t *result = json_object();
-    if (problem != NULL) {
-        json_put(result, "warning", json_text(problem));
-    }
-    respond(request, 200, result);
-}
-
 void post_revoke(struct agent *agent, struct http_request *request) {
     static const char *const fields[] = {"text", NULL};
     struct change_request change = {.agent = agent, .body = read_object(request, fields), .status = 400};
@@ -149,7 +140,8 @@ void post_revoke(struct agent *agent, struct http_request *request) {
         return;
     }
     if (apply_revocations(&change)) {
-        revocations_wait_until_stored(agent, on_revocations_stored, request);
+        /* A revocation is in force even if it is not stored, so that is only a warning. */
+        revocations_wait_until_stored(agent, respond_on_stored, request);
     } else {
         respond_error(request, change.status, change.error.text);
     }

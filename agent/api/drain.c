@@ -19,21 +19,10 @@ static void confirm_records(struct agent *agent, struct http_request *request, c
     }
 }
 
-static void respond_when_stored(struct http_request *request, json_t *object, const char *problem) {
-    if (problem != NULL) {
-        json_put(object, "warning", json_text(problem));
-    }
-    respond(request, 200, object);
-}
-
-static void on_drain_stored(void *request, const char *problem) {
-    respond_when_stored(request, json_object(), problem);
-}
-
 static void on_drain_with_records_stored(void *request, const char *problem) {
     json_t *object = json_object();
     json_put(object, "records", json_true());
-    respond_when_stored(request, object, problem);
+    respond_with_warning(request, object, problem);
 }
 
 struct drain_change {
@@ -44,7 +33,7 @@ struct drain_change {
 
 static void on_drain_published(void *context) {
     struct drain_change *change = context;
-    writer_done *done = change->has_records ? on_drain_with_records_stored : on_drain_stored;
+    writer_done *done = change->has_records ? on_drain_with_records_stored : respond_on_stored;
     registry_file_wait_for_drains(change->file, done, change->request);
     free(change);
 }

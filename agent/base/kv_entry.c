@@ -2,7 +2,6 @@
 
 #include "agent/base/base64.h"
 #include "base/utf8.h"
-#include "cli/suggestion.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -153,8 +152,6 @@ bool kv_write_read(struct kv_write *write, const json_t *object, struct error *e
 bool kv_write_read_exported(struct kv_write *write, json_t *object, struct error *error) {
     static const char *const fields[] = {"key",    "value",  "value_base64", "ttl_s",  "ephemeral",
                                          "member", "author", "endorser",     "orphan", NULL};
-    const char *name;
-    json_t *value;
     if (!json_is_object(object)) {
         return error_set(error, "an object is expected, such as {\"key\": \"flags/checkout\", \"value\": \"on\"}");
     }
@@ -162,16 +159,7 @@ bool kv_write_read_exported(struct kv_write *write, json_t *object, struct error
         return error_set(error, "this looks like an export of Consul: remove \"flags\", and rename \"value\" to "
                                 "\"value_base64\"");
     }
-    json_object_foreach(object, name, value) {
-        size_t i = 0;
-        while (fields[i] != NULL && strcmp(fields[i], name) != 0) {
-            i++;
-        }
-        if (fields[i] == NULL) {
-            return suggestion_refuse("field", name, fields, error);
-        }
-    }
-    return kv_write_read(write, object, error);
+    return json_check_fields(object, fields, error) && kv_write_read(write, object, error);
 }
 
 uint64_t kv_entry_cost(const char *key, uint64_t value_size) {

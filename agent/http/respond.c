@@ -2,7 +2,6 @@
 
 #include "agent/http/slices.h"
 #include "cli/memory.h"
-#include "cli/suggestion.h"
 #include "selkie/node.h"
 
 #include <stdlib.h>
@@ -31,6 +30,17 @@ void respond_error(struct http_request *request, unsigned status, const char *me
     json_t *object = json_object();
     json_put(object, "error", json_text(message));
     respond(request, status, object);
+}
+
+void respond_with_warning(struct http_request *request, json_t *object, const char *problem) {
+    if (problem != NULL) {
+        json_put(object, "warning", json_text(problem));
+    }
+    respond(request, 200, object);
+}
+
+void respond_on_stored(void *request, const char *problem) {
+    respond_with_warning(request, json_object(), problem);
 }
 
 unsigned status_of(int node_error) {
@@ -145,25 +155,10 @@ static json_t *parse(const struct http_request *request, struct error *error) {
     return value;
 }
 
-static bool check_fields(json_t *object, const char *const *fields, struct error *error) {
-    const char *name;
-    json_t *value;
-    json_object_foreach(object, name, value) {
-        size_t i = 0;
-        while (fields[i] != NULL && strcmp(fields[i], name) != 0) {
-            i++;
-        }
-        if (fields[i] == NULL) {
-            return suggestion_refuse("field", name, fields, error);
-        }
-    }
-    return true;
-}
-
 json_t *read_object(struct http_request *request, const char *const *fields) {
     struct error error;
     json_t *object = parse(request, &error);
-    if (object != NULL && fields != NULL && !check_fields(object, fields, &error)) {
+    if (object != NULL && fields != NULL && !json_check_fields(object, fields, &error)) {
         json_decref(object);
         object = NULL;
     }

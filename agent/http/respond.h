@@ -10,6 +10,11 @@
 void respond(struct http_request *request, unsigned status, json_t *object);
 void respond_error(struct http_request *request, unsigned status, const char *message);
 
+/* For a change that is in effect, but may not be stored: responds with status 200, and adds the field "warning" unless
+ * `problem` is NULL. The second is a callback for the wait until it is stored, and has no other fields. */
+void respond_with_warning(struct http_request *request, json_t *object, const char *problem);
+void respond_on_stored(void *request, const char *problem);
+
 /* The items of a list that may be too long for one iteration of the loop (http/slices.h). */
 struct list_source {
     /* Appends the next items, if any, to the array, with little work. Returns false at the end of the list. Anything may

@@ -3,6 +3,7 @@
 
 #include "cli/memory.h"
 #include "cli/printable.h"
+#include "cli/suggestion.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -70,6 +71,21 @@ json_t *json_seconds(uint64_t us) {
 
 json_t *json_text_or_null(const char *text) {
     return text != NULL ? json_text(text) : json_null();
+}
+
+bool json_check_fields(json_t *object, const char *const *fields, struct error *error) {
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value) {
+        size_t i = 0;
+        while (fields[i] != NULL && strcmp(fields[i], name) != 0) {
+            i++;
+        }
+        if (fields[i] == NULL) {
+            return suggestion_refuse("field", name, fields, error);
+        }
+    }
+    return true;
 }
 
 const char *json_text_of(const json_t *object, const char *field) {

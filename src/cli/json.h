@@ -3,6 +3,8 @@
 #ifndef SELKIE_CLI_JSON_H
 #define SELKIE_CLI_JSON_H
 
+#include "cli/error.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,6 +31,9 @@ json_t *json_seconds(uint64_t us);  /* null for UINT64_MAX, which stands for "ne
 const char *json_text_of(const json_t *object, const char *field);
 uint64_t json_count_of(const json_t *object, const char *field);
 bool json_flag_of(const json_t *object, const char *field);
+
+/* Returns false, and suggests a name, if the object has a field that is not in the list, which ends with NULL. */
+bool json_check_fields(json_t *object, const char *const *fields, struct error *error);
 
 /* Serialises the object as one line, without a newline. Frees the object; the caller frees the result. */
 char *json_line(json_t *object);
