@@ -10,4 +10,11 @@ static inline void text_copy(char *to, size_t size, const char *text) {
     to[length] = '\0';
 }
 
+/* Copies the text to *end, moves *end behind its NUL, and returns the copy. */
+static inline char *text_append(char **end, const char *text) {
+    char *copy = *end;
+    *end = stpcpy(copy, text) + 1;
+    return copy;
+}
+
 #endif

@@ -76,11 +76,6 @@ json_t *describe_host_and_port(const char *host, uint16_t port) {
     return port != 0 ? json_string(address_text_join(text, sizeof text, host, port)) : json_null();
 }
 
-json_t *describe_maintenance(const struct selkie_node_member *member) {
-    const char *reason = selkie_node_maintenance(member);
-    return json_text_or_null(reason);
-}
-
 /* Takes ownership of `services`. NULL omits that field. */
 static json_t *describe_member_with(const struct selkie_node_member *member, json_t *services) {
     json_t *object = json_object();
@@ -94,7 +89,7 @@ static json_t *describe_member_with(const struct selkie_node_member *member, jso
     if (services != NULL) {
         json_put(object, "services", services);
     }
-    json_put(object, "maintenance", describe_maintenance(member));
+    json_put(object, "maintenance", json_text_or_null(selkie_node_maintenance(member)));
     json_put(object, "impaired", json_boolean(member->is_impaired != 0));
     json_put(object, "self", json_boolean(member->is_self));
     json_put(object, "rtt_s", member->round_trip_us > 0 ? json_seconds(member->round_trip_us) : json_null());

@@ -9,8 +9,7 @@
 json_t *describe_address(const struct selkie_inet *address);
 json_t *describe_tags(const char *tags); /* as in struct selkie_node_member */
 json_t *describe_instance(const struct selkie_node_instance *instance);
-json_t *describe_services(const struct selkie_node_member *member);    /* a list of its instances */
-json_t *describe_maintenance(const struct selkie_node_member *member); /* the reason; null outside maintenance */
+json_t *describe_services(const struct selkie_node_member *member); /* a list of its instances */
 json_t *describe_member(const struct selkie_node_member *member);
 json_t *describe_member_briefly(const struct selkie_node_member *member); /* without `services` */
 json_t *describe_host_and_port(const char *host, uint16_t port);          /* null without a port */

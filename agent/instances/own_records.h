@@ -1,4 +1,5 @@
-/* The records of this member (record.h), and their digest in its member data. For the table and its publisher. */
+/* The records of this member (record.h), and their digest in its member data. For the table, its publisher and its
+ * views. */
 #ifndef SELKIE_AGENT_INSTANCES_OWN_RECORDS_H
 #define SELKIE_AGENT_INSTANCES_OWN_RECORDS_H
 
@@ -19,5 +20,9 @@ int own_records_announce(const struct own_table *table);
 
 /* Returns true if member data has the current digest. */
 bool own_records_are_announced(const struct own_table *table);
+
+/* Reads the metadata and the tagged addresses of a definition into the arrays, and has the record point to them. */
+void own_records_read_pairs(struct instance_record *record, const json_t *details, struct record_meta *meta,
+                            struct record_address *addresses, size_t capacity);
 
 #endif

@@ -3,6 +3,7 @@
 #include "agent/base/address_text.h"
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
+#include "cli/plain_text.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -43,10 +44,7 @@ struct environment environment_make(const char *socket) {
 }
 
 void environment_put(struct environment *environment, const char *name, const char *value) {
-    size_t size = strlen(name) + strlen(value) + 2;
-    char *variable = memory_resize(NULL, size, 1);
-    snprintf(variable, size, "%s=%s", name, value);
-    add(environment, variable);
+    add(environment, plain_join_pair(name, value));
 }
 
 void environment_put_instance_as(struct environment *environment, const struct selkie_node_instance *instance,
