@@ -27,7 +27,9 @@ const char *check_target(const char *text) {
     return strchr(text, '=') + 1;
 }
 
-bool check_is_for(const char *text, const struct instance_id *instance) {
+/* Returns true if the check applies to this instance: the instance has the name, and any port and address, that stand
+ * before the =. */
+static bool check_is_for(const char *text, const struct instance_id *instance) {
     struct instance_id selector;
     return read_selector(&selector, text) && instance_id_selects(&selector, instance);
 }

@@ -21,10 +21,6 @@ bool check_list_add(struct check_list *list, const char *text, struct error *err
 /* Returns the target of a check: the text after `SERVICE=`. */
 const char *check_target(const char *text);
 
-/* Returns true if the check applies to this instance: the instance has the name, and any port and address, that stand
- * before the =. */
-bool check_is_for(const char *text, const struct instance_id *instance);
-
 /* Iterates over the checks of an instance, in their order. Pass NULL as `last` to start. Returns NULL at the end. */
 const char *check_list_next(const struct check_list *list, const struct instance_id *instance, const char *last);
 
