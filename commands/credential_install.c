@@ -11,7 +11,6 @@
 #include "commands/authority/ledger.h"
 #include "commands/credential_view.h"
 #include "selkie/file.h"
-#include "selkie/schedule.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -7,7 +7,6 @@
 #include "cli/printable.h"
 #include "cli/standard_streams.h"
 #include "commands/line_reader.h"
-#include "commands/member_list.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

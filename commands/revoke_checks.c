@@ -4,7 +4,6 @@
 #include "commands/authority/ledger.h"
 #include "commands/kv_request.h"
 #include "commands/revoke.h"
-#include "selkie/schedule.h"
 
 #include <stdlib.h>
 #include <string.h>

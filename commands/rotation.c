@@ -2,7 +2,6 @@
 
 #include "agent/instances/filter.h"
 #include "commands/member_list.h"
-#include "selkie/schedule.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* POST /v1/kv/merge. Merges run in steps, one after the other. A merge goes on if its client disconnects, since half of
  * a file is of no use. */
 #include "agent/api/requests.h"
-#include "agent/base/kv_entry.h"
 #include "agent/kv/diagnosis.h"
 #include "agent/kv/waits.h"
 #include "cli/memory.h"

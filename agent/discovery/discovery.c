@@ -3,7 +3,6 @@
 #include "agent/catalog/catalog.h"
 #include "agent/settings/options.h"
 #include "base/fnv.h"
-#include "cli/memory.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

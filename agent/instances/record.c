@@ -10,7 +10,6 @@
 #include "cli/memory.h"
 #include "selkie/bytes.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 
 #include "agent/base/text_copy.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 

@@ -4,7 +4,6 @@
 #include "agent/status/phrases.h"
 #include "cli/memory.h"
 #include "selkie/private/members.h"
-#include "selkie/services.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/members/certified_sender.h"
-#include "node/members/tags.h"
 
 /* ---- The send queue ---- */
 

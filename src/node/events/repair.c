@@ -1,7 +1,5 @@
 #include "node/events/repair.h"
 
-#include <string.h>
-
 #include "node/core/state.h"
 #include "node/members/signed_data.h"
 #include "node/transport/envelope.h"

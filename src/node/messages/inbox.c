@@ -4,7 +4,6 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
-#include "node/members/tags.h"
 #include "node/messages/delivery.h"
 #include "node/messages/intake.h"
 #include "node/transport/envelope.h"

@@ -3,7 +3,6 @@
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/messages/owners.h"
-#include "node/transport/envelope.h"
 
 enum { CAPACITY_FIRST = 1024 }; /* bytes of a message */
 

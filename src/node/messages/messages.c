@@ -10,7 +10,6 @@
 #include "node/messages/owners.h"
 #include "node/messages/peers.h"
 #include "node/messages/routes.h"
-#include "node/transport/envelope.h"
 
 #define TIMEOUT_DEFAULT SELKIE_S(60)
 

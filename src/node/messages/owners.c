@@ -7,7 +7,6 @@
 #include "base/minmax.h"
 #include "node/core/state.h"
 #include "node/members/instance_list.h"
-#include "node/members/services.h"
 #include "node/members/tags.h"
 #include "node/messages/peers.h"
 #include "node/messages/scores.h"

@@ -1,7 +1,5 @@
 #include "node/messages/routes.h"
 
-#include <string.h>
-
 #include "base/panic.h"
 #include "node/core/state.h"
 #include "node/messages/intake.h"

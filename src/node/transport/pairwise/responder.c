@@ -1,7 +1,6 @@
 #include "node/transport/pairwise/responder.h"
 
 #include <sodium.h>
-#include <string.h>
 
 #include "node/core/codec.h"
 #include "node/core/state.h"
