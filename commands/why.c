@@ -47,7 +47,11 @@ static void print_answer(const json_t *answer) {
     size_t i;
     json_array_foreach(json_object_get(answer, "members"), i, item) {
         print_member("", json_text_of(item, "name"), json_text_of(item, "address"));
-        printf(" %s since %s", json_text_of(item, "status"), member_since(item, since));
+        if (member_has_status(item, "absent")) {
+            printf(" absent: it has not returned since this agent restarted");
+        } else {
+            printf(" %s since %s", json_text_of(item, "status"), member_since(item, since));
+        }
         if (json_flag_of(item, "impaired")) {
             printf(", impaired (its own log has the reason)");
         } else if (has_left_out_instance(item)) {

@@ -61,10 +61,10 @@ class Absent(unittest.TestCase):
         self.assertRegex(first.run("members", "--status", "absent")[1], r"^NAME.*\nm2 .* absent .*role=web.*\n$")
         self.assertRegex(first.run("why", "m2")[1], "^m2 .* absent")
         self.assertEqual(first.run("force-leave", "m2")[0], 0)
-        until(lambda: self.handled(0), first)
-        self.assertEqual(self.handled(0), ["member-left m2"])
-        for agent in first, second:
-            until(lambda agent=agent: agent.members()[self.addresses[2]] == "left", agent)
+        for number, agent in enumerate((first, second)):
+            until(lambda number=number: self.handled(number), agent)
+            self.assertEqual(self.handled(number), ["member-left m2"])
+            self.assertEqual(agent.members()[self.addresses[2]], "left")
             self.assertNotIn("not returned", agent.run("status")[1])
 
 

@@ -184,9 +184,8 @@ void history_follow_revocation(selkie_node *node, const struct selkie_member *me
 
 static void follow_leave_after_failure(selkie_node *node, struct member_row *row) {
     if (has_only_failed(row)) { /* a member that is forgotten or replaced stays so */
-        const bool ends_wait = row->has_failed && row->source == SELKIE_SOURCE_AWAITED; /* gossip had it as active */
-        row_set(node, row, row->has_failed ? SELKIE_STANDING_FORCED_OUT : SELKIE_STANDING_LEFT,
-                ends_wait ? SELKIE_SOURCE_THIS_RUN : row->source);
+        const bool is_unseen = row->source == SELKIE_SOURCE_GOSSIP;
+        row_set(node, row, is_unseen ? SELKIE_STANDING_LEFT : SELKIE_STANDING_FORCED_OUT, row->source);
     }
     row->has_failed = false;
 }

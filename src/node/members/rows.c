@@ -38,7 +38,8 @@ struct member_row *rows_next(const selkie_node *node, uint32_t *index) {
 }
 
 bool row_find_record(const selkie_node *node, const struct member_row *row, struct selkie_member *member) {
-    return row->slot != SELKIE_NO_SLOT && selkie_next(node->engine, &(struct selkie_cursor){row->slot}, member);
+    return row->slot != SELKIE_NO_SLOT && selkie_next(node->engine, &(struct selkie_cursor){row->slot}, member) &&
+           member->slot == row->slot;
 }
 
 enum selkie_standing member_standing(const selkie_node *node, uint32_t slot) {

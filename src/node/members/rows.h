@@ -80,7 +80,7 @@ struct member_row *rows_next(const selkie_node *node, uint32_t *index);
     for (uint32_t row##_index = 0; row##_index != UINT32_MAX; row##_index = UINT32_MAX)                                \
         for (struct member_row * row; (row = rows_next(node, &row##_index)) != NULL;)
 
-/* Gets the engine's record of a row. Returns false if it has none. */
+/* Gets the engine's record of a row. Returns false if it has none, as while the engine removes it. */
 bool row_find_record(const selkie_node *node, const struct member_row *row, struct selkie_member *member);
 
 enum selkie_standing member_standing(const selkie_node *node, uint32_t slot);

@@ -40,7 +40,7 @@ static void start(unsigned member) {
 }
 
 static void form(uint64_t forget_after_us) {
-    network_init(&network, MEMBERS, 1);
+    network_init(&network, MEMBERS + 1, 1); /* one address is spare */
     start(OBSERVER);
     start(WITNESS);
     network.options.forget_after_us = forget_after_us;
@@ -121,9 +121,11 @@ NETWORK_TEST(an_absent_member_can_be_forced_to_leave_and_can_still_return) {
     assert_int_equal(selkie_node_force_leave(node_of(OBSERVER), gone()), 0);
     network_run(&network, SELKIE_S(1));
     expect_report(SELKIE_STANDING_ABSENT, SELKIE_STANDING_FORCED_OUT, SELKIE_SOURCE_SNAPSHOT);
-    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_LEFT], 1);
-    assert_false(selkie_node_awaits_absent(node_of(OBSERVER)));
-    assert_false(selkie_node_awaits_absent(node_of(WITNESS)));
+    for (unsigned i = OBSERVER; i <= WITNESS; i++) {
+        /* A graceful leave would be reported only after the wait, and would block key rotations for a day. */
+        assert_int_equal(selkie_node_row(node_of(i), gone()).standing, SELKIE_STANDING_FORCED_OUT);
+        assert_int_equal(network.members[i].changes[SELKIE_NODE_LEFT], 1);
+    }
 
     /* The end of the wait must not report it again, as failed. */
     network_run(&network, SELKIE_S(150));
@@ -147,7 +149,6 @@ NETWORK_TEST(the_forced_leave_of_an_absent_member_survives_a_crash) {
     start(OBSERVER);
     network_run(&network, SELKIE_S(20));
     assert_int_equal(selkie_node_force_leave(node_of(OBSERVER), gone()), 0);
-    network_run(&network, SELKIE_S(12)); /* the longest delay of a snapshot */
     network_crash(&network, OBSERVER);
     start(OBSERVER);
     assert_int_equal(latest.row.standing, SELKIE_STANDING_NONE);
@@ -201,6 +202,26 @@ NETWORK_TEST(the_former_holder_of_our_address_is_not_reported_under_our_name) {
     apply_failure(&identity);
     assert_int_equal(latest.row.standing, SELKIE_STANDING_FAILED);
     assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], failures);
+}
+
+/* Rules: P33.9 */
+NETWORK_TEST(a_member_that_returns_elsewhere_and_leaves_does_not_fail_at_its_former_address) {
+    enum { MOVED = MEMBERS };
+    struct selkie_node_member member;
+    form(0);
+    network_crash(&network, GONE);
+    network.wants_moves = true;
+    restart_both();
+    network.options.name = "m2";
+    network_date(&network, MOVED);
+    network_start(&network, MOVED, "10.0.0.1");
+    network_run(&network, SELKIE_S(3));
+    assert_int_equal(selkie_node_leave(node_of(MOVED), SELKIE_S(5)), 0);
+    network_run(&network, SELKIE_S(3));
+    assert_false(selkie_node_find_known(node_of(OBSERVER), gone(), &member));
+    network_run(&network, SELKIE_S(150));
+    assert_false(selkie_node_find_known(node_of(OBSERVER), gone(), &member));
+    assert_int_equal(network.members[OBSERVER].changes[SELKIE_NODE_FAILED], 0);
 }
 
 NETWORK_TEST(a_change_is_reported_without_any_memory) {
