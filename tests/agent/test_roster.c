@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/made_up_row.h"
 #include "common/test.h"
+#include "made_up_row.h"
 
 enum { ADDRESSES = 6, NAMES = 4, STEPS = 60, SEEDS = 3000 };
 

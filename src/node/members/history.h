@@ -10,9 +10,6 @@ const void *history_data(const selkie_node *node, const struct selkie_member *me
 const void *row_data(const selkie_node *node, const struct member_row *row, size_t *size);
 const char *history_name(const selkie_node *node, const struct selkie_member *member);
 
-/* Returns for how long the member has had its status; 0 if that is not known. `row` may be NULL. */
-uint64_t row_status_age(const selkie_node *node, const struct member_row *row);
-
 /* Returns the row of a member of the engine, and adds it if it is missing. Returns NULL if there is no memory. */
 struct member_row *history_reserve(selkie_node *node, const struct selkie_member *member);
 
@@ -26,6 +23,10 @@ void history_follow_revocation(selkie_node *node, const struct selkie_member *me
  * new state and times. The second runs after them, and retains or drops the data. */
 void history_update_status(selkie_node *node, const struct selkie_notification *notification);
 void history_update_data(selkie_node *node, const struct selkie_notification *notification);
+
+/* If there is no memory, the member is listed without its name and tags, or without its reporter. */
+void history_retain_data(selkie_node *node, struct member_row *row, const void *data, size_t size);
+void history_set_reporter(selkie_node *node, struct member_row *row, const struct certified_peer *peer);
 
 /* These free the retained data, the entry of the snapshot, and all that the row points to. */
 void history_drop_data(selkie_node *node, struct member_row *row);

@@ -47,6 +47,10 @@ enum selkie_standing member_standing(const selkie_node *node, uint32_t slot) {
     return row != nullptr ? row->standing : SELKIE_STANDING_NONE;
 }
 
+uint64_t row_status_age(const selkie_node *node, const struct member_row *row) {
+    return row != NULL && row->since_us != 0 ? node->now - (uint64_t)row->since_us : 0;
+}
+
 const struct peer_record *peer_record_of(const selkie_node *node, uint32_t slot) {
     static const struct peer_record none = {.state = PEER_NONE};
     const struct member_row *row = rows_at(node, slot);
@@ -55,21 +59,15 @@ const struct peer_record *peer_record_of(const selkie_node *node, uint32_t slot)
 
 /* ---- Changing rows ---- */
 
-bool rows_reserve(selkie_node *node, uint32_t slot) {
-    struct rows *rows = &node->rows;
-    struct member_row **items = node_grow_array(node, rows->items, &rows->capacity, sizeof(struct member_row *),
-                                                rows->remembered_count + slot, INITIAL_CAPACITY);
-    if (items != nullptr) {
-        rows->items = items;
-    }
-    return items != nullptr;
-}
-
 struct member_row *rows_add(selkie_node *node, const struct selkie_inet *identity, uint32_t slot) {
     struct rows *rows = &node->rows;
-    if (!rows_reserve(node, slot != SELKIE_NO_SLOT ? slot : 0)) {
+    const uint32_t index = rows->remembered_count + (slot != SELKIE_NO_SLOT ? slot : 0);
+    struct member_row **items =
+        node_grow_array(node, rows->items, &rows->capacity, sizeof(struct member_row *), index, INITIAL_CAPACITY);
+    if (items == nullptr) {
         return nullptr;
     }
+    rows->items = items;
     struct member_row *row = rows_find_reported(node, identity);
     if (row == nullptr) {
         row = node_allocate(node, sizeof *row);
@@ -84,7 +82,10 @@ struct member_row *rows_add(selkie_node *node, const struct selkie_inet *identit
     }
     row->identity = *identity;
     row->slot = slot;
-    row->index = slot != SELKIE_NO_SLOT ? rows->remembered_count + slot : rows->remembered_count++;
+    row->index = index;
+    if (slot == SELKIE_NO_SLOT) {
+        rows->remembered_count++;
+    }
     SELKIE_ASSERT(rows->items[row->index] == nullptr);
     rows->items[row->index] = row;
     return row;
@@ -104,6 +105,13 @@ void row_set(selkie_node *node, struct member_row *row, enum selkie_standing sta
     row->standing = standing;
     row->source = source;
     row_mark_changed(node, row);
+}
+
+void name_index_remove(selkie_node *node, struct member_row *row) {
+    if (row->name_link.hash != 0) {
+        hash_table_remove(&node->rows.by_name, &row->name_link, &node->allocator);
+        row->name_link.hash = 0;
+    }
 }
 
 void rows_remove(selkie_node *node, struct member_row *row) {

@@ -85,6 +85,9 @@ bool row_find_record(const selkie_node *node, const struct member_row *row, stru
 
 enum selkie_standing member_standing(const selkie_node *node, uint32_t slot);
 
+/* Returns for how long the member has had its status; 0 if that is not known. `row` may be NULL. */
+uint64_t row_status_age(const selkie_node *node, const struct member_row *row);
+
 /* Returns a record in the state PEER_NONE if the slot has no row. */
 const struct peer_record *peer_record_of(const selkie_node *node, uint32_t slot);
 
@@ -92,14 +95,13 @@ const struct peer_record *peer_record_of(const selkie_node *node, uint32_t slot)
  * reading the snapshot. The caller then sets the state. Returns NULL if there is no memory. */
 struct member_row *rows_add(selkie_node *node, const struct selkie_inet *identity, uint32_t slot);
 
-/* Makes sure that rows_add has a place for this slot. Returns false if there is no memory. */
-bool rows_reserve(selkie_node *node, uint32_t slot);
-
 /* Sets the state of a row, and has the row reported. */
 void row_set(selkie_node *node, struct member_row *row, enum selkie_standing standing, enum selkie_source source);
 
 /* Has a row reported after any other change that struct selkie_row_change shows. */
 void row_mark_changed(selkie_node *node, struct member_row *row);
+
+void name_index_remove(selkie_node *node, struct member_row *row);
 
 void rows_remove(selkie_node *node, struct member_row *row);
 

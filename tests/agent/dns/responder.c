@@ -1,6 +1,6 @@
 #include "responder.h"
 
-#include "common/made_up_row.h"
+#include "agent/made_up_row.h"
 
 #include "made_up.h"
 

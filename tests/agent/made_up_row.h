@@ -1,6 +1,6 @@
 /* Reports an invented member to a catalog, as the node would report an agent. */
-#ifndef TESTS_COMMON_MADE_UP_ROW_H
-#define TESTS_COMMON_MADE_UP_ROW_H
+#ifndef TESTS_AGENT_MADE_UP_ROW_H
+#define TESTS_AGENT_MADE_UP_ROW_H
 
 #include "agent/catalog/catalog.h"
 
