@@ -5,6 +5,8 @@
 
 #include "node/members/rows.h"
 
+struct certified_peer;
+
 /* Return the data and the name of a member: from the engine, or from the retained copy if the engine has no data. */
 const void *history_data(const selkie_node *node, const struct selkie_member *member, size_t *size);
 const void *row_data(const selkie_node *node, const struct member_row *row, size_t *size);
