@@ -2,6 +2,7 @@
 #include "agent/api/api.h"
 #include "agent/api/audit.h"
 #include "agent/api/requests.h"
+#include "agent/base/handle.h"
 #include "agent/http/access.h"
 #include "agent/http/slices.h"
 #include "agent/http/target.h"
@@ -90,10 +91,6 @@ static void free_backlog(struct monitor *monitor) {
     }
 }
 
-static void free_timer(uv_handle_t *timer) {
-    free(timer);
-}
-
 static void on_client_left(void *context) {
     struct monitor *monitor = context;
     struct agent *agent = monitor->agent;
@@ -101,7 +98,7 @@ static void on_client_left(void *context) {
     free_backlog(monitor);
     free(monitor);
     if (agent->heartbeat != NULL && count_monitors(agent, true) == 0) {
-        uv_close((uv_handle_t *)agent->heartbeat, free_timer);
+        uv_close((uv_handle_t *)agent->heartbeat, free_handle);
         agent->heartbeat = NULL;
     }
 }

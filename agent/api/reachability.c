@@ -3,6 +3,7 @@
 #include "agent/api/api.h"
 #include "agent/api/member_table.h"
 #include "agent/api/requests.h"
+#include "agent/base/handle.h"
 #include "agent/base/rights.h"
 #include "agent/http/pending.h"
 #include "agent/http/target.h"
@@ -39,10 +40,6 @@ struct reachability {
 
 /* ---- Finishing ---- */
 
-static void free_check(uv_handle_t *timer) {
-    free(timer->data);
-}
-
 static void describe_target(const struct member_table *targets, const struct member_row *target, json_t *object) {
     (void)targets;
     json_put(object, "status", json_string(selkie_member_status_name(target->status)));
@@ -62,7 +59,7 @@ static void finish(struct agent *agent) {
     member_table_release(check->targets);
     agent->reachability = NULL;
     check->timer.data = check;
-    uv_close((uv_handle_t *)&check->timer, free_check);
+    uv_close((uv_handle_t *)&check->timer, free_handle_data);
 }
 
 /* Answers belong to the latest pings, so the search goes backwards from there. Returns NULL for other addresses. */

@@ -1,5 +1,6 @@
 #include "agent/base/background.h"
 
+#include "agent/base/handle.h"
 #include "base/list.h"
 #include "cli/memory.h"
 
@@ -41,16 +42,12 @@ static void *run_job(void *argument) {
     return NULL;
 }
 
-static void on_closed(uv_handle_t *handle) {
-    free(handle->data);
-}
-
 static void on_finished(uv_async_t *finished) {
     struct background *background = finished->data;
     while (!atomic_load_explicit(&background->has_worked, memory_order_acquire)) {
         /* The thread has set the flag, and this processor is about to see it. */
     }
-    uv_close((uv_handle_t *)finished, on_closed);
+    uv_close((uv_handle_t *)finished, free_handle_data);
     background->job.done(background->job.context);
 }
 
@@ -75,7 +72,7 @@ int background_try(uv_loop_t *loop, struct background_job job) {
     uv_unref((uv_handle_t *)&background->finished);
     const int why = background_run_detached(run_job, background);
     if (why != 0) {
-        uv_close((uv_handle_t *)&background->finished, on_closed);
+        uv_close((uv_handle_t *)&background->finished, free_handle_data);
     }
     return uv_translate_sys_error(why);
 }

@@ -1,5 +1,6 @@
 #include "agent/base/systemd.h"
 
+#include "agent/base/handle.h"
 #include "agent/base/line_queue.h"
 #include "cli/memory.h"
 
@@ -169,12 +170,8 @@ struct watchdog *watchdog_start(uv_loop_t *loop) {
     return watchdog;
 }
 
-static void on_closed(uv_handle_t *timer) {
-    free(timer->data);
-}
-
 void watchdog_stop(struct watchdog *watchdog) {
     if (watchdog != NULL) {
-        uv_close((uv_handle_t *)&watchdog->timer, on_closed);
+        uv_close((uv_handle_t *)&watchdog->timer, free_handle_data);
     }
 }

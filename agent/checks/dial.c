@@ -1,6 +1,7 @@
 #include "agent/checks/dial.h"
 
 #include "agent/base/background.h"
+#include "agent/base/handle.h"
 #include "agent/base/local_address.h"
 #include "agent/checks/budget.h"
 #include "agent/programs/program.h"
@@ -48,12 +49,8 @@ struct dial {
 
 /* ---- Closing ---- */
 
-static void free_socket(uv_handle_t *tcp) {
-    free(tcp);
-}
-
 void dial_close_socket(uv_tcp_t *tcp) {
-    uv_close((uv_handle_t *)tcp, free_socket);
+    uv_close((uv_handle_t *)tcp, free_handle);
 }
 
 static uv_tcp_t *take_candidate(struct dial *dial, unsigned index) {

@@ -3,6 +3,7 @@
 #include "agent/base/address_text.h"
 #include "agent/base/alone.h"
 #include "agent/base/context.h"
+#include "agent/base/handle.h"
 #include "agent/base/local_address.h"
 #include "agent/dns/tcp.h"
 #include "agent/dns/udp.h"
@@ -142,14 +143,10 @@ enum { TRIES = 20 /* to find a port that is free for UDP and TCP */ };
 
 /* ---- Listeners: closing ---- */
 
-static void on_freeable(uv_handle_t *end) {
-    free(end->data);
-}
-
 /* The other handles close in the same loop iteration, before or after this one, so the next iteration frees them. */
 static void on_closed(uv_handle_t *end) {
     (void)uv_timer_init(end->loop, (uv_timer_t *)end);
-    uv_close(end, on_freeable);
+    uv_close(end, free_handle_data);
 }
 
 static void free_later(struct dns_listener *listener, uv_loop_t *loop) {

@@ -1,5 +1,6 @@
 #include "agent/jobs/quorum.h"
 
+#include "agent/base/handle.h"
 #include "agent/base/own_member.h"
 #include "agent/jobs/jobs.h"
 #include "cli/memory.h"
@@ -111,10 +112,6 @@ static void finish_check(struct job_quorum *checks, struct quorum_check *check) 
     free(check);
 }
 
-static void free_checks(uv_handle_t *timer) {
-    free(timer->data);
-}
-
 void job_quorum_stop(struct jobs *jobs) {
     struct job_quorum *checks = jobs->quorum;
     if (checks == NULL) {
@@ -125,7 +122,7 @@ void job_quorum_stop(struct jobs *jobs) {
     }
     jobs->quorum = NULL;
     checks->timer.data = checks;
-    uv_close((uv_handle_t *)&checks->timer, free_checks);
+    uv_close((uv_handle_t *)&checks->timer, free_handle_data);
 }
 
 static void on_tick(uv_timer_t *timer) {

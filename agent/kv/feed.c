@@ -1,5 +1,6 @@
 #include "agent/kv/feed.h"
 
+#include "agent/base/handle.h"
 #include "agent/instances/record.h"
 #include "agent/kv/store.h"
 #include "agent/settings/options.h"
@@ -108,15 +109,11 @@ static void free_some_changes(struct list *queue) {
     }
 }
 
-static void free_discarded(uv_handle_t *idle) {
-    free(idle->data);
-}
-
 static void on_time_to_free(uv_idle_t *idle) {
     struct discarded_changes *discarded = idle->data;
     free_some_changes(&discarded->queue);
     if (list_is_empty(&discarded->queue)) {
-        uv_close((uv_handle_t *)idle, free_discarded);
+        uv_close((uv_handle_t *)idle, free_handle_data);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "agent/registry/registry.h"
 
+#include "agent/base/handle.h"
 #include "agent/instances/own_rules.h"
 #include "agent/instances/own_states.h"
 #include "agent/services/own_checks.h"
@@ -412,14 +413,10 @@ void registry_retry_inactive(struct registry *registry, struct origins *origins)
     registry_file_follow(registry->file);
 }
 
-static void on_closed(uv_handle_t *expiry) {
-    free(expiry->data);
-}
-
 void registry_stop(struct registry *registry) {
     OWN_ROWS_EACH (each, table_of(registry)) {
         end_stream(each, NULL);
     }
     registry_file_close(registry->file);
-    uv_close((uv_handle_t *)&registry->expiry, on_closed);
+    uv_close((uv_handle_t *)&registry->expiry, free_handle_data);
 }

@@ -1,5 +1,6 @@
 #include "agent/runtime/notify.h"
 
+#include "agent/base/handle.h"
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "agent/runtime/agent_state.h"
@@ -149,10 +150,6 @@ static bool has_sender_name(const struct agent *agent, const struct selkie_node_
     return agent_event_from_custom(agent->member.node, event).member.name[0] != '\0';
 }
 
-static void free_timer(uv_handle_t *timer) {
-    free(timer);
-}
-
 static void release_events(struct agent *agent, uint64_t now_ms) {
     struct custom_events *events = &agent->custom_events;
     for (struct held_event *held; (held = LIST_FRONT(&events->held, struct held_event, link)) != NULL;) {
@@ -164,7 +161,7 @@ static void release_events(struct agent *agent, uint64_t now_ms) {
         free(held);
     }
     if (events->timer != NULL) {
-        uv_close((uv_handle_t *)events->timer, free_timer);
+        uv_close((uv_handle_t *)events->timer, free_handle);
         events->timer = NULL;
     }
 }

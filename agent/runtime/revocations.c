@@ -1,5 +1,6 @@
 #include "agent/runtime/revocations.h"
 
+#include "agent/base/handle.h"
 #include "agent/base/path.h"
 #include "agent/base/rights.h"
 #include "agent/runtime/agent_state.h"
@@ -70,13 +71,9 @@ bool revocations_are_stored(const struct agent *agent) {
     return selkie_uv_revocations_poll(&agent->member) == 0;
 }
 
-static void free_wait(uv_handle_t *timer) {
-    free(timer->data);
-}
-
 static void finish_wait(struct revocation_wait *wait, int uv_error) {
     list_remove(&wait->agent->revocations.waits, &wait->link);
-    uv_close((uv_handle_t *)&wait->timer, free_wait);
+    uv_close((uv_handle_t *)&wait->timer, free_handle_data);
     struct error problem;
     if (uv_error != 0) {
         error_set(&problem, "cannot write %s: %s", wait->agent->revocations.path, uv_strerror(uv_error));
