@@ -10,6 +10,7 @@
 #include "cli/text_file.h"
 #include "commands/authority/ledger.h"
 #include "commands/credential_view.h"
+#include "commands/member_list.h"
 #include "selkie/file.h"
 
 #include <dirent.h>
@@ -140,7 +141,7 @@ static bool check_new_name(const struct installation *install, const struct selk
     size_t i;
     const json_t *member;
     json_array_foreach(json_object_get(view, "members"), i, member) {
-        const bool is_other = view_member_is_live(member) && !json_flag_of(member, "self");
+        const bool is_other = member_is_live(member) && !json_flag_of(member, "self");
         is_taken |= is_other && strcmp(json_text_of(member, "name"), name) == 0;
     }
     json_decref(view);

@@ -24,10 +24,8 @@ bool credential_view_trusts(const json_t *view, const char *fingerprint);
 const json_t *credential_view_self(const json_t *view);
 const json_t *credential_view_own(const json_t *view);
 
-/* These take a member of a view. The title is its name, or else its address. */
-bool view_member_is_live(const json_t *member);
+/* Takes a member of a view. */
 bool view_member_is_revoked(const json_t *member);
-const char *view_member_title(const json_t *member);
 
 /* Returns what follows `start` in the first line of an answer to CREDENTIAL_QUERY that begins with it, or NULL. */
 const char *credential_answer_find(const char *answer, const char *start);

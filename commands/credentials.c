@@ -39,7 +39,7 @@ static void add_member(struct table *table, const json_t *member) {
     enum { CERTIFICATE_COLUMNS = 5 };
     const json_t *certificate = json_object_get(member, "certificate");
     char issued[SERIAL_TEXT_SIZE];
-    table_add(table, view_member_title(member));
+    table_add(table, member_title(member));
     table_add(table, json_flag_of(certificate, "revoked") ? "revoked" : json_text_of(member, "status"));
     if (!json_is_object(certificate)) {
         for (unsigned i = 0; i < CERTIFICATE_COLUMNS; i++) {

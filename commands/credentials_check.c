@@ -37,7 +37,7 @@ struct migration {
 
 static void add_line(json_t *lines, const json_t *member, const char *text) {
     struct error line;
-    error_set(&line, "%s %s", view_member_title(member), text);
+    error_set(&line, "%s %s", member_title(member), text);
     json_append(lines, json_text(line.text));
 }
 
@@ -190,14 +190,14 @@ static bool has_new_certificate(const struct migration *migration, const json_t 
 static void check_member(struct migration *migration, const json_t *member) {
     const bool is_refused = json_object_del(migration->refused, json_text_of(member, "address")) == 0;
     const bool is_migrated = has_new_certificate(migration, member);
-    const bool has_failed = strcmp(json_text_of(member, "status"), "failed") == 0;
+    const bool has_failed = member_has_status(member, "failed");
     if (view_member_is_revoked(member)) {
         if (is_refused) {
             json_put(migration->refused, json_text_of(member, "address"), json_false());
         }
         return;
     }
-    if (view_member_is_live(member)) {
+    if (member_is_live(member)) {
         check_live_member(migration, member);
     } else if (is_refused && migration->pass == 3) {
         add_line(migration->blockers, member, SHUT_OUT_TEXT);
@@ -235,9 +235,9 @@ static void check_without_store(struct migration *migration, const json_t *view)
     const json_t *member;
     struct error line;
     json_array_foreach(json_object_get(view, "members"), i, member) {
-        if (view_member_is_live(member) && !view_member_is_revoked(member) && !json_flag_of(member, "self") &&
+        if (member_is_live(member) && !view_member_is_revoked(member) && !json_flag_of(member, "self") &&
             may_read_store(member)) {
-            error_set(&line, NO_STORE_TEXT ", such as %s", view_member_title(member));
+            error_set(&line, NO_STORE_TEXT ", such as %s", member_title(member));
             json_append(blocks ? migration->blockers : migration->notes, json_text(line.text));
             return;
         }
@@ -290,8 +290,8 @@ static void note_absent_machines(struct migration *migration, const json_t *view
     const json_t *item;
     struct error line;
     json_array_foreach(json_object_get(view, "members"), i, item) {
-        if (strcmp(json_text_of(item, "status"), "left") == 0 && !has_new_certificate(migration, item) &&
-            !view_member_is_revoked(item) && count++ < ABSENT_NOTES_MAX) {
+        if (member_has_status(item, "left") && !has_new_certificate(migration, item) && !view_member_is_revoked(item) &&
+            count++ < ABSENT_NOTES_MAX) {
             add_line(migration->notes, item, "has left, and needs all three passes if it returns");
         }
     }

@@ -100,8 +100,7 @@ static bool has_nameless_member(const json_t *members) {
     const json_t *member;
     size_t i;
     json_array_foreach(members, i, member) {
-        const bool is_live = member_has_status(member, "alive") || member_has_status(member, "suspect");
-        if (is_live && !member_has_name(member)) {
+        if (member_is_live(member) && !member_has_name(member)) {
             return true;
         }
     }

@@ -8,11 +8,6 @@
 
 #define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes the query and its answer */
 
-const char *key_member_name(const json_t *member) {
-    const char *name = json_text_of(member, "name");
-    return *name != '\0' ? name : json_text_of(member, "address");
-}
-
 int key_member_index(const json_t *member, const char *fingerprint) {
     size_t i;
     const json_t *key;

@@ -5,9 +5,6 @@
 
 #include "commands/client.h"
 
-/* Returns the name of a member, or its address if it has none. */
-const char *key_member_name(const json_t *member);
-
 /* Returns the index of a key at a member: 0 if the member encrypts with it, -1 if the member does not have it. */
 int key_member_index(const json_t *member, const char *fingerprint);
 

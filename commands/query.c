@@ -4,6 +4,7 @@
 #include "cli/standard_streams.h"
 #include "commands/client.h"
 #include "commands/commands.h"
+#include "commands/member_list.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +64,7 @@ static void print_answer(const char *name, const char *answer) {
 
 static bool on_reply(void *context, const json_t *line) {
     struct output *output = context;
-    const char *reply = json_text_of(line, "reply"), *name = json_text_of(line, "name");
+    const char *reply = json_text_of(line, "reply");
     bool is_answer = strcmp(reply, "answer") == 0;
     bool is_cut = json_flag_of(line, "cut");
     output->answers += is_answer;
@@ -74,7 +75,7 @@ static bool on_reply(void *context, const json_t *line) {
     if (output->json) {
         client_print_line(line);
     } else if (is_answer) {
-        char *shown = printable_copy(*name != '\0' ? name : json_text_of(line, "address"));
+        char *shown = printable_copy(member_title(line));
         print_answer(shown, json_text_of(line, "answer"));
         if (is_cut) {
             printf("  (truncated: the answer is too long)\n");

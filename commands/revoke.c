@@ -7,6 +7,7 @@
 #include "cli/printable.h"
 #include "commands/authority/ledger.h"
 #include "commands/commands.h"
+#include "commands/member_list.h"
 #include "selkie/basics.h"
 #include "selkie/schedule.h"
 
@@ -59,8 +60,8 @@ static void print_unconfirmed(const json_t *members) {
     size_t i, away = 0;
     const json_t *member;
     json_array_foreach(members, i, member) {
-        if (view_member_is_live(member) || ++away <= AWAY_SHOWN) {
-            printable_print("not confirmed by ", view_member_title(member));
+        if (member_is_live(member) || ++away <= AWAY_SHOWN) {
+            printable_print("not confirmed by ", member_title(member));
             printf(" (%s): %s\n", json_text_of(member, "status"), json_text_of(member, "reason"));
         }
     }
@@ -100,7 +101,7 @@ static size_t warn_of_shut_out_members(const struct revoking *revoking) {
             has_keep) {
             fprintf(stderr,
                     "selkie revoke: warning: %s (%s) has an older credential, and needs the new one to rejoin\n",
-                    view_member_title(member), json_text_of(member, "status"));
+                    member_title(member), json_text_of(member, "status"));
         }
     }
     return count;
@@ -126,7 +127,7 @@ static void print_misses(const struct revoking *revoking) {
         const json_t *member = json_array_get(misses, i), *certificate = json_object_get(member, "certificate");
         char issued[SERIAL_TEXT_SIZE];
         fprintf(stderr, "selkie revoke: %s%s (%s) stays a member, with a credential of %s from the authority %s\n",
-                revoking->is_ledger ? "warning: " : "", view_member_title(member), json_text_of(member, "status"),
+                revoking->is_ledger ? "warning: " : "", member_title(member), json_text_of(member, "status"),
                 serial_format(issued, json_count_of(certificate, "serial")), json_text_of(certificate, "authority"));
     }
 }
@@ -144,7 +145,7 @@ static bool is_key_trusted(const json_t *view) {
     const json_t *member;
     json_array_foreach(json_object_get(view, "members"), i, member) {
         const json_t *certificate = json_object_get(member, "certificate");
-        if (view_member_is_live(member) && (json_is_null(certificate) || json_flag_of(certificate, "trusts_key"))) {
+        if (member_is_live(member) && (json_is_null(certificate) || json_flag_of(certificate, "trusts_key"))) {
             return true;
         }
     }
@@ -171,7 +172,7 @@ static bool is_confirmed(const struct revoking *revoking, struct error *error) {
         return false;
     }
     json_array_foreach(json_object_get(revoking->report, "unconfirmed"), i, member) {
-        if (view_member_is_live(member)) {
+        if (member_is_live(member)) {
             return error_set(error, "some live members have not confirmed the revocation");
         }
     }

@@ -3,6 +3,7 @@
 #include "cli/memory.h"
 #include "commands/authority/ledger.h"
 #include "commands/kv_request.h"
+#include "commands/member_list.h"
 #include "commands/revoke.h"
 
 #include <stdlib.h>
@@ -45,7 +46,7 @@ size_t revocations_count_live(const json_t *plan, const json_t *view) {
     size_t i, count = 0;
     const json_t *member;
     json_array_foreach(json_object_get(view, "members"), i, member) {
-        count += view_member_is_live(member) && revocations_cover(plan, member);
+        count += member_is_live(member) && revocations_cover(plan, member);
     }
     return count;
 }
@@ -96,11 +97,11 @@ bool revoke_check_keep(const struct revoking *revoking, json_t *plan, struct err
         return false;
     }
     json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
-        if (view_member_is_live(member) && revocations_cover(plan, member)) {
+        if (member_is_live(member) && revocations_cover(plan, member)) {
             return error_set(error,
                              "older credentials are still in use on %zu of the live members, such as %s at %s: "
                              "install the new one there, or add --force if they are to be locked out",
-                             revocations_count_live(plan, revoking->view), view_member_title(member),
+                             revocations_count_live(plan, revoking->view), member_title(member),
                              json_text_of(member, "address"));
         }
         away = revocations_cover(plan, member) && !view_member_is_revoked(member) ? member : away;
@@ -120,7 +121,7 @@ bool revoke_check_keep(const struct revoking *revoking, json_t *plan, struct err
     return error_set(error,
                      "%s has %s with an older credential, and could not rejoin: wait until it runs with the new one, "
                      "or add --force",
-                     view_member_title(away), json_text_of(away, "status"));
+                     member_title(away), json_text_of(away, "status"));
 }
 
 /* An older ledger, a fast clock or another authority has issued such a certificate. */
@@ -340,7 +341,7 @@ static bool check_members(const struct revoking *revoking, const json_t *plan, s
     json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
         if (json_flag_of(member, "self") && revocations_cover(plan, member)) {
             return error_set(error, "this revokes the local agent, %s: run it on another member, or add --force",
-                             view_member_title(member));
+                             member_title(member));
         }
     }
     const size_t live = revocations_count_live(plan, revoking->view);

@@ -127,8 +127,7 @@ static bool is_pending(const struct confirmations *all) {
     const json_t *member;
     json_array_foreach(json_object_get(all->view, "members"), i, member) {
         const char *state = state_of(all, member);
-        if (view_member_is_live(member) && state != NULL && strcmp(state, CONFIRMED) != 0 &&
-            strcmp(state, UNTRUSTED) != 0) {
+        if (member_is_live(member) && state != NULL && strcmp(state, CONFIRMED) != 0 && strcmp(state, UNTRUSTED) != 0) {
             return true;
         }
     }
@@ -163,7 +162,7 @@ static void add_to_report(const struct confirmations *all) {
             json_put(item, "address", json_text(json_text_of(member, "address")));
             json_put(item, "status", json_text(json_text_of(member, "status")));
             json_put(item, "reason",
-                     json_string(view_member_is_live(member) ? state : "it gets the revocation when it returns"));
+                     json_string(member_is_live(member) ? state : "it gets the revocation when it returns"));
             json_append(unconfirmed, item);
         }
     }

@@ -85,7 +85,7 @@ json_t *rotation_local_members(const struct client_options *options) {
     json_array_foreach(members, i, member) {
         const bool is_local = has_self && selkie_inet_parse(&address, json_text_of(member, "address")) &&
                               memcmp(address.ip, self.ip, sizeof self.ip) == 0;
-        if (is_local && (member_has_status(member, "alive") || member_has_status(member, "suspect"))) {
+        if (is_local && member_is_live(member)) {
             json_append(local, json_incref(member));
         }
     }

@@ -91,8 +91,7 @@ static bool query_batch(const struct client_options *options, const json_t *orig
     if (!has_ended && answer.line == NULL) {
         return false;
     }
-    const char *name = json_text_of(origin, "name"), *reply = json_text_of(answer.line, "reply");
-    name = *name != '\0' ? name : json_text_of(origin, "address");
+    const char *name = member_title(origin), *reply = json_text_of(answer.line, "reply");
     bool is_silent = answer.line == NULL || strcmp(reply, "silent") == 0;
     bool good = !is_silent && parse_times(json_text_of(answer.line, "answer"), members, count);
     if (!good) {
@@ -149,9 +148,7 @@ static bool is_wanted(const json_t *member, const struct arguments *arguments) {
             return true;
         }
     }
-    const char *status = json_text_of(member, "status");
-    bool is_there = strcmp(status, "alive") == 0 || strcmp(status, "suspect") == 0;
-    return arguments->word_count == 0 && is_there;
+    return arguments->word_count == 0 && member_is_live(member);
 }
 
 /* The member that measures; NULL: there is none with this name or address. */
@@ -163,7 +160,7 @@ static json_t *find_origin(const json_t *members, const char *from) {
     }
     json_array_foreach(members, i, member) {
         bool is_it = *from != '\0' ? member_is(member, from) : json_flag_of(member, "self");
-        bool is_better = found == NULL || strcmp(json_text_of(member, "status"), "alive") == 0;
+        bool is_better = found == NULL || member_has_status(member, "alive");
         found = is_it && is_better ? member : found;
     }
     return found;
