@@ -22,10 +22,8 @@ static void add_to_sample(struct sample *sample, const json_t *member) {
     if (*name == '\0' || count == sample->max || size_bytes > QUERY_NAMES_MAX) {
         return;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(json_string_value(json_array_get(sample->names, i)), name) == 0) {
-            return;
-        }
+    if (json_find_text(sample->names, name) >= 0) {
+        return;
     }
     json_append(sample->names, json_text(name));
     sample->size_bytes = size_bytes;

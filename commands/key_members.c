@@ -9,14 +9,7 @@
 #define KEY_QUERY "selkie:keys" /* src/node/queries/builtin/key_query.h describes the query and its answer */
 
 int key_member_index(const json_t *member, const char *fingerprint) {
-    size_t i;
-    const json_t *key;
-    json_array_foreach(json_object_get(member, "keys"), i, key) {
-        if (strcmp(json_string_value(key) != NULL ? json_string_value(key) : "", fingerprint) == 0) {
-            return (int)i;
-        }
-    }
-    return -1;
+    return json_find_text(json_object_get(member, "keys"), fingerprint);
 }
 
 bool key_member_is_away(const json_t *member) {
@@ -81,12 +74,7 @@ static json_t *keys_of(const json_t *away, const json_t *witness) {
 static void keep_common(json_t *known, json_t *keys) {
     json_t *all = json_object_get(known, "keys");
     for (size_t i = json_array_size(all); i-- > 0;) {
-        const json_t *key = json_array_get(all, i);
-        size_t j = 0;
-        while (j < json_array_size(keys) && !json_equal(key, json_array_get(keys, j))) {
-            j++;
-        }
-        if (j == json_array_size(keys)) {
+        if (json_find_text(keys, json_string_value(json_array_get(all, i))) < 0) {
             (void)json_array_remove(all, i);
         }
     }

@@ -22,9 +22,7 @@ static void set_syntax_error(const char *text, const char *start, const json_err
 static bool collect_entries(json_t *entries, json_t *value, struct error *error) {
     json_t *list = json_object_size(value) == 1 ? json_object_get(value, "entries") : value;
     if (json_is_array(list)) {
-        for (size_t i = 0; i < json_array_size(list); i++) {
-            json_append(entries, json_incref(json_array_get(list, i)));
-        }
+        (void)json_array_extend(entries, list);
     } else if (json_object_get(value, "key") != NULL) {
         json_append(entries, json_incref(value));
     } else {

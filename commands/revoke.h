@@ -27,6 +27,8 @@ bool revocations_cover(const json_t *plan, const json_t *member);
 /* Returns how many live members the plan covers. */
 size_t revocations_count_live(const json_t *plan, const json_t *view);
 
+size_t revocations_count_of(json_t *plan, const char *authority);
+
 /* Returns the plan's only revocation, or NULL if it has several. */
 json_t *revocations_single(json_t *plan);
 

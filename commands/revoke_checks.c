@@ -51,6 +51,16 @@ size_t revocations_count_live(const json_t *plan, const json_t *view) {
     return count;
 }
 
+size_t revocations_count_of(json_t *plan, const char *authority) {
+    const char *key;
+    const json_t *revocation;
+    size_t count = 0;
+    json_object_foreach(plan, key, revocation) {
+        count += strcmp(json_text_of(revocation, "authority"), authority) == 0;
+    }
+    return count;
+}
+
 json_t *revocations_single(json_t *plan) {
     return json_object_size(plan) == 1 ? json_object_iter_value(json_object_iter(plan)) : NULL;
 }
@@ -336,13 +346,10 @@ bool revoke_endorse(struct revoking *revoking, struct error *error) {
 /* ---- Other checks ---- */
 
 static bool check_members(const struct revoking *revoking, const json_t *plan, struct error *error) {
-    size_t i;
-    const json_t *member;
-    json_array_foreach(json_object_get(revoking->view, "members"), i, member) {
-        if (json_flag_of(member, "self") && revocations_cover(plan, member)) {
-            return error_set(error, "this revokes the local agent, %s: run it on another member, or add --force",
-                             member_title(member));
-        }
+    const json_t *self = credential_view_self(revoking->view);
+    if (revocations_cover(plan, self)) {
+        return error_set(error, "this revokes the local agent, %s: run it on another member, or add --force",
+                         member_title(self));
     }
     const size_t live = revocations_count_live(plan, revoking->view);
     return live <= 1 || error_set(error, "this revokes %zu live members: add --force if that is intended", live);
@@ -370,16 +377,6 @@ static bool check_clock(const struct revoking *revoking, json_t *plan, bool has_
     return true;
 }
 
-static size_t count_of_authority(json_t *plan, const char *authority) {
-    const char *key;
-    const json_t *revocation;
-    size_t count = 0;
-    json_object_foreach(plan, key, revocation) {
-        count += strcmp(json_text_of(revocation, "authority"), authority) == 0;
-    }
-    return count;
-}
-
 static bool check_count(const struct revoking *revoking, json_t *plan, struct error *error) {
     json_t *all = json_copy(plan);
     size_t i;
@@ -390,7 +387,8 @@ static bool check_count(const struct revoking *revoking, json_t *plan, struct er
     }
     json_array_foreach(json_object_get(revoking->view, "trusted"), i, item) {
         const char *authority = json_string_value(item);
-        if (count_of_authority(plan, authority) > 0 && count_of_authority(all, authority) > REVOCATIONS_ADVISED_MAX) {
+        if (revocations_count_of(plan, authority) > 0 &&
+            revocations_count_of(all, authority) > REVOCATIONS_ADVISED_MAX) {
             good = error_set(error, "the authority would have more than 16,384 revoked names, and members hold at most "
                                     "32,768: move the cluster to a new authority soon, and add --force for now");
         }

@@ -59,23 +59,12 @@ static const char *judge_set(const char *answer, const char *own_answer, const c
     return begins_with(theirs + (state - ours), " stored") ? CONFIRMED : NOT_STORED;
 }
 
-static bool has_authority(json_t *plan, const char *authority) {
-    const char *key;
-    const json_t *revocation;
-    json_object_foreach(plan, key, revocation) {
-        if (strcmp(json_text_of(revocation, "authority"), authority) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static const char *judge_sets(const struct revoking *revoking, const char *answer, const char *own_answer) {
     size_t i;
     const json_t *trusted;
     json_array_foreach(json_object_get(revoking->view, "trusted"), i, trusted) {
         const char *state = judge_set(answer, own_answer, json_string_value(trusted));
-        if (strcmp(state, CONFIRMED) != 0 && has_authority(revoking->plan, json_string_value(trusted))) {
+        if (strcmp(state, CONFIRMED) != 0 && revocations_count_of(revoking->plan, json_string_value(trusted)) > 0) {
             return state;
         }
     }

@@ -101,6 +101,16 @@ bool json_flag_of(const json_t *object, const char *field) {
     return json_is_true(json_object_get(object, field));
 }
 
+int json_find_text(const json_t *list, const char *text) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *item = json_string_value(json_array_get(list, i));
+        if (item != NULL && strcmp(item, text) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
 /* DEL is the only control character that jansson does not escape. It can occur only within strings. Frees `text`. */
 static char *escape_del(char *text) {
     static const char escape[] = "\\u007f";

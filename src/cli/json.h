@@ -32,6 +32,9 @@ const char *json_text_of(const json_t *object, const char *field);
 uint64_t json_count_of(const json_t *object, const char *field);
 bool json_flag_of(const json_t *object, const char *field);
 
+/* Returns the index of the first string in the list that equals the text, or -1. */
+int json_find_text(const json_t *list, const char *text);
+
 /* Returns false, and suggests a name, if the object has a field that is not in the list, which ends with NULL. */
 bool json_check_fields(json_t *object, const char *const *fields, struct error *error);
 
