@@ -29,20 +29,9 @@ static void print_result(const json_t *result) {
 static int reload(void *values, const struct arguments *arguments, struct error *error) {
     const struct reload_options *options = values;
     json_t *body = json_object();
-    int code;
     (void)arguments;
     json_put(body, "force", json_boolean(options->force));
-    json_t *result = client_request(&options->common, "POST", "/v1/reload", body, &code, error);
-    if (result == NULL) {
-        return code;
-    }
-    if (options->common.json) {
-        json_print(stdout, json_incref(result));
-    } else {
-        print_result(result);
-    }
-    json_decref(result);
-    return EXIT_SUCCESS;
+    return client_show(&options->common, "POST", "/v1/reload", body, print_result, error);
 }
 
 const struct command reload_command = {

@@ -462,13 +462,6 @@ static bool post_batch(struct revoking *revoking, const struct numbered_line *li
     return good;
 }
 
-static bool is_responsive(const struct revoking *revoking) {
-    json_t *agent = client_try_agent_info(revoking->options);
-    const bool has_responded = agent != NULL;
-    json_decref(agent);
-    return has_responded;
-}
-
 /* The agent refuses a batch as a whole. Its lines are then sent one by one, so that one bad line stops no other. */
 static bool post_all(struct importing *importing, struct revoking *revoking, struct error *error) {
     (void)json_object_clear(revoking->plan); /* from now on it has only what the agent has accepted */
@@ -477,7 +470,7 @@ static bool post_all(struct importing *importing, struct revoking *revoking, str
         const size_t count = singles > 0 ? 1 : min_size(importing->count - at, BATCH_LINES);
         struct error refusal;
         const bool is_accepted = post_batch(revoking, first, count, &refusal);
-        if (!is_accepted && !is_responsive(revoking)) {
+        if (!is_accepted && !client_agent_responds(revoking->options)) {
             return error_set(error, "%s", refusal.text);
         }
         if (!is_accepted && count > 1) {

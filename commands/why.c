@@ -73,7 +73,7 @@ static void print_answer(const json_t *answer) {
 
 static int why(void *values, const struct arguments *arguments, struct error *error) {
     char *target = http_target_add(memory_copy("/v1/why"), "member", arguments->words[0].text);
-    int code = client_show(values, "GET", target, print_answer, error);
+    int code = client_show(values, "GET", target, NULL, print_answer, error);
     free(target);
     return code;
 }
