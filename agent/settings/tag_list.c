@@ -1,5 +1,6 @@
 #include "agent/settings/tag_list.h"
 
+#include "agent/base/text_list.h"
 #include "cli/utf8.h"
 #include "selkie/selkie.h"
 
@@ -22,17 +23,13 @@ const char *tag_list_find(const struct tag_list *list, const char *key) {
 }
 
 size_t tag_list_size(const struct tag_list *list) {
-    size_t size = 0;
-    for (const char *tag = NULL; (tag = tag_list_next(list, tag)) != NULL;) {
-        size += strlen(tag) + 1;
-    }
-    return size;
+    return tag_text_size(list->text) - 1;
 }
 
-static void drop(struct tag_list *list, const char *key, size_t key_length) {
+void tag_list_remove(struct tag_list *list, const char *key) {
     const char *value = tag_list_find(list, key);
     if (value != NULL) {
-        char *tag = list->text + (value - list->text) - key_length - 1, *next = tag + strlen(tag) + 1;
+        char *tag = list->text + (value - list->text) - strcspn(key, "=") - 1, *next = tag + strlen(tag) + 1;
         memmove(tag, next, sizeof list->text - (size_t)(next - list->text));
     }
 }
@@ -67,7 +64,7 @@ bool tag_list_set(struct tag_list *list, const char *tag, struct error *error) {
     if (!check(tag, error)) {
         return false;
     }
-    drop(list, tag, strcspn(tag, "="));
+    tag_list_remove(list, tag);
     size_t size = tag_list_size(list), more = strlen(tag) + 1;
     if (size + more + 1 > sizeof list->text) {
         return error_set(error, "these tags have %zu bytes: " TAG_LIST_LIMIT, size + more);
@@ -75,10 +72,6 @@ bool tag_list_set(struct tag_list *list, const char *tag, struct error *error) {
     memcpy(list->text + size, tag, more);
     list->text[size + more] = '\0';
     return true;
-}
-
-void tag_list_remove(struct tag_list *list, const char *key) {
-    drop(list, key, strcspn(key, "="));
 }
 
 /* The rule is P35.3 of docs/protocol/messages.md. */
