@@ -19,7 +19,8 @@ struct member_row {
 struct member_table {
     struct member_row *rows;
     size_t count, capacity;
-    json_t *index; /* an object for the table's user, empty at first */
+    json_t *index;            /* an object for the table's user, empty at first */
+    const char *result_field; /* for a describer that serves several routes */
     unsigned references;
 };
 

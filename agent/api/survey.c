@@ -23,7 +23,7 @@ enum {
 struct survey_kind {
     const char *query;
     json_t *(*read)(const struct selkie_node_reply *reply);
-    member_row_describer *describe;
+    const char *field; /* for the result in each row of the response */
 };
 
 struct survey {
@@ -51,11 +51,16 @@ static void end_survey(struct survey *survey) {
     uv_close((uv_handle_t *)&survey->timer, free_survey);
 }
 
+static void describe_row(const struct member_table *table, const struct member_row *row, json_t *object) {
+    json_put(object, table->result_field, json_incref(row->result));
+    json_put(object, "answered", json_boolean(row->answered));
+}
+
 static void complete_survey(struct survey *survey) {
     survey->is_complete = true;
     survey->ticks = 0;
     while (!list_is_empty(&survey->requests)) {
-        member_table_respond(survey->members, pending_pop(&survey->requests), survey->kind->describe);
+        member_table_respond(survey->members, pending_pop(&survey->requests), describe_row);
     }
 }
 
@@ -77,6 +82,7 @@ static int start_survey(struct agent *agent, const struct survey_kind *kind, str
         .struct_size = sizeof query, .name = kind->query, .timeout_us = SELKIE_MS(ANSWER_MS)};
     struct survey *survey = memory_zeroed(1, sizeof *survey);
     *survey = (struct survey){.agent = agent, .kind = kind, .members = member_table_new()};
+    survey->members->result_field = kind->field;
     list_prepend(&agent->surveys, &survey->link);
     *started = survey;
     (void)uv_timer_init(&agent->loop, &survey->timer);
@@ -117,7 +123,7 @@ static void serve_survey(struct agent *agent, const struct survey_kind *kind, st
     if (failed != 0) {
         respond_error(request, status_of(failed), own_strerror(agent->member.node, failed));
     } else if (survey->is_complete) {
-        member_table_respond(survey->members, request, kind->describe);
+        member_table_respond(survey->members, request, describe_row);
     } else if (pending_require_slot(&survey->requests, REQUESTS_MAX, request,
                                     "too many requests of this kind are pending")) {
         pending_add(&survey->requests, request);
@@ -133,14 +139,8 @@ static json_t *read_view(const struct selkie_node_reply *reply) {
     return is_view ? json_bytes(reply->answer, reply->answer_size) : json_null();
 }
 
-static void describe_view(const struct member_table *table, const struct member_row *row, json_t *object) {
-    (void)table;
-    json_put(object, "view", json_incref(row->result));
-    json_put(object, "answered", json_boolean(row->answered));
-}
-
 void get_views(struct agent *agent, struct http_request *request) {
-    static const struct survey_kind views = {"selkie:view", read_view, describe_view};
+    static const struct survey_kind views = {"selkie:view", read_view, "view"};
     serve_survey(agent, &views, request);
 }
 
@@ -151,14 +151,8 @@ static json_t *read_version(const struct selkie_node_reply *reply) {
     return is_version ? json_bytes(reply->answer, size) : json_null();
 }
 
-static void describe_version(const struct member_table *table, const struct member_row *row, json_t *object) {
-    (void)table;
-    json_put(object, "version", json_incref(row->result));
-    json_put(object, "answered", json_boolean(row->answered));
-}
-
 void get_versions(struct agent *agent, struct http_request *request) {
-    static const struct survey_kind versions = {"selkie:version", read_version, describe_version};
+    static const struct survey_kind versions = {"selkie:version", read_version, "version"};
     serve_survey(agent, &versions, request);
 }
 
@@ -177,13 +171,7 @@ static json_t *read_reasons(const struct selkie_node_reply *reply) {
     return reasons;
 }
 
-static void describe_reasons(const struct member_table *table, const struct member_row *row, json_t *object) {
-    (void)table;
-    json_put(object, "reasons", json_incref(row->result));
-    json_put(object, "answered", json_boolean(row->answered));
-}
-
 void get_reasons(struct agent *agent, struct http_request *request) {
-    static const struct survey_kind reasons = {"selkie:services", read_reasons, describe_reasons};
+    static const struct survey_kind reasons = {"selkie:services", read_reasons, "reasons"};
     serve_survey(agent, &reasons, request);
 }
