@@ -88,8 +88,7 @@ static json_t *list_trusted(const selkie_node *node) {
 }
 
 void get_credentials(struct agent *agent, struct http_request *request) {
-    struct selkie_kv_status store;
-    selkie_node_kv_get_status(agent->member.node, &store);
+    const struct selkie_kv_status store = kv_status_of(&agent->kv);
     json_t *object = json_object();
     json_put(object, "unendorsed_records", kv_is_on(&agent->kv) ? json_count(store.unendorsed_records) : json_null());
     json_put(object, "clock", json_count(credential_clock_us()));

@@ -7,6 +7,7 @@
 #include "agent/http/slices.h"
 #include "agent/http/target.h"
 #include "cli/memory.h"
+#include "cli/plain_text.h"
 #include "cli/suggestion.h"
 
 #include <inttypes.h>
@@ -402,9 +403,7 @@ static bool add_filter(struct monitor *monitor, const char *text, struct error *
     if (handler_kv_prefix(text, prefix)) { /* the history must never hold values */
         return error_set(error, "changes of the store are not events: use `selkie kv watch` or /v1/kv/watch");
     }
-    size_t size = strlen(text) + 3;
-    char *handler = memory_resize(NULL, size, 1);
-    snprintf(handler, size, "%s=-", text); /* as --on would have it */
+    char *handler = plain_join_pair(text, "-"); /* as --on would have it */
     bool good = add_handler(monitor, handler, error);
     free(handler);
     return good;
