@@ -272,17 +272,20 @@ bool kv_prefix_check_rights(const struct kv_options *options, json_t *sizes, int
     return true;
 }
 
+bool kv_delete_keys(const struct kv_options *options, json_t *keys, int *code, struct error *error) {
+    json_t *body = json_object();
+    json_put(body, "keys", keys);
+    json_put(body, "stale", json_boolean(options->stale));
+    json_auto_t *answer = kv_post(options, "/v1/kv/delete", body, code, error);
+    return answer != NULL;
+}
+
 bool kv_prefix_delete(const struct kv_options *options, json_t *sizes, int *code, struct error *error) {
     void *iterator = options->dry_run ? NULL : json_object_iter(sizes);
     while (iterator != NULL) {
-        json_t *body = json_object();
-        json_put(body, "keys", take_keys(sizes, &iterator));
-        json_put(body, "stale", json_boolean(options->stale));
-        json_t *answer = kv_post(options, "/v1/kv/delete", body, code, error);
-        if (answer == NULL) {
+        if (!kv_delete_keys(options, take_keys(sizes, &iterator), code, error)) {
             return false;
         }
-        json_decref(answer);
     }
     return true;
 }

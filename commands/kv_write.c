@@ -64,22 +64,12 @@ int kv_action_delete(const struct kv_options *options, const char *const *words,
     return send_write(options, "/v1/kv/delete", body, error);
 }
 
-/* An earlier attempt may have deleted the entries only in the agent's memory. Then even an empty delete fails. */
-static bool check_earlier_deletes(const struct kv_options *options, int *code, struct error *error) {
-    json_t *body = json_object();
-    json_put(body, "keys", json_array());
-    json_put(body, "stale", json_boolean(options->stale));
-    json_t *answer = kv_post(options, "/v1/kv/delete", body, code, error);
-    const bool are_stored = answer != NULL;
-    json_decref(answer);
-    return are_stored;
-}
-
 static bool delete_listed(const struct kv_options *options, json_t *sizes, int *code, struct error *error) {
     if (!kv_prefix_check_rights(options, sizes, code, error)) {
         return false;
     }
-    if (json_object_size(sizes) == 0 && !options->dry_run && !check_earlier_deletes(options, code, error)) {
+    /* An earlier attempt may have deleted the entries only in the agent's memory. Then even an empty delete fails. */
+    if (json_object_size(sizes) == 0 && !options->dry_run && !kv_delete_keys(options, json_array(), code, error)) {
         return false;
     }
     if (!kv_prefix_delete(options, sizes, code, error)) {
