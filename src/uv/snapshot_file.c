@@ -51,10 +51,8 @@ static void write_snapshot(struct selkie_uv_inner *inner) {
 
 /* ---- On the loop thread ---- */
 
-static void start_next_write(struct selkie_uv_inner *inner);
-
 static void on_retry(uv_timer_t *timer) {
-    start_next_write(timer->data);
+    snapshot_file_write_next(timer->data);
 }
 
 /* Logs only changes, because the disk may stay full for days. */
@@ -106,7 +104,7 @@ static void on_written(struct selkie_uv_inner *inner) {
     free(file->writing.bytes);
     file->writing = (struct file_content){NULL, 0};
     if (!is_retried) {
-        start_next_write(inner);
+        snapshot_file_write_next(inner);
     }
     if (was_latest || error != 0) {
         confirm_store(inner);
@@ -114,7 +112,7 @@ static void on_written(struct selkie_uv_inner *inner) {
     inner_finish_close(inner);
 }
 
-static void start_next_write(struct selkie_uv_inner *inner) {
+void snapshot_file_write_next(struct selkie_uv_inner *inner) {
     struct snapshot_file *file = &inner->snapshot;
     if (!inner->has_started || file->busy || file->next.bytes == NULL) {
         return;
@@ -123,10 +121,6 @@ static void start_next_write(struct selkie_uv_inner *inner) {
     file->next = (struct file_content){NULL, 0};
     file->busy = true;
     file_writer_start(&file->writer, inner, write_snapshot, on_written);
-}
-
-void snapshot_file_run(struct selkie_uv_inner *inner) {
-    start_next_write(inner);
 }
 
 void snapshot_file_abandon(struct selkie_uv_inner *inner) {
@@ -152,5 +146,5 @@ void snapshot_file_store(struct selkie_uv_inner *inner, const void *bytes, size_
     memcpy(copy, bytes, size);
     free(file->next.bytes);
     file->next = (struct file_content){copy, size};
-    start_next_write(inner);
+    snapshot_file_write_next(inner);
 }

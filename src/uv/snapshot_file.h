@@ -30,7 +30,7 @@ struct snapshot_file {
 int snapshot_file_load(struct selkie_uv_inner *inner, struct file_content *content);
 
 /* Call one of them at the end of selkie_uv_start: after success, or after failure. */
-void snapshot_file_run(struct selkie_uv_inner *inner);
+void snapshot_file_write_next(struct selkie_uv_inner *inner);
 void snapshot_file_abandon(struct selkie_uv_inner *inner);
 
 /* Copies the bytes, and writes them asynchronously. */
