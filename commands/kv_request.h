@@ -69,11 +69,11 @@ json_t *kv_prefix_list(const struct kv_options *options, const char *prefix, int
 
 /* These take such an object. A dry run checks the same, deletes nothing, and its report names the keys. */
 bool kv_prefix_check_rights(const struct kv_options *options, json_t *sizes, int *code, struct error *error);
-
-/* Sends one request, and frees the list of keys. */
-bool kv_delete_keys(const struct kv_options *options, json_t *keys, int *code, struct error *error);
 bool kv_prefix_delete(const struct kv_options *options, json_t *sizes, int *code, struct error *error);
 void kv_prefix_print_deleted(const struct kv_options *options, json_t *sizes);
 void kv_prefix_put_deleted(json_t *result, const struct kv_options *options, json_t *sizes);
+
+/* Sends one request, and frees the list of keys. */
+bool kv_delete_keys(const struct kv_options *options, json_t *keys, int *code, struct error *error);
 
 #endif

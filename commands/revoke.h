@@ -27,6 +27,7 @@ bool revocations_cover(const json_t *plan, const json_t *member);
 /* Returns how many live members the plan covers. */
 size_t revocations_count_live(const json_t *plan, const json_t *view);
 
+/* Returns how many revocations of the plan are from this authority. */
 size_t revocations_count_of(json_t *plan, const char *authority);
 
 /* Returns the plan's only revocation, or NULL if it has several. */
