@@ -8,9 +8,7 @@
 /* ---- Adding ---- */
 
 void history_init(struct history *history) {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    history->started_at = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    history->started_at = selkie_inet_generation_now();
     history->events = (struct ring){.memory = history->event_memory, .size = sizeof history->event_memory};
     history->lines = (struct ring){.memory = history->line_memory, .size = sizeof history->line_memory};
     history->instances = (struct ring){.memory = history->instance_memory, .size = sizeof history->instance_memory};
