@@ -292,8 +292,10 @@ static void compare(bool by_equal_keys, uint32_t scale) {
     snapshot_check_equal(&quiet.end, &looked_at.end);
     for (int place = 0; place < PLACE_COUNT; place++) {
         assert_int_equal(quiet.visits[place], looked_at.visits[place]);
-        bool unused = (place == PLACE_NOTIFY + (int)SELKIE_NOTIFY_MEMBER_DATA && !world_converges()) ||
-                      (place == PLACE_INVALIDATES && by_equal_keys);
+        /* If Down is final, members have no data, and none is marked as left. */
+        const bool needs_convergence = place == PLACE_NOTIFY + (int)SELKIE_NOTIFY_MEMBER_DATA ||
+                                       place == PLACE_NOTIFY + (int)SELKIE_NOTIFY_MEMBER_MARKED_LEFT;
+        bool unused = (needs_convergence && !world_converges()) || (place == PLACE_INVALIDATES && by_equal_keys);
         if (looked_at.visits[place] == 0 && !unused) {
             fail_msg("place %d was never visited", place);
         }
