@@ -51,6 +51,7 @@ void mirror_start(struct process *process, selkie_row_cb *next, void *next_conte
 
 void mirror_check_call(struct process *process) {
     const struct row_mirror *mirror = &process->mirror;
+    count_check(process->world, ROWS_MIRRORED);
     if (inside_row_count(process->node) != mirror->count) {
         violate(process->world, ROWS_MIRRORED, NO_SUBJECTS, "%s has %zu rows, but has reported %zu", process->name,
                 inside_row_count(process->node), mirror->count);
@@ -97,6 +98,7 @@ void mirror_check_process(struct process *process) {
     const selkie *engine = selkie_node_engine(node);
     const bool is_catching_up = inside_has_gaps(node);
     size_t in_engine = 0;
+    count_check(process->world, ROWS_TRUE);
     for (size_t i = 0; i < process->mirror.count; i++) {
         const struct selkie_row *mirrored = &process->mirror.items[i];
         if (mirrored->slot != SELKIE_NO_SLOT) {
