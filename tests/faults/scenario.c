@@ -219,7 +219,7 @@ static int turn_undead(struct world *world, uint32_t turn, uint32_t scale) {
     return world_deliver(world, &packet);
 }
 
-/* All members are reported as Down: first so that they can refute it, then finally. */
+/* All members are reported as Down: first so that they can refute it, then as having left. */
 static int declare_all_down(struct world *world, uint32_t turn, uint32_t scale) {
     (void)scale;
     uint32_t count = 0;
@@ -229,6 +229,7 @@ static int declare_all_down(struct world *world, uint32_t turn, uint32_t scale) 
     members[count].struct_size = sizeof *members;
     while (selkie_next(world->engine, &cursor, &members[count])) {
         members[count].incarnation = turn == 0 ? members[count].incarnation : UINT16_MAX;
+        members[count].flags = turn == 0 ? members[count].flags : SELKIE_LEFT;
         members[count++].state = SELKIE_DOWN;
         members[count].struct_size = sizeof *members;
     }
