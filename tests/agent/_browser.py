@@ -39,7 +39,7 @@ HOLD = """{
     const hold = () => (window.isHolding = true, released.then(() => window.fetch = realFetch));
     window.isHolding = false;
     window.fetch = async (url, options) => {
-        if (!url.endsWith(path)) return realFetch(url, options);
+        if (!url.includes(path)) return realFetch(url, options);
         if (!isAnswered) await hold();
         const response = await realFetch(url, {headers: options.headers});
         await hold();
@@ -189,7 +189,7 @@ class Browser:
         until(lambda: self.value("!window.isOld && document.readyState === 'complete'"))
 
     def hold(self, path, is_answered=False):
-        """Delay the page's requests for this path, or their responses, until `release`."""
+        """Delay the page's requests that contain this path, or their responses, until `release`."""
         self.value(HOLD % json.dumps([path, is_answered]))
 
     def wait_until_holding(self):
