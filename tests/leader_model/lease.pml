@@ -12,19 +12,12 @@
  *
  * With EXTENSION, any voter may grant any Renew with or without that extension. This covers all mixtures of settings
  * and versions, and reloads. A voter that restarts while an extended vote binds it still has the longer setting. A
- * restart without a snapshot also stands for a new voter that replaces another. Only the node swarm changes the number
- * of voters.
- *
- * With PEAK, and without EXTENSION, there are four voters that have all run together, and the quorum is still 2. Each
- * has the peak 4 in its snapshot. The refusal of PreVotes (P36.44) is left out, so safety does not depend on it. */
+ * restart without a snapshot also stands for a new voter that replaces another. The number of voters is fixed;
+ * voter_set.c models changes of the voters. */
 #ifndef EXTENSION
 #define EXTENSION 0
 #endif
-#ifdef PEAK
-#define VOTERS 4
-#else
 #define VOTERS 3
-#endif
 #ifndef LEASE
 #define LEASE 2
 #endif
@@ -49,14 +42,13 @@
 byte role[CAMPAIGNS + 1], owner[CAMPAIGNS + 1], term[CAMPAIGNS + 1];
 bit has_won[CAMPAIGNS + 1];
 byte round_left[CAMPAIGNS + 1]; /* of a lease that would count from the start of the open round */
-byte granted[CAMPAIGNS + 1];    /* the set of other voters whose reply to that round is on its way */
+byte granted[CAMPAIGNS + 1];    /* 1 if another voter's reply to that round is on its way */
 byte lease[CAMPAIGNS + 1];
 byte asked[CAMPAIGNS + 1], extended[CAMPAIGNS + 1]; /* the extension of the open round, and of that reply */
 
 /* By voter. */
 byte bound_to[VOTERS], vote_left[VOTERS], floor[VOTERS], quarantine[VOTERS], abstains[VOTERS];
 byte has_led[VOTERS]; /* while it abstains: the set of campaigns that have led since its start */
-bit has_lost_peak[VOTERS];
 
 byte campaigns, restarts, latest_led_term, highest_used_term, k;
 
@@ -88,12 +80,6 @@ byte campaigns, restarts, latest_led_term, highest_used_term, k;
 #define IS_RELEASED_BY(v, c) (role[c] == ENDED && bound_to[v] == c && lease[c] == 0) /* P36.9, P36.24, P36.35 */
 #endif
 
-#ifdef PEAK
-#define AS_SET(v) (1 << v)
-#else
-#define AS_SET(v) 1 /* any one reply completes the quorum, and this saves states */
-#endif
-
 #define MAX(a, b) (a > b -> a : b)
 
 inline bind(v, c, extension) {
@@ -111,7 +97,7 @@ inline grant(v, c, role_of_request, extension) {
     bind(v, c, extension);
     if
     :: role[c] == role_of_request && round_left[c] > 0 && owner[c] != v ->
-        granted[c] = granted[c] | AS_SET(v);
+        granted[c] = 1;
 #ifdef COUNTS_WHAT_IT_ASKED
         extended[c] = asked[c]
 #else
@@ -125,14 +111,7 @@ inline grant(v, c, role_of_request, extension) {
 
 #define IS_ACTIVE(c) (role[c] == CANDIDATE || role[c] == LEADER)
 
-#define HAS_SEVERAL(set) ((set & (set - 1)) != 0)
-
-/* P36.43: of four voters, a new leader needs two others, and a sitting leader one. */
-#if defined(PEAK) && !defined(HALF_ELECTS)
-#define HAS_QUORUM(c) (granted[c] != 0 && (role[c] == LEADER || has_lost_peak[owner[c]] || HAS_SEVERAL(granted[c])))
-#else
-#define HAS_QUORUM(c) (granted[c] != 0)
-#endif
+#define HAS_QUORUM(c) (granted[c] != 0) /* any one reply completes the quorum */
 
 inline end_campaign(c) {
     role[c] = ENDED;
@@ -194,9 +173,6 @@ inline count_quorum(c) {
 
 inline restart(v) {
     restarts++;
-#ifdef PEAK_IS_NOT_STORED
-    has_lost_peak[v] = 1;
-#endif
 #ifndef RESTARTS_WITH_SHORTER_LEASE
     abstains[v] = (vote_left[v] > VOTE || abstains[v] > VOTE -> VOTE + EXTENSION : 0); /* P36.40 */
 #endif
@@ -285,9 +261,6 @@ end:
     REQUESTS_TO(0)
     REQUESTS_TO(1)
     REQUESTS_TO(2)
-#ifdef PEAK
-    REQUESTS_TO(3)
-#endif
     od
 }
 
