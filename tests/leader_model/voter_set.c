@@ -180,7 +180,8 @@ static bool satisfies_list(const struct scenario *scenario, const struct state *
     if (has_most_seats(scenario, list, held, grants)) {
         return true;
     }
-    const bool all_stopped_together = held == 0 && !quorum_exceeds_half(scenario, list) && has_name(list->names, name);
+    const bool has_returned = state->voters[name].record.stopped_id != 0;
+    const bool all_stopped_together = held == 0 && count_names(list->names) > 1 && has_returned;
     if (all_stopped_together) {
         return false;
     }
