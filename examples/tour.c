@@ -1,6 +1,6 @@
 /* Events, messages and an election on libuv. Start two: `tour cluster.key 127.0.0.1:7000`, and
  * `tour cluster.key 127.0.0.1:7001 127.0.0.1:7000`. They elect a leader, which sends an event and a message.
- * Start at most three: the quorum of 2 must be a majority, or there can be two leaders. */
+ * Start at most three: they keep no snapshots, so the quorum of 2 should be a majority. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/uv.h"
 #include <err.h>

@@ -161,6 +161,7 @@ BODIES = {
         *('{"election": "db", "term": %d}' % term for term in (0, 5)),
         *('{"election": %s}' % name for name in ("1", '"-"', '"db"')),
     ),
+    "drop-missing": ("{}", '{"election": "db"}'),
     "transfer": ("{}", *('{"election": "db", "address": %s}' % to for to in ("null", "1", '"10.0.0.2:7946"'))),
     "supervise": ("{}", '{"supervisor": 1, "exiting": 1}', '{"supervisor": 1, "term": 2, "exiting": true}'),
     "drain": ("{}", '{"service": "none"}', "", *('{"service": "a", "confirm": %s}' % text for text in ("1", "true"))),

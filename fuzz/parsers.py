@@ -190,6 +190,7 @@ PARTLY = {
 
 # What PARSING finds, but reads no untrusted input: a file, or "file:function".
 EXEMPT = {
+    "src/node/leader/voter_set.c": "a hash that it has computed",
     "src/node/leader/turn.c": "a hash that it has computed",
     "src/node/leader/table.c": "entries that wire.c has parsed",
     "src/node/leader/settings.c": "our own member data",

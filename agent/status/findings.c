@@ -59,7 +59,7 @@ static const struct {
     [FINDING_LEADER_FAILS] = {"leader-fails", "`selkie monitor --last 100 log:warning` has the reason."},
     [FINDING_NO_FAILOVER] = {"no-failover",
                              "Run `selkie leader --all` on the other voters. " SEE "an-election-cannot-fail-over"},
-    [FINDING_QUORUM_TOO_SMALL] = {"quorum-too-small", "See docs/leader.md#adding-removing-and-replacing-voters"},
+    [FINDING_QUORUM_TOO_SMALL] = {"quorum-too-small", NULL}, /* only members of version 0.15 publish it */
     [FINDING_JOB_NOT_ALLOWED] = {"job-not-allowed", "Add the right to the credentials of the job's machines, or run "
                                                     "`selkie jobs forget`. " SEE "a-right-is-missing"},
     [FINDING_JOB_REFUSED] = {"job-refused", "`selkie credentials` lists the rights. " SEE "a-right-is-missing"},

@@ -41,8 +41,7 @@ bool member_tally_lacks_members(const struct member_tally *tally);
 /* `unanswered_ms` is the result of status_unanswered_ms. */
 void member_tally_report(struct member_tally *tally, uint64_t unanswered_ms, struct findings *findings);
 
-/* The voters of an election that have failed, and those that have left, the latest first. */
-size_t member_tally_count_failed_voters(const struct member_tally *tally, const char *election);
+/* The voters of an election that have left, the latest first. */
 struct names member_tally_name_left_voters(const struct member_tally *tally, const char *election);
 
 /* Adds the line that says that the cluster is healthy. */

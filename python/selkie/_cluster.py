@@ -174,7 +174,8 @@ class Cluster(BaseCluster):
         is cancelled again, which interrupts its clean-up.
 
         :param election: the election's name, a DNS label
-        :param quorum: the votes that a leader needs: a majority of the voters, and the same number on every voter.
+        :param quorum: the least votes that a leader needs, and the same number on every voter. 2 serves three voters or
+            more. If the voters keep no snapshots, pass more than half of their number.
         :param priority: 0 to 255. The candidate with the highest priority fills a vacancy, but never unseats a leader
         :param service: this member is a candidate only while it has exactly one instance of this service, which passes
             its health check and is not draining

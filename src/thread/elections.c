@@ -113,6 +113,11 @@ int selkie_thread_raise_election_term(selkie_thread *thread, const char *name, u
                         : SELKIE_NODE_E_FORKED;
 }
 
+int selkie_thread_drop_missing_voters(selkie_thread *thread, const char *name) {
+    selkie_node *node = thread_call_begin(thread);
+    return node != NULL ? thread_call_end(thread, selkie_node_drop_missing_voters(node, name)) : SELKIE_NODE_E_FORKED;
+}
+
 bool selkie_thread_election_(selkie_thread *thread, const char *name, struct selkie_node_election *election,
                              size_t struct_size) {
     const selkie_node *node = thread_call_begin(thread);

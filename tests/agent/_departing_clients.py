@@ -82,6 +82,7 @@ ROWS = [
     Row("POST /v1/jobs/start", body={"name": "attached", **RUN}),
     Row("POST /v1/supervise", body={"election": "cron", "supervisor": 1, "exiting": True}),
     Row("POST /v1/transfer", body={"election": "none"}, status=404),
+    Row("POST /v1/drop-missing", body={"election": "none"}, status=404),
     Row("POST /v1/raise-term", body={"election": "none", "term": 5}, status=404),
     Row("POST /v1/revoke", body={"text": "none"}, status=400),
     Row("POST /v1/force-leave", body={"address": "127.0.0.1:1"}, status=400),

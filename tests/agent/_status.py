@@ -28,7 +28,6 @@ FINDING_OF = {
     "SelkieNoFailover": "no-failover",
     "SelkieNoLeader": "no-leader",
     "SelkiePeersRefused": "peers-refused",
-    "SelkieQuorumTooSmall": "quorum-too-small",
     "SelkieRevocationsNotStored": "revocations-not-stored",
     "SelkieSeedSilent": "seed-silent",
     "SelkieServiceDown": "service-down",
@@ -90,6 +89,7 @@ WITHOUT_ALERT = {
     "other-cluster": EXPLAINS_ABSENCE,
     "partition": "one agent can only guess it, while SelkieMembersDisagree compares the agents",
     "plaintext-packets": EXPLAINS_ABSENCE,
+    "quorum-too-small": "only agents of version 0.15 have it",
     "sends-fail": EXPLAINS_ABSENCE,
     "store-writes-refused": NOTICE,
 }

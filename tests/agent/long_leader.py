@@ -180,29 +180,6 @@ class Terms(Case):
         self.assertGreater(member.json("leader", "db", "--raise-term", self.FAR)["leader"]["term"], self.FAR)
         self.assertIn("cannot write the snapshot", member.text())
 
-    def test_a_quorum_that_is_no_majority_is_reported(self):
-        members = self.start_all(2, quorum=1)
-        until(lambda: "the quorum is 1 and there are 2 voters; set it to 2" in members[0].text(), *members)
-        self.assertEqual(members[0].json("leader", "--all")["elections"][0]["voters"], 2)
-        metrics = members[0].run("stats", "--prometheus")[1].splitlines()
-        self.assertIn('selkie_election_quorum{election="db"} 1', metrics)
-        self.assertIn('selkie_election_voters{election="db"} 2', metrics)
-
-    def test_a_pair_explains_why_it_needs_force_leave_after_the_crash_of_its_leader(self):
-        members = self.start_all(2, quorum=1)
-        for member in members:
-            member.until_prints(r" 1 \(needs 2 of 2\) ", "leader", "--all")
-        leader, _ = self.leader(members)
-        (survivor,) = (member for member in members if member is not leader)
-        leader.signal(signal.SIGKILL)
-        until(lambda: "force-leave" in survivor.run("leader", "db")[2], survivor)
-        self.assertRegex(survivor.run("leader", "db")[2], "needs 2 votes.* 2 voters")
-        self.assertRegex(" ".join(survivor.run("status")[1].split()), "2 voters .* needs 2 votes.*force-leave")
-        election = survivor.json("leader", "--all")["elections"][0]
-        self.assertEqual([election[field] for field in ("leader", "peak_voters", "votes_needed")], [None, 2, 2])
-        self.assertEqual(survivor.run("force-leave", leader.log.stem)[0], 0)
-        self.assertIs(self.leader([survivor])[0], survivor)
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -294,9 +294,9 @@ class Status(unittest.TestCase):
         until_healthy(first)
         second.run("drain", "db")
         until_finding(first, "SelkieNoFailover", "The election db cannot fail over: 1 live candidate among 2 voters")
+        until_finding(first, "SelkieNoFailover", "Voters: db-1 leader, db-2 ineligible. Start or repair another")
         until_finding(second, "SelkieNoFailover", "this member: draining")
         third = self.start("db-3", "--election", "db quorum=1 supervised", join=first)
-        until_finding(third, "SelkieQuorumTooSmall", "election db")
         until_finding(third, "unsupervised", "election db")
 
     def test_a_pause_of_the_agent_is_not_blamed_on_a_supervisor(self):

@@ -105,6 +105,16 @@ unsigned election_settle(unsigned members, uint32_t quorum, uint64_t seed) {
     return leader;
 }
 
+void election_settle_first(unsigned members, unsigned voters, uint32_t quorum, uint64_t seed) {
+    election_form(members, quorum, seed);
+    for (unsigned i = voters; i < members; i++) {
+        network_crash(&cluster, i);
+    }
+    assert_int_equal(NAMED_JOIN(0, .name = ELECTION, .quorum = quorum, .priority = 1), 0);
+    assert_int_equal(election_wait(0, voters, SELKIE_S(20)), 0); /* a lone voter waits for its seeds */
+    network_run(&cluster, SELKIE_S(3));
+}
+
 /* ---- Any election, with any options ---- */
 
 struct selkie_node_election named_at(unsigned member, const char *name) {

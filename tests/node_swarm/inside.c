@@ -33,3 +33,27 @@ bool inside_has_row(const selkie_node *node, const struct selkie_row *row) {
 bool inside_has_gaps(const selkie_node *node) {
     return node->changes.has_gaps;
 }
+
+static bool has_voted(const struct election *election, uint32_t id) {
+    FOR_EACH_GRANT (&election->grants, grant) {
+        if (grant->voter.id == id) {
+            return true;
+        }
+    }
+    return id == election->own.record.id;
+}
+
+static bool has_holder(const struct election *election, const struct seat_list *list) {
+    FOR_EACH_SEAT (list, seat) {
+        if (seat_is_held(seat) && has_voted(election, seat->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool inside_has_won_with_holders(const selkie_node *node, const char *election) {
+    const struct election *found = table_find(node, election);
+    const struct voter_set *set = &found->own.record.set;
+    return has_holder(found, &set->current) && (set->next.count == 0 || has_holder(found, &set->next));
+}

@@ -243,7 +243,9 @@ class Snapshots(Case):
         """Its writer and web-2 had run together as voters of the election db, with the quorum 1. Both were killed."""
         members = {"web-2": ("127.0.0.1:7948", "failed", {})}
         self.open_snapshot("pair.snapshot", "127.0.0.1:7947", "", ["127.0.0.1:7948"], members, election="db")
-        self.assertEqual(pick(self.api("leader?election=db"), "leader peak_voters votes_needed"), (None, 2, 2))
+        self.assertEqual(pick(self.api("leader?election=db"), "leader missing_voters votes_needed"), (None, 1, 2))
+        self.stop()
+        self.assertIn(12, sections("pair.snapshot"))  # for the next start, and for a rollback
 
     @reads("0.15", "program.snapshot")
     def test_version_0_15_knows_that_a_member_that_left_was_a_program(self):

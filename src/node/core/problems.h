@@ -44,8 +44,7 @@
     X(NOT_ALLOWED, refused_not_allowed, WARNING, "refused an unauthorized action")                                     \
     X(UNAUTHENTIC, refused_unauthentic, WARNING, "ignored unauthenticated data")                                       \
     X(REVOCATION, revocations_ignored, ERROR, "ignored a revocation")                                                  \
-    X(RETURNED, revoked_names_returned, WARNING, "a revoked name is back with a newer certificate, at")                \
-    X(QUORUM, quorum_warnings, WARNING, "the quorum is not a majority, so a network partition can cause two leaders")
+    X(RETURNED, revoked_names_returned, WARNING, "a revoked name is back with a newer certificate, at")
 
 enum problem {
 #define SELKIE_X(name, counter, level, text) PROBLEM_##name,

@@ -50,7 +50,7 @@ void election_review(selkie_node *node, struct election *election);
  * node no longer leads. */
 void election_release_votes(selkie_node *node, struct election *election);
 
-void election_receive_reply(selkie_node *node, struct election *election, struct leader_reply reply);
+void election_receive_reply(selkie_node *node, struct election *election, const struct leader_reply *reply);
 
 /* The timer: does what the role has to do next. */
 void election_run(selkie_node *node, struct election *election);

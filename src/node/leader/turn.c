@@ -58,7 +58,8 @@ bool turn_has_all_member_data(const selkie_node *node) {
     return true;
 }
 
-static bool knows_cluster(const selkie_node *node, const struct turn *turn) {
+bool turn_knows_cluster(const selkie_node *node, const struct election *election) {
+    const struct turn *turn = &election->turn;
     if (node->leader.joined_at == NEVER) {
         const struct seed_count seeds = seed_count_take(node, NULL);
         const bool has_other_seed = seeds.has_remote || seeds.has_local || seeds.has_lan;
@@ -177,7 +178,7 @@ bool turn_has_come(selkie_node *node, struct election *election) {
     if (has_successor(node, election) && turn->successor.score == own_rank(node, election).score) {
         return true;
     }
-    if (!knows_cluster(node, turn) || turn_is_yielding(node, election)) {
+    if (!turn_knows_cluster(node, election) || turn_is_yielding(node, election)) {
         return false;
     }
     if (turn->vacant_since == NEVER) {

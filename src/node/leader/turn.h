@@ -48,6 +48,9 @@ bool turn_is_yielding(const selkie_node *node, const struct election *election);
 /* Returns false while the data of a new or restarted member is awaited. That member may be a voter, or the leader. */
 bool turn_has_all_member_data(const selkie_node *node);
 
+/* Returns true once this voter has had the time to find the other members, and has their data. */
+bool turn_knows_cluster(const selkie_node *node, const struct election *election);
+
 /* Notes that there is a vacancy, and returns whether this node has waited long enough to start a campaign. */
 bool turn_has_come(selkie_node *node, struct election *election);
 

@@ -61,8 +61,9 @@ ELECTION_TEST(changes_of_tags_and_services_leave_the_leader_alone) {
 
 /* Rules: P36.28 */
 ELECTION_TEST(tags_cannot_displace_the_term) {
-    /* The section's kind and size; the election, no service, a candidate, priority 0 and quorum 2. The term follows. */
-    static const char expected[] = "\2\x16\0" ELECTION "\0\0\1\0\2\0\0\0";
+    /* The section's kind and size; the election, no service, a candidate with a voter set, priority 0 and quorum 2.
+     * The term follows. */
+    static const char expected[] = "\2\x16\0" ELECTION "\0\0\3\0\2\0\0\0";
     enum { AT_SECTION = 5 }; /* after the version, no name, no tags, the flags and no services */
     char value[SELKIE_DATA_MAX] = "";
     size_t size;
@@ -236,31 +237,4 @@ ELECTION_TEST(candidates_are_counted) {
         network_run(&cluster, SELKIE_S(2));
     }
     assert_int_equal(named_at(0, ELECTION).candidates, 0);
-}
-
-static unsigned warnings_within(uint64_t duration_us) {
-    struct selkie_node_stats before = {.struct_size = sizeof before}, after = before;
-    selkie_node_get_stats(election_node(0), &before);
-    network_run(&cluster, duration_us);
-    selkie_node_get_stats(election_node(0), &after);
-    return (unsigned)(after.quorum_warnings - before.quorum_warnings);
-}
-
-/* Rules: P36.26 */
-ELECTION_TEST(a_quorum_that_is_no_majority_is_reported) {
-    election_form(4, 2, 24);
-    network_crash(&cluster, 3);
-    assert_int_equal(warnings_within(SELKIE_S(60)), 0);
-    election_start(3);
-    assert_int_equal(warnings_within(SELKIE_S(20)), 1);
-    assert_int_equal(network_logged(&cluster, 0, "the quorum is 2 and there are 4 voters; set it to 3"), 1);
-    network_crash(&cluster, 3); /* or it is on the other side of a partition */
-    assert_int_equal(warnings_within(SELKIE_S(60)), 4);
-    assert_int_equal(named_at(0, ELECTION).candidates, 3);
-    assert_int_equal(named_at(0, ELECTION).voters, 4);
-    assert_int_equal(selkie_node_force_leave(election_node(1), NULL), SELKIE_NODE_E_INVALID);
-    assert_int_equal(selkie_node_force_leave(election_node(1), &cluster.members[3].address), 0);
-    network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(named_at(0, ELECTION).voters, 3);
-    assert_int_equal(warnings_within(SELKIE_S(60)), 0);
 }

@@ -62,36 +62,24 @@ ELECTION_TEST(an_election_needs_a_name_and_a_quorum) {
     assert_int_equal(vote_in(node, ELECTION, 1), 0);
 }
 
-static unsigned requests[TRANSFER + 1];
+static unsigned renewals;
 
-static bool check_format_of_0_11(struct network *network, struct datagram *datagram) {
-    (void)network;
-    if (datagram->bytes[AT_KIND] == KIND_REPLY) {
-        assert_int_equal(datagram->size, ELECTION_DATAGRAM_SIZE);
-    } else if (datagram->bytes[AT_KIND] == KIND_REQUEST) {
-        const unsigned type = datagram->bytes[AT_TYPE];
-        const size_t padding_at = AT_TERM + 8;
-        assert_int_equal(datagram->size, type >= RELEASE ? padding_at : ELECTION_DATAGRAM_SIZE);
-        for (size_t at = padding_at; at < datagram->size; at++) {
-            assert_int_equal(datagram->bytes[at], 0);
-        }
-        requests[type]++;
+static bool check_no_extension(struct network *, struct datagram *datagram) {
+    if (election_is_request(datagram, RENEW)) {
+        static const unsigned char zeros[4 + 8] = {}; /* the extension and the generation */
+        assert_memory_equal(datagram->bytes + AT_TERM + 8, zeros, sizeof zeros);
+        renewals++;
     }
     return true;
 }
 
 /* Rules: P36.3, P36.38 */
-ELECTION_TEST(the_default_lease_keeps_the_datagrams_of_0_11) {
+ELECTION_TEST(the_default_lease_asks_for_no_extension) {
     settle(3, 0);
-    join(1, 2, SELKIE_S(3)); /* which is the same as 0 */
-    cluster.on_datagram = check_format_of_0_11;
-    network_run(&cluster, SELKIE_S(1));
-    assert_int_equal(selkie_node_transfer_leader(election_node(2), ELECTION, &cluster.members[1].address), 0);
-    network_run(&cluster, SELKIE_S(3));
-    assert_int_equal(named_holder(ELECTION), 1);
-    for (unsigned type = PRE_VOTE; type <= TRANSFER; type++) {
-        assert_true(requests[type] > 0);
-    }
+    join(LEADER, 2, SELKIE_S(3)); /* which is the same as 0 */
+    cluster.on_datagram = check_no_extension;
+    network_run(&cluster, SELKIE_S(2));
+    assert_int_equal(renewals, 2 * 4); /* to two voters, twice a second */
 }
 
 /* ---- The leader is cut off ---- */
@@ -155,8 +143,9 @@ static void grow_to(unsigned voters) {
 /* Rules: P36.40 */
 ELECTION_TEST(a_voter_waits_for_the_lease_that_its_predecessor_has_granted) {
     settle_with_bad_link();
-    leave(1);
-    join(3, 2, LEASE_US);
+    cluster.members[1].snapshot_size = 0; /* a new machine gets the name and the address */
+    restart(1);
+    join(1, 2, LEASE_US);
     network_run(&cluster, SELKIE_S(2));
     cut_off_leader();
 }
@@ -169,8 +158,9 @@ ELECTION_TEST(five_voters_wait_for_the_lease_of_three) {
 }
 
 /* Rules: P36.40 */
-ELECTION_TEST(three_voters_wait_for_the_lease_of_one) {
+ELECTION_TEST(new_voters_without_a_set_wait_for_the_lease_of_one) {
     settle(1, LEASE_US);
+    cluster.partition = LEADER + 1;
     grow_to(3);
     cut_off_leader();
 }
@@ -181,7 +171,7 @@ static unsigned releases[MEMBERS]; /* from LEADER, by receiver */
 
 static bool drop_first_releases(struct network *network, struct datagram *datagram) {
     const bool is_from_leader = selkie_inet_same_address(&datagram->from, &network->members[LEADER].address);
-    if (!is_from_leader || !election_is_request(datagram, RELEASE)) {
+    if (!is_from_leader || !election_is_request(datagram, RELEASE) || election_number_at(datagram, AT_CAMPAIGN) == 0) {
         return true;
     }
     unsigned receiver = 0;

@@ -449,19 +449,3 @@ ELECTION_TEST(the_backoff_grows_with_each_failure) {
     network_run(&cluster, SELKIE_S(300));
     assert_backoff_after_failure(SELKIE_S(5));
 }
-
-/* Rules: P36.26 */
-ELECTION_TEST(each_quorum_that_is_lowered_too_far_is_reported_at_once) {
-    named_form(2, 11);
-    cluster.on_election = NULL; /* both may lead */
-    for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(NAMED_JOIN(i, .name = "db", .quorum = 2), 0);
-        assert_int_equal(NAMED_JOIN(i, .name = "jobs", .quorum = 2), 0);
-    }
-    network_run(&cluster, SELKIE_S(6));
-    assert_int_equal(NAMED_JOIN(0, .name = "db", .quorum = 1), 0);
-    assert_int_equal(NAMED_JOIN(0, .name = "jobs", .quorum = 1), 0);
-    network_run(&cluster, SELKIE_S(2));
-    assert_int_equal(network_logged(&cluster, 0, "in the election db, the quorum is 1 and there are 2 voters"), 1);
-    assert_int_equal(network_logged(&cluster, 0, "in the election jobs, the quorum is 1"), 1);
-}

@@ -262,7 +262,7 @@ ELECTION_TEST(votes_are_released_after_the_host_was_told) {
     unsigned leader = election_settle(3, 2, 13);
     watch(note_release);
     assert_int_equal(selkie_node_leave_election(election_node(leader), ELECTION), 0);
-    assert_int_equal(requests[RELEASE], 2);
+    assert_int_equal(requests[RELEASE], 2 + 2); /* to each other voter: the end of the campaign, and our stop */
     assert_true(was_told_before_release);
     assert_int_not_equal(election_wait(0, 3, SELKIE_S(1)), leader);
 }

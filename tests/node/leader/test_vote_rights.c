@@ -77,6 +77,7 @@ NETWORK_TEST(requests_without_the_right_have_no_effect) {
 /* Rules: P42.17 */
 NETWORK_TEST(a_reply_counts_only_from_the_voter_itself_and_with_the_right) {
     const unsigned leader = form(), voter = (leader + 1) % VOTERS, other = (leader + 2) % VOTERS;
+    network_run(&network, SELKIE_S(2)); /* until the voter set is committed, rounds follow each other quickly */
     network_crash(&network, voter);
     network.members[other].paused_until = UINT64_MAX / 2;
     struct round *round = &table_find(node_of(leader), "db")->round;

@@ -86,7 +86,7 @@ static const struct process *remove_voter(const struct procedure *procedure) {
     return machine->process;
 }
 
-/* ---- The procedures of the manual ---- */
+/* ---- The procedures ---- */
 
 static void grow(const struct procedure *procedure) {
     set_quorum(procedure, procedure->plan->quorum + 1);

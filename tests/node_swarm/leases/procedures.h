@@ -1,5 +1,5 @@
 /* The last phase of a seed with long leases. An operator adds, removes, replaces or restarts voters, or lowers their
- * lease, as docs/leader.md says. The leader often has bad links meanwhile, and is cut off directly afterwards.
+ * lease. The leader often has bad links meanwhile, and is cut off directly afterwards.
  *
  * The quorum is a majority after every step, so the invariants of check_leader.h apply all the time. */
 #ifndef NODE_SWARM_LEASES_PROCEDURES_H

@@ -32,6 +32,14 @@ class Terms(Case):
         cluster.raise_term(HIGH_TERM, election="db")
         await until(lambda: (leader := cluster.election("db").leader) and leader.term > HIGH_TERM)
 
+    async def test_a_drop_needs_a_voter_and_changes_nothing_while_none_is_missing(self):
+        cluster = await self.lead()
+        before = cluster.election("db")
+        cluster.drop_missing_voters("db")
+        self.assertEqual((cluster.election("db").leader, before.missing_voters), (before.leader, 0))
+        with self.assertRaises(selkie.Error):
+            cluster.drop_missing_voters("other")
+
 
 class Handovers(Case):
     """Without a stop timeout, the next leader waits until the program has handled the end of the term."""
