@@ -48,8 +48,7 @@ class Removal(unittest.TestCase):
         removed = self.voters.leader()
         removed.succeed(recipe)
         removed.reboot()
-        removed.until("selkie leader --all", "observer")
-        removed.succeed("! systemctl is-active scheduler")
+        removed.succeed("! systemctl is-active selkie")
         self.machines.remove(removed)
         self.voters.check()
 
