@@ -267,6 +267,86 @@ ELECTION_TEST(a_retired_voter_does_not_lead_behind_a_cut) {
     assert_int_equal(elected.terms, 1);
 }
 
+/* Rules: P36.54 */
+ELECTION_TEST(a_new_leader_gives_the_set_its_term) {
+    election_settle_first(3, 3, QUORUM, SEED);
+    assert_int_equal(selkie_node_transfer_leader(election_node(0), ELECTION, NULL), 0);
+    network_run(&cluster, SELKIE_S(1));
+    assert_int_equal(elected.terms, 2);
+    assert_int_equal(set_at(0)->term, election_term_at(0));
+    assert_int_equal(set_at(0)->number, 0);
+}
+
+static bool drop_votes(struct network *, struct datagram *datagram) {
+    return !election_is_request(datagram, VOTE);
+}
+
+/* Rules: P36.50 */
+ELECTION_TEST(a_stop_brings_its_floor_and_ends_a_campaign) {
+    election_settle_first(3, 3, QUORUM, SEED);
+    const struct election *candidate = table_find(election_node(1), ELECTION);
+    cluster.on_datagram = drop_votes;
+    assert_int_equal(selkie_node_transfer_leader(election_node(0), ELECTION, &cluster.members[1].address), 0);
+    network_run(&cluster, SELKIE_MS(200));
+    assert_int_equal(candidate->campaign.role, ROLE_CANDIDATE);
+
+    /* Only member 2 knows of a later term, as if it had voted for another candidate. */
+    const uint64_t later_term = candidate->campaign.term + 100;
+    table_find(election_node(2), ELECTION)->terms.floor = later_term;
+    assert_int_equal(selkie_node_leave_election(election_node(2), ELECTION), 0);
+    network_run(&cluster, SELKIE_MS(20));
+    cluster.on_datagram = NULL;
+    (void)election_wait(0, 3, SELKIE_S(5));
+    assert_true(elected.highest_term > later_term);
+}
+
+/* ---- Counting ---- */
+
+enum { A = 2, B = 4, C = 6, D = 8, E = 10, NEW_ID = 100 }; /* each is the hash of a name, and the ID of its holder */
+
+#define HELD(voter) {.name = {voter}, .id = (voter), .free_at = NEVER}
+#define STOPPED(voter) {.name = {voter}, .id = (voter)}
+#define HOLDER(voter) {.name = {voter}, .id = (voter)}
+#define RETURNED(voter) {.name = {voter}, .id = NEW_ID + (voter), .stopped_id = (voter)}
+
+static bool do_satisfy(const struct voter_set *set, struct supporter one, struct supporter other) {
+    return voter_set_is_satisfied(set, &(struct support){.quorum = 1, .count = 2, .supporters = {one, other}});
+}
+
+/* Rules: P36.52 */
+ELECTION_TEST(a_change_needs_most_of_both_lists) {
+    const struct voter_set set = {.current = {3, {HELD(A), HELD(B), HELD(C)}},
+                                  .next = {3, {HELD(B), HELD(C), HELD(D)}}};
+    assert_true(do_satisfy(&set, (struct supporter)HOLDER(B), (struct supporter)HOLDER(C)));
+    assert_false(do_satisfy(&set, (struct supporter)HOLDER(A), (struct supporter)HOLDER(B)));
+    assert_false(do_satisfy(&set, (struct supporter)HOLDER(C), (struct supporter)HOLDER(D)));
+}
+
+/* Rules: P36.51, P36.52 */
+ELECTION_TEST(most_seats_need_a_holder_if_the_quorum_is_no_majority) {
+    /* A could lead alone, as the only holder. */
+    const struct voter_set set = {.current = {3, {HELD(A), STOPPED(B), STOPPED(C)}}};
+    assert_false(do_satisfy(&set, (struct supporter)RETURNED(B), (struct supporter)RETURNED(C)));
+    assert_true(do_satisfy(&set, (struct supporter)HOLDER(A), (struct supporter)RETURNED(C)));
+
+    /* A has stopped twice since, so its record no longer says that the seat has stopped. */
+    const struct supporter returned_twice = {.name = {A}, .id = NEW_ID + 1, .stopped_id = NEW_ID};
+    assert_false(do_satisfy(&set, returned_twice, (struct supporter)RETURNED(C)));
+}
+
+/* Rules: P36.51 */
+ELECTION_TEST(stateless_strangers_take_seats_but_hold_none) {
+    struct voter_set set = {.current = {4, {HELD(A), HELD(B), HELD(C), HELD(D)}}};
+    FOR_EACH_SEAT (&set.current, seat) {
+        seat->name.is_stateless = true;
+    }
+    const struct supporter stranger = {.name = {E, true}, .id = E};
+    assert_true(do_satisfy(&set, (struct supporter)HOLDER(A), stranger));
+    assert_false(do_satisfy(&set, (struct supporter)HOLDER(B), stranger)); /* it leaves the first seat to A */
+    set.current.count = 2;
+    assert_false(do_satisfy(&set, stranger, (struct supporter){.name = {NEW_ID, true}, .id = NEW_ID}));
+}
+
 /* ---- The format ---- */
 
 enum { AT_RECORD = AT_TERM + 8 + 4 + 8, AT_VERSION = AT_RECORD + 1 + 4 + 4 + 2 + 8, AT_SEATS = AT_VERSION + 8 + 4 };
