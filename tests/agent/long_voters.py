@@ -66,7 +66,8 @@ class Voters(unittest.TestCase):
 
         status, _, message = observer.run(*DROP_WORDS)
         self.assertEqual(status, 1)
-        self.assertIn("run the command on a voter", message)
+        self.assertIn(f"{command} on m3", observer.run("leader", "scheduler")[2])
+        self.assertIn("does not vote, so nothing was dropped", message)
         status, output, _ = survivor.run(*DROP_WORDS)
         self.assertEqual((status, output.split()[0]), (0, "m3"))
         until(lambda: "no-leader" not in findings(observer), observer)
@@ -81,6 +82,7 @@ class Voters(unittest.TestCase):
         status, _, message = survivor.run(*DROP_WORDS)
         self.assertEqual(status, 1)
         self.assertIn("the quorum is 2", message)
+        self.assertIn("misses no voters, so nothing was dropped", survivor.run(*DROP_WORDS)[2])
         self.start("new", join=survivor)
         until(lambda: "leader" in self.states(survivor).values(), survivor)
 

@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 import unittest
 
 import _agents
@@ -78,6 +79,7 @@ class Witness(Case):
         until(lambda: witness.run("status")[0] == 0, witness)
         self.refused(second, ("db", "--transfer", "w"), "is a witness")
 
+        time.sleep(4)  # until the new voter counts
         first.signal(signal.SIGKILL)
         self.wait_for("m2 db start")
 

@@ -22,8 +22,8 @@ size_t inside_row_count(const selkie_node *node);
 /* Returns true if the table has a row with this identity, standing and source. */
 bool inside_has_row(const selkie_node *node, const struct selkie_row *row);
 
-/* Call it when the node has just been elected. Returns true if, in each list of its voter set, the ID of a held seat has
- * voted for it. */
+/* Call it when the node has just been elected. Returns true if, in each list of its voter set, the ID of a held seat
+ * has voted for it. */
 bool inside_has_won_with_holders(const selkie_node *node, const char *election);
 
 /* Returns true until the node has made up for failed allocations. */

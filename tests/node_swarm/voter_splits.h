@@ -7,8 +7,8 @@
  *   restart voters, and edit the quorum of some. leader-lease, leader-work and leader-terms apply until a voter wins
  *   without the holder of any seat, which the protocol's exceptions 1 and 2 need. Nobody drops a voter in a partition.
  *
- *   leader-stays  In the first of them, a leader whose side has half of the voters and its quorum keeps its term until a
- *                 voter restarts. */
+ *   leader-stays  In the first of them, a leader whose side has half of the voters and its quorum keeps its term until
+ *                 a voter restarts. */
 #ifndef NODE_SWARM_VOTER_SPLITS_H
 #define NODE_SWARM_VOTER_SPLITS_H
 

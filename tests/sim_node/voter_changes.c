@@ -82,6 +82,17 @@ static void blue_green(struct voter_group voters) {
     stop_together(voters, voters.count);
 }
 
+static void blue_green_and_back(struct voter_group voters) {
+    blue_green(voters);
+    site_run(SELKIE_S(60));
+    const struct voter_group successors = site_voters();
+    for (unsigned i = 0; i < voters.count; i++) {
+        site_revive(voters.machines[i]);
+    }
+    site_run(SELKIE_S(2));
+    stop_together(successors, successors.count);
+}
+
 static void all_stop_as_others_start(struct voter_group voters) {
     for (unsigned i = 0; i < voters.count; i++) {
         site_add();
@@ -313,6 +324,14 @@ static void retired_in_turn_boot_in_a_split(struct voter_group voters) {
     boot_behind_a_cut(voters, 2, SELKIE_S(40));
 }
 
+static void replaced_late_boot_in_a_split(struct voter_group voters) {
+    stop_in_turn(voters, 1, SELKIE_S(60));
+    add_voters(voters.count - 1);
+    site_run(SELKIE_S(20));
+    voters.machines[0] = voters.machines[--voters.count];
+    boot_behind_a_cut(voters, voters.count, SELKIE_S(40));
+}
+
 static void one_boots_in_a_split(struct voter_group voters) {
     site_stop(voters.machines[0]);
     site_run(SELKIE_S(20));
@@ -368,6 +387,7 @@ static const struct operation operations[] = {
     {NAMED(surge_rollout), 12, 2, PROGRAM, ELECTS, 2.2},
     {NAMED(blue_green), 3, 2, POD, ELECTS, 3.0},
     {NAMED(blue_green), 3, 2, PROGRAM, ELECTS, 2.9},
+    {NAMED(blue_green_and_back), 3, 2, SERVER, ELECTS, 6.0},
     {NAMED(restart_all), 3, 2, SERVER, ELECTS, 16.6},
     {NAMED(restart_all), 3, 2, STATEFUL, ELECTS, 16.7},
     {NAMED(restart_all), 3, 2, POD, ELECTS, 16.7},
@@ -420,9 +440,11 @@ static const struct operation operations[] = {
     {NAMED(far_side_is_replaced), 3, 2, POD, ELECTS, 2.7},
     {NAMED(far_side_is_replaced), 3, 2, PROGRAM, MAY_SPLIT, 2.7},
     {NAMED(far_side_is_replaced), 5, 3, POD, ELECTS, 2.6},
+    /* If the voters have stopped together, one may have missed a stop. Then neither side can rule out the other. */
     {NAMED(stop_then_split), 5, 2, SERVER, ELECTS, 23.0},
     {NAMED(retired_ones_boot_in_a_split), 3, 2, SERVER, MAY_SPLIT, 9.0},
     {NAMED(retired_in_turn_boot_in_a_split), 3, 2, SERVER, ELECTS, 1.0},
+    {NAMED(replaced_late_boot_in_a_split), 3, 2, SERVER, MAY_SPLIT, 65.0},
     {NAMED(one_boots_in_a_split), 2, 1, SERVER, ELECTS, 1.0},
     {NAMED(crashes_7_s_apart), 3, 2, POD, MAY_NEED_DROP, 7.6},
     {NAMED(crashes_7_s_apart), 3, 2, PROGRAM, ELECTS, 8.9},

@@ -21,6 +21,7 @@ struct selkie_voter {
     const char *name;                  /* "": it has none, or it is unknown */
     const struct selkie_inet *address; /* NULL: a missing voter that this node does not know as a member */
     enum selkie_voter_state state;
+    uint32_t missing_count; /* of the voters that it misses, and can drop */
 };
 
 typedef void selkie_voter_cb(void *ctx, const struct selkie_voter *voter);

@@ -45,7 +45,8 @@ void grants_start_round(struct election *election, enum request_type type) {
     for (uint32_t i = election->grants.count; i-- > 0;) {
         struct grant *grant = &election->grants.items[i];
         grant->is_in_round = grant->commits = false;
-        if (grant->voter.has_retired && type == REQUEST_PRE_VOTE) { /* it was bound to a campaign that has ended */
+        if (grant->voter.stopped_while_bound &&
+            type == REQUEST_PRE_VOTE) { /* it was bound to a campaign that has ended */
             remove_grant(&election->grants, i);
         }
     }
@@ -63,7 +64,7 @@ void grants_count_reply(const selkie_node *node, struct election *election, cons
     }
     const uint32_t index = find_index(&election->grants, member.slot);
     const struct supporter *known = index < election->grants.count ? &election->grants.items[index].voter : NULL;
-    if (known != NULL && known->has_retired && known->id == record->id) {
+    if (known != NULL && known->stopped_while_bound && known->id == record->id) {
         return; /* the stop has overtaken this grant */
     }
     struct grant *grant = find_place(election, member.slot);
@@ -85,11 +86,11 @@ void grants_count_reply(const selkie_node *node, struct election *election, cons
 void grants_note_stop(const selkie_node *node, struct election *election, uint32_t id) {
     for (uint32_t i = election->grants.count; id != 0 && i-- > 0;) {
         struct grant *grant = &election->grants.items[i];
-        if (grant->voter.id != id || grant->voter.has_retired) {
+        if (grant->voter.id != id || grant->voter.stopped_while_bound) {
             continue;
         }
         if (election->campaign.role == ROLE_LEADER && node->now - grant->asked_at < LEASE_US) {
-            grant->voter.has_retired = true;
+            grant->voter.stopped_while_bound = true;
         } else {
             remove_grant(&election->grants, i);
         }
@@ -108,7 +109,7 @@ void grants_notify(struct election *election, const struct selkie_notification *
 
 bool grant_is_recent(const selkie_node *node, const struct election *election, const struct grant *grant) {
     const struct seat *seat = voter_set_find(&election->own.record.set, grant->voter.id);
-    const bool has_stopped = grant->voter.has_retired || (seat != NULL && !seat_is_held(seat));
+    const bool has_stopped = grant->voter.stopped_while_bound || (seat != NULL && !seat_is_held(seat));
     return grant->voter.id != 0 && !has_stopped && node->now - grant->asked_at < LEASE_US;
 }
 
@@ -125,11 +126,9 @@ const struct grant *grants_find_recent(const selkie_node *node, const struct ele
 
 struct support grants_own_support(const selkie_node *node, const struct election *election) {
     const struct supporter self = own_record_supporter(node, election);
-    return (struct support){.now = node->now,
-                            .quorum = election->quorum,
-                            .has_returned = self.stopped_id != 0,
-                            .count = 1,
-                            .supporters = {self}};
+    const bool has_returned = self.stopped_id != 0 && !election->own.has_outlasted_a_stop;
+    return (struct support){
+        .now = node->now, .quorum = election->quorum, .has_returned = has_returned, .count = 1, .supporters = {self}};
 }
 
 /* P36.53: while no seat is held, the set says nothing about the voters that run. */
@@ -146,7 +145,7 @@ bool grants_are_quorum(const selkie_node *node, const struct election *election)
     }
     struct support support = grants_own_support(node, election);
     FOR_EACH_GRANT (&election->grants, grant) {
-        if (grant->is_in_round || grant->voter.has_retired) {
+        if (grant->is_in_round || grant->voter.stopped_while_bound) {
             support.supporters[support.count++] = grant->voter;
         }
     }
@@ -161,7 +160,7 @@ bool grants_commit_version(const selkie_node *node, const struct election *elect
     }
     uint32_t votes = support.count;
     FOR_EACH_GRANT (&election->grants, grant) {
-        if (grant->commits || grant->voter.has_retired) {
+        if (grant->commits || grant->voter.stopped_while_bound) {
             support.supporters[support.count++] = grant->voter;
         }
         if (grant->commits) {

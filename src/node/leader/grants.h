@@ -1,5 +1,6 @@
-/* Who has granted our rounds, and whether those voters are a quorum (P36.18, P36.51 to P36.53). round.h only counts the
- * replies. The voter set needs to know who sent them, and the leader also needs those that come after a round is won. */
+/* Who has granted our rounds, and whether those voters are a quorum (P36.18, P36.51 to P36.53). round.h only counts
+ * the replies. The voter set needs to know who sent them, and the leader also needs those that come after a round is
+ * won. */
 #ifndef SELKIE_NODE_LEADER_GRANTS_H
 #define SELKIE_NODE_LEADER_GRANTS_H
 

@@ -19,8 +19,27 @@ static bool awaits_leader(const selkie_node *node, const struct election *electi
     return election->is_voter && voters_can_take_part(node) && view_leadership(node, election, node->now).term == 0;
 }
 
-/* Supposes that all active voters grant a round, and that all waits have ended. We know the ID of a voter only if it has
- * granted our PreVote. Any other counts as the holder of the seat with its name. */
+static bool has_seat(const struct voter_set *set, const struct supporter *voter) {
+    return voter_set_find(set, voter->id) != NULL || voter_set_find(set, voter->stopped_id) != NULL ||
+           seat_list_has_name(&set->current, voter->name) || seat_list_has_name(&set->next, voter->name);
+}
+
+/* We know the ID of a voter only if it has granted our PreVote. Any other counts as the holder of the seat with its
+ * name. */
+static void add_active_voters(const selkie_node *node, const struct election *election, struct support *support,
+                              bool are_seated) {
+    struct selkie_cursor cursor = {};
+    for (struct voter voter; support->count < SUPPORTERS_MAX && voters_next(node, election, &cursor, &voter);) {
+        const struct grant *grant = grants_find_recent(node, election, voter.member.slot);
+        const struct supporter by_name = {.name = voters_seat_name(node, election, &voter.member)};
+        const struct supporter *supporter = grant != NULL ? &grant->voter : &by_name;
+        if (has_seat(&election->own.record.set, supporter) == are_seated) {
+            support->supporters[support->count++] = *supporter;
+        }
+    }
+}
+
+/* Supposes that all active voters grant a round, and that all waits have ended. */
 static struct missing find_missing(const selkie_node *node, const struct election *election) {
     if (!awaits_leader(node, election)) {
         return (struct missing){};
@@ -31,15 +50,8 @@ static struct missing find_missing(const selkie_node *node, const struct electio
     }
     struct support support = grants_own_support(node, election);
     support.now = NEVER;
-    struct selkie_cursor cursor = {};
-    for (struct voter voter; voters_next(node, election, &cursor, &voter);) {
-        if (support.count == SUPPORTERS_MAX) {
-            return (struct missing){}; /* the rest may have the seats */
-        }
-        const struct grant *grant = grants_find_recent(node, election, voter.member.slot);
-        const struct supporter by_name = {.name = voters_seat_name(node, election, &voter.member)};
-        support.supporters[support.count++] = grant != NULL ? grant->voter : by_name;
-    }
+    add_active_voters(node, election, &support, true); /* these first, because there may be no space for all */
+    add_active_voters(node, election, &support, false);
     const struct seat_list seats = voter_set_find_lacking(&election->own.record.set, &support);
     return (struct missing){seats.count, seats};
 }
@@ -170,7 +182,7 @@ struct listing {
 static void visit_row(const struct listing *listing, const struct member_row *row, enum selkie_voter_state state) {
     const struct remembered member = find_data(listing->node, row);
     const char *name = tags_read(member.data, member.data_size).name;
-    listing->visit(listing->ctx, &(struct selkie_voter){name, &row->identity, state});
+    listing->visit(listing->ctx, &(struct selkie_voter){name, &row->identity, state, 0});
 }
 
 static enum selkie_voter_state state_of_live_voter(const struct listing *listing, const struct selkie_inet *address,
@@ -186,14 +198,16 @@ static void visit_active_voters(const struct listing *listing) {
     if (listing->election->is_voter && !node_is_leaving(node)) {
         const bool is_candidate = eligibility_of(listing->election, node->now) == SELKIE_CANDIDACY_CANDIDATE;
         const enum selkie_voter_state state = state_of_live_voter(listing, node_self(node), is_candidate);
-        listing->visit(listing->ctx, &(struct selkie_voter){tags_own_name(node), node_self(node), state});
+        listing->visit(listing->ctx,
+                       &(struct selkie_voter){tags_own_name(node), node_self(node), state, listing->missing.count});
     }
     struct selkie_cursor cursor = {};
     for (struct voter voter; voters_next(node, listing->election, &cursor, &voter);) {
         const enum selkie_voter_state state = voter.member.state == SELKIE_SUSPECT
                                                   ? SELKIE_VOTER_SUSPECT
                                                   : state_of_live_voter(listing, &voter.address, voter.can_campaign);
-        listing->visit(listing->ctx, &(struct selkie_voter){history_name(node, &voter.member), &voter.address, state});
+        listing->visit(listing->ctx, &(struct selkie_voter){history_name(node, &voter.member), &voter.address, state,
+                                                            listing->leader.term == 0 ? voter.entry.missing_count : 0});
     }
 }
 
@@ -229,7 +243,7 @@ static void visit_other_missing_voters(struct listing *listing) {
         }
     }
     for (uint32_t i = 0; i < listing->missing.seats.count; i++) {
-        listing->visit(listing->ctx, &(struct selkie_voter){"", NULL, SELKIE_VOTER_MISSING});
+        listing->visit(listing->ctx, &(struct selkie_voter){"", NULL, SELKIE_VOTER_MISSING, 0});
     }
 }
 

@@ -26,6 +26,7 @@ static void stop_id(selkie_node *node, struct voter_record *record, uint64_t fre
 
 void own_record_begin(selkie_node *node, struct election *election) {
     election->own.votes_since = node->now;
+    election->own.has_outlasted_a_stop = false;
     if (election->own.record.id == 0) {
         draw_id(node, &election->own.record);
     }

@@ -14,7 +14,7 @@ enum announcement_state { ANNOUNCEMENT_NONE, ANNOUNCEMENT_STORING, ANNOUNCEMENT_
 
 struct announcement {
     enum announcement_state state;
-    uint64_t send_at, ends_at;                  /* SENDING */
+    uint64_t send_at, ends_at;                     /* SENDING */
     uint32_t reply_count, replies[SUPPORTERS_MAX]; /* the slots of the voters that have the latest record */
 };
 
@@ -22,6 +22,7 @@ struct own_record {
     struct voter_record record;       /* without the fields that own_record_get fills in */
     uint64_t revision, given, stored; /* the latest, and those that the host has been given and has stored */
     uint64_t votes_since;
+    bool has_outlasted_a_stop; /* another voter has announced its stop since we became a voter */
     struct announcement announcement;
 };
 

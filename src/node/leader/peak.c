@@ -8,10 +8,16 @@ bool peak_exceeds_quorum(const struct peak *peak) {
     return peak->quorum != 0 && peak->voters / 2 >= peak->quorum;
 }
 
+/* We stop before a rollback, and return afterwards. So our own stopped seat counts. */
 void peak_follow_set(struct election *election) {
-    const struct seat_list *current = &election->own.record.set.current;
-    if (current->count > 0) {
-        election->peak.voters = seat_list_count_held(current);
+    const struct voter_record *own = &election->own.record;
+    const struct seat_list *current = &own->set.current;
+    if (current->count == 0) {
+        return;
+    }
+    election->peak.voters = seat_list_count_held(current);
+    if (seat_list_find(current, own->id) == NULL && seat_list_find(current, own->stopped_id) != NULL) {
+        election->peak.voters++;
     }
 }
 

@@ -1,8 +1,12 @@
 #include "node/leader/reconfigure.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "node/core/state.h"
 
-#define URGENT_US SELKIE_S(1) /* voters with slower disks get the normal rounds */
+#define ROLLOUT_US SELKIE_S(15) /* for so long, a rollout may have more voters than usual */
+#define URGENT_US SELKIE_S(1)   /* voters with slower disks get the normal rounds */
 
 /* ---- The choice of seats (P36.55). Safety does not depend on it ---- */
 
@@ -31,24 +35,15 @@ static void add_granting_voters(const selkie_node *node, const struct election *
 
 /* Returns the names of the voters that are alive, but have not granted a round lately, as stopped seats. They are new,
  * have restarted, or run version 0.15. */
-static struct seat_list find_silent_voters(const selkie_node *node, const struct election *election) {
-    struct seat_list silent = {};
+static struct seat_list find_voters_without_grants(const selkie_node *node, const struct election *election) {
+    struct seat_list others = {};
     struct selkie_cursor cursor = {};
-    for (struct voter voter; silent.count < SEATS_MAX && voters_next(node, election, &cursor, &voter);) {
+    for (struct voter voter; others.count < SEATS_MAX && voters_next(node, election, &cursor, &voter);) {
         if (voter.member.state == SELKIE_ALIVE && grants_find_recent(node, election, voter.member.slot) == NULL) {
-            add_seat(&silent, (struct seat){.name = voters_seat_name(node, election, &voter.member)});
+            add_seat(&others, (struct seat){.name = voters_seat_name(node, election, &voter.member)});
         }
     }
-    return silent;
-}
-
-static bool has_name(const struct seat_list *list, struct seat_name name) {
-    FOR_EACH_SEAT (list, seat) {
-        if (seat->name.hash == name.hash) {
-            return true;
-        }
-    }
-    return false;
+    return others;
 }
 
 /* Returns true if the voter of a current seat holds one of the wanted seats, with the same ID or with a new one. */
@@ -62,11 +57,11 @@ static bool has_wanted_seat(const struct seat *seat, const struct seat_list *cur
     return false;
 }
 
-static void add_silent_voters(const struct election *election, const struct seat_list *silent,
-                              struct seat_list *wanted) {
+static void add_voters_without_grants(const struct election *election, const struct seat_list *others,
+                                      struct seat_list *wanted) {
     const struct seat_list *current = &election->own.record.set.current;
     FOR_EACH_SEAT (current, seat) {
-        if (has_wanted_seat(seat, current, wanted) || !has_name(silent, seat->name)) {
+        if (has_wanted_seat(seat, current, wanted) || !seat_list_has_name(others, seat->name)) {
             continue;
         }
         if (seat_is_held(seat)) {
@@ -75,8 +70,8 @@ static void add_silent_voters(const struct election *election, const struct seat
             add_stopped_seat(election, wanted, seat);
         }
     }
-    FOR_EACH_SEAT (silent, seat) {
-        if (!has_name(wanted, seat->name)) {
+    FOR_EACH_SEAT (others, seat) {
+        if (!seat_list_has_name(wanted, seat->name)) {
             add_stopped_seat(election, wanted, seat);
         }
     }
@@ -84,14 +79,14 @@ static void add_silent_voters(const struct election *election, const struct seat
 
 static struct seat_list choose_seats(const selkie_node *node, const struct election *election) {
     const struct seat_list *current = &election->own.record.set.current;
-    const struct seat_list silent = find_silent_voters(node, election);
+    const struct seat_list others = find_voters_without_grants(node, election);
     const struct supporter self = own_record_supporter(node, election);
     struct seat_list wanted = {1, {{self.name, self.id, NEVER}}};
     add_granting_voters(node, election, &wanted, true);
     add_granting_voters(node, election, &wanted, false);
-    add_silent_voters(election, &silent, &wanted);
+    add_voters_without_grants(election, &others, &wanted);
     FOR_EACH_SEAT (current, seat) {
-        if (!has_wanted_seat(seat, current, &wanted) && !has_name(&silent, seat->name)) {
+        if (!has_wanted_seat(seat, current, &wanted) && !seat_list_has_name(&others, seat->name)) {
             add_stopped_seat(election, &wanted, seat);
         }
     }
@@ -139,6 +134,24 @@ void reconfigure_take_over(selkie_node *node, struct election *election) {
     begin_version(node, election, 0);
 }
 
+/* Without snapshots, voters that all restart in a network partition have only their quorum. */
+static void check_quorum_of_stateless_voters(const selkie_node *node, struct election *election) {
+    struct reconfiguration *version = &election->reconfiguration;
+    if (version->has_checked_quorum || node->now - version->began_at < ROLLOUT_US) {
+        return;
+    }
+    version->has_checked_quorum = true;
+    const uint32_t voters = voters_count_active(node, election).listed;
+    if (own_record_is_stateless(node) && voters / 2 >= election->quorum && node->host.log != NULL) {
+        char line[300];
+        snprintf(line, sizeof line,
+                 "in the election %s, a network partition can cause two leaders: give the %" PRIu32
+                 " voters snapshots, or the quorum %" PRIu32,
+                 election->name, voters, voters / 2 + 1);
+        node->host.log(node->host.ctx, SELKIE_LOG_WARNING, line);
+    }
+}
+
 void reconfigure_step(selkie_node *node, struct election *election) {
     struct voter_set *set = &election->own.record.set;
     if (!election->reconfiguration.is_committed && !grants_commit_version(node, election)) {
@@ -151,6 +164,7 @@ void reconfigure_step(selkie_node *node, struct election *election) {
         begin_version(node, election, set->number + 1);
         return;
     }
+    check_quorum_of_stateless_voters(node, election);
     if (set->current.count == 0 && !voters_all_keep_set(node, election)) {
         return; /* P36.57 */
     }

@@ -1,5 +1,5 @@
-/* How the leader changes the voter set, by joint consensus (P36.54, P36.55). Each arrow is a new version, and waits until
- * the previous version is committed:
+/* How the leader changes the voter set, by joint consensus (P36.54, P36.55). Each arrow is a new version, and waits
+ * until the previous version is committed:
  *
  *     elected --> current list, in our term --> current and next list --> the next list as the current one
  *                                                       ^                              |
@@ -15,6 +15,7 @@ struct election;
 /* Of the latest version. Only valid while this node leads. */
 struct reconfiguration {
     bool is_committed;
+    bool has_checked_quorum;
     uint64_t began_at;
 };
 

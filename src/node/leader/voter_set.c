@@ -38,6 +38,15 @@ const struct seat *voter_set_find(const struct voter_set *set, uint32_t id) {
     return seat != NULL ? seat : seat_list_find(&set->next, id);
 }
 
+bool seat_list_has_name(const struct seat_list *list, struct seat_name name) {
+    FOR_EACH_SEAT (list, seat) {
+        if (seat->name.hash == name.hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t seat_list_count_held(const struct seat_list *list) {
     uint32_t count = 0;
     FOR_EACH_SEAT (list, seat) {
@@ -104,13 +113,13 @@ struct takers {
     const struct supporter *of[SEATS_MAX];
 };
 
-enum claim { CLAIM_BY_ID, CLAIM_AS_SUCCESSOR, CLAIM_AS_STATELESS, CLAIM_COUNT };
+enum claim { CLAIM_BY_ID, CLAIM_AFTER_RESTART, CLAIM_AS_STATELESS, CLAIM_COUNT };
 
 static bool may_take(const struct supporter *supporter, const struct seat *seat, enum claim claim) {
     switch (claim) {
     case CLAIM_BY_ID:
         return seat->id != 0 && seat->id == supporter->id;
-    case CLAIM_AS_SUCCESSOR:
+    case CLAIM_AFTER_RESTART:
         return seat->name.hash == supporter->name.hash || (seat->id != 0 && seat->id == supporter->stopped_id);
     case CLAIM_AS_STATELESS:
         return seat->name.is_stateless && supporter->name.is_stateless;
@@ -140,7 +149,7 @@ static struct takers find_takers(const struct seat_list *list, const struct supp
     for (enum claim claim = CLAIM_BY_ID; claim < CLAIM_COUNT; claim++) {
         for (uint32_t i = 0; i < support->count; i++) {
             const struct supporter *supporter = &support->supporters[i];
-            if (!is_done[i] && !supporter->has_retired) {
+            if (!is_done[i] && !supporter->stopped_while_bound) {
                 is_done[i] = take_seat(list, &takers, supporter, claim) || seat_list_find(list, supporter->id) != NULL;
             }
         }
@@ -179,14 +188,14 @@ static bool has_most_seats(const struct seat_list *list, const struct takers *ta
 
 static bool may_still_bind(const struct seat *seat, const struct support *support) {
     for (uint32_t i = 0; i < support->count; i++) {
-        if (support->supporters[i].has_retired && support->supporters[i].id == seat->id) {
+        if (support->supporters[i].stopped_while_bound && support->supporters[i].id == seat->id) {
             return false;
         }
     }
     return support->now < seat->free_at;
 }
 
-/* Returns true if all voters have stopped together and we are back, so that the others may be back too, out of reach. */
+/* Returns true if all voters have stopped and we are back, so that the others may be back too, out of reach. */
 static bool may_return_into_partition(const struct seat_list *list, const struct support *support) {
     return support->has_returned && list->count > 1 && seat_list_count_held(list) == 0;
 }

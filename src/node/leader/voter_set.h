@@ -56,6 +56,7 @@ bool seat_is_held(const struct seat *seat);
 const struct seat *seat_list_find(const struct seat_list *list, uint32_t id);
 const struct seat *voter_set_find(const struct voter_set *set, uint32_t id);
 
+bool seat_list_has_name(const struct seat_list *list, struct seat_name name);
 uint32_t seat_list_count_held(const struct seat_list *list);
 bool voter_set_has_held_seat(const struct voter_set *set);
 bool voter_set_is_newer(const struct voter_set *one, const struct voter_set *other);
@@ -71,9 +72,9 @@ bool voter_set_merge(struct voter_set *own, const struct voter_set *other);
 /* A voter that has granted a request. */
 struct supporter {
     struct seat_name name;
-    uint32_t id;         /* 0: not known */
-    uint32_t stopped_id; /* as in its record */
-    bool has_retired;    /* the ID has stopped while it was bound to us. It takes no seat, and needs no wait */
+    uint32_t id;              /* 0: not known */
+    uint32_t stopped_id;      /* as in its record */
+    bool stopped_while_bound; /* the ID has stopped while it was bound to us. It takes no seat, and needs no wait */
 };
 
 enum { SUPPORTERS_MAX = 32 };
@@ -83,7 +84,7 @@ _Static_assert(SUPPORTERS_MAX > 2 * SEATS_MAX, "the holders of both lists leave 
 struct support {
     uint64_t now;
     uint32_t quorum;
-    bool has_returned; /* the candidate has a stopped ID */
+    bool has_returned; /* the candidate has a stopped ID, and no voter has stopped since its return */
     uint32_t count;
     struct supporter supporters[SUPPORTERS_MAX];
 };

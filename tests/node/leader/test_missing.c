@@ -143,6 +143,23 @@ ELECTION_TEST(one_drop_is_enough_for_a_voter_that_has_stopped_before) {
 }
 
 /* Rules: P36.56 */
+ELECTION_TEST(missing_voters_are_found_among_many_voters_without_seats) {
+    enum { VOTERS = 45, SEATED = 13, LOST = 7 };
+    election_settle_first(VOTERS, SEATED, QUORUM, SEED);
+    for (unsigned member = SEATED; member < VOTERS; member++) {
+        election_start(member);
+    }
+    network_run(&cluster, SELKIE_S(6));
+    for (unsigned member = 0; member < LOST; member++) {
+        network_crash(&cluster, member);
+    }
+    network_run(&cluster, FAILOVER_US);
+    assert_int_equal(missing_at(VOTERS - 1), LOST);
+    drop_at(VOTERS - 1);
+    (void)election_wait(LOST, VOTERS, FAILOVER_US);
+}
+
+/* Rules: P36.56 */
 ELECTION_TEST(a_missing_voter_counts_after_it_is_forgotten) {
     election_settle_first(2, 2, 1, SEED);
     network_crash(&cluster, 0);

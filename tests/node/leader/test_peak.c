@@ -93,6 +93,17 @@ ELECTION_TEST(a_pair_with_a_peak_needs_both_voters) {
     assert_int_equal(election_wait(1, 2, SELKIE_S(6)), 1);
 }
 
+/* Rules: P36.58 */
+ELECTION_TEST(the_stop_before_a_rollback_keeps_the_peak) {
+    election_settle_first(2, 2, 1, SEED);
+    assert_int_equal(selkie_node_leave(election_node(1), SELKIE_S(1)), 0);
+    network_run(&cluster, SELKIE_S(1));
+    cluster.partition = 1;
+    upgrade_from(1);
+    network_run(&cluster, 2 * FAILOVER_US);
+    assert_int_equal(elected.terms, 1);
+}
+
 /* Rules: P36.57 */
 ELECTION_TEST(a_leader_without_a_set_dissolves_ours) {
     election_settle_first(3, 3, SMALL_QUORUM, SEED);

@@ -300,6 +300,35 @@ ELECTION_TEST(a_stop_brings_its_floor_and_ends_a_campaign) {
     assert_true(elected.highest_term > later_term);
 }
 
+/* Rules: P33.1 */
+ELECTION_TEST(the_set_of_another_cluster_is_ignored) {
+    election_settle_first(3, 3, QUORUM, SEED);
+    cluster.options.cluster = "other";
+    crash_and_start(1);
+    assert_int_equal(set_at(1)->term, 0);
+}
+
+static void keep_no_snapshot(struct member *, struct selkie_host *host) {
+    host->write_snapshot = NULL;
+}
+
+/* Rules: P36.55 */
+ELECTION_TEST(stateless_voters_warn_of_a_quorum_that_is_no_majority) {
+    for (unsigned voters = 3; voters <= 4; voters++) {
+        election_settle_first(voters, voters, QUORUM, SEED);
+        network_run(&cluster, SELKIE_S(20));
+        assert_int_equal(network_logged(&cluster, 0, "can cause two leaders"), 0);
+        cluster.on_host = keep_no_snapshot;
+        for (unsigned i = 0; i < voters; i++) {
+            crash_and_start(i);
+        }
+        const unsigned leader = election_wait(0, voters, FAILOVER_US);
+        network_run(&cluster, SELKIE_S(60));
+        assert_int_equal(network_logged(&cluster, leader, "give the 4 voters snapshots, or the quorum 3"), voters == 4);
+        network_free(&cluster);
+    }
+}
+
 /* ---- Counting ---- */
 
 enum { A = 2, B = 4, C = 6, D = 8, E = 10, NEW_ID = 100 }; /* each is the hash of a name, and the ID of its holder */
