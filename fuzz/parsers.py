@@ -38,6 +38,7 @@ WHOLE_FILES = {
     "src/node/kv/legacy_deletes.c": "the lists and the version vector in a file of version 0.3",
     "src/node/kv/file_format.c": "the headers and blocks of the store's file",
     "src/node/kv/file_loader.c": "the records of the store's file",
+    "src/node/snapshot/voter_record.c": "voter records in requests, replies and snapshots",
     "src/node/leader/wire.c": "requests for votes, their replies, and the elections in member data",
     "src/node/messages/wire.c": "segments and acks",
     "src/node/requests/frames.c": "requests, cancellations and responses",

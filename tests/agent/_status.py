@@ -59,6 +59,7 @@ MEMBER_PROBLEMS = {
     "checks-flap",
     "disk-full",
     "indirect-probes",
+    "quorum-too-small",
     "reload-failed",
     "store-file-damaged",
     "unsupervised",
@@ -89,7 +90,6 @@ WITHOUT_ALERT = {
     "other-cluster": EXPLAINS_ABSENCE,
     "partition": "one agent can only guess it, while SelkieMembersDisagree compares the agents",
     "plaintext-packets": EXPLAINS_ABSENCE,
-    "quorum-too-small": "only agents of version 0.15 have it",
     "sends-fail": EXPLAINS_ABSENCE,
     "store-writes-refused": NOTICE,
 }

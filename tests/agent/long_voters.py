@@ -51,7 +51,7 @@ class Voters(unittest.TestCase):
     def test_missing_voters_are_named_and_dropped(self):
         *lost, survivor = self.start_site(3, quorum=1)
         observer = self.start("web", quorum=None, join=survivor)
-        until(lambda: len(self.states(observer)) == 3, observer)
+        observer.until_prints(r"(?s)(m\d .*){3}", "leader", "scheduler", "--voters")
         for voter in lost:
             voter.signal(signal.SIGKILL)
         command = f"`{DROP.strip()}`"
@@ -79,9 +79,10 @@ class Voters(unittest.TestCase):
         until(lambda: "are missing" in survivor.run("leader", "scheduler")[2], survivor)
         until(lambda: list(self.states(survivor).values()).count("missing") == 3, survivor)
         self.assertIn("start enough new voters for the quorum", survivor.run("leader", "scheduler")[2])
+        until_finding(survivor, "SelkieNoLeader", "start enough new voters for the quorum")
         status, _, message = survivor.run(*DROP_WORDS)
         self.assertEqual(status, 1)
-        self.assertIn("the quorum is 2", message)
+        self.assertRegex(message, "(?s)are dropped.*the quorum is 2. Start more voters")
         self.assertIn("misses no voters, so nothing was dropped", survivor.run(*DROP_WORDS)[2])
         self.start("new", join=survivor)
         until(lambda: "leader" in self.states(survivor).values(), survivor)

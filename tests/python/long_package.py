@@ -52,7 +52,7 @@ class Examples(unittest.TestCase):
         site, first = self.start_first("tour.c")
         for _ in range(3):
             site.start(site.example.command, first.address)
-        _examples.until(lambda: any(member.has_printed("not a majority") for member in site.members), "no warning")
+        _examples.until(lambda: any(member.has_printed("two leaders") for member in site.members), "no warning")
 
     def test_the_asgi_server_does_not_start_without_its_member(self):
         _, server = self.start_first("asgi.py", key="")

@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULE = re.compile(r"\bP(\d+)\.(\d+)\b")
 DEFINITION = re.compile(r"^- \*\*P(\d+)\.(\d+)\*\* ", re.MULTILINE)
 SECTION = re.compile(r"^## (\d+)\. ", re.MULTILINE)
-RETIRED = {(7, 34), (32, 34), (36, 1), (36, 25), (36, 27)}
+RETIRED = {(7, 34), (32, 34), (36, 1), (36, 25), (36, 26), (36, 27), *((36, number) for number in range(42, 47))}
 TAG = re.compile(r"/\*[\s*]*Rules:(.*?)\*/", re.DOTALL)
 
 

@@ -50,6 +50,12 @@ void election_review(selkie_node *node, struct election *election);
  * node no longer leads. */
 void election_release_votes(selkie_node *node, struct election *election);
 
+/* Call it when our voter set has changed, unless this node has changed it as the leader. */
+void election_follow_voter_set(selkie_node *node, struct election *election);
+
+/* Merges the record of another voter. Returns the number to which the caller must raise our floor. */
+uint64_t election_receive_record(selkie_node *node, struct election *election, const struct voter_record *record);
+
 void election_receive_reply(selkie_node *node, struct election *election, const struct leader_reply *reply);
 
 /* The timer: does what the role has to do next. */

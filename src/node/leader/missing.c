@@ -16,7 +16,7 @@ struct missing {
 };
 
 static bool awaits_leader(const selkie_node *node, const struct election *election) {
-    return election->is_voter && voters_can_take_part(node) && view_leadership(node, election, node->now).term == 0;
+    return election->is_voter && voters_can_take_part(node) && leadership_find(node, election, node->now).term == 0;
 }
 
 static bool has_seat(const struct voter_set *set, const struct supporter *voter) {
@@ -62,7 +62,7 @@ static struct missing find_missing_in_known_cluster(const selkie_node *node, con
     return is_known ? find_missing(node, election) : (struct missing){};
 }
 
-uint32_t missing_count(const selkie_node *node, const struct election *election) {
+uint32_t missing_count_known(const selkie_node *node, const struct election *election) {
     if (election->is_voter) {
         return find_missing_in_known_cluster(node, election).count;
     }
@@ -99,6 +99,22 @@ void missing_recount(selkie_node *node, struct election *election) {
     election->missing_count = count;
 }
 
+void missing_repeat_stop(selkie_node *node, struct election *election, const struct selkie_member *member) {
+    const struct voter_record *own = &election->own.record;
+    const bool is_former_voter = !election->is_voter && own->set.term != 0;
+    if (!is_former_voter || !voters_can_take_part(node) || !trust_allows(node, RIGHT_VOTE, election->name) ||
+        voters_entry_of(node, election, member).missing_count == 0) {
+        return;
+    }
+    if (voter_set_find(&own->set, own->id) == NULL) {
+        own_record_announce(node, election);
+        return;
+    }
+    /* We have crashed as a voter, and started without the election. So we do not know the length of our last vote. */
+    const uint64_t free_at = node->created_at + vote_length(SELKIE_NODE_LEASE_MAX - LEASE_US);
+    own_record_stop(node, election, free_at);
+}
+
 /* ---- Dropping ---- */
 
 /* The vote of a missing voter may support a lease that began just before the voter was lost, so its seat gets a wait.
@@ -117,6 +133,7 @@ static void drop(selkie_node *node, struct election *election, const struct miss
     election->missing_count = 0;
     terms_raise_floor(node, election, terms_wall_clock(node));
     own_record_announce(node, election);
+    election_follow_voter_set(node, election);
     log_voters(node, election, missing->count, missing->count == 1 ? "is dropped" : "are dropped");
 }
 
@@ -255,7 +272,7 @@ void selkie_node_visit_voters(const selkie_node *node, const char *name, selkie_
     const struct missing missing = find_missing_in_known_cluster(node, election);
     struct listing listing = {.node = node,
                               .election = election,
-                              .leader = view_leadership(node, election, node->host.now(node->host.ctx)),
+                              .leader = leadership_find(node, election, node->host.now(node->host.ctx)),
                               .missing = missing,
                               .is_peak_missed = missing.count > missing.seats.count,
                               .visit = visit,

@@ -1,8 +1,4 @@
-/* Our voter record: it keeps the newest voter set, and our stops reach the other voters with it (P36.47 to P36.50).
- *
- *     stop --> the snapshot is stored --> a Release with the record, every 100 ms --> all have replied, or 1 s is over
- *
- * The stop is stored first, because a crash would otherwise bring back an ID that the others no longer wait for. */
+/* Our voter record: our ID, our latest stop, and the newest voter set that we know (P36.47 to P36.50). */
 #ifndef SELKIE_NODE_LEADER_OWN_RECORD_H
 #define SELKIE_NODE_LEADER_OWN_RECORD_H
 
@@ -22,7 +18,7 @@ struct own_record {
     struct voter_record record;       /* without the fields that own_record_get fills in */
     uint64_t revision, given, stored; /* the latest, and those that the host has been given and has stored */
     uint64_t votes_since;
-    bool has_outlasted_a_stop; /* another voter has announced its stop since we became a voter */
+    bool has_outlasted_a_stop; /* a voter with a seat has announced its stop since we became a voter */
     struct announcement announcement;
 };
 
@@ -43,16 +39,16 @@ bool own_record_is_stored(const selkie_node *node, const struct election *electi
 /* Call it after each change of the set. */
 void own_record_store(selkie_node *node, struct election *election);
 
-/* Merges the record of another voter. Returns the number to which the caller must raise our floor. */
-uint64_t own_record_merge(selkie_node *node, struct election *election, const struct voter_record *other);
+/* Merges the record of another voter. Returns true if our set has got a new version or a new stop. */
+bool own_record_merge(selkie_node *node, struct election *election, const struct voter_record *other);
 
 /* P36.57: we have renewed the lease of a leader that keeps no voter set. */
 void own_record_dissolve(selkie_node *node, struct election *election, uint64_t term);
 
 /* ---- Stops ---- */
 
-/* This node stops voting. */
-void own_record_stop(selkie_node *node, struct election *election);
+/* This node stops voting. Its last vote may bind until `free_at`. */
+void own_record_stop(selkie_node *node, struct election *election, uint64_t free_at);
 
 /* Stores the record, and then tells the other voters: the set has changed without a leader. */
 void own_record_announce(selkie_node *node, struct election *election);
@@ -60,13 +56,7 @@ void own_record_announce(selkie_node *node, struct election *election);
 /* Returns true while our record has a stop that no other voter may see yet. */
 bool own_record_has_unstored_stop(const struct election *election);
 
-/* Returns true until the other voters have replied to our announcement, or we have given up. */
-bool own_record_is_announcing(const selkie_node *node, const struct election *election);
-
-/* Call it for each reply, which may answer our announcement. */
-void own_record_count_reply(const selkie_node *node, struct election *election, const struct leader_reply *reply);
-
-/* At the end of a call: sends the announcement if that is due. */
-void own_record_deliver(selkie_node *node, struct election *election);
+/* A Release may have freed our vote since the stop. The others then need not wait for it to expire. */
+void own_record_shorten_wait(const selkie_node *node, struct election *election);
 
 #endif

@@ -4,21 +4,8 @@
 #include "node/core/state.h"
 #include "node/snapshot/remembered.h"
 
-bool peak_exceeds_quorum(const struct peak *peak) {
+static bool exceeds_quorum(const struct peak *peak) {
     return peak->quorum != 0 && peak->voters / 2 >= peak->quorum;
-}
-
-/* We stop before a rollback, and return afterwards. So our own stopped seat counts. */
-void peak_follow_set(struct election *election) {
-    const struct voter_record *own = &election->own.record;
-    const struct seat_list *current = &own->set.current;
-    if (current->count == 0) {
-        return;
-    }
-    election->peak.voters = seat_list_count_held(current);
-    if (seat_list_find(current, own->id) == NULL && seat_list_find(current, own->stopped_id) != NULL) {
-        election->peak.voters++;
-    }
 }
 
 /* Counts the voters that may be running. After a restart in a network partition, the engine does not list those on the
@@ -39,14 +26,14 @@ static uint32_t count_known_voters(const selkie_node *node, const struct electio
 }
 
 uint32_t peak_in_force(const selkie_node *node, const struct election *election) {
-    if (election->own.record.set.current.count > 0 || !peak_exceeds_quorum(&election->peak)) {
+    if (election->own.record.set.current.count > 0 || !exceeds_quorum(&election->peak)) {
         return 0;
     }
     struct peak peak = election->peak;
     if (turn_has_all_member_data(node)) { /* the engine drops the data of a voter that restarts */
         peak.voters = min_u32(peak.voters, count_known_voters(node, election));
     }
-    return peak_exceeds_quorum(&peak) ? peak.voters : 0;
+    return exceeds_quorum(&peak) ? peak.voters : 0;
 }
 
 bool peak_is_reached(const selkie_node *node, const struct election *election, uint32_t votes) {

@@ -14,12 +14,6 @@ struct peak {
     uint32_t quorum; /* the latest with which this node has voted */
 };
 
-/* Returns true if the quorum is no majority of the peak. Only then does the snapshot keep it. */
-bool peak_exceeds_quorum(const struct peak *peak);
-
-/* The voter set has changed. Its held seats are the peak for a rollback. */
-void peak_follow_set(struct election *election);
-
 /* Returns the peak that applies now, or 0. */
 uint32_t peak_in_force(const selkie_node *node, const struct election *election);
 

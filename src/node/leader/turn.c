@@ -236,7 +236,7 @@ static uint64_t choose_successor(const selkie_node *node, const struct election 
 /* Asks the leader to hand over to `to`, or to the best candidate if `to` is NULL. A Transfer has no reply, so it is
  * repeated for TRANSFER_FOR_US. If this node leads, it handles the Transfer directly. */
 int handover_request(selkie_node *node, struct election *election, const struct selkie_inet *to) {
-    const struct leadership leader = view_leadership(node, election, node->now);
+    const struct leadership leader = leadership_find(node, election, node->now);
     if (leader.term == 0) {
         return SELKIE_NODE_E_NO_LEADER;
     }
@@ -264,7 +264,7 @@ int handover_request(selkie_node *node, struct election *election, const struct 
  * later term. It is also ignored unless we know its successor as a candidate. */
 void handover_receive_transfer(selkie_node *node, struct election *election, const struct leader_request *transfer,
                                bool is_own) {
-    if (transfer->term == view_own_term(election, node->now) && transfer->term != 0 &&
+    if (transfer->term == leadership_own_term(election, node->now) && transfer->term != 0 &&
         is_candidate_with_score(node, election, transfer->successor)) {
         if (election->handover.successor != transfer->successor) { /* log only the first of its repetitions */
             voters_log_request(node, election, is_own, "asked for a handover");

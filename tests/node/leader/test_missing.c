@@ -160,6 +160,30 @@ ELECTION_TEST(missing_voters_are_found_among_many_voters_without_seats) {
 }
 
 /* Rules: P36.56 */
+ELECTION_TEST(former_voters_that_are_still_members_need_no_drop) {
+    election_settle_first(4, 3, QUORUM, SEED);
+    network_start(&cluster, 3, "10.0.0.1");
+    for (unsigned member = 0; member < 3; member++) {
+        assert_int_equal(selkie_node_leave_election(election_node(member), ELECTION), 0);
+        network_run(&cluster, SELKIE_S(5));
+    }
+    /* Member 0 has not heard of the later stops. */
+    assert_int_equal(vote_in(election_node(0), ELECTION, QUORUM), 0);
+    assert_int_equal(vote_in(election_node(3), ELECTION, QUORUM), 0);
+    (void)election_wait(0, 4, SELKIE_S(10));
+}
+
+/* Rules: P36.56 */
+ELECTION_TEST(a_voter_that_restarts_without_the_election_gives_up_its_seat_after_the_longest_lease) {
+    election_settle_first(2, 2, 1, SEED);
+    network_crash(&cluster, 0);
+    network_start(&cluster, 0, "10.0.0.2");
+    network_run(&cluster, SELKIE_NODE_LEASE_MAX);
+    assert_int_equal(named_holder(ELECTION), NOBODY);
+    assert_int_equal(election_wait(0, 2, SELKIE_S(12)), 1);
+}
+
+/* Rules: P36.56 */
 ELECTION_TEST(a_missing_voter_counts_after_it_is_forgotten) {
     election_settle_first(2, 2, 1, SEED);
     network_crash(&cluster, 0);

@@ -231,6 +231,8 @@ ELECTION_TEST(a_voter_that_has_stopped_with_the_others_does_not_lead_alone) {
     }
     network_run(&cluster, SELKIE_S(2));
     assert_int_equal(held_at(1), 0);
+    network_crash(&cluster, 0); /* or they vote again, out of reach */
+    network_crash(&cluster, 2);
     assert_int_equal(vote_in(election_node(1), ELECTION, 1), 0);
     network_run(&cluster, FAILOVER_US);
     assert_int_equal(named_holder(ELECTION), NOBODY);
