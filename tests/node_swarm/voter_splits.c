@@ -43,9 +43,7 @@ void voter_splits_operate(struct world *world) {
             }
             if (election_of(process->node, name).missing_voters != 0 && sees_all_processes(process)) {
                 trace(world, TOPIC_LEADER, process, "[%s] drops the missing voters", name);
-                if (selkie_node_drop_missing_voters(process->node, name) == 0) {
-                    count_situation(world, VOTERS_DROPPED);
-                }
+                (void)!selkie_node_drop_missing_voters(process->node, name);
                 process_after_call(process);
             }
         }

@@ -20,7 +20,8 @@ enum { RIGHTS_MAX = 400 }; /* bytes of a list */
     X(SERVICE,    "service:",   PATTERN_ANY_CASE, "kv/key_rights.c members/data_rights.c") \
     X(TAG,        "tag:",       PATTERN_PREFIX,   "members/data_rights.c") \
     X(EVENT,      "event:",     PATTERN_PREFIX,   "events/signing.c") \
-    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "leader/leader.c leader/settings.c leader/voters.c members/data_rights.c") \
+    X(VOTE,       "vote:",      PATTERN_ANY_CASE, "leader/leader.c leader/missing.c leader/settings.c leader/voters.c "     \
+                                                  "members/data_rights.c") \
     X(OPERATE,    "operate",    PATTERN_NONE,     "events/signing.c join/leave.c leader/leader.c leader/settings.c leader/voters.c") \
     X(OWNER,      "owner",      PATTERN_NONE,     "messages/owners.c") \
     X(JOB,        "job:",       PATTERN_WHOLE,    "kv/key_rights.c messages/owners.c") \
