@@ -51,14 +51,14 @@ struct voter_group site_voters(void);
 /* Starts a voter with a new name on a new machine. */
 void site_add(void);
 
-void site_stop(unsigned machine);
-void site_crash(unsigned machine);
+void site_stop(unsigned number);
+void site_crash(unsigned number);
 
 /* Brings back a voter that has stopped or crashed, as far as its kind allows. */
-void site_revive(unsigned machine);
+void site_revive(unsigned number);
 
 /* All machines begin on side 0. A machine that is off can be moved too. */
-void site_move(unsigned machine, unsigned side);
+void site_move(unsigned number, unsigned side);
 void site_heal(void);
 
 #endif

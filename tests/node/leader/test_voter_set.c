@@ -335,10 +335,10 @@ ELECTION_TEST(stateless_voters_warn_of_a_quorum_that_is_no_majority) {
 
 enum { A = 2, B = 4, C = 6, D = 8, E = 10, NEW_ID = 100 }; /* each is the hash of a name, and the ID of its holder */
 
-#define HELD(voter) {.name = {voter}, .id = (voter), .free_at = NEVER}
-#define STOPPED(voter) {.name = {voter}, .id = (voter)}
-#define HOLDER(voter) {.name = {voter}, .id = (voter)}
-#define RETURNED(voter) {.name = {voter}, .id = NEW_ID + (voter), .stopped_id = (voter)}
+#define HELD(voter) {.name = {.hash = (voter)}, .id = (voter), .free_at = NEVER}
+#define STOPPED(voter) {.name = {.hash = (voter)}, .id = (voter)}
+#define HOLDER(voter) {.name = {.hash = (voter)}, .id = (voter)}
+#define RETURNED(voter) {.name = {.hash = (voter)}, .id = NEW_ID + (voter), .stopped_id = (voter)}
 
 static bool do_satisfy(const struct voter_set *set, struct supporter one, struct supporter other) {
     return voter_set_is_satisfied(set, &(struct support){.quorum = 1, .count = 2, .supporters = {one, other}});
@@ -361,7 +361,7 @@ ELECTION_TEST(most_seats_need_a_holder_if_the_quorum_is_no_majority) {
     assert_true(do_satisfy(&set, (struct supporter)HOLDER(A), (struct supporter)RETURNED(C)));
 
     /* A has stopped twice since, so its record no longer says that the seat has stopped. */
-    const struct supporter returned_twice = {.name = {A}, .id = NEW_ID + 1, .stopped_id = NEW_ID};
+    const struct supporter returned_twice = {.name = {.hash = A}, .id = NEW_ID + 1, .stopped_id = NEW_ID};
     assert_false(do_satisfy(&set, returned_twice, (struct supporter)RETURNED(C)));
 }
 
