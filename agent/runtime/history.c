@@ -3,7 +3,6 @@
 #include "agent/base/text_copy.h"
 
 #include <string.h>
-#include <time.h>
 
 /* ---- Adding ---- */
 
