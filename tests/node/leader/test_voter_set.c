@@ -293,10 +293,11 @@ ELECTION_TEST(a_stop_brings_its_floor_and_ends_a_campaign) {
     assert_int_equal(candidate->campaign.role, ROLE_CANDIDATE);
 
     /* Only member 2 knows of a later term, as if it had voted for another candidate. */
-    const uint64_t later_term = candidate->campaign.term + 100;
+    const uint64_t term = candidate->campaign.term, later_term = term + 100;
     table_find(election_node(2), ELECTION)->terms.floor = later_term;
     assert_int_equal(selkie_node_leave_election(election_node(2), ELECTION), 0);
     network_run(&cluster, SELKIE_MS(20));
+    assert_false(candidate->campaign.role == ROLE_CANDIDATE && candidate->campaign.term == term);
     cluster.on_datagram = NULL;
     (void)election_wait(0, 3, SELKIE_S(5));
     assert_true(elected.highest_term > later_term);
