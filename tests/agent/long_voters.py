@@ -55,7 +55,7 @@ class Voters(unittest.TestCase):
         for voter in lost:
             voter.signal(signal.SIGKILL)
         command = f"`{DROP.strip()}`"
-        until_finding(survivor, "SelkieNoLeader", "m1 missing", "m2 missing", f"{command} on this member")
+        until_finding(survivor, "SelkieNoLeader", "Candidate: m3. Missing: m", "m1", "m2", f"{command} on this member")
         until_finding(observer, "SelkieNoLeader", "2 voters", f"{command} on m3")
         status, _, message = survivor.run("leader", "scheduler")
         self.assertEqual(status, 1)

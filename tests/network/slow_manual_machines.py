@@ -15,8 +15,7 @@ from slow_manual import LOGGER, REBOOT, install, reboot_without
 (RESTART,) = _manual.section("docs/maintenance.md", "Restart only the agent")
 (RETIRE,) = _manual.section("docs/maintenance.md", "Retire a machine")
 (CONFIRM,) = _manual.section("docs/kv.md", "Restarting and replacing machines")
-(REMOVE_VOTER,) = _manual.section("docs/leader.md", "Adding, removing and replacing voters")
-SUPERVISED = _manual.file("docs/leader.md", "/etc/selkie/conf.d/scheduler.conf")
+(RETIRE_VOTER,) = _manual.section("docs/leader.md", "Adding, removing and replacing voters")
 
 VOTER, WEB = "election scheduler quorum=2\n", "service web:80\n"
 QUESTION = "dig @127.0.0.1 -p 8600 +short web.service.selkie"
@@ -107,14 +106,14 @@ class Recipes(unittest.TestCase):
         machines = first, second, third = self.start_voters_of_which_two_offer_web()
         first.shut_down()
         third.until("selkie status", "^Healthy.*host1 left")
-        for recipe in REBOOT, RESTART, REMOVE_VOTER:
+        for recipe in REBOOT, RESTART:
             self.assert_refused(third, recipe, "2 of 3 members")
         self.until_serving([second, third], [second, third])
 
         first.boot()
         third.run("selkie wait --members 3")
         self.network.divide([third], [first, second])
-        for recipe in REBOOT, RESTART, REMOVE_VOTER:
+        for recipe in REBOOT, RESTART:
             self.assert_refused(third, recipe, "selkie wait: ")
         self.network.filter()
         self.restart_and_check(machines, [second, third])
@@ -191,24 +190,23 @@ class Recipes(unittest.TestCase):
         self.network.filter(LARGE_PACKETS)  # they are members again, and still lack the store
         self.assertEqual(shell.wait(_agents.DEADLINE), 1, old[0].log.read_text())
 
-    def test_a_removed_voter_does_not_vote_after_its_next_boot(self):
-        install(SUPERVISED.path, SUPERVISED)
-        removed = Machine(self, 3, WEB, "--config /etc/selkie/conf.d")
-        first, second, _ = self.start_cluster(Machine(self, 1, VOTER), Machine(self, 2, VOTER), removed)
-        self.assertTrue(removed.paste(REMOVE_VOTER), removed.output)
-        self.assertIn("disable --now scheduler", removed.calls())
-        removed.until("selkie leader --all", "observer")
+    def test_a_retired_voter_does_not_lead_after_its_next_boot(self):
+        first, second, removed = self.start_cluster(*(Machine(self, number, VOTER) for number in (1, 2, 3)))
+        first.until("selkie leader scheduler --transfer host3", "^host3")
+        self.assertTrue(removed.paste(RETIRE_VOTER), removed.output)
+        self.assertIn("disable --now selkie", removed.calls())
+        removed.shut_down()
         new = Machine(self, 4, VOTER)
         new.boot()
-        machines = first, second, removed, new
-        self.restart_and_check(machines, [removed])
-
-        # With a fourth voter, each side would have a quorum.
+        first.until("selkie leader scheduler --transfer host4", "^host4")
         first.until("selkie leader scheduler --transfer host1", "^host1")
-        self.network.divide([first, second], [removed, new])
-        new.until("selkie members --status failed", "host1.*host2")
-        new.run("sleep 8; ! selkie leader scheduler")  # the old lease and an election would have ended
-        first.until("selkie leader scheduler", "^host[12]")
+
+        # Somebody starts it all the same. Each side has the quorum.
+        self.network.divide([first, new], [second, removed])
+        removed.boot()
+        second.until("selkie members --status failed", "host1.*host4")
+        removed.run("sleep 8; ! selkie leader scheduler")  # the old lease and an election would have ended
+        first.until("selkie leader scheduler", "^host[14]")
 
 
 if __name__ == "__main__":
