@@ -57,8 +57,7 @@ static const struct {
     [FINDING_INSTANCES_FAILING] = {"instances-failing", "`selkie services --state failing` has the reasons."},
     [FINDING_CHECKS_FLAP] = {"checks-flap", "`selkie monitor --last 100 log:warning` has the reasons."},
     [FINDING_LEADER_FAILS] = {"leader-fails", "`selkie monitor --last 100 log:warning` has the reason."},
-    [FINDING_NO_FAILOVER] = {"no-failover",
-                             "Run `selkie leader --all` on the other voters. " SEE "an-election-cannot-fail-over"},
+    [FINDING_NO_FAILOVER] = {"no-failover", "Repair another voter, or add one. " SEE "an-election-cannot-fail-over"},
     [FINDING_QUORUM_TOO_SMALL] = {"quorum-too-small", NULL}, /* only members of version 0.15 publish it */
     [FINDING_JOB_NOT_ALLOWED] = {"job-not-allowed", "Add the right to the credentials of the job's machines, or run "
                                                     "`selkie jobs forget`. " SEE "a-right-is-missing"},

@@ -294,7 +294,7 @@ class Status(unittest.TestCase):
         until_healthy(first)
         second.run("drain", "db")
         until_finding(first, "SelkieNoFailover", "The election db cannot fail over: 1 live candidate among 2 voters")
-        until_finding(first, "SelkieNoFailover", "Leader: db-1. Ineligible: db-2. Start or repair another")
+        until_finding(first, "SelkieNoFailover", "Leader: db-1. Ineligible: db-2.")
         until_finding(second, "SelkieNoFailover", "this member: draining")
         third = self.start("db-3", "--election", "db quorum=1 supervised", join=first)
         until_finding(third, "unsupervised", "election db")

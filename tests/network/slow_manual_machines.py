@@ -200,6 +200,7 @@ class Recipes(unittest.TestCase):
         new.boot()
         first.until("selkie leader scheduler --transfer host4", "^host4")
         first.until("selkie leader scheduler --transfer host1", "^host1")
+        first.run("sleep 4")  # until the new voter counts
 
         # Somebody starts it all the same. Each side has the quorum.
         self.network.divide([first, new], [second, removed])
