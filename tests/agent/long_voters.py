@@ -23,7 +23,8 @@ class Voters(unittest.TestCase):
         return self.agents.start("--name", name, "--profile", "local", *flags, name=name, join=join)
 
     def states(self, agent):
-        return {one["name"]: one["state"] for one in agent.json("leader", "scheduler", "--voters")["voter_list"]}
+        voters = agent.json("leader", "scheduler", "--voters")["voter_list"]
+        return {one["name"]: one["voter_state"] for one in voters}
 
     def start_site(self, count, quorum=2):
         """m1 leads, and all voters have seats."""

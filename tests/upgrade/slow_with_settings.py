@@ -16,6 +16,7 @@ PLACES = "README.md", "docs/*.md", "contrib/*/README.md", "packaging/systemd/*.c
 PROGRAM = re.compile(r"(?<=[= ])(/\S+|sh)(?= |$)")
 # These follow from the time, or from the results of the checks.
 VARYING = re.compile(r"since|_at$|term|Index$|^(state|health|passing|reason|Status|Output|leader|lease_left.*)$")
+OF_ONE_VERSION = {"peak_voters", "missing_voters", "voter_list"}
 
 
 def lines_of_previous_release():
@@ -29,7 +30,8 @@ def lines_of_previous_release():
 
 def constant_part(value):
     if isinstance(value, dict):
-        return {key: constant_part(each) for key, each in value.items() if not VARYING.search(key)}
+        keys = (key for key in value if not VARYING.search(key) and key not in OF_ONE_VERSION)
+        return {key: constant_part(value[key]) for key in keys}
     return [constant_part(each) for each in value] if isinstance(value, list) else value
 
 
