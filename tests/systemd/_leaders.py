@@ -75,7 +75,7 @@ class Voters:
         """Wait until all are candidates, and the scheduler runs on one of them."""
         for machine in self.machines:
             state = f"selkie leader {self.election} --json | grep -cE '\"state\": \"(candidate|leader)\"' | sed s/^/=/"
-            machine.succeed("selkie wait --members 3")
+            machine.succeed(f"selkie wait --members {len(self.machines)}")
             machine.until(state, "=1")
             machine.succeed("selkie wait --ready")  # the manual's step between two voters
         deadline = time.monotonic() + _debian.DEADLINE
