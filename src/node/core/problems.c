@@ -79,11 +79,6 @@ void problem_postpone(selkie_node *node, enum problem problem, uint64_t duration
     node->problems.lines[problem].quiet_until = node->now + duration_us;
 }
 
-void problem_allow_next(selkie_node *node, enum problem problem) {
-    node->problems.lines[problem].quiet_until = 0;
-    memset(node->problems.lines[problem].backoff, 0, sizeof node->problems.lines[problem].backoff);
-}
-
 /* Returns true if the address belongs to a member that is down, and not revoked. This reads the flag in the member's
  * row, which stays set even if we no longer trust the authority that revoked the member. */
 static bool is_down_and_not_revoked(const selkie_node *node, const struct selkie_inet *address) {

@@ -79,7 +79,4 @@ void problem_report(selkie_node *node, enum problem problem, const struct selkie
 /* For this long, the problem is counted, but not logged. */
 void problem_postpone(selkie_node *node, enum problem problem, uint64_t duration_us);
 
-/* Exempts the next report of this problem from the rate limits. The caller must bound how often it does that. */
-void problem_allow_next(selkie_node *node, enum problem problem);
-
 #endif
