@@ -55,8 +55,8 @@ enum selkie_contact {
 /* The members for whose sake a machine is *awaited*. One of unknown kind may be an agent, but has no store. */
 enum selkie_census_scope {
     SELKIE_CENSUS_SERVERS, /* all but clients. In a cluster without agents, also clients with the store */
-    SELKIE_CENSUS_STORE,   /* of those, the ones with the store */
-    SELKIE_CENSUS_JOBS     /* agents. In this scope and the previous one, only a disposable node awaits a disposable */
+    SELKIE_CENSUS_STORE,   /* of those, the ones with the store. Only a disposable node awaits a disposable one */
+    SELKIE_CENSUS_JOBS     /* agents. Programs count nowhere in this scope, so they keep no machine live */
 };
 
 /* Zeros are the default. */
@@ -65,7 +65,9 @@ struct selkie_census_filter {
     uint64_t recent_us;             /* a failure is *recent* for this long; 0: 15 minutes */
     /* Returns false if a member that is down or absent is not to be awaited. NULL: the scope alone decides. */
     bool (*awaits)(const void *ctx, const struct selkie_node_member *member);
-    const void *ctx; /* for that function */
+    /* Returns false if an active member is to count as failed just now. NULL: the member list decides. */
+    bool (*reaches)(const void *ctx, const struct selkie_inet *address);
+    const void *ctx; /* for those functions */
 };
 
 /* A machine is *live* if any of its members is alive or suspect, and otherwise *silent*. Members that have left count
@@ -95,6 +97,10 @@ struct selkie_census {
     bool has_met_machine;       /* another machine has been live since this node's start */
     bool expects_machine;       /* a seed or the snapshot says that another machine exists. `lan` does not say that */
     bool has_only_silent_seeds; /* a seed is silent, and the node knows no other machine, not even from its snapshot */
+
+    /* This node's side of a network partition has the majority of the machines, whatever `awaits` says (P45.5 to
+     * P45.8). Only the scope SELKIE_CENSUS_JOBS computes it; in the other scopes it is false. */
+    bool has_majority;
 };
 
 /* Counts the machines. `filter` may be NULL. That takes a pass over all members, unless the node has not changed since

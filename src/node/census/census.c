@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "node/census/majority.h"
 #include "node/census/partition.h"
 #include "node/census/seed_count.h"
 #include "node/core/state.h"
@@ -19,12 +20,22 @@ enum trait {
     FORGOTTEN = 1 << 7,  /* it is a forgotten agent or server */
     NOT_CLIENT = 1 << 8, /* it is not forgotten, and may be an agent or a server */
     ABSENT = 1 << 9,
-    VANISHED = 1 << 10
+    VANISHED = 1 << 10,
+
+    /* Only the scope of jobs has these. */
+    WEIGHED = 1 << 11,    /* it counts for the majority, unless another member stands for its machine */
+    DISPOSABLE = 1 << 12, /* it is weighed, and has a time after which it is forgotten */
+    DATED = 1 << 13       /* it is silent, and the entry says since when */
 };
+
+/* P45.6: a series of failures ends after the longer of these times. A side of a network partition begins its next
+ * suspicion sooner, although its probes slow down. */
+enum { PAUSE_FAILED_AFTERS = 6, PAUSE_PROBE_PERIODS = 15 };
 
 struct entry {
     struct selkie_inet address;
     unsigned traits;
+    uint64_t silent_us;
 };
 
 struct survey {
@@ -37,6 +48,12 @@ struct survey {
     struct entry *entries;  /* NULL: there is no memory, and each entry counts as a machine */
     size_t entry_count;
     struct selkie_census count;
+
+    /* Only for the scope of jobs. */
+    uint64_t stopped_ms;               /* the latest wall-clock time in the snapshot */
+    struct majority_machine *machines; /* NULL: there is no memory, and the tally decides */
+    size_t machine_count;
+    struct majority_tally tally;
 };
 
 /* ---- Machines ---- */
@@ -108,6 +125,58 @@ static void count_ip(struct selkie_census *count, const struct entry *entries, s
     }
 }
 
+/* ---- Machines in the scope of jobs (P45.8) ---- */
+
+static void list_for_majority(struct survey *survey, const struct entry *entry, enum majority_role role) {
+    const struct majority_machine machine = {
+        .address = entry->address, .silent_us = entry->silent_us, .role = role, .is_live = (entry->traits & LIVE) != 0};
+    majority_tally_add(&survey->tally, &machine);
+    if (survey->machines != NULL) {
+        survey->machines[survey->machine_count++] = machine;
+    }
+}
+
+static void count_job_machine(struct survey *survey, const struct entry *entry) {
+    count_machine(&survey->count, entry->traits);
+    if ((entry->traits & WEIGHED) != 0) {
+        list_for_majority(survey, entry, (entry->traits & DISPOSABLE) != 0 ? MAJORITY_DISPOSABLE : MAJORITY_PERMANENT);
+    } else if ((entry->traits & DATED) != 0) {
+        list_for_majority(survey, entry, MAJORITY_BYSTANDER);
+    }
+}
+
+/* Of the members at an IP address without an agent, the one with the highest rank stands for the machine. */
+static int rank_for_jobs(const struct entry *entry) {
+    if ((entry->traits & WEIGHED) != 0) {
+        return (entry->traits & LIVE) != 0 ? 3 : 2;
+    }
+    return (entry->traits & (NOT_CLIENT | FORGOTTEN)) != 0 ? 1 : 0;
+}
+
+/* The entries have one IP address. The failure of a program beside a live agent is no sign of a network partition. */
+static void count_ip_for_jobs(struct survey *survey, const struct entry *entries, size_t entry_count) {
+    const struct entry *best = entries;
+    unsigned agent_traits = 0;
+    for (const struct entry *entry = entries; entry < entries + entry_count; entry++) {
+        if ((entry->traits & AGENT) != 0) {
+            agent_traits |= entry->traits;
+        }
+        if (rank_for_jobs(entry) > rank_for_jobs(best)) {
+            best = entry;
+        }
+    }
+    for (const struct entry *entry = entries; entry < entries + entry_count; entry++) {
+        const bool is_machine = agent_traits != 0 ? (entry->traits & AGENT) != 0 : entry == best;
+        if (is_machine) {
+            count_job_machine(survey, entry);
+        } else if ((entry->traits & DATED) != 0 && (agent_traits & LIVE) == 0) {
+            list_for_majority(survey, entry, MAJORITY_BYSTANDER);
+        }
+    }
+}
+
+/* ---- Entries ---- */
+
 static void count_entries(struct survey *survey) {
     const struct entry *entries = survey->entries;
     qsort(survey->entries, survey->entry_count, sizeof *entries, compare_addresses);
@@ -115,17 +184,19 @@ static void count_entries(struct survey *survey) {
         while (end < survey->entry_count && machines_have_same_ip(&entries[first].address, &entries[end].address)) {
             end++;
         }
-        count_ip(&survey->count, entries + first, end - first);
+        if (survey->filter.scope == SELKIE_CENSUS_JOBS) {
+            count_ip_for_jobs(survey, entries + first, end - first);
+        } else {
+            count_ip(&survey->count, entries + first, end - first);
+        }
     }
 }
-
-/* ---- Entries ---- */
 
 static void add_entry(struct survey *survey, const struct selkie_inet *address, unsigned traits) {
     if (survey->entries == NULL) {
         count_machine(&survey->count, traits);
     } else {
-        survey->entries[survey->entry_count++] = (struct entry){*address, traits};
+        survey->entries[survey->entry_count++] = (struct entry){.address = *address, .traits = traits};
     }
 }
 
@@ -143,7 +214,7 @@ static unsigned traits_of_kind(enum selkie_member_kind kind) {
     return 0;
 }
 
-/* Spot machines vanish together, and must not stop the jobs and the writes of the permanent ones. */
+/* Spot machines vanish together, and must not stop the writes of the permanent ones. */
 static bool is_more_disposable(const selkie_node *node, const void *data, size_t size) {
     return forgetting_read_time(data, size) != 0 && forgetting_read_time(node->tags.data, node->tags.size) == 0;
 }
@@ -156,8 +227,7 @@ static bool is_in_scope(const struct survey *survey, const void *data, size_t si
     case SELKIE_CENSUS_STORE:
         return serves && has_store && !is_more_disposable(survey->node, data, size);
     case SELKIE_CENSUS_JOBS: /* a network partition can begin while we join, before an agent's data has arrived */
-        return (kind == SELKIE_KIND_AGENT || kind == SELKIE_KIND_UNKNOWN) &&
-               !is_more_disposable(survey->node, data, size);
+        return !selkie_kind_is_program(kind);
     case SELKIE_CENSUS_SERVERS:
         break;
     }
@@ -181,6 +251,18 @@ static bool is_awaited(const struct survey *survey, const struct selkie_inet *ad
     return survey->filter.awaits(survey->filter.ctx, &member);
 }
 
+static unsigned find_traits_of_failure(const struct survey *survey, const struct selkie_inet *address, const void *data,
+                                       size_t size) {
+    unsigned traits = FAILED;
+    if (!forgetting_is_worker(data, size)) {
+        traits |= PERMANENT;
+    }
+    if (is_awaited(survey, address, data, size)) {
+        traits |= AWAITED;
+    }
+    return traits;
+}
+
 /* A member that has left, or that the program does not see, has no traits. */
 static unsigned find_traits_of_down_member(const struct survey *survey, const struct member_row *row,
                                            const struct selkie_member *member) {
@@ -196,14 +278,25 @@ static unsigned find_traits_of_down_member(const struct survey *survey, const st
     }
     size_t size = 0;
     const void *data = history_data(node, member, &size);
-    unsigned traits = FAILED | recent | traits_of_kind(kind);
-    if (!forgetting_is_worker(data, size)) {
-        traits |= PERMANENT;
+    return recent | traits_of_kind(kind) | find_traits_of_failure(survey, member->identity, data, size);
+}
+
+/* Gossip brings no data, so a member can be active and still have only the data of the snapshot. */
+static const void *find_latest_data(const selkie_node *node, const struct member_row *row, size_t *size) {
+    struct remembered described = {};
+    remembered_find_data(node, row, &described);
+    *size = described.data_size;
+    return described.data;
+}
+
+static unsigned find_traits_of_active_member(const struct survey *survey, const struct member_row *row,
+                                             enum selkie_member_kind kind) {
+    if (survey->filter.reaches == NULL || survey->filter.reaches(survey->filter.ctx, &row->identity)) {
+        return LIVE | traits_of_kind(kind);
     }
-    if (is_awaited(survey, member->identity, data, size)) {
-        traits |= AWAITED;
-    }
-    return traits;
+    size_t size = 0;
+    const void *data = find_latest_data(survey->node, row, &size);
+    return RECENT | traits_of_kind(kind) | find_traits_of_failure(survey, &row->identity, data, size);
 }
 
 static unsigned find_traits_of_record(struct survey *survey, const struct member_row *row) {
@@ -222,7 +315,7 @@ static unsigned find_traits_of_record(struct survey *survey, const struct member
     if (member.state == SELKIE_DOWN) {
         return find_traits_of_down_member(survey, row, &member);
     }
-    return remembered_is_only_suspected(row) ? 0 : LIVE | traits_of_kind(kind);
+    return remembered_is_only_suspected(row) ? 0 : find_traits_of_active_member(survey, row, kind);
 }
 
 /* A member that was alive at the stop is absent for 24 hours, but it is missing for as long as we list it. */
@@ -271,6 +364,83 @@ static bool knows_agent(const selkie_node *node) {
     return false;
 }
 
+/* ---- Entries in the scope of jobs (P45.8) ---- */
+
+static uint64_t find_time_of_stop(const selkie_node *node) {
+    uint64_t stopped_ms = node->snapshot.written_ms;
+    FOR_EACH_ROW (node, row) {
+        if (row->remembered != NULL) {
+            stopped_ms = max_u64(stopped_ms, row->remembered->since_ms);
+        }
+    }
+    return stopped_ms;
+}
+
+/* Returns for how long a member has been silent. That is counted from the start of its suspicion, because a small side
+ * gets few confirmations, so that its suspicions end after very different times. The time in which this node did not
+ * run is left out: it would be a pause in the series of a network partition that began just before the stop. */
+static uint64_t measure_silence(const struct survey *survey, const struct member_row *row) {
+    if (row->source == SELKIE_SOURCE_THIS_RUN || selkie_standing_is_live(row->standing)) {
+        return row->silent_since != 0 ? survey->now_us - row->silent_since : 0;
+    }
+    const uint64_t before_stop_ms = min_u64(survey->stopped_ms - row->remembered->since_ms, UINT32_MAX);
+    return SELKIE_MS(before_stop_ms) + (survey->now_us - survey->node->created_at);
+}
+
+/* Returns true for a member that had failed before we heard of it, in this run or an earlier one. It may be a program,
+ * or a machine that the others have long written off. */
+static bool is_hearsay(const struct member_row *row) {
+    if (row->source == SELKIE_SOURCE_GOSSIP || row->source == SELKIE_SOURCE_THIS_RUN) {
+        return row->source == SELKIE_SOURCE_GOSSIP;
+    }
+    const bool has_only_address = row->remembered->status == SELKIE_MEMBER_FAILED && row->remembered->data_size == 0;
+    return has_only_address && !selkie_standing_is_live(row->standing);
+}
+
+/* With credentials, anybody can be named by gossip, so a member counts only once it has had signed data. */
+static bool lacks_signed_data(const selkie_node *node, const struct member_row *row, enum selkie_member_kind kind) {
+    struct selkie_member member;
+    return kind == SELKIE_KIND_UNKNOWN && row_find_record(node, row, &member) && member_is_hidden(node, &member);
+}
+
+/* A member without data is taken to be as disposable as we are. */
+static unsigned weigh_data(const selkie_node *node, const void *data, size_t size) {
+    const uint64_t forget_after_us =
+        size > 0 ? forgetting_read_time(data, size) : forgetting_read_time(node->tags.data, node->tags.size);
+    return forget_after_us != 0 ? WEIGHED | DISPOSABLE : WEIGHED;
+}
+
+/* `traits` are those that the member has in any scope. */
+static void add_entry_for_jobs(struct survey *survey, const struct member_row *row, unsigned traits) {
+    const selkie_node *node = survey->node;
+    size_t size = 0;
+    const void *data = find_latest_data(node, row, &size);
+    const enum selkie_member_kind kind =
+        row->kind != SELKIE_KIND_UNKNOWN ? (enum selkie_member_kind)row->kind : machines_read_kind(data, size);
+    if (machines_is_local_kind(node, &row->identity, kind) || lacks_signed_data(node, row, kind)) {
+        return;
+    }
+    struct entry entry = {.address = row->identity, .traits = selkie_kind_is_program(kind) ? 0 : traits};
+    if (!is_hearsay(row)) {
+        const bool is_silent = row->standing == SELKIE_STANDING_FAILED || row->standing == SELKIE_STANDING_FORGOTTEN ||
+                               row->standing == SELKIE_STANDING_ABSENT || row->standing == SELKIE_STANDING_SUSPECT;
+        if ((entry.traits & NOT_CLIENT) != 0) {
+            entry.traits |= traits_of_kind(kind) | weigh_data(node, data, size);
+        }
+        if (is_silent) {
+            entry.traits |= DATED;
+        }
+        entry.silent_us = measure_silence(survey, row);
+    }
+    if (survey->entries != NULL) {
+        survey->entries[survey->entry_count++] = entry;
+    } else if ((entry.traits & (AGENT | LIVE)) != LIVE) { /* it may share the machine of another live member */
+        count_job_machine(survey, &entry);
+    }
+}
+
+/* ---- The pass over all members ---- */
+
 static void count_machines(struct survey *survey) {
     const selkie_node *node = survey->node;
     const size_t size = node->rows.by_address.count * sizeof *survey->entries;
@@ -284,13 +454,38 @@ static void count_machines(struct survey *survey) {
         if (row->remembered != NULL) {
             traits |= find_traits_of_entry(survey, row);
         }
-        if (traits != 0) {
+        if (survey->filter.scope == SELKIE_CENSUS_JOBS) {
+            add_entry_for_jobs(survey, row, traits);
+        } else if (traits != 0) {
             add_entry(survey, &row->identity, traits);
         }
     }
     if (survey->entries != NULL) {
         count_entries(survey);
         node_release(node, survey->entries, size);
+    }
+}
+
+static void count_machines_and_majority(struct survey *survey) {
+    const selkie_node *node = survey->node;
+    const size_t size = (node->rows.by_address.count + 1) * sizeof *survey->machines;
+    survey->stopped_ms = find_time_of_stop(node);
+    survey->machines = node_allocate(node, size);
+    count_machines(survey);
+
+    const bool is_disposable = forgetting_read_time(node->tags.data, node->tags.size) != 0;
+    const struct entry self = {.address = *node_self(node), .traits = LIVE};
+    list_for_majority(survey, &self, is_disposable ? MAJORITY_DISPOSABLE : MAJORITY_PERMANENT);
+    const bool has_all_lists = survey->machines != NULL && survey->entry_count > 0;
+    if (has_all_lists) {
+        const uint64_t pause_us = max_u64(PAUSE_FAILED_AFTERS * node->impairment.failed_after_us,
+                                          PAUSE_PROBE_PERIODS * node->impairment.probe_period_us);
+        survey->count.has_majority = majority_is_held(survey->machines, survey->machine_count, pause_us);
+    } else {
+        survey->count.has_majority = majority_tally_is_certain(&survey->tally);
+    }
+    if (survey->machines != NULL) {
+        node_release(node, survey->machines, size);
     }
 }
 
@@ -335,13 +530,20 @@ static struct selkie_census take_census(const selkie_node *node, const struct se
     struct survey survey = {.node = node, .filter = *filter, .now_us = selkie_node_now(node)};
     struct selkie_census *count = &survey.count;
     const struct seed_count seeds = seed_count_take(node, NULL);
-    count_machines(&survey);
+    if (filter->scope == SELKIE_CENSUS_JOBS) {
+        count_machines_and_majority(&survey);
+    } else {
+        count_machines(&survey);
+    }
     count->unanswered_seeds = seeds.all - seeds.answered;
     count->is_own_seed = seeds.has_own;
     count->has_met_machine = node->machines.has_met_machine || machines_reach_another(node);
     count->has_only_silent_seeds = seeds.silent > 0 && !count->has_met_machine && !survey.knows_machine;
     if (count->has_only_silent_seeds) {
         count->missing = max_u32(count->missing, seeds.silent);
+        if (seeds.silent > 1) {
+            count->has_majority = false;
+        }
     }
     /* A seed on this machine may be another agent. But if a program answers there, it may be all that there is. */
     const bool has_only_local_programs = survey.has_local_program && !machines_reach_another(node);
@@ -357,7 +559,7 @@ struct selkie_census selkie_node_census(const selkie_node *node, const struct se
     if (filter.recent_us == 0) {
         filter.recent_us = LONG_AGO_US;
     }
-    if (filter.awaits != NULL || node->depth > 0) {
+    if (filter.awaits != NULL || filter.reaches != NULL || node->depth > 0) {
         return take_census(node, &filter);
     }
     struct census_cache *cache = (struct census_cache *)&node->census;

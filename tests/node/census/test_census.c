@@ -174,9 +174,6 @@ NETWORK_TEST(a_filter_selects_the_machines_that_are_missed) {
     assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_SERVERS}), 2);
     assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_STORE}), 0); /* none has one */
     assert_int_equal(count_missing((struct selkie_census_filter){.awaits = is_second}), 1);
-    assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_JOBS}), 1);
-    /* Disposable machines do miss each other. */
-    assert_int_equal(selkie_node_set_forget_after(node_of(OBSERVER), SELKIE_S(3600)), 0);
     assert_int_equal(count_missing((struct selkie_census_filter){.scope = SELKIE_CENSUS_JOBS}), 2);
 }
 
