@@ -35,11 +35,19 @@ SELKIE_API uint64_t selkie_node_kv_isolated_timeouts(const struct selkie_node *n
 enum selkie_kv_wait_scope {
     SELKIE_KV_WAIT_CLUSTER, /* as selkie_node_kv_wait */
     SELKIE_KV_WAIT_LIVE,    /* the same, but the live members are enough, also if this machine may be cut off */
+    SELKIE_KV_WAIT_MEMORY,  /* the live members have the writes. It needs no file, and ignores superseded writes */
     SELKIE_KV_WAIT_FILE     /* all entries so far are in this node's file, if it has one. No member is asked */
 };
 
 /* Like selkie_node_kv_wait_disks, with a scope. */
 SELKIE_API int selkie_node_kv_wait_for(struct selkie_node *node, enum selkie_kv_wait_scope scope, uint32_t disks,
                                        uint64_t timeout_us, uint64_t *id) SELKIE_CHECK;
+
+/* Returns the mark that the members have to confirm for this open wait, or 0 if there is none. */
+SELKIE_API uint64_t selkie_node_kv_mark_of_wait(const struct selkie_node *node, uint64_t wait);
+
+/* Returns true if the active member at this address has confirmed that mark, and so has the writes of that wait. */
+SELKIE_API bool selkie_node_kv_has_confirmed(const struct selkie_node *node, const struct selkie_inet *address,
+                                             uint64_t mark);
 
 #endif
