@@ -6,8 +6,8 @@
 #include "agent/catalog/catalog.h"
 #include "agent/discovery/lost.h"
 #include "agent/http/pending.h"
+#include "agent/jobs/called.h"
 #include "agent/jobs/job_store.h"
-#include "agent/jobs/placement.h"
 #include "agent/jobs/quorum.h"
 #include "agent/jobs/runs.h"
 #include "agent/join/seed_search.h"
@@ -65,7 +65,7 @@ static void on_look_up(void *ctx, uint32_t lookup, const char *name) {
 
 static void on_answered(void *ctx, const struct selkie_inet *address, uint64_t round_trip_us) {
     reachability_answered(agent_of(ctx), address, round_trip_us);
-    job_quorum_answered(&agent_of(ctx)->jobs, address, round_trip_us);
+    job_runs_answered(&agent_of(ctx)->jobs, address, round_trip_us);
 }
 
 static void on_full_size_reply(void *ctx, const struct selkie_inet *address) {
@@ -84,8 +84,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(&agent_of(ctx)->kv, entry);
     catalog_follow_entry(agent_of(ctx)->catalog, entry);
     lost_follow_entry(&agent_of(ctx)->lost, entry);
-    job_store_follow_entry(&agent_of(ctx)->jobs, entry);
-    job_placement_follow_entry(&agent_of(ctx)->jobs, entry);
+    job_runs_follow_entry(&agent_of(ctx)->jobs, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(&agent_of(ctx)->consul, entry);
 }
@@ -126,7 +125,8 @@ static void on_left(void *ctx, bool heard) {
     registry_stop(agent->registry);
     job_quorum_stop(&agent->jobs);
     job_runs_stop(&agent->jobs);
-    job_placement_stop(&agent->jobs);
+    job_pings_stop(&agent->jobs);
+    job_called_stop(&agent->jobs);
     job_store_stop(&agent->jobs);
     pending_refuse_all(&agent->status_waits, 503, "the agent is stopping");
     serve_stop(agent);

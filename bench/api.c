@@ -115,12 +115,10 @@ static void add_jobs(void) {
         snprintf(name, sizeof name, "%0*u", JOB_NAME_LENGTH, i);
         const struct job_definition definition = {.name = name, .interval_s = i % 2 == 0 ? 60 : JOB_INTERVAL_ABSENT};
         struct job_run run = {.id = "0000000000000001", .state = JOB_SUCCEEDED, .address = crowd.members[0].address};
-        require(job_store_define(&served.agent.jobs, &definition, &error) &&
-                    job_store_record(&served.agent.jobs, name, &run, &error),
-                "cannot add a job");
+        require(job_store_record(&served.agent.jobs, &definition, &run, &error), "cannot add a job");
         run.id[0] = '1';
         run.state = JOB_FAILED;
-        require(job_store_record(&served.agent.jobs, name, &run, &error), "cannot record a run");
+        require(job_store_record(&served.agent.jobs, &definition, &run, &error), "cannot record a run");
     }
 }
 

@@ -13,6 +13,12 @@ struct owner_request {
     bool is_job;                               /* only agents are eligible */
 };
 
+/* Returns false for flags that exclude each other. */
+bool owner_request_check(const struct owner_request *request, struct error *error);
+
+/* Returns the path with the request as its query. The caller frees it. */
+char *owner_request_target(const struct owner_request *request, const char *path, const char *key);
+
 /* Returns the response of /v1/owners, which the caller frees. On error, it returns NULL and sets *code to the exit
  * status. */
 json_t *owner_request_send(const struct owner_request *request, const char *key, const struct client_options *options,

@@ -1,186 +1,162 @@
 #include "agent/jobs/placement.h"
 
+#include "agent/base/alone.h"
 #include "agent/base/own_member.h"
 #include "agent/base/rights.h"
 #include "agent/jobs/job_store.h"
 #include "agent/jobs/jobs.h"
-#include "agent/jobs/stand_in.h"
 #include "base/minmax.h"
-#include "cli/memory.h"
-#include "selkie/private/census.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-enum { CALLED_JOBS_MAX = 2 * JOBS_MAX };
-
-struct called_job {
-    char stem[JOB_KEY_SIZE]; /* of the job's keys, which is shorter than most names may be */
-    struct job_calls calls;
-};
 
 /* ---- Eligible machines ---- */
 
-struct job_filter {
-    const selkie_node *node;
-    const char *name, *among;
-};
-
-static bool is_eligible(const struct job_filter *filter, const struct selkie_node_member *member) {
+bool job_is_eligible(const struct jobs *jobs, const struct job_filter *job, const struct selkie_node_member *member) {
     struct selkie_credential_info info;
     struct error ignored;
-    if (!selkie_node_can_own_jobs(filter->node, member, filter->among)) {
+    if (!selkie_node_can_own_jobs(jobs_node(jobs), member, job->among)) {
         return false;
     }
     const bool has_certificate =
-        selkie_node_find_credential(filter->node, &member->address, &info) && info.name[0] != '\0';
-    return !has_certificate || rights_require(info.rights, "job:", filter->name, &ignored);
+        selkie_node_find_credential(jobs_node(jobs), &member->address, &info) && info.name[0] != '\0';
+    return !has_certificate || rights_require(info.rights, "job:", job->name, &ignored);
 }
 
-/* A member whose data never arrived has no tags, so it counts only for jobs without a filter, like a silent seed. */
-static bool would_be_eligible(const void *filter, const struct selkie_node_member *member) {
+/* A member whose data never arrived may pass any filter, like a silent seed. */
+static bool may_be_eligible(const struct jobs *jobs, const struct job_filter *job,
+                            const struct selkie_node_member *member) {
     struct selkie_node_member alive = *member;
     alive.status = SELKIE_MEMBER_ALIVE;
-    return is_eligible(filter, &alive);
+    return member->name[0] == '\0' || job_is_eligible(jobs, job, &alive);
 }
 
-bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among) {
-    const struct job_filter job = {jobs->context->member->node, name, among};
-    const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_JOBS, .awaits = would_be_eligible, .ctx = &job};
-    if (selkie_node_is_in_contact(job.node)) {
+struct census_question {
+    const struct jobs *jobs;
+    const struct job_filter *job;
+    struct job_reach reach;
+};
+
+static bool is_awaited(const void *context, const struct selkie_node_member *member) {
+    const struct census_question *question = context;
+    return may_be_eligible(question->jobs, question->job, member);
+}
+
+static bool is_reached(const void *context, const struct selkie_inet *address) {
+    const struct job_reach *reach = &((const struct census_question *)context)->reach;
+    return reach->has == NULL || reach->has(reach->context, address);
+}
+
+struct selkie_census job_placement_census(const struct jobs *jobs, const struct job_filter *job,
+                                          struct job_reach reach) {
+    const struct census_question question = {jobs, job, reach};
+    const struct selkie_census_filter filter = {
+        .scope = SELKIE_CENSUS_JOBS, .awaits = is_awaited, .reaches = is_reached, .ctx = &question};
+    return selkie_node_census(jobs_node(jobs), &filter);
+}
+
+bool job_has_silent_seeds(const struct jobs *jobs) {
+    if (selkie_node_is_in_contact(jobs_node(jobs))) {
         return false; /* which spares the pass over all members */
     }
-    const struct selkie_census census = selkie_node_census(job.node, &filter);
-    if (among != NULL && among[0] != '\0' && census.has_only_silent_seeds) {
-        return false; /* the census then counts seeds, and nothing says that they pass the filter */
-    }
-    return census.contact == SELKIE_CUT_OFF;
+    const struct selkie_census census = selkie_node_census(jobs_node(jobs), NULL);
+    return census.expects_machine && !census.has_met_machine;
 }
 
-/* ---- This machine's calls ---- */
+/* ---- The owner ---- */
 
-static struct called_job *find_called_job(const struct jobs *jobs, const char *name) {
-    char stem[JOB_KEY_SIZE];
-    job_key(stem, name, "");
-    for (size_t i = 0; i < jobs->called_count; i++) {
-        if (strcmp(jobs->called[i].stem, stem) == 0) {
-            return &jobs->called[i];
-        }
+static enum job_owner classify_owner(const struct jobs *jobs, const struct selkie_inet *owner) {
+    const struct selkie_inet self = own_address(jobs_node(jobs));
+    if (selkie_inet_same_address(owner, &self)) {
+        return JOB_OWNER_SELF;
     }
-    return NULL;
+    return job_owner_lacks_data(jobs, owner) ? JOB_OWNER_PROVISIONAL : JOB_OWNER_OTHER;
 }
 
-static struct called_job *find_least_recently_called(const struct jobs *jobs) {
-    struct called_job *oldest = &jobs->called[0];
-    for (size_t i = 1; i < jobs->called_count; i++) {
-        if (jobs->called[i].calls.previous_ms < oldest->calls.previous_ms) {
-            oldest = &jobs->called[i];
-        }
-    }
-    return oldest;
+/* If the node has a name for the member, then it has the data of the member's previous run, and decides by that. */
+bool job_owner_lacks_data(const struct jobs *jobs, const struct selkie_inet *owner) {
+    const struct selkie_row row = selkie_node_row(jobs_node(jobs), owner);
+    return row.is_listed && !row.has_name && !row.has_data;
 }
 
-static struct job_calls *find_or_add_calls(struct jobs *jobs, const char *name) {
-    struct called_job *called = find_called_job(jobs, name);
-    if (called != NULL) {
-        return &called->calls;
-    }
-    if (jobs->called_count == CALLED_JOBS_MAX) {
-        called = find_least_recently_called(jobs);
-    } else {
-        jobs->called = memory_for_one_more(jobs->called, jobs->called_count, &jobs->called_capacity, sizeof *called);
-        called = &jobs->called[jobs->called_count++];
-    }
-    *called = (struct called_job){.calls.count = 0};
-    job_key(called->stem, name, "");
-    return &called->calls;
-}
-
-/* A time in the entry would be of its writer's clock, and a wrong clock is one reason why an owner calls late. */
-void job_placement_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry) {
-    if (!job_store_is_definition(entry)) {
+static void view_owner(const struct jobs *jobs, const struct job_filter *job, struct job_view *view) {
+    const selkie_node *node = jobs_node(jobs);
+    const struct selkie_node_member self = own_member(node);
+    view->is_eligible = job_is_eligible(jobs, job, &self);
+    if (selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINING || jobs->context->is_leaving) {
+        view->owner = JOB_OWNER_UNKNOWN; /* an agent that knows no other would own every job */
         return;
     }
-    for (size_t i = 0; i < jobs->called_count; i++) {
-        if (strncmp(jobs->called[i].stem, entry->key, JOB_KEY_STEM_LENGTH) == 0) {
-            jobs->called[i].calls.stored_ms = job_clock_ms();
-        }
+    const size_t count = selkie_node_job_owners(node, job->key, strlen(job->key), job->among, &view->owner_identity, 1,
+                                                &view->eligible_count);
+    view->owner = count > 0 ? classify_owner(jobs, &view->owner_identity) : JOB_OWNER_NONE;
+}
+
+/* ---- The store ---- */
+
+/* A store that only waits for its seeds has the runs of all live machines. An agent that is alone is synced only after a
+ * long wait, and has nobody to learn from. */
+static enum job_store_state find_store_state(const struct jobs *jobs) {
+    struct error ignored;
+    if (!kv_is_on(jobs->store) || !kv_can_confirm(jobs->store, &ignored)) {
+        return JOB_STORE_OFF;
     }
+    if (selkie_node_kv_is_synced(jobs_node(jobs)) || agent_has_nobody_to_await(jobs->context)) {
+        return JOB_STORE_READY;
+    }
+    const struct selkie_kv_status status = kv_status_of(jobs->store);
+    return status.waits_for_seeds && status.links > 0 ? JOB_STORE_READY : JOB_STORE_CATCHING_UP;
 }
 
-void job_placement_stop(struct jobs *jobs) {
-    free(jobs->called);
-    jobs->called = NULL;
-    jobs->called_count = 0;
-    jobs->called_capacity = 0;
-}
-
-/* ---- Stand-ins ---- */
-
-static enum last_machine find_machine(const struct job_filter *filter, const struct selkie_inet *address) {
-    struct selkie_node_member member;
-    if (!selkie_node_find(filter->node, address, &member) || !is_eligible(filter, &member)) {
+/* Sets *member, unless the machine is gone. A machine without a store cannot stand in. */
+static enum last_machine find_machine(const struct jobs *jobs, const struct job_filter *job,
+                                      const struct selkie_inet *address, struct selkie_node_member *member) {
+    if (!selkie_node_find(jobs_node(jobs), address, member) || !job_is_eligible(jobs, job, member) ||
+        selkie_node_kv_is_off_at(jobs_node(jobs), address)) {
         return LAST_MACHINE_GONE;
     }
-    return member.is_self ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
+    return member->is_self ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
 }
 
-/* `owner` may be NULL. Returns false if the store cannot tell whether the job runs: it is off or not synced, or has no
- * room for the job. */
-static bool describe_call(const struct jobs *jobs, const char *name, const struct selkie_inet *owner,
-                          struct job_call *call) {
-    const struct job_filter filter = {jobs->context->member->node, name, NULL};
-    struct job job;
-    if (!job_store_find(jobs, name, &job) || !selkie_node_kv_is_synced(filter.node)) {
-        return false;
-    }
-    const struct job_run last = job_store_find_latest(jobs, name, &job.last);
-    *call = (struct job_call){.last = last,
-                              .is_running = job.claim_count > 0 || job.last.state == JOB_RUNNING,
-                              .stored_count = (unsigned)min_u64(job.caller.calls, JOB_MISS_CALLS),
-                              .steady_ms = uv_now(jobs->context->loop),
-                              .wall_ms = job_clock_ms()};
-    call->machine = last.state != JOB_NEVER_RAN ? find_machine(&filter, &last.address) : LAST_MACHINE_NONE;
-    call->stored_by = job.caller.calls > 0 ? find_machine(&filter, &job.caller.address) : LAST_MACHINE_NONE;
-    if (owner != NULL) {
-        const struct selkie_node_member self = own_member(filter.node);
-        call->is_owner = selkie_inet_same_address(owner, &self.address);
-        call->is_stored_by_owner = job.caller.calls > 0 && selkie_inet_same_address(owner, &job.caller.address);
-    }
-    return true;
+static void view_last_run(const struct jobs *jobs, const struct job_filter *job, struct job_view *view) {
+    const struct selkie_inet self = own_address(jobs_node(jobs));
+    const struct selkie_inet *address = &view->history.last.address;
+    struct selkie_node_member member = {.struct_size = sizeof member};
+    view->history.machine = find_machine(jobs, job, address, &member);
+    view->last_identity = member.address;
+    view->is_last_run_ours = selkie_inet_same_address(address, &self);
+    view->is_last_run_foreign = job->among != NULL && !(selkie_node_find_known(jobs_node(jobs), address, &member) &&
+                                                        may_be_eligible(jobs, job, &member));
 }
 
-bool job_placement_defers(const struct jobs *jobs, const char *name) {
-    static const struct job_calls no_calls;
-    const struct selkie_node_member self = own_member(jobs->context->member->node);
-    struct job_call call;
-    if (!describe_call(jobs, name, &self.address, &call)) {
-        return false;
+static void view_history(const struct jobs *jobs, const struct job_filter *job, struct job_view *view) {
+    struct selkie_node_member ignored;
+    struct job stored;
+    const bool has_owner = view->owner == JOB_OWNER_SELF || view->owner == JOB_OWNER_OTHER;
+    const bool is_known = job_store_find(jobs, job->name, &stored);
+    view->has_history = is_known && view->store != JOB_STORE_OFF &&
+                        !(has_owner && selkie_node_kv_is_off_at(jobs_node(jobs), &view->owner_identity));
+    view->history = (struct job_history){.last = stored.latest,
+                                         .is_running = stored.claim_count > 0 || stored.last.state == JOB_RUNNING,
+                                         .is_owner = view->owner == JOB_OWNER_SELF,
+                                         .stored_count = (unsigned)min_u64(stored.caller.calls, JOB_MISS_CALLS),
+                                         .steady_ms = view->steady_ms,
+                                         .wall_ms = view->wall_ms};
+    if (stored.latest.state != JOB_NEVER_RAN) {
+        view_last_run(jobs, job, view);
     }
-    const struct called_job *called = find_called_job(jobs, name);
-    return stand_in_keeps_job(called != NULL ? &called->calls : &no_calls, &call);
+    if (stored.caller.calls > 0) {
+        const struct job_filter any_machine = {.key = job->key, .name = job->name};
+        view->history.stored_by = find_machine(jobs, &any_machine, &stored.caller.address, &ignored);
+        view->history.is_stored_by_owner =
+            has_owner && selkie_inet_same_address(&view->owner_identity, &stored.caller.address);
+    }
 }
 
-bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
-                             struct job_stand_in *stand_in) {
-    struct job_call call;
-    const bool is_unrecorded = owner != NULL && selkie_node_kv_is_off_at(jobs->context->member->node, owner);
-    if (is_unrecorded || !describe_call(jobs, name, owner, &call)) {
-        return false;
-    }
-    const struct job_filter filter = {jobs->context->member->node, name, NULL};
-    const struct selkie_node_member self = own_member(filter.node);
-    const bool may_stand_in = owner != NULL && !call.is_owner && is_eligible(&filter, &self);
-    struct job_calls *calls = find_or_add_calls(jobs, name);
-    const bool stands_in = may_stand_in && stand_in_is_needed(calls, &call);
-    if (stands_in) {
-        memcpy(stand_in->last_id, call.last.id, sizeof stand_in->last_id);
-        stand_in->wait_ms = stand_in_wait_ms(calls, &call);
-    }
-    if (job_calls_add(calls, &call)) {
-        struct job_caller caller = {.address = self.address, .calls = calls->count};
-        memcpy(caller.last_id, calls->run_id, sizeof caller.last_id);
-        job_store_set_caller(jobs, name, &caller);
-    }
-    return stands_in;
+struct job_view job_placement_view(const struct jobs *jobs, const struct job_filter *job) {
+    struct job_view view = {.steady_ms = selkie_node_now(jobs_node(jobs)) / 1000,
+                            .wall_ms = job_clock_ms(),
+                            .store = find_store_state(jobs)};
+    view_owner(jobs, job, &view);
+    view_history(jobs, job, &view);
+    return view;
 }

@@ -1,33 +1,44 @@
-/* Whether a call of a job runs on this machine, apart from the hash and the quorum. It applies the rule of stand_in.h
- * to the member list and the store, and remembers this machine's calls. Names are escaped. */
+/* What the member list and the store say about where a job runs. It changes nothing. */
 #ifndef SELKIE_AGENT_JOBS_PLACEMENT_H
 #define SELKIE_AGENT_JOBS_PLACEMENT_H
 
-#include "agent/jobs/record.h"
+#include "agent/jobs/call.h"
+#include "selkie/private/census.h"
 
 struct jobs;
-struct selkie_kv_entry;
 
-/* Returns true if this agent reaches no other machine, and misses two or more that are eligible for the job. `among` is
- * as for selkie_node_job_owners. */
-bool job_placement_is_cut_off(const struct jobs *jobs, const char *name, const char *among);
-
-/* Returns true if this machine, as the owner, leaves the job's next call to a stand-in. */
-bool job_placement_defers(const struct jobs *jobs, const char *name);
-
-struct job_stand_in {
-    char last_id[JOB_RUN_ID_SIZE]; /* of the run that started last */
-    uint64_t wait_ms;              /* for the owner */
+/* A job, and the machines that may run it. */
+struct job_filter {
+    const char *key;   /* the name as it was typed, which selects the owner */
+    const char *name;  /* the same, escaped */
+    const char *among; /* as for selkie_node_job_owners; NULL: any machine */
 };
 
-/* Notes a call that this machine does not run as the owner, and stores it if the rule asks for that.
- * `owner` may be NULL. Returns true if the caller should try to stand in, and then sets *stand_in. */
-bool job_placement_note_call(struct jobs *jobs, const char *name, const struct selkie_inet *owner,
-                             struct job_stand_in *stand_in);
+/* Returns true if the member is live, and may run the job. */
+bool job_is_eligible(const struct jobs *jobs, const struct job_filter *job, const struct selkie_node_member *member);
 
-/* Call it for each change of the store. */
-void job_placement_follow_entry(struct jobs *jobs, const struct selkie_kv_entry *entry);
+/* Says which live members to count. */
+struct job_reach {
+    bool (*has)(const void *context, const struct selkie_inet *address); /* NULL: all of them */
+    const void *context;
+};
 
-void job_placement_stop(struct jobs *jobs);
+/* Takes the census of the agents. Only machines that may be eligible for the job count as missing. */
+struct selkie_census job_placement_census(const struct jobs *jobs, const struct job_filter *job,
+                                          struct job_reach reach);
+
+/* Returns true if no machine beyond those of the census can start the job, unless it has --quorum. */
+static inline bool job_census_suffices(const struct selkie_census *census) {
+    return census->has_majority || census->missing == 0;
+}
+
+/* Returns true if the agent expects another machine, and has met none since its start. */
+bool job_has_silent_seeds(const struct jobs *jobs);
+
+/* Returns true for an owner that has just joined. It is eligible, but may turn out to be a program. */
+bool job_owner_lacks_data(const struct jobs *jobs, const struct selkie_inet *owner);
+
+/* Fills in the view up to the fields that matter only in some states. */
+struct job_view job_placement_view(const struct jobs *jobs, const struct job_filter *job);
 
 #endif

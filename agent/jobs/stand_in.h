@@ -1,10 +1,10 @@
-/* The rule for stand-ins, without clocks or I/O.
+/* The rules for periods and stand-ins (docs/protocol/jobs.md), without clocks or I/O.
  *
  * The hash chooses a job's owner, which may never call the job: it lacks the crontab line, or its cron has stopped.
  * Another caller then *stands in*. No machine knows the schedule, and the calls of one period can be minutes apart, in
- * any order. So a machine compares the job's last run with its own earlier calls. A run that its previous call has seen
- * belongs to an earlier period. Any other run may belong to this period, and must not be repeated. The last run is
- * the run that started last.
+ * any order. So a machine compares the job's last run with its own earlier calls. A run that its previous call has seen,
+ * or that began soon after that call, belongs to an earlier period. Any other run may belong to this period, and must
+ * not be repeated. The last run is the run that started last.
  *
  * A machine can restart between any two calls. So the job's definition has room for the calls of one machine: an owner
  * that defers, a machine that has seen a miss, or else the first that knows no earlier call. A site on which nothing
@@ -14,18 +14,15 @@
 
 #include "agent/jobs/record.h"
 
-/* A stand-in waits at least this long for the owner. It then starts only if no other machine has started the job. */
-enum { STAND_IN_WAIT_MS = 3000 };
-
 /* With random delays, two calls fit between the runs of two periods. Three show that a period had no run. */
 enum { JOB_MISS_CALLS = 3 };
 
-/* The calls of one job on this machine that did not run it as its owner. Start with zeros. */
+/* The calls of one job on this machine. Start with zeros. */
 struct job_calls {
     char run_id[JOB_RUN_ID_SIZE]; /* the last run that the previous call saw; "": the job had never run */
     unsigned count;               /* of the calls that have seen this run. A burst counts as one call */
-    uint64_t seen_ms;             /* when the first of them came, on a clock that is never set */
-    uint64_t counted_ms;          /* when the latest of them was counted, on that clock */
+    int64_t seen_ms;              /* when the first of them came, on a clock that is never set */
+    int64_t counted_ms;           /* when the latest of them was counted, on that clock */
     uint64_t previous_ms;         /* the wall-clock time of the previous call */
     uint64_t stored_ms;           /* the wall-clock time at which this machine saw the stored calls change */
     bool was_owner_late;          /* it called after us in the period before that of the previous call */
@@ -39,8 +36,8 @@ enum last_machine {
     LAST_MACHINE_GONE /* or it is no longer eligible */
 };
 
-/* What a machine knows when the job is called. */
-struct job_call {
+/* What the store says about a job, and the time of the call. */
+struct job_history {
     struct job_run last;
     enum last_machine machine;
     bool is_running; /* on any machine */
@@ -51,16 +48,25 @@ struct job_call {
     uint64_t steady_ms, wall_ms;
 };
 
-/* Returns true if this machine is the owner, and leaves this call to the stand-in. */
-bool stand_in_keeps_job(const struct job_calls *remembered, const struct job_call *call);
+/* Returns the earlier calls, from the store if the agent has restarted since. The questions below take the result. */
+struct job_calls job_calls_recall(const struct job_calls *remembered, const struct job_history *history);
+
+enum job_period { JOB_PERIOD_UNKNOWN, JOB_PERIOD_EARLIER, JOB_PERIOD_CURRENT };
+
+/* A job that has never run is due, and so is a job that this machine has run last. */
+enum job_period job_period_of_last_run(const struct job_calls *earlier, const struct job_history *history);
+
+/* Returns true if this machine is the owner, and leaves this call to the machine of the last run. That run may belong
+ * to this period. If it does not, that machine stands in. */
+bool stand_in_keeps_job(const struct job_calls *earlier, const struct job_history *history);
 
 /* Returns true if an eligible machine that is not the owner tries to stand in at this call. */
-bool stand_in_is_needed(const struct job_calls *remembered, const struct job_call *call);
+bool stand_in_is_needed(const struct job_calls *earlier, const struct job_history *history);
 
 /* Returns how long it then waits for the owner. */
-uint64_t stand_in_wait_ms(const struct job_calls *remembered, const struct job_call *call);
+uint64_t stand_in_wait_ms(const struct job_calls *earlier, const struct job_history *history);
 
-/* Adds a call, after the questions above. Returns true if the calls have to replace those in the store. */
-bool job_calls_add(struct job_calls *calls, const struct job_call *call);
+/* Adds a call that has ended. Returns true if the calls have to replace those in the store. */
+bool job_calls_add(struct job_calls *calls, const struct job_history *history, const struct job_calls *earlier);
 
 #endif

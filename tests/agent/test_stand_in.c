@@ -96,10 +96,11 @@ static void disturb(void) {
 }
 
 static void start_run(unsigned index, uint64_t now_ms, bool is_stand_in) {
-    site.last = (struct run){.record = {.state = JOB_SUCCEEDED, .started_ms = now_ms, .is_stand_in = is_stand_in},
-                             .machine = index,
-                             .generation = site.machines[index].generation,
-                             .end_ms = now_ms + draw(site.duration_max_ms)};
+    site.last = (struct run){
+        .record = {.state = JOB_SUCCEEDED, .started_ms = now_ms, .is_stand_in = is_stand_in, .is_periodic = true},
+        .machine = index,
+        .generation = site.machines[index].generation,
+        .end_ms = now_ms + draw(site.duration_max_ms)};
     snprintf(site.last.record.id, sizeof site.last.record.id, "%016x", ++site.run_count);
     site.going_on[site.run_count % RUNS_MAX] = site.last;
     site.stored.machine = NOBODY;
@@ -112,11 +113,11 @@ static void start_run(unsigned index, uint64_t now_ms, bool is_stand_in) {
     site.period.runner = index;
 }
 
-/* Ignores the runs of the machine `except`. A reboot ends a run. */
-static bool is_running(uint64_t now_ms, unsigned except) {
+/* A reboot ends a run. */
+static bool is_running(uint64_t now_ms) {
     for (const struct run *run = site.going_on; run < site.going_on + RUNS_MAX; run++) {
         const bool is_going_on = run->end_ms > now_ms && run->generation == site.machines[run->machine].generation;
-        if (is_going_on && run->machine != except) {
+        if (is_going_on) {
             return true;
         }
     }
@@ -133,31 +134,38 @@ static enum last_machine find_machine(unsigned index, unsigned caller) {
     return index == caller ? LAST_MACHINE_SELF : LAST_MACHINE_OTHER;
 }
 
+static bool add_call(struct job_calls *calls, const struct job_history *history) {
+    const struct job_calls earlier = job_calls_recall(calls, history);
+    return job_calls_add(calls, history, &earlier);
+}
+
 static void call_job(unsigned index, uint64_t now_ms) {
     struct machine *machine = &site.machines[index];
     const bool is_owner = index == find_owner();
-    const struct job_call call = {.last = site.last.record,
-                                  .machine = find_machine(site.last.machine, index),
-                                  .is_running = is_running(now_ms, NOBODY),
-                                  .is_owner = is_owner,
-                                  .stored_by = find_machine(site.stored.machine, index),
-                                  .is_stored_by_owner = site.stored.machine == find_owner(),
-                                  .stored_count = site.stored.count,
-                                  .steady_ms = now_ms,
-                                  .wall_ms = now_ms};
+    const struct job_history call = {.last = site.last.record,
+                                     .machine = find_machine(site.last.machine, index),
+                                     .is_running = is_running(now_ms),
+                                     .is_owner = is_owner,
+                                     .stored_by = find_machine(site.stored.machine, index),
+                                     .is_stored_by_owner = site.stored.machine == find_owner(),
+                                     .stored_count = site.stored.count,
+                                     .steady_ms = now_ms,
+                                     .wall_ms = now_ms};
+    const struct job_calls earlier = job_calls_recall(&machine->calls, &call);
     machine->called_ms = now_ms;
     if (is_owner) {
         site.period.has_owner_called = true;
     }
-    if (is_owner && !stand_in_keeps_job(&machine->calls, &call)) {
+    if (is_owner && !stand_in_keeps_job(&earlier, &call)) {
+        (void)add_call(&machine->calls, &call);
         start_run(index, now_ms, false);
         return;
     }
-    if (!is_owner && stand_in_is_needed(&machine->calls, &call)) {
-        machine->stand_in_ms = now_ms + stand_in_wait_ms(&machine->calls, &call);
+    if (!is_owner && stand_in_is_needed(&earlier, &call)) {
+        machine->stand_in_ms = now_ms + stand_in_wait_ms(&earlier, &call);
         memcpy(machine->last_id, site.last.record.id, sizeof machine->last_id);
     }
-    if (job_calls_add(&machine->calls, &call)) {
+    if (add_call(&machine->calls, &call)) {
         site.stored.machine = index;
         site.stored.count = machine->calls.count;
         for (unsigned i = 0; i < MACHINES; i++) {
@@ -185,7 +193,7 @@ static void advance_machine(unsigned index, uint64_t now_ms) {
     }
     if (machine->stand_in_ms == now_ms) {
         machine->stand_in_ms = NEVER;
-        if (strcmp(machine->last_id, site.last.record.id) == 0 && !is_running(now_ms, index)) {
+        if (strcmp(machine->last_id, site.last.record.id) == 0) {
             start_run(index, now_ms, true);
         }
     }
@@ -247,7 +255,7 @@ TEST(with_random_delays_each_period_has_one_run_if_all_have_the_line) {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         create_site(seed, 0);
         while (site.number < PERIODS) {
-            const bool has_stand_in = site.last.record.is_stand_in;
+            const bool has_stand_in = site.last.record.is_stand_in || site.last.machine != find_owner();
             const struct period period = run_period(RANDOM_SPREAD_MS, QUIET);
             EXPECT(period.runs == 1 && (period.delay_ms == 0 || has_stand_in));
             disturb();
@@ -284,7 +292,7 @@ TEST(with_cron_the_owner_runs_the_job_unless_it_has_just_returned_to_a_stand_in)
         create_site(seed, seed % 2 == 0 ? 0 : 40);
         while (site.number < PERIODS) {
             const unsigned owner = find_owner();
-            const bool has_stand_in = site.last.record.is_stand_in;
+            const bool has_stand_in = site.last.machine != owner;
             const unsigned first = run_period(CRON_SPREAD_MS, QUIET).runner;
             const unsigned second = run_period(CRON_SPREAD_MS, QUIET).runner;
             EXPECT(!site.machines[owner].has_line || (second == owner && (first == owner || has_stand_in)));
@@ -396,9 +404,9 @@ TEST(a_single_late_call_of_the_owner_costs_no_run_and_delays_one_by_at_most_a_mi
         EXPECT(run_calls(offsets_ms, NEVER).runs == 1);
         site.machines[0].has_line = false; /* that was a call by hand */
         EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
-        EXPECT(site.last.record.started_ms % PERIOD_MS <= MINUTE_MS + STAND_IN_WAIT_MS);
+        EXPECT(site.last.record.started_ms % PERIOD_MS <= MINUTE_MS + JOB_STAND_IN_WAIT_MS);
         EXPECT(run_calls(at_once_ms, NEVER).runs == 1);
-        EXPECT(site.last.record.started_ms % PERIOD_MS == STAND_IN_WAIT_MS);
+        EXPECT(site.last.record.started_ms % PERIOD_MS == JOB_STAND_IN_WAIT_MS);
     }
 }
 
@@ -413,7 +421,7 @@ TEST(a_site_without_restarts_stores_no_calls) {
 
 TEST(the_owner_leaves_a_burst_to_the_stand_in_for_as_long_as_that_starts_runs) {
     struct job_calls calls = {.count = 0};
-    struct job_call call = {
+    struct job_history call = {
         .last.is_stand_in = true, .machine = LAST_MACHINE_OTHER, .is_running = true, .is_owner = true};
     for (unsigned second = 0; second < 20; second++) {
         call.steady_ms = call.wall_ms = PERIOD_MS + 1000 * second;
@@ -422,19 +430,19 @@ TEST(the_owner_leaves_a_burst_to_the_stand_in_for_as_long_as_that_starts_runs) {
             call.last.started_ms = call.wall_ms;
         }
         assert_true(stand_in_keeps_job(&calls, &call) == (second < 15));
-        (void)job_calls_add(&calls, &call);
+        (void)add_call(&calls, &call);
     }
 }
 
 TEST(calls_in_a_burst_or_during_a_run_show_no_miss) {
     struct job_calls calls = {.count = 0};
-    struct job_call call = {.last = {.id = "1"}, .machine = LAST_MACHINE_OTHER};
+    struct job_history call = {.last = {.id = "1"}, .machine = LAST_MACHINE_OTHER};
     for (; call.steady_ms < 15000; call.steady_ms += 100) {
         assert_false(stand_in_is_needed(&calls, &call));
-        (void)job_calls_add(&calls, &call);
+        (void)add_call(&calls, &call);
     }
     for (call.is_running = true; call.steady_ms < PERIOD_MS; call.steady_ms += 60000) {
         assert_false(stand_in_is_needed(&calls, &call));
-        (void)job_calls_add(&calls, &call);
+        (void)add_call(&calls, &call);
     }
 }
