@@ -186,6 +186,8 @@ BODIES = {
         *('{"enabled": true, "reason": %s}' % reason for reason in ("1", '"\\n"', '"%s"' % ("x" * 101))),
     ),
     "jobs/announce": ("{}", '{"name": "a", "interval_s": -1}', '{"name": "a"}', '{"name": "a", "interval_s": 60}'),
+    "jobs/call?key=a": tuple('{"name": "a", "id": "%016x", "no_overlap": true}' % run for run in (4, 5)),
+    "jobs/call?key=a&among=service=web&job=true&quorum=2": ('{"name": "a", "id": "%016x"}' % 6,),
     "jobs/start": (
         '{"name": "a", "id": "x"}',
         *('{"name": "a", "id": "%016x", "no_overlap": %s}' % run for run in ((1, "false"), (1, "true"), (2, "true"))),

@@ -1,6 +1,7 @@
 #include "agent/jobs/refusal.h"
 
 #include "agent/base/log.h"
+#include "agent/base/rights.h"
 #include "agent/jobs/jobs.h"
 #include "selkie/private/members.h"
 
@@ -28,7 +29,7 @@ static struct machine_name name_machine(const struct jobs *jobs, const struct se
 static void explain_no_owner(const char *among, struct job_refusal_text *text) {
     static const char service_prefix[] = "service=";
     if (among == NULL) {
-        error_set(&text->cause, "all live agents are in maintenance or have weight=0");
+        error_set(&text->cause, "all live members are in maintenance or have weight=0");
         error_set(&text->advice, "end the maintenance of a machine, or raise its weight: see `selkie members`");
     } else if (strncmp(among, service_prefix, strlen(service_prefix)) == 0) {
         const char *service = among + strlen(service_prefix);
@@ -112,6 +113,7 @@ static void explain_doubt(const struct jobs *jobs, const struct job_admission *a
 
 struct job_refusal_text job_refusal_explain(const struct jobs *jobs, const struct job_admission *admission) {
     struct job_refusal_text text = {.outcome = "does not run"};
+    struct selkie_credential_info credential;
     switch (admission->call.refusal) {
     case JOB_REFUSAL_NONE:
         assert(false);
@@ -122,6 +124,9 @@ struct job_refusal_text job_refusal_explain(const struct jobs *jobs, const struc
         break;
     case JOB_REFUSAL_NO_OWNER:
         explain_no_owner(admission->request.job.among, &text);
+        if (own_find_credential(jobs_node(jobs), &credential)) {
+            error_prefix(&text.cause, "among the members with the right job:%s, ", admission->request.job.name);
+        }
         break;
     case JOB_REFUSAL_NO_QUORUM:
         if (admission->request.quorum != 0) {

@@ -76,6 +76,7 @@ WITHOUT_ALERT = {
     "errors-logged": NOTICE,
     "healthy": "it is no problem",
     "instances-lost": "the service still works, and a loss lasts for a day; SelkieServiceDown fires for the last one",
+    "job-missed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
     "job-not-allowed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
     "job-refused": "`selkie run` fails in cron, and the job may have no record",
     "join-fails": EXPLAINS_ABSENCE,

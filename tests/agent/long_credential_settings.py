@@ -158,6 +158,7 @@ class Refusals(Case):
             ("POST", "transfer", {"election": "db"}, "operate"),
             ("POST", "raise-term", {"election": "db", "term": 9}, "operate"),
             ("POST", "jobs/announce", {"name": "backup"}, "job:backup"),
+            ("POST", "jobs/call?key=backup", run, "job:backup"),
             ("POST", "jobs/start", run, "job:backup"),
             ("POST", "jobs/forget", {"name": "backup", "stale": True}, "job:backup"),
             ("GET", "reachability?from=all", None, "operate"),

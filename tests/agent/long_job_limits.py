@@ -66,7 +66,7 @@ class Limits(unittest.TestCase):
         self.assertEqual((code, out), (0, "x\n"))
         self.assertRegex(err, "new: its result may be missing from `selkie jobs`: .*full")
 
-    def test_a_run_beyond_the_limit_warns_and_is_listed_when_another_ends(self):
+    def test_a_run_beyond_the_limit_starts_and_attaches_when_another_ends(self):
         def attach(number):
             stream = self.enterContext(socket.socket(socket.AF_UNIX))
             stream.connect(str(agent.socket))
@@ -76,13 +76,16 @@ class Limits(unittest.TestCase):
             self.assertIn(b" 200 ", stream.recv(4096))
             return stream
 
+        def count_claims():
+            return sum(one["ephemeral"] for one in request(agent, "GET", "kv?prefix=selkie/jobs/")[1]["entries"])
+
         agent = self.agents.start()
         streams = [attach(number + 1) for number in range(256)]
-        run = Run(self, agent, "more").started()
+        run = Run(self, agent, "more", "--no-overlap").started()
         self.assertRegex(agent.text(), "warning .* job more: .*limit of 256 runs")
         streams[0].close()
-        until_state(agent, "more", "running")
-        self.assertRegex(run.end()[1], "more: it may be missing from `selkie jobs` while it runs: .*limit of 256 runs")
+        _agents.until(lambda: len(jobs(agent)["many"]["running"]) == 255 and count_claims() == 256, agent)
+        self.assertRegex(run.end()[1], "more: it may overlap with another run: .*limit of 256 runs")
 
     def test_the_number_of_jobs_is_bounded(self):
         def announce(name, interval=60):

@@ -91,10 +91,15 @@ class StandIns(unittest.TestCase):
         call([self.owner], "tagged", *on(0))
         until_state(self.others[1], "tagged", "succeeded", missed=False)
 
-    def test_an_invalid_request_to_stand_in_is_refused(self):
-        for value in (1, "0" * 17):
-            body = {"name": "invalid", "id": "0" * 16, "stand_in_after": value}
-            self.assertEqual(request(self.owner, "POST", "jobs/start", body)[0], 400)
+    def test_a_quorum_that_cannot_be_met_shows_the_job_as_missed_everywhere_until_it_runs(self):
+        job = job_of(self.owner, "quorum")
+        self.assertEqual(call([self.owner], job), [self.owner])
+        self.assertEqual(self.owner.run("run", "--one", job, "--quorum", "4", "true")[0], 1)
+        self.assertIn("--quorum is 4", jobs(self.owner)[job]["refusal"])
+        until_state(self.others[0], job, "succeeded", missed=True, refusal=None)
+        self.assertEqual(call([self.owner], job), [self.owner])
+        for agent in self.all:
+            until_state(agent, job, "succeeded", missed=False, refusal=None)
 
 
 class Restarts(unittest.TestCase):
@@ -130,13 +135,18 @@ class CutOff(unittest.TestCase):
 
     def test_the_last_of_three_machines_runs_only_jobs_that_at_most_one_other_could_run(self):
         last, *others = start_cluster(self.agents, 3, "--profile", "local")
+        self.assertEqual(call([last], "backup", *on(0)), [last])
         for agent in others:
             agent.signal(signal.SIGKILL)
         until(lambda: list(last.members().values()).count("failed") == 2, last)
         code, out, err = last.run("run", "--one", "backup", "echo", "x")
-        self.assertEqual((code, out, "force-leave" in err, "--quorum 1" in err), (1, "", True, True), err)
+        self.assertEqual((code, out), (1, ""))
+        self.assertRegex(err, r"^selkie run: backup does not run: .*no majority.*\n.*force-leave.*--quorum 1\n$")
+        self.assertRegex(last.run("jobs")[1], r"\nbackup +missed ")
+        self.assertRegex(" ".join(last.run("status")[1].split()), "The job backup was refused here: .*no majority")
         for flags in (on(0), ("--quorum", "1")):
             self.assertEqual(call([last], "backup", *flags), [last])
+        self.assertNotIn("backup", last.run("status")[1])
         self.assertEqual(last.run("force-leave", "m1")[0], 0)
         self.assertEqual(call([last], "backup"), [last])  # the survivor of a pair, which prints no warning
 
@@ -187,12 +197,14 @@ class CutOff(unittest.TestCase):
         self.assertEqual(call([last], "backup"), [last])
         self.assertEqual(last.run("run", "--one", "mail", "echo", "x")[:2], (1, ""))
 
-    def test_a_machine_that_none_of_two_seeds_has_answered_runs_only_jobs_with_a_filter(self):
+    def test_a_machine_that_none_of_two_seeds_has_answered_runs_no_job(self):
         seeds = ",".join(self.agents.start("--cluster", "other", bind=f"127.0.0.{host}:0").address for host in (2, 3))
         agent = self.agents.start("--join", seeds, "--tag", "role=db")
-        self.assertEqual(agent.run("run", "--one", "dump", "--tag", "role=db", "echo", "x")[:2], (0, "x\n"))
-        code, out, err = agent.run("run", "--one", "backup", "echo", "x")
-        self.assertEqual((code, out, "no seed answers" in err), (1, "", True), err)
+        runs = [Run(self, agent, "backup"), Run(self, agent, "dump", "--tag", "role=db")]
+        for run in runs:
+            self.assertFalse(run.has_started())
+            code, err = run.end()
+            self.assertEqual((code, "no seed answers" in err), (1, True), err)
 
 
 if __name__ == "__main__":

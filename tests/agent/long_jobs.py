@@ -159,10 +159,11 @@ class Cluster(unittest.TestCase):
     def test_invalid_reports_are_refused(self):
         good = {"name": "invalid", "id": "0" * 16}
         for change in ({"name": ""}, {"id": "x" * 16}, {"started_ms": -1}, {"interval_s": "1"}, {"command": "x"}):
-            for route in ("jobs/start", "jobs/finish"):
+            for route in ("jobs/call?key=invalid", "jobs/start", "jobs/finish"):
                 status, answer = request(self.first, "POST", route, {**good, **change})
                 self.assertEqual((status, next(iter(change)) in answer["error"]), (400, True), answer)
         self.assertEqual(request(self.first, "POST", "jobs/announce", {"name": "invalid", "owner": 1})[0], 400)
+        self.assertEqual(request(self.first, "POST", "jobs/call?key=invalid&quorum=0", good)[0], 400)
         self.assertNotIn("invalid", jobs(self.first))
 
     def test_a_job_does_not_start_while_it_runs_here_or_elsewhere(self):
@@ -171,7 +172,7 @@ class Cluster(unittest.TestCase):
         for number, agent in enumerate((self.first, self.second)):
             code, out, err = agent.run("run", "--one", "long", "--no-overlap", *on(number), "echo", "x")
             self.assertEqual((code, out), (1, ""))
-            self.assertRegex(err, r"^selkie run: long does not start: m0 \S+ has been running it since 2\S+\n$")
+            self.assertRegex(err, r"^selkie run: long does not start: m0 \S+ has been running it since 2\S+\n.*\n$")
         self.assertEqual(self.first.run("run", "--one", "short", "--no-overlap", *on(0), "echo", "x")[:2], (0, "x\n"))
         other = Run(self, self.second, "long", *on(1)).started()  # it did not ask for --no-overlap
         until(lambda: len(jobs(self.first)["long"]["running"]) == 2)
@@ -202,12 +203,12 @@ class Cluster(unittest.TestCase):
             with contextlib.ExitStack() as stack:
                 clients = [stack.enter_context(contextlib.closing(_agents.Connection(agent))) for agent in agents]
                 with stopped(*agents):  # so that both have their request before either has a claim
-                    for client in clients:
+                    for number, client in enumerate(clients):
                         body = {"name": f"race {attempt}", "id": os.urandom(8).hex(), "no_overlap": True}
-                        client.request("POST", "/v1/jobs/start", json.dumps(body))
+                        client.request("POST", f"/v1/jobs/call?key=race&among=m{number}", json.dumps(body))
                 responses = [stack.enter_context(client.getresponse()) for client in clients]
                 events = [json.loads(response.readline())["event"] for response in responses]
-                self.assertEqual(sorted(events), ["skipped", "started"])
+                self.assertEqual(sorted(events), ["refused", "started"])
 
 
 if __name__ == "__main__":

@@ -159,7 +159,7 @@ class Responses(unittest.TestCase):
             self.fail(f"{command}: {error}\nexpected:\n{output}\nlast response: {self.response}")
 
     def post(self, path, output, **body):
-        self.expect(f"api {path} -d '{json.dumps(body)}'", output)
+        self.expect(f"api '{path}' -d '{json.dumps(body)}'", output)
 
     def call_internal_routes(self):
         """Also records the run that the page shows."""
@@ -167,6 +167,8 @@ class Responses(unittest.TestCase):
         job = {"name": "backup", "interval_s": 86400}
         run = {**job, "id": "5f1c0d2e9a7b3846", "started_ms": int(time.time() * 1000)}
         self.post("/v1/jobs/announce", '{"warning": null}', **job)
+        self.post("/v1/jobs/call?key=backup&among=nosuch", '{"event": "refused"}', **run)
+        self.post("/v1/jobs/call?key=backup", '{"event": "started"}', **run)
         self.post("/v1/jobs/start", '{"event": "started"}', **run)
         self.post("/v1/jobs/finish", '{"warning": null}', **run, duration_ms=1500, exit_status=0)
 
@@ -263,8 +265,8 @@ class Responses(unittest.TestCase):
         for command, output in sorted(others, key=lambda example: route_of(example[0]) == "POST /v1/leave"):
             self.expect(command, output)
         declared = _openapi.declared_fields([operation["responses"] for operation in OPERATIONS.values()])
-        # These need a doubtful setting, two runs that overlap, a lost right, and a program that links the library.
-        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "other", "message", "program"})
+        # These need a doubtful setting, another caller of a job, a lost right, and a program that links the library.
+        self.assertLessEqual({name for _, name in declared - self.seen}, {"warning", "reason", "message", "program"})
 
 
 if __name__ == "__main__":

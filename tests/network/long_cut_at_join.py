@@ -7,7 +7,7 @@ from _agents import until
 
 
 class CutAtJoin(unittest.TestCase):
-    def test_it_runs_only_jobs_with_a_filter(self):
+    def test_it_runs_no_job_because_the_unknown_member_may_pass_any_filter(self):
         with _network.Network() as network:
             network.filter("ip length > 450 drop")  # only the data of the third member is that large
             hosts = [network.add_host(f"10.0.0.{number}/24") for number in (1, 2, 3)]
@@ -20,9 +20,9 @@ class CutAtJoin(unittest.TestCase):
             until(lambda: lone.run("members")[1].count(" failed ") == 2, lone)
             self.assertNotIn("member-3", lone.run("members")[1])
 
-            code, out, err = lone.run("run", "--one", "backup", "echo", "x")
-            self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
-            self.assertEqual(lone.run("run", "--one", "dump", "--tag", "role=db", "echo", "x")[:2], (0, "x\n"))
+            for flags in (), ("--tag", "role=db"):
+                code, out, err = lone.run("run", "--one", "backup", *flags, "echo", "x")
+                self.assertEqual((code, out, "force-leave" in err), (1, "", True), err)
 
 
 if __name__ == "__main__":
