@@ -17,6 +17,15 @@ static uint64_t count_rejoins(const struct jobs *jobs) {
 
 /* ---- The view ---- */
 
+/* The runner's own call may have died, or its cron may have missed this period. A call that began to watch the machine
+ * only after its return has no earlier identity to compare, but a generation is the time of the agent's start. */
+static bool has_started_since_call(const struct job_admission *admission, const struct selkie_inet *identity) {
+    const uint64_t generation = selkie_inet_generation(identity);
+    const bool is_recent =
+        generation > admission->call.options.wall_ms && generation <= admission->view.wall_ms + JOB_SAME_MOMENT_MS;
+    return is_recent || generation != selkie_inet_generation(&admission->call.runner);
+}
+
 static enum job_runner_state view_runner(const struct jobs *jobs, const struct job_admission *admission) {
     const struct selkie_inet *runner = &admission->call.runner;
     struct selkie_node_member member;
@@ -24,7 +33,7 @@ static enum job_runner_state view_runner(const struct jobs *jobs, const struct j
         !job_is_eligible(jobs, &admission->request.job, &member)) {
         return JOB_RUNNER_GONE;
     }
-    if (selkie_inet_generation(&member.address) != selkie_inet_generation(runner)) {
+    if (has_started_since_call(admission, &member.address)) {
         return JOB_RUNNER_RESTARTED;
     }
     if (job_poll_has_answer(jobs, &admission->poll, runner)) {
