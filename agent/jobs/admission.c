@@ -9,10 +9,12 @@
 
 #include <string.h>
 
+/* A member that the others consider failed keeps its identity, and refutes that as it does a suspicion. The engine counts
+ * both alike, so a mere suspicion also makes the next start wait for its confirmation. */
 static uint64_t count_rejoins(const struct jobs *jobs) {
     struct selkie_stats stats;
     selkie_get_stats(selkie_node_engine(jobs_node(jobs)), &stats);
-    return stats.rejoins;
+    return stats.rejoins + stats.refutations;
 }
 
 /* ---- The view ---- */
