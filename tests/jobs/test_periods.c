@@ -1,0 +1,9 @@
+/* The promise of verdict.h under random faults. sweep.h says how to repeat a seed. */
+#define _POSIX_C_SOURCE 200809L
+
+#include "jobs/site.h"
+#include "jobs/sweep.h"
+
+SITE_TEST(each_period_has_one_run_or_a_failed_call) {
+    sweep_seeds(1, 12);
+}
