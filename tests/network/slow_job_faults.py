@@ -36,6 +36,7 @@ FAULT_CHANCE = 0.6  # for each site and period
 TOLERATED_SHARE = 0.002  # of doubles and silent misses together
 SAMPLE = 2000  # a shorter run may have as many of them as a run of this many periods, or it would fail by chance
 NEVER = math.inf
+FIREWALL = threading.Lock()  # nft starts again whenever another nft changes the rules, so many at once never finish
 
 
 @dataclasses.dataclass(eq=False)
@@ -89,6 +90,9 @@ class Period:
     previous: "Period | None"
     calls: list = dataclasses.field(default_factory=list)
     skipped: dict = dataclasses.field(default_factory=dict)  # when the call of each machine that was off was due
+
+    def begin(self):
+        self.due = time.time()
 
     @property
     def runs(self):
@@ -147,7 +151,8 @@ class Site:
     def __init__(self, number):
         self.number, self.random = number, random.Random(f"{SEED}/{number}")
         self.machines = [Machine(self, n) for n in range(1, self.random.randint(5, 7) + 1)]
-        self.schedule = sched.scheduler(time.time)
+        self.lag_s = 0
+        self.schedule = sched.scheduler(lambda: time.time() - self.lag_s)
         self.periods, self.faults = [], []
 
     def run(self, rounds):
@@ -177,7 +182,14 @@ class Site:
         return [by_address[owner["address"].partition(":")[0]] for owner in owners]
 
     def at(self, moment, action, *arguments):
-        self.schedule.enterabs(moment, 0, action, arguments)
+        """On a busy machine the rest of the schedule moves, or the calls of two periods could meet."""
+
+        def act():
+            if time.time() - self.lag_s > moment + 1:
+                self.lag_s = time.time() - moment
+            action(*arguments)
+
+        self.schedule.enterabs(moment, 0, act)
 
     def plan(self, first_due, rounds):
         latest = dict.fromkeys(JOBS)
@@ -186,6 +198,7 @@ class Site:
             for job, delay_s in JOBS.items():
                 latest[job] = Period(self, job, due, latest[job])
                 self.periods.append(latest[job])
+                self.at(due, latest[job].begin)
                 for machine in self.random.sample(self.machines, len(self.machines)):
                     self.at(due + self.random.uniform(0, delay_s), machine.call, latest[job])
             if number > 0 and self.random.random() < FAULT_CHANCE:
@@ -227,7 +240,8 @@ class Site:
             side = "{" + ", ".join(machine.address for machine in fault.machines) + "}"
             rules = f"ip saddr {side} ip daddr != {side} drop; ip daddr {side} ip saddr != {side} drop;"
             chain = f"chain input {{ type filter hook input priority 0; {rules} }}"
-            _network.run("nft", "-f", "-", text=f"table ip fault{id(fault)} {{\n{chain}\n}}\n")
+            with FIREWALL:
+                _network.run("nft", "-f", "-", text=f"table ip fault{id(fault)} {{\n{chain}\n}}\n")
         fault.began = time.time()
         self.faults.append(fault)
         if fault.kind != "cut":
@@ -239,7 +253,8 @@ class Site:
             return
         machine = fault.machines[0]
         if fault.kind in ("cut", "crash"):
-            _network.run("nft", "delete", "table", "ip", f"fault{id(fault)}")
+            with FIREWALL:
+                _network.run("nft", "delete", "table", "ip", f"fault{id(fault)}")
         if fault.is_outage:
             machine.boot()
         fault.ended = time.time()
