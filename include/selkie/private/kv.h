@@ -33,10 +33,11 @@ SELKIE_API uint64_t selkie_node_kv_isolated_timeouts(const struct selkie_node *n
 
 /* What a wait covers. */
 enum selkie_kv_wait_scope {
-    SELKIE_KV_WAIT_CLUSTER, /* as selkie_node_kv_wait */
-    SELKIE_KV_WAIT_LIVE,    /* the same, but the live members are enough, also if this machine may be cut off */
-    SELKIE_KV_WAIT_MEMORY,  /* the live members have the writes. It needs no file, and ignores superseded writes */
-    SELKIE_KV_WAIT_FILE     /* all entries so far are in this node's file, if it has one. No member is asked */
+    SELKIE_KV_WAIT_CLUSTER,  /* as selkie_node_kv_wait */
+    SELKIE_KV_WAIT_LIVE,     /* the same, but the live members are enough, also if this machine may be cut off */
+    SELKIE_KV_WAIT_MEMORY,   /* the live members have the writes. It needs no file, and ignores superseded writes */
+    SELKIE_KV_WAIT_EXCHANGE, /* the same, and this node has all that they had */
+    SELKIE_KV_WAIT_FILE      /* all entries so far are in this node's file, if it has one. No member is asked */
 };
 
 /* Like selkie_node_kv_wait_disks, with a scope. */
