@@ -51,9 +51,9 @@ static struct job_decision call_with_retries(const struct client_options *option
             deadline_us = selkie_clock_us() + SELKIE_S(is_busy ? BUSY_S : RESTART_S);
         }
         if (has_hung || !client_pause_before(deadline_us, RETRY_MS)) {
-            error_set(error, is_busy    ? "too many jobs are waiting on this machine"
-                             : has_hung ? "the agent does not respond"
-                                        : "the agent has stopped during the call");
+            error_set(error, is_busy    ? "too many jobs are waiting on this machine: spread their times"
+                             : has_hung ? "the agent does not respond: see its log"
+                                        : "the agent has stopped during the call: see its log");
             return (struct job_decision){.stream = -1, .code = decision.code};
         }
         *error = (struct error){};

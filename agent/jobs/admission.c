@@ -105,6 +105,17 @@ static bool is_claim_at_majority(const struct jobs *jobs, const struct job_admis
     return census.has_majority && census.live > 0; /* each machine of a pair is a majority by itself */
 }
 
+/* An agent that the others have considered failed may lack their runs, although its store counts as synced. */
+static void await_confirmation(struct jobs *jobs, struct job_admission *admission) {
+    admission->claim = JOB_CLAIM_WRITTEN;
+    admission->rejoins = count_rejoins(jobs);
+    const bool has_rejoined = admission->rejoins != jobs->confirmed_rejoins;
+    if (selkie_node_kv_wait_for(jobs_node(jobs), has_rejoined ? SELKIE_KV_WAIT_EXCHANGE : SELKIE_KV_WAIT_MEMORY, 0,
+                                SELKIE_MS(JOB_CONFIRMATION_MS), &admission->wait) != 0) {
+        admission->wait = 0; /* the call's deadline decides */
+    }
+}
+
 static enum job_claim_state view_claim(const struct jobs *jobs, const struct job_admission *admission) {
     switch (admission->claim) {
     case JOB_CLAIM_FAILED:
@@ -121,12 +132,9 @@ static enum job_claim_state view_claim(const struct jobs *jobs, const struct job
 
 /* Makes the job known wherever it is called, so that it is missed if it runs nowhere. */
 static void define_job(struct jobs *jobs, struct job_admission *admission) {
-    const struct job_view *view = &admission->view;
-    const bool has_other_owner = view->owner == JOB_OWNER_OTHER;
-    const struct job_definition definition = {
-        .name = admission->request.job.name,
-        .interval_s = admission->request.interval_s,
-        .is_unrecorded = has_other_owner && selkie_node_kv_is_off_at(jobs_node(jobs), &view->owner_identity)};
+    const struct job_definition definition = {.name = admission->request.job.name,
+                                              .interval_s = admission->request.interval_s,
+                                              .is_unrecorded = admission->view.is_unrecorded};
     struct error ignored; /* a start reports it */
     (void)job_store_define(jobs, &definition, &ignored);
     admission->is_defined = true;
@@ -140,6 +148,9 @@ static void renew_view(struct jobs *jobs, struct job_admission *admission, const
         define_job(jobs, admission);
         *view = job_placement_view(jobs, &admission->request.job);
     }
+    if (admission->call.state == JOB_CALL_WATCHING) {
+        view->runner = view_runner(jobs, admission);
+    }
     switch (job_call_pings(&admission->call, view)) {
     case JOB_PINGS_RUNNER:
         job_poll_ping(jobs, &admission->poll, &admission->call.runner);
@@ -150,10 +161,11 @@ static void renew_view(struct jobs *jobs, struct job_admission *admission, const
     case JOB_PINGS_NONE:
         break;
     }
-    if (admission->call.state == JOB_CALL_WATCHING) {
-        view->runner = view_runner(jobs, admission);
-    }
     view_claims(jobs, admission, local_run);
+    const bool has_claim = admission->claim == JOB_CLAIM_WRITTEN || admission->claim == JOB_CLAIM_CONFIRMED;
+    if (has_claim && admission->rejoins != count_rejoins(jobs)) {
+        await_confirmation(jobs, admission);
+    }
     view->claim = view_claim(jobs, admission);
     view->has_rejoined = count_rejoins(jobs) != jobs->confirmed_rejoins;
     view->awaits_resumed_runs = uv_now(jobs->context->loop) - jobs->context->start_ms < JOB_RESUME_MS;
@@ -173,11 +185,7 @@ static void write_claim(struct jobs *jobs, struct job_admission *admission) {
     if (!job_store_claim(jobs, admission->request.job.name, &admission->run, &admission->store_error)) {
         return;
     }
-    admission->claim = JOB_CLAIM_WRITTEN;
-    if (selkie_node_kv_wait_for(jobs_node(jobs), SELKIE_KV_WAIT_MEMORY, 0, SELKIE_MS(JOB_CONFIRMATION_MS),
-                                &admission->wait) != 0) {
-        admission->wait = 0; /* the call's deadline decides */
-    }
+    await_confirmation(jobs, admission);
 }
 
 void job_admission_waited(struct job_admission *admission, const struct selkie_kv_wait_result *result) {
@@ -212,13 +220,13 @@ static void record_start(struct jobs *jobs, struct job_admission *admission) {
     }
     admission->run = run;
     (void)job_store_claim(jobs, definition.name, &run, &error); /* its renewal tries again */
-    if (admission->call.is_confirmed) {
-        jobs->confirmed_rejoins = count_rejoins(jobs);
+    if (admission->claim == JOB_CLAIM_CONFIRMED) {
+        jobs->confirmed_rejoins = admission->rejoins;
     }
 }
 
 /* Only this agent learns of most refusals. The others may have run the job, and a laptop that was offline must not raise
- * an alert when it returns. A filter or a quorum that cannot be met concerns the whole cluster. */
+ * an alert when it returns. A filter or a quorum that can no longer be met concerns the whole cluster. */
 static bool is_refused_everywhere(const struct jobs *jobs, const struct job_admission *admission) {
     const struct job_request *request = &admission->request;
     const enum job_refusal refusal = admission->call.refusal;
@@ -227,8 +235,8 @@ static bool is_refused_everywhere(const struct jobs *jobs, const struct job_admi
     }
     const struct selkie_census census = job_placement_census(jobs, &request->job, (struct job_reach){});
     const struct job_history *history = &admission->view.history;
-    const bool is_news = history->machine != LAST_MACHINE_NONE && history->stored_count < JOB_MISS_CALLS;
-    return is_news && census.has_majority && census.live > 0;
+    const bool has_run = history->machine != LAST_MACHINE_NONE && !admission->view.is_last_run_foreign;
+    return has_run && history->stored_count < JOB_MISS_CALLS && census.has_majority && census.live > 0;
 }
 
 static void remember_call(struct jobs *jobs, const struct job_admission *admission) {
@@ -249,12 +257,23 @@ static void remember_call(struct jobs *jobs, const struct job_admission *admissi
     }
 }
 
+/* An owner decides in less time unless its agent hangs. A call that somebody has interrupted sooner is no miss. */
+void job_admission_abandon(struct jobs *jobs, struct job_admission *admission) {
+    const struct job_view *view = &admission->view;
+    job_admission_cancel(jobs, admission);
+    if (view->owner == JOB_OWNER_SELF && job_clock_ms() >= admission->request.called_ms + JOB_MAJORITY_MS) {
+        job_called_set_refusal(jobs, admission->request.job.name, view->history.last.id,
+                               "`selkie run` had given up before the agent responded");
+    }
+}
+
 /* ---- Steps ---- */
 
 void job_admission_begin(struct jobs *jobs, struct job_admission *admission, const struct job_request *request) {
     *admission = (struct job_admission){.request = *request, .view = job_placement_view(jobs, &request->job)};
     admission->poll = job_poll_begin(jobs, &admission->request.job, request->quorum);
-    admission->run = job_store_own_run(jobs, &(struct job_run){.started_ms = request->called_ms}, JOB_STARTING);
+    const struct job_run run = {.started_ms = request->called_ms, .filter = job_filter_hash(request->job.among)};
+    admission->run = job_store_own_run(jobs, &run, JOB_STARTING);
     memcpy(admission->run.id, request->id, sizeof admission->run.id);
     const struct job_call_options options = {.wall_ms = request->called_ms,
                                              .has_filter = request->job.among != NULL,

@@ -27,7 +27,8 @@ struct job_admission {
     struct job_run other;     /* the run that overlaps, or else the strongest rival */
     struct error store_error; /* why the store has refused the claim or the record */
     enum { JOB_UNCLAIMED, JOB_CLAIM_FAILED, JOB_CLAIM_WRITTEN, JOB_CLAIM_CONFIRMED } claim;
-    uint64_t wait; /* the node's wait for the claim; 0: none */
+    uint64_t wait;    /* the node's wait for the claim; 0: none */
+    uint64_t rejoins; /* the count when that wait began */
     bool is_defined;
 };
 
@@ -43,7 +44,10 @@ enum { JOB_POLL_MS = 20 };
 /* Call this for host.kv_waited. */
 void job_admission_waited(struct job_admission *admission, const struct selkie_kv_wait_result *result);
 
-/* Gives up a call that has not ended. */
+/* Ends a call whose `selkie run` has gone. */
+void job_admission_abandon(struct jobs *jobs, struct job_admission *admission);
+
+/* Releases the claim, if there is one. */
 void job_admission_cancel(struct jobs *jobs, struct job_admission *admission);
 
 #endif

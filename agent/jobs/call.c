@@ -129,22 +129,27 @@ static void step_deciding(struct job_call *call, const struct job_view *view) {
 
 /* The store may yet show that this machine has to stand in. */
 static bool awaits_store(const struct job_call *call, const struct job_view *view) {
-    return view->store == JOB_STORE_CATCHING_UP && view->is_eligible && !call->options.has_filter;
+    return view->store == JOB_STORE_CATCHING_UP && view->is_eligible && !call->options.has_filter &&
+           !view->is_unrecorded;
+}
+
+static bool seems_healthy(enum job_runner_state runner) {
+    return runner == JOB_RUNNER_ALIVE || runner == JOB_RUNNER_ANSWERED;
 }
 
 static void step_watching(struct job_call *call, const struct job_view *view) {
     /* A machine with a claim is about to start or to give up, so the record is worth the wait. */
-    if (view->runner == JOB_RUNNER_ANSWERED && view->rival == JOB_RIVAL_NONE && !awaits_store(call, view)) {
+    const bool has_waited = call->age_ms - call->role_ms >= JOB_GOSSIP_MS && view->rival == JOB_RIVAL_NONE;
+    if (view->runner == JOB_RUNNER_ANSWERED && has_waited && !awaits_store(call, view)) {
         call->state = JOB_CALL_ELSEWHERE;
         return;
     }
     if (call->age_ms - call->role_ms < JOB_EVIDENCE_MS) {
         return;
     }
-    const bool is_healthy = view->runner == JOB_RUNNER_ALIVE || view->runner == JOB_RUNNER_ANSWERED;
     if (awaits_store(call, view)) {
         refuse(call, JOB_REFUSAL_NOT_SYNCED);
-    } else if (is_healthy && view->has_quorum) {
+    } else if (seems_healthy(view->runner) && view->has_quorum) {
         /* The majority would suspect the runner by now, so only our direct path to it is broken. */
         call->state = JOB_CALL_ELSEWHERE;
     } else {
@@ -164,11 +169,12 @@ enum job_pings job_call_pings(const struct job_call *call, const struct job_view
         return JOB_PINGS_QUORUM;
     }
     const uint64_t waited_ms = call->age_ms - call->role_ms;
-    const uint64_t record_ms = min_u64(JOB_RECORD_MS_PER_MACHINE * view->eligible_count, JOB_RECORD_MS);
-    if (call->state != JOB_CALL_WATCHING || waited_ms < record_ms) {
+    if (call->state != JOB_CALL_WATCHING || waited_ms < JOB_GOSSIP_MS) {
         return JOB_PINGS_NONE;
     }
-    return waited_ms < JOB_EVIDENCE_MS - JOB_ANSWER_LIFETIME_MS ? JOB_PINGS_RUNNER : JOB_PINGS_QUORUM;
+    const bool is_last_chance = waited_ms >= JOB_EVIDENCE_MS - JOB_ANSWER_LIFETIME_MS;
+    return is_last_chance && seems_healthy(view->runner) && !awaits_store(call, view) ? JOB_PINGS_QUORUM
+                                                                                      : JOB_PINGS_RUNNER;
 }
 
 /* ---- Starting the job ---- */
@@ -190,21 +196,21 @@ static void step_pinging(struct job_call *call, const struct job_view *view) {
 }
 
 /* Of two claims that all members confirm, one has reached the other's machine before that machine starts. Of two claims
- * that only majorities confirm, one has reached a common member first, and needs time to get on from there. So do the
- * runs that we have missed while the others considered us failed. */
+ * that only majorities confirm, one has reached a common member first, and needs time to get on from there. No time is
+ * sure to be enough for the runs that we have missed while the others considered us failed. */
 static bool is_claim_confirmed(const struct job_call *call, const struct job_view *view) {
     if (view->store != JOB_STORE_READY || call->confirmed_ms == NOT_CONFIRMED) {
         return false;
     }
-    return (view->claim == JOB_CLAIM_AT_ALL && !view->has_rejoined) ||
-           call->age_ms - call->confirmed_ms >= JOB_SPREAD_MS;
+    return view->claim == JOB_CLAIM_AT_ALL ||
+           (!view->has_rejoined && call->age_ms - call->confirmed_ms >= JOB_SPREAD_MS);
 }
 
-/* A member that hangs can cut the store's tree for seconds. But no machine succeeds an owner that has not failed, and a
- * stand-in needs the owner's confirmation, so such an owner need not wait. --no-overlap promises more. */
+/* A member that hangs can cut the store's tree for seconds. An owner that nobody has suspected need not wait that long:
+ * a stand-in needs its confirmation, and so does a new owner if the last run was here. --no-overlap promises more. */
 static bool is_undisputed_owner(const struct job_call *call, const struct job_view *view) {
-    return call->role == JOB_ROLE_OWNER && view->store == JOB_STORE_READY && !view->has_rejoined &&
-           !call->options.no_overlap;
+    return call->role == JOB_ROLE_OWNER && view->history.machine != LAST_MACHINE_OTHER &&
+           view->store == JOB_STORE_READY && !view->has_rejoined && !call->options.no_overlap;
 }
 
 static void step_claiming(struct job_call *call, const struct job_view *view) {

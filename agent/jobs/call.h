@@ -85,7 +85,7 @@ enum job_claim_state {
     JOB_CLAIM_UNCONFIRMED,
     JOB_CLAIM_REFUSED,     /* this machine cannot write it */
     JOB_CLAIM_AT_MAJORITY, /* and at the machines that may start without confirmation */
-    JOB_CLAIM_AT_ALL       /* live members */
+    JOB_CLAIM_AT_ALL       /* live members. With has_rejoined, we also have all their entries */
 };
 
 struct job_view {
@@ -97,12 +97,14 @@ struct job_view {
     bool is_eligible;
 
     enum job_store_state store;
-    bool has_rejoined; /* the others have considered us failed since a claim of ours was last confirmed */
-    bool has_history;  /* the store knows the job, and the owner has a store */
+    bool
+        has_rejoined; /* the others have suspected us or considered us failed since a claim of ours was last confirmed */
+    bool is_unrecorded; /* the owner is another machine, and has no store */
+    bool has_history;   /* otherwise: the store knows the job */
     struct job_history history;
     struct selkie_inet last_identity; /* the current identity of LAST_MACHINE_OTHER */
     bool is_last_run_ours;            /* even if this machine is no longer eligible */
-    bool is_last_run_foreign; /* its machine does not pass the filter. One name may be used with several filters */
+    bool is_last_run_foreign;         /* it had another filter, and so was a run of another job with this name */
 
     /* The remaining fields matter only in some states. */
     enum job_runner_state runner; /* WATCHING */

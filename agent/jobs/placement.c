@@ -124,8 +124,7 @@ static void view_last_run(const struct jobs *jobs, const struct job_filter *job,
     view->history.machine = find_machine(jobs, job, address, &member);
     view->last_identity = member.address;
     view->is_last_run_ours = selkie_inet_same_address(address, &self);
-    view->is_last_run_foreign = job->among != NULL && !(selkie_node_find_known(jobs_node(jobs), address, &member) &&
-                                                        may_be_eligible(jobs, job, &member));
+    view->is_last_run_foreign = view->history.last.filter != job_filter_hash(job->among);
 }
 
 static void view_history(const struct jobs *jobs, const struct job_filter *job, struct job_view *view) {
@@ -133,8 +132,9 @@ static void view_history(const struct jobs *jobs, const struct job_filter *job, 
     struct job stored;
     const bool has_owner = view->owner == JOB_OWNER_SELF || view->owner == JOB_OWNER_OTHER;
     const bool is_known = job_store_find(jobs, job->name, &stored);
-    view->has_history = is_known && view->store != JOB_STORE_OFF &&
-                        !(has_owner && selkie_node_kv_is_off_at(jobs_node(jobs), &view->owner_identity));
+    view->is_unrecorded =
+        view->owner == JOB_OWNER_OTHER && selkie_node_kv_is_off_at(jobs_node(jobs), &view->owner_identity);
+    view->has_history = is_known && view->store != JOB_STORE_OFF && !view->is_unrecorded;
     view->history = (struct job_history){.last = stored.latest,
                                          .is_running = stored.claim_count > 0 || stored.last.state == JOB_RUNNING,
                                          .is_owner = view->owner == JOB_OWNER_SELF,

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define CHECK_JOBS "if `selkie jobs` shows no run for this period, run the job by hand"
+#define CHECK_JOBS "if `selkie jobs` shows no run for this period, run its command by hand on one machine"
 
 struct machine_name {
     char text[JOB_MEMBER_SIZE];
@@ -26,7 +26,8 @@ static struct machine_name name_machine(const struct jobs *jobs, const struct se
     return name;
 }
 
-static void explain_no_owner(const char *among, struct job_refusal_text *text) {
+static void explain_no_owner(const struct job_filter *job, struct job_refusal_text *text) {
+    const char *among = job->among;
     static const char service_prefix[] = "service=";
     if (among == NULL) {
         error_set(&text->cause, "all live members are in maintenance or have weight=0");
@@ -34,10 +35,11 @@ static void explain_no_owner(const char *among, struct job_refusal_text *text) {
     } else if (strncmp(among, service_prefix, strlen(service_prefix)) == 0) {
         const char *service = among + strlen(service_prefix);
         error_set(&text->cause, "no machine that runs jobs reports the service %s as passing", service);
-        error_set(&text->advice, "repair the service. If it is healthy, see `selkie owner --job --service %s JOB`",
-                  service);
+        error_set(&text->advice, "repair the service. If it is healthy, see `selkie owner --job --service %s %s`",
+                  service, job->name);
     } else {
-        error_set(&text->cause, "no live machine that runs jobs has the tag %s", among);
+        error_set(&text->cause,
+                  "each machine with the tag %s is down, in maintenance or has weight=0, or there is none", among);
         error_set(&text->advice, "start such a machine, or end its maintenance: see `selkie members`");
     }
 }
@@ -61,12 +63,14 @@ static void explain_no_majority(const struct jobs *jobs, const struct job_admiss
     const struct selkie_census census = job_poll_census(jobs, &admission->poll);
     if (census.has_only_silent_seeds) {
         error_set(&text->cause, "no seed answers this agent, and another machine may run the job");
-        error_set(&text->advice, "see `selkie status`. To run the job anyway, pass --quorum 1");
+        error_set(&text->advice, "start the seeds, or remove those that are gone for good from `join`. To run the job "
+                                 "anyway, pass --quorum 1");
         return;
     }
     const uint32_t answering = census.live + 1;
-    error_set(&text->cause, "only %" PRIu32 " %s within %d s, which is no majority, and another may run the job",
-              answering, answering == 1 ? "machine (this one) answered" : "machines answered", JOB_MAJORITY_MS / 1000);
+    error_set(&text->cause,
+              "only %" PRIu32 " %s within %d s, so this side has no majority, and another may run the job", answering,
+              answering == 1 ? "machine (this one) answered" : "machines answered", JOB_MAJORITY_MS / 1000);
     error_set(&text->advice,
               "repair the network or the machines, or `selkie force-leave` those that are gone for good. "
               "To run the job anyway, pass --quorum 1");
@@ -101,7 +105,7 @@ static void explain_doubt(const struct jobs *jobs, const struct job_admission *a
         error_set(&text->cause, "the store is not synced after %d s, and cannot tell if %s runs it",
                   JOB_EVIDENCE_MS / 1000, runner.text);
     } else if (refusal == JOB_REFUSAL_RUNNER_LOST) {
-        error_set(&text->cause, "%s has just failed or stopped, and this agent cannot tell if it had run the job",
+        error_set(&text->cause, "this agent has just lost %s, and cannot tell if that machine had run the job",
                   runner.text);
     } else if (admission->view.runner == JOB_RUNNER_RESTARTED) {
         error_set(&text->cause, "%s should run it, but has just restarted", runner.text);
@@ -123,7 +127,7 @@ struct job_refusal_text job_refusal_explain(const struct jobs *jobs, const struc
         error_set(&text.advice, "see `selkie status`, and " CHECK_JOBS);
         break;
     case JOB_REFUSAL_NO_OWNER:
-        explain_no_owner(admission->request.job.among, &text);
+        explain_no_owner(&admission->request.job, &text);
         if (own_find_credential(jobs_node(jobs), &credential)) {
             error_prefix(&text.cause, "among the members with the right job:%s, ", admission->request.job.name);
         }
@@ -160,7 +164,7 @@ struct error job_yield_explain(const struct jobs *jobs, const struct job_admissi
         error_set(&text, "is owned by %s %s", name_machine(jobs, &view->owner_identity).text,
                   selkie_inet_format(&view->owner_identity, address));
     } else if (admission->call.role == JOB_ROLE_WATCHER) {
-        error_set(&text, "runs on a stand-in once more");
+        error_set(&text, "is left to %s, which has run it last", name_machine(jobs, &admission->call.runner).text);
     } else {
         error_set(&text, "has started on %s", name_machine(jobs, &view->history.last.address).text);
     }
@@ -174,7 +178,7 @@ struct error job_start_explain_doubt(const struct job_admission *admission) {
     } else if (admission->view.store == JOB_STORE_CATCHING_UP) {
         error_set(&text, "the agent's store is not synced yet");
     } else if (!admission->call.is_confirmed) {
-        error_set(&text, "the store has not confirmed its start within %d s", JOB_CONFIRMATION_MS / 1000);
+        error_set(&text, "the store has not confirmed its start in time");
     }
     return text;
 }

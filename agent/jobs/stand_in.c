@@ -44,8 +44,20 @@ enum job_period job_period_of_last_run(const struct job_calls *earlier, const st
     return is_recent && started_ms <= history->wall_ms + JOB_SAME_MOMENT_MS ? JOB_PERIOD_CURRENT : JOB_PERIOD_UNKNOWN;
 }
 
+static uint64_t time_since_last_run_ms(const struct job_history *history) {
+    return time_between(history->last.started_ms + history->last.duration_ms, history->wall_ms);
+}
+
+/* A handler makes its next call only when the previous one has ended, so a stand-in can be far behind the owner. */
+static bool may_stand_in_be_behind(const struct job_calls *earlier, const struct job_history *history) {
+    return earlier->has_left_burst && (history->is_running || time_since_last_run_ms(history) < JOB_HANDOVER_MS);
+}
+
 /* A stand-in yields to the owner's run. So in a burst, the calls that it has not started yet would be lost. */
 static bool may_stand_in_be_waiting(const struct job_calls *earlier, const struct job_history *history) {
+    if (may_stand_in_be_behind(earlier, history)) {
+        return true;
+    }
     if (has_seen_last_run(earlier, history)) {
         return (int64_t)history->steady_ms - earlier->seen_ms < JOB_HANDOVER_MS;
     }
@@ -104,14 +116,21 @@ static uint64_t find_lag_of_owner_ms(const struct job_calls *earlier, const stru
  * job at its next call, so the stand-in waits for that call. A single call may have been made by hand, and must not
  * delay the next run of a daily job by hours. */
 uint64_t stand_in_wait_ms(const struct job_calls *earlier, const struct job_history *history) {
+    const bool has_just_stood_in = history->machine == LAST_MACHINE_SELF && history->last.is_stand_in &&
+                                   !history->is_running && time_since_last_run_ms(history) < JOB_SAME_MOMENT_MS;
+    if (has_just_stood_in) {
+        return 0; /* this is a burst, which the owner leaves to us. A wait for each call would pile them up */
+    }
     const uint64_t lag_ms = find_lag_of_owner_ms(earlier, history);
     const bool expects_owner = lag_ms <= JOB_SHORT_LAG_MS || earlier->was_owner_late;
     return expects_owner ? lag_ms + JOB_STAND_IN_WAIT_MS : JOB_STAND_IN_WAIT_MS;
 }
 
 bool job_calls_add(struct job_calls *calls, const struct job_history *history, const struct job_calls *earlier) {
-    const bool is_first = calls->count == 0;
+    const bool is_first = calls->count == 0, defers = stand_in_keeps_job(earlier, history);
+    const bool is_burst = time_between(calls->previous_ms, history->wall_ms) < JOB_HANDOVER_MS;
     *calls = count_call(job_calls_recall(calls, history), history);
+    calls->has_left_burst = defers && (is_burst || may_stand_in_be_behind(earlier, history));
     calls->was_owner_late = find_lag_of_owner_ms(earlier, history) > 0;
     if (history->machine == LAST_MACHINE_NONE) {
         return false;
@@ -119,7 +138,7 @@ bool job_calls_add(struct job_calls *calls, const struct job_history *history, c
     if (history->stored_by == LAST_MACHINE_SELF) {
         return calls->count != history->stored_count;
     }
-    if (stand_in_keeps_job(earlier, history)) {
+    if (defers) {
         return true;
     }
     if (calls->count == JOB_MISS_CALLS) {

@@ -25,6 +25,7 @@ struct job_calls {
     int64_t counted_ms;           /* when the latest of them was counted, on that clock */
     uint64_t previous_ms;         /* the wall-clock time of the previous call */
     uint64_t stored_ms;           /* the wall-clock time at which this machine saw the stored calls change */
+    bool has_left_burst;          /* as the owner, it has left a burst of calls to a stand-in, which may be behind */
     bool was_owner_late;          /* it called after us in the period before that of the previous call */
 };
 

@@ -55,11 +55,9 @@ enum {
 /* ---- Leaving a run to another machine ---- */
 
 enum {
-    /* The record of the start usually arrives within this time for each eligible machine, which saves the ping. */
-    JOB_RECORD_MS_PER_MACHINE = 3,
-
-    /* The limit of that wait. An owner on a healthy site has started by then. */
-    JOB_RECORD_MS = 1000,
+    /* A caller waits this long before it accepts a ping as evidence. The record of the start usually arrives meanwhile,
+     * and so does the news that the machine has just ceased to be the owner. */
+    JOB_GOSSIP_MS = 1000,
 
     /* A caller that cannot tell whether the job is due waits this long, because another caller may know, and start it
      * after the failure has been detected. */

@@ -63,11 +63,10 @@ static const struct {
                                                     "`selkie jobs forget`. " SEE "a-right-is-missing"},
     [FINDING_JOB_REFUSED] = {"job-refused", "`selkie credentials` lists the rights. " SEE "a-right-is-missing"},
     [FINDING_JOB_FAILED] = {"job-failed", "`selkie jobs` has the machine and the exit status."},
-    [FINDING_JOB_MISSED] = {"job-missed", "Remove the cause. This ends with the job's next run, which you can start by "
-                                          "running its line of the crontab on its owner."},
-    [FINDING_JOB_OVERDUE] =
-        {"job-overdue",
-         "Check the crontab on the machine that `selkie owner --job NAME` prints, and compare `date` there and here."},
+    [FINDING_JOB_MISSED] = {"job-missed", "If that cause remains, remove it. This ends with the job's next run."},
+    [FINDING_JOB_OVERDUE] = {"job-overdue",
+                             "Check the crontab and `selkie status` on the machine that `selkie owner --job "
+                             "NAME` prints, and compare `date` there and here."},
     [FINDING_SNAPSHOT_FAILS] = {"snapshot-fails", CHECK_FILE},
     [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
     [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},

@@ -41,7 +41,7 @@ class StandIns(unittest.TestCase):
         self.assertEqual(call([self.owner], job), [])
         self.assertEqual(call(2 * [self.owner, stand_in], job), 2 * [stand_in])
         self.until_all_know(shown, stand_in)
-        time.sleep(2.5)  # the burst ends 5 s after the owner's call
+        time.sleep(5)  # the burst ends 5 s after its last run
         self.assertEqual(call(self.all, job), [self.owner])
         self.assertIs(self.until_all_know(shown, self.owner)["stand_in"], False)
 
@@ -90,6 +90,17 @@ class StandIns(unittest.TestCase):
         self.assertRegex(self.others[1].run("status")[1], "tagged.*overdue")
         call([self.owner], "tagged", *on(0))
         until_state(self.others[1], "tagged", "succeeded", missed=False)
+
+    def test_jobs_with_one_name_and_overlapping_filters_all_run(self):
+        """Each machine passes the filter `shared`, so a run for another filter must not count for it."""
+        for agent in self.all:
+            self.assertEqual(agent.run("tags", "set", "shared=1")[0], 0)
+        until(lambda: all(agent.run("members")[1].count("shared=1") == 3 for agent in self.all), *self.all)
+        filters = [on(0), on(1), on(2), ("--tag", "shared")]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for _ in range(5):
+                runs = pool.map(lambda flags: len(call(self.all, "clean", *flags)), filters)
+                self.assertEqual(list(runs), [1] * len(filters))
 
     def test_a_quorum_that_cannot_be_met_shows_the_job_as_missed_everywhere_until_it_runs(self):
         job = job_of(self.owner, "quorum")

@@ -421,10 +421,10 @@ TEST(a_site_without_restarts_stores_no_calls) {
 
 TEST(the_owner_leaves_a_burst_to_the_stand_in_for_as_long_as_that_starts_runs) {
     struct job_calls calls = {.count = 0};
-    struct job_history call = {
-        .last.is_stand_in = true, .machine = LAST_MACHINE_OTHER, .is_running = true, .is_owner = true};
+    struct job_history call = {.last.is_stand_in = true, .machine = LAST_MACHINE_OTHER, .is_owner = true};
     for (unsigned second = 0; second < 20; second++) {
         call.steady_ms = call.wall_ms = PERIOD_MS + 1000 * second;
+        call.is_running = second <= 10;
         if (second > 3 && second <= 10) { /* the stand-in has started the run for an earlier call */
             snprintf(call.last.id, sizeof call.last.id, "%u", second);
             call.last.started_ms = call.wall_ms;

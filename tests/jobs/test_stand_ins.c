@@ -99,3 +99,42 @@ SITE_TEST(each_period_runs_once_in_a_rolling_upgrade_and_its_rollback) {
         assert_true(result.runs == 1 && result.failures == 0);
     }
 }
+
+/* Each machine makes its next call when the previous one has ended, as a handler does. Returns the number of runs. */
+static unsigned handle_events(const uint64_t *offsets_ms, unsigned count, uint64_t duration_ms) {
+    struct call *calls[SITE_MACHINES] = {};
+    unsigned next[SITE_MACHINES] = {}, runs = 0, handled = 0;
+    for (const uint64_t began_ms = site_now(); handled < count * site.count; site_run(10)) {
+        assert_true(site_now() - began_ms < 10 * (uint64_t)SCENARIO_PERIOD_MS);
+        for (unsigned i = 0; i < site.count; i++) {
+            if (calls[i] != NULL && calls[i]->is_done) {
+                runs += calls[i]->outcome == CALL_STARTED ? 1 : 0;
+                handled++;
+                calls[i] = NULL;
+            }
+            if (calls[i] == NULL && next[i] < count && site_now() - began_ms >= offsets_ms[next[i]]) {
+                calls[i] = calls_begin(i, duration_ms);
+                next[i]++;
+            }
+        }
+    }
+    return runs;
+}
+
+SITE_TEST(a_handler_runs_each_event_once_although_the_stand_in_is_behind_the_owner) {
+    static const uint64_t offsets_ms[] = {0, 0, 0, 0, 0, 0, 5300, 19000, 33000};
+    const unsigned count = sizeof offsets_ms / sizeof *offsets_ms;
+    for (uint64_t duration_ms = 100; duration_ms <= 10000; duration_ms *= 100) {
+        const unsigned owner = scenario_start_with_runs(3);
+        site_shut_down(owner);
+        site_run(SCENARIO_PERIOD_MS);
+        assert_int_equal(scenario_run_period(ALL_BUT(owner)).runs, 1);
+        site_start_agent(owner);
+        site_run(SCENARIO_PERIOD_MS);
+        assert_int_equal(handle_events(offsets_ms, count, duration_ms), count);
+        site_run(SCENARIO_PERIOD_MS);
+        (void)scenario_run_period(ALL_MACHINES);
+        assert_int_equal(scenario_run_period(ALL_MACHINES).runner, owner);
+        (void)site_free(NULL);
+    }
+}

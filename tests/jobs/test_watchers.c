@@ -24,7 +24,7 @@ SITE_TEST(an_answer_of_the_runner_is_evidence) {
     const uint64_t called_ms = site_now();
     const struct round round = scenario_call(ALL_BUT(owner));
     const struct round_result result = scenario_await(&round);
-    assert_true(result.runs == 0 && result.failures == 0 && site_now() - called_ms < JOB_RECORD_MS);
+    assert_true(result.runs == 0 && result.failures == 0 && site_now() - called_ms < 2 * JOB_GOSSIP_MS);
 }
 
 SITE_TEST(the_successor_runs_the_job_if_the_owner_has_just_crashed) {
