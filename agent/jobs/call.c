@@ -207,10 +207,12 @@ static bool is_claim_confirmed(const struct job_call *call, const struct job_vie
 }
 
 /* A member that hangs can cut the store's tree for seconds. An owner that nobody has suspected need not wait that long:
- * a stand-in needs its confirmation, and so does a new owner if the last run was here. --no-overlap promises more. */
+ * a stand-in needs its confirmation, and so does a new owner if the last run was here. An owner that had to wait for
+ * its majority may have been cut off, and hears of a suspicion only later. --no-overlap promises more. */
 static bool is_undisputed_owner(const struct job_call *call, const struct job_view *view) {
+    const bool may_be_suspected = view->has_rejoined || call->claimed_ms - call->pinging_ms > JOB_ANSWER_LIFETIME_MS;
     return call->role == JOB_ROLE_OWNER && view->history.machine != LAST_MACHINE_OTHER &&
-           view->store == JOB_STORE_READY && !view->has_rejoined && !call->options.no_overlap;
+           view->store == JOB_STORE_READY && !may_be_suspected && !call->options.no_overlap;
 }
 
 static void step_claiming(struct job_call *call, const struct job_view *view) {

@@ -102,6 +102,27 @@ SITE_TEST(an_owner_that_returns_from_a_cut_waits_for_the_runs_that_it_has_missed
     }
 }
 
+/* Returns how long an owner keeps a claim that nobody confirms, if its majority has answered after this time. */
+static uint64_t time_unconfirmed_claim(uint64_t majority_ms) {
+    const struct job_calls no_calls = {};
+    struct job_view view = {.owner = JOB_OWNER_SELF, .is_eligible = true, .store = JOB_STORE_READY};
+    struct job_call call;
+    job_call_init(&call, (struct job_call_options){}, &view, &no_calls);
+    for (; !job_call_has_ended(&call); view.steady_ms += JOB_POLL_MS) {
+        view.has_quorum = view.steady_ms >= majority_ms;
+        job_call_step(&call, &view, &no_calls);
+    }
+    assert_int_equal(call.state, JOB_CALL_STARTED);
+    return call.age_ms - call.claimed_ms;
+}
+
+/* After a cut, the owner can have its majority before it hears that it has failed, and that its successor has run the
+ * job. On the site, that takes the loss of certain packets. */
+TEST(an_owner_that_had_to_wait_for_its_majority_waits_for_the_confirmation_too) {
+    assert_int_equal(time_unconfirmed_claim(0), JOB_SPREAD_MS);
+    assert_int_equal(time_unconfirmed_claim(JOB_MAJORITY_MS / 2), JOB_CONFIRMATION_MS);
+}
+
 /* The call is older than the other machine's run, however late the agent reads it. */
 SITE_TEST(a_call_that_has_waited_for_a_frozen_agent_yields_to_the_run_since) {
     const unsigned owner = scenario_start_with_runs(3);
