@@ -1,7 +1,7 @@
 /* A model of what version 0.15 does with a job that has no flags.
  *
- * Its owner starts at once, without pings or confirmation, unless it reaches nobody. It defers only to a stand-in's run.
- * Its other callers exit with 0 at once, unless they stand in. Its records lack `periodic`, and a start writes no
+ * Its owner starts at once, without pings or confirmation, unless it reaches nobody. It defers only to a stand-in's
+ * run. Its other callers exit with 0 at once, unless they stand in. Its records lack `periodic`, and a start writes no
  * `latest`. The model borrows the view of the store and the counting of calls, which have not changed. */
 #ifndef JOBS_OLD_AGENT_H
 #define JOBS_OLD_AGENT_H

@@ -1,5 +1,6 @@
-/* Machines with one job in their crontabs, in simulated time. Each has a real node with the store, a file and a snapshot,
- * and the agent's real state for jobs. calls.h has `selkie run`. All times are in milliseconds of site_now. */
+/* Machines with one job in their crontabs, in simulated time. Each has a real node with the store, a file and a
+ * snapshot, and the agent's real state for jobs. calls.h has `selkie run`. All times are in milliseconds of
+ * site_now. */
 #ifndef JOBS_SITE_H
 #define JOBS_SITE_H
 

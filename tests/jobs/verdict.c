@@ -14,9 +14,10 @@ const char *const verdict_names[VERDICT_COUNT] = {
     [VERDICT_DOUBLE_BY_LATE_CALL] = "double: the runner was gone, and its successor called much later",
     [VERDICT_DOUBLE_WITH_FILTER] = "double: a job with a filter returned to its owner",
     [VERDICT_DOUBLE_WITH_TWO_MAJORITIES] = "double: both sides of a cut had a majority",
+    [VERDICT_DOUBLE_AFTER_CATCH_UP] = "double: a machine made up for the previous period during this one",
     [VERDICT_DOUBLE_WITH_OLD_VERSION] = "double: version 0.15 ran the job",
     [VERDICT_MISS_AFTER_ANSWER] = "miss: the runner went down after it had answered a ping",
-    [VERDICT_MISS_AFTER_BOOT] = "miss: the runner was off at its own call, and back for the others",
+    [VERDICT_MISS_AFTER_BOOT] = "miss: the runner was off at its own call, and back for that of its successor",
     [VERDICT_MISS_WITHOUT_LINE] = "miss: the runner had lost its line",
     [VERDICT_MISS_WITHOUT_STAND_IN] = "miss: the owner had no line, and its stand-in was gone",
     [VERDICT_MISS_BY_OTHER_PERIOD] = "miss: a call took the run of another period for its own",
@@ -109,8 +110,8 @@ static bool is_cut_pair(const struct double_run *runs) {
                    runs->second->decided_ms);
 }
 
-/* The first run's agent crashed, froze or was cut off in the moments of its start: after the pings had been answered, and
- * before the record had left the machine, or in a power failure before it was on a disk. */
+/* The first run's agent crashed, froze or was cut off in the moments of its start: after the pings had been answered,
+ * and before the record had left the machine, or in a power failure before it was on a disk. */
 static bool has_lost_record(const struct double_run *runs) {
     const struct history *history = runs->history;
     const struct call *first = runs->first;
@@ -172,21 +173,44 @@ static bool has_returned_with_filter(const struct double_run *runs) {
                                        runs->first->called_ms - REJOIN_MS, runs->first->decided_ms);
 }
 
-/* Without --quorum, a cut separates the two machines. It is one of at least two faults since the previous period, and one
- * of those has lasted so long that a side has written machines off (P45.6). */
+/* Returns true if another fault has lasted so long that machines were written off (P45.6), and reached into this
+ * cut. */
+static bool follows_write_off(const struct history *history, const struct fault *cut, uint64_t to_ms) {
+    for (const struct fault *fault = history->faults; fault < history->faults + history->fault_count; fault++) {
+        const bool is_long = fault->begin_ms + WRITE_OFF_MS <= min_u64(fault->end_ms, to_ms);
+        if (fault != cut && fault->kind != FAULT_NO_LINE && is_long &&
+            overlaps(fault, cut->begin_ms - REJOIN_MS, to_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without --quorum, a cut separates the two machines, and one side has written machines off in another fault. */
 static bool has_two_majorities(const struct double_run *runs) {
     const struct history *history = runs->history;
     const uint64_t from_ms = runs->first->called_ms - REJOIN_MS, to_ms = runs->second->decided_ms;
-    unsigned count = 0;
-    bool is_written_off = false;
-    for (const struct fault *fault = history->faults; fault < history->faults + history->fault_count; fault++) {
-        if (fault->kind != FAULT_NO_LINE && overlaps(fault, from_ms - history->period_ms, to_ms)) {
-            count++;
-            is_written_off = is_written_off || fault->begin_ms + WRITE_OFF_MS <= min_u64(fault->end_ms, to_ms);
+    for (const struct fault *cut = history->faults; cut < history->faults + history->fault_count; cut++) {
+        if (separates(cut, runs->first->machine, runs->second->machine) && overlaps(cut, from_ms, to_ms) &&
+            follows_write_off(history, cut, to_ms)) {
+            return site.quorum == 0;
         }
     }
-    return site.quorum == 0 && count >= 2 && is_written_off &&
-           was_cut(history, runs->first->machine, runs->second->machine, from_ms, to_ms);
+    return false;
+}
+
+/* The second machine has booted, and made up for its call of the previous period so late that the first run had started
+ * by then, or did so as soon as a run for that call would have. So the next call looks like a further period. */
+static bool follows_late_catch_up(const struct double_run *runs) {
+    const struct history *history = runs->history;
+    const struct call *earlier =
+        runs->period > 0 ? history->periods[runs->period - 1].calls[runs->second->machine] : NULL;
+    if (earlier == NULL || earlier->called_ms <= history->periods[runs->period - 1].due_ms[earlier->machine]) {
+        return false;
+    }
+    const uint64_t tenth_ms = (runs->second->called_ms - earlier->called_ms) / 10;
+    const uint64_t soon_ms = max_u64(tenth_ms, JOB_SAME_MOMENT_MS) + JOB_STAND_IN_WAIT_MS + IN_FLIGHT_MS;
+    return runs->first->decided_ms <= max_u64(earlier->called_ms + soon_ms, earlier->decided_ms);
 }
 
 /* An agent of version 0.15 started one of the runs, and one of the two machines was away from the other. */
@@ -208,7 +232,8 @@ static enum verdict judge_double(const struct double_run *runs) {
                   {lacks_earlier_call, VERDICT_DOUBLE_WITHOUT_EARLIER_CALL},
                   {is_late_call, VERDICT_DOUBLE_BY_LATE_CALL},
                   {has_returned_with_filter, VERDICT_DOUBLE_WITH_FILTER},
-                  {has_two_majorities, VERDICT_DOUBLE_WITH_TWO_MAJORITIES}};
+                  {has_two_majorities, VERDICT_DOUBLE_WITH_TWO_MAJORITIES},
+                  {follows_late_catch_up, VERDICT_DOUBLE_AFTER_CATCH_UP}};
     for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
         if (limits[i].applies(runs)) {
             return limits[i].verdict;
@@ -268,15 +293,21 @@ static bool went_down_after_answer(const struct miss *miss) {
     return outage != NULL && miss->calls[0]->decided_ms <= outage->begin_ms + IN_FLIGHT_MS;
 }
 
-/* The runner's machine was off for its own call, and had booted again before each of the other calls began. */
-static bool has_booted_before_calls(const struct miss *miss) {
-    const struct fault *outage = find_outage(miss);
-    for (unsigned i = 0; outage != NULL && i < miss->call_count; i++) {
-        if (miss->calls[i]->called_ms + IN_FLIGHT_MS < outage->end_ms) {
-            return false;
+/* Returns the call of the first machine in the order of owners that has called, or else the first call. */
+static const struct call *find_call_of_successor(const struct miss *miss) {
+    for (unsigned i = 0; i < miss->history->owner_count; i++) {
+        const struct call *call = miss->period->calls[miss->history->owners[i]];
+        if (call != NULL && call->outcome == CALL_YIELDED) {
+            return call;
         }
     }
-    return outage != NULL;
+    return miss->calls[0];
+}
+
+/* The runner's machine was off for its own call, and had booted again before the call of its successor. */
+static bool has_booted_before_successor(const struct miss *miss) {
+    const struct fault *outage = find_outage(miss);
+    return outage != NULL && find_call_of_successor(miss)->called_ms + IN_FLIGHT_MS >= outage->end_ms;
 }
 
 /* The runner's line was removed, and this is the first or second period without a run. */
@@ -294,7 +325,8 @@ static bool has_lost_stand_in(const struct miss *miss) {
                     miss->calls[miss->call_count - 1]->decided_ms);
 }
 
-/* A run of the previous or next period started while a call was waiting, or in the tenth of a period before the call. */
+/* A run of the previous or next period started while a call was waiting, or in the tenth of a period before the
+ * call. */
 static bool has_run_of_other_period(const struct miss *miss) {
     const struct history *history = miss->history;
     const struct call *runs[SITE_MACHINES];
@@ -329,7 +361,7 @@ static enum verdict judge_miss(const struct history *history, unsigned period) {
         enum verdict verdict;
     } limits[] = {{has_lost_line, VERDICT_MISS_WITHOUT_LINE},
                   {went_down_after_answer, VERDICT_MISS_AFTER_ANSWER},
-                  {has_booted_before_calls, VERDICT_MISS_AFTER_BOOT},
+                  {has_booted_before_successor, VERDICT_MISS_AFTER_BOOT},
                   {has_run_of_other_period, VERDICT_MISS_BY_OTHER_PERIOD},
                   {is_miss_of_old_version, VERDICT_MISS_WITH_OLD_VERSION},
                   {has_lost_stand_in, VERDICT_MISS_WITHOUT_STAND_IN}};
