@@ -1,9 +1,14 @@
 """A job runs once in each period or its callers fail, on sites of five to seven machines under random faults.
 
-Machines crash, stop, freeze and are cut off, and whole sites stop, at random times relative to the calls. Faults can
-overlap. The checker knows only what the commands printed, the callers' exit statuses and the test's record of faults.
+Machines crash, stop, freeze and are cut off, and whole sites stop. The checker knows only what the commands printed,
+the callers' exit statuses and the test's record of the faults. Each double run and each silent miss must be one of the
+limits that docs/jobs.md names.
 
-SELKIE_PERIODS is the number of periods, of which 560 take five minutes. SELKIE_SEED repeats the schedules.
+An ordinary site has one fault at a time, at a random moment, and the limits must be rare there. A harsh site seeks them
+out: its faults overlap, and half of them begin close to the calls.
+
+SELKIE_PERIODS is the number of periods of the ordinary sites, of which 560 take five minutes. SELKIE_SEED repeats the
+schedules.
 
 Many sites run side by side, so the agents have addresses on loopback: bridges would overflow the neighbour table."""
 
@@ -28,12 +33,13 @@ from _network import _agents, _selkie
 
 SEED = int(os.environ.get("SELKIE_SEED", random.randrange(1 << 32)))
 PERIODS = int(os.environ.get("SELKIE_PERIODS", 560))
-SITES = 40
+ORDINARY_SITES, HARSH_SITES = 40, 20
 JOBS = {"punctual": 0, "delayed": 3}  # the longest random delay of a call, in seconds
 PERIOD_S = 40  # longer than a caller waits for another machine
+WRITE_OFF_S = 30  # P45.6
 RECOVERY_S = 30  # after this time without a fault, a site counts as healthy
 FAULT_CHANCE = 0.6  # for each site and period
-TOLERATED_SHARE = 0.002  # of doubles and silent misses together
+TOLERATED_SHARE = 0.002  # of doubles and silent misses together, on the ordinary sites
 SAMPLE = 2000  # a shorter run may have as many of them as a run of this many periods, or it would fail by chance
 NEVER = math.inf
 FIREWALL = threading.Lock()  # nft starts again whenever another nft changes the rules, so many at once never finish
@@ -150,13 +156,15 @@ class Site:
 
     def __init__(self, number):
         self.number, self.random = number, random.Random(f"{SEED}/{number}")
+        self.is_harsh = number > ORDINARY_SITES
         self.machines = [Machine(self, n) for n in range(1, self.random.randint(5, 7) + 1)]
         self.lag_s = 0
         self.schedule = sched.scheduler(lambda: time.time() - self.lag_s)
-        self.periods, self.faults = [], []
+        self.periods, self.faults, self.planned_until = [], [], 0
 
     def run(self, rounds):
-        time.sleep(PERIOD_S * self.number / SITES / 2)  # the sites take turns on the processors
+        turn_s = PERIOD_S / 2 * self.number / (ORDINARY_SITES + HARSH_SITES)  # the sites share the processors
+        time.sleep(turn_s)
         with _agents.Agents() as self.agents:
             self.key = self.agents.folder / "cluster.key"
             self.key.write_text(_selkie.run("keygen")[1])
@@ -165,7 +173,7 @@ class Site:
                 machine.boot()
             _agents.until(self.is_ready)
             self.owners = {job: self.rank_owners(job) for job in JOBS}
-            self.plan(time.time() + PERIOD_S * self.number / SITES / 2, rounds)
+            self.plan(time.time() + turn_s, rounds)
             self.schedule.run()
             _agents.until(lambda: not any(call.is_alive() for machine in self.machines for call in machine.calls))
             self.logs = {machine: _network.entries(machine.agent.log.read_bytes()) for machine in self.machines}
@@ -205,9 +213,10 @@ class Site:
                 self.plan_fault(due, first_due + (rounds - 1) * PERIOD_S + PERIOD_S / 4)
 
     def plan_fault(self, due, last_moment):
-        """Half of the faults begin close to the calls, and half of those on single machines hit an owner."""
+        """Over half of the faults on single machines hit an owner."""
         draw = self.random
-        began = due + draw.choice((draw.uniform(-PERIOD_S / 2, PERIOD_S / 2), draw.uniform(-7, 3)))
+        is_close = self.is_harsh and draw.random() < 0.5
+        began = due + (draw.uniform(-7, 3) if is_close else draw.uniform(-PERIOD_S / 2, PERIOD_S / 2))
         duration_s = draw.choice((draw.uniform(0.5, 8), draw.uniform(8, 30), draw.uniform(30, 90)))
         victim = draw.choice((draw.choice(self.machines), self.owners[draw.choice(list(JOBS))][0]))
         others = draw.sample([machine for machine in self.machines if machine is not victim], draw.randint(1, 2))
@@ -225,8 +234,9 @@ class Site:
                 ("stop", self.machines, 5),
             )
         )
-        if began > last_moment:
+        if began > last_moment or (began < self.planned_until and not self.is_harsh):
             return
+        self.planned_until = began + duration_s + spread_s
         # The machines of a site that has stopped return one by one.
         for group in [[machine] for machine in machines] if spread_s else [machines]:
             fault = Fault(kind, group, began)
@@ -292,6 +302,20 @@ def froze_as_it_started(period):
     return any(call.began < fault.began < call.began + 0.1 and abs(fault.ended - start) < 0.1 for fault in freezes)
 
 
+def partition_moved(period):
+    """The runs were on both sides of a cut. One side had written off machines in an earlier fault, and had no time to
+    meet them again before the cut."""
+    (first, first_call), (second, second_call) = period.runs
+    for cut in period.faults():
+        divides = (first_call.machine in cut.machines) != (second_call.machine in cut.machines)
+        if cut.kind == "cut" and divides and cut.began < first and second < cut.ended:
+            # Each side notices a failure or a return only after some seconds.
+            earlier = [fault for fault in period.site.faults if fault.began < cut.began - WRITE_OFF_S + 3]
+            if any(fault.ended > cut.began - 3 for fault in earlier):
+                return True
+    return False
+
+
 def went_down_after_the_other_calls(period):
     """The runner had answered all other callers, and went down before its own call, or before its command started."""
     interrupted = {call.machine for call in period.calls if call.status is None} | period.skipped.keys()
@@ -301,7 +325,10 @@ def went_down_after_the_other_calls(period):
     return any(fault.began > last_call for fault in outages)
 
 
-LIMITS = {"double": (failed_as_it_started, froze_as_it_started), "silent miss": (went_down_after_the_other_calls,)}
+LIMITS = {
+    "double": (failed_as_it_started, froze_as_it_started, partition_moved),
+    "silent miss": (went_down_after_the_other_calls,),
+}
 
 
 # ---- The checker ----
@@ -347,44 +374,47 @@ def describe(period):
     return "\n".join((f"site {site.number}, job {period.job}, owners {owners}", *lines))
 
 
+def print_summary(title, periods):
+    print(f"\n{title}: {len(periods)} periods, {sum(not one.faults() for one in periods)} of them without a fault")
+    counts = collections.Counter(map(judge, periods))
+    counts["one run, and a call failed"] = sum(has_failed_call(one) for one in periods if judge(one) == "one run")
+    for outcome, count in counts.most_common():
+        print(f"    {outcome}: {count} ({count / max(len(periods), 1):.2%})")
+    for period in periods:
+        if judge(period) == "loud miss":
+            faults = collections.Counter(fault.kind for fault in period.faults())
+            error = next(call.errors for call in period.calls if call.status).partition("\n")[0]
+            print(f"    loud miss on site {period.site.number} after {dict(faults)}: {error}")
+
+
 class Faults(unittest.TestCase):
     def test_a_job_runs_once_in_each_period_or_its_callers_fail(self):
         print(f"SELKIE_SEED={SEED}", flush=True)
         _network.run("ip", "link", "set", "lo", "up")
-        sites = [Site(number) for number in range(1, SITES + 1)]
-        rounds = math.ceil(PERIODS / SITES / len(JOBS))
-        with concurrent.futures.ThreadPoolExecutor(SITES) as pool:
+        sites = [Site(number) for number in range(1, ORDINARY_SITES + HARSH_SITES + 1)]
+        rounds = math.ceil(PERIODS / ORDINARY_SITES / len(JOBS))
+        with concurrent.futures.ThreadPoolExecutor(len(sites)) as pool:
             list(pool.map(lambda site: site.run(rounds), sites))
         self.check(sites)
 
     def check(self, sites):
-        all_periods = [period for site in sites for period in site.periods]
-        periods = [period for period in all_periods if judge(period) != "site down"]
-        healthy = [period for period in periods if not period.faults()]
+        periods = [period for site in sites for period in site.periods if judge(period) != "site down"]
         silent = [period for period in periods if judge(period) in LIMITS]
         unexplained = [period for period in silent if find_limit(period) is None]
+        healthy = [period for period in periods if not period.faults()]
         disturbed = [period for period in healthy if judge(period) != "one run" or has_failed_call(period)]
         for period in silent:
             print(f"\n{judge(period)}, {find_limit(period) or 'UNEXPLAINED'}: {describe(period)}")
         for period in disturbed:
             print(f"\n{judge(period)} WITHOUT A FAULT: {describe(period)}")
-
-        print(f"\n{len(periods)} periods, {len(healthy)} of them without a fault")
-        print(f"{len(all_periods) - len(periods)} more while their whole site was down")
-        counts = collections.Counter(map(judge, periods))
-        counts["one run, but a call failed"] = sum(has_failed_call(one) for one in periods if judge(one) == "one run")
-        for outcome, count in counts.most_common():
-            print(f"{outcome}: {count} ({count / len(periods):.2%})")
-        for period in periods:
-            if judge(period) == "loud miss":
-                faults = collections.Counter(fault.kind for fault in period.faults())
-                error = next(call.errors for call in period.calls if call.status).splitlines()[0]
-                print(f"loud miss on site {period.site.number} after {dict(faults)}: {error}")
+        ordinary = [period for period in periods if not period.site.is_harsh]
+        print_summary("ordinary sites", ordinary)
+        print_summary("harsh sites", [period for period in periods if period.site.is_harsh])
 
         self.assertEqual([(site.number, site.crashed) for site in sites if site.crashed], [], "agents have crashed")
         self.assertEqual(len(unexplained), 0, "doubles or silent misses are outside the limits")
         self.assertEqual(len(disturbed), 0, "periods without a fault went wrong")
-        self.assertLess(len(silent), TOLERATED_SHARE * max(len(periods), SAMPLE))
+        self.assertLess(sum(period in silent for period in ordinary), TOLERATED_SHARE * max(len(ordinary), SAMPLE))
 
 
 if __name__ == "__main__":
