@@ -161,6 +161,9 @@ static void renew_view(struct jobs *jobs, struct job_admission *admission, const
     case JOB_PINGS_NONE:
         break;
     }
+    if (admission->claim != JOB_UNCLAIMED && selkie_node_now(jobs_node(jobs)) >= admission->poll_since_claim.began_us) {
+        view->has_quorum_since_claim = job_poll_continue(jobs, &admission->poll_since_claim);
+    }
     view_claims(jobs, admission, local_run);
     const bool has_claim = admission->claim == JOB_CLAIM_WRITTEN || admission->claim == JOB_CLAIM_CONFIRMED;
     if (has_claim && admission->rejoins != count_rejoins(jobs)) {
@@ -177,6 +180,8 @@ static void write_claim(struct jobs *jobs, struct job_admission *admission) {
     admission->run = job_store_own_run(jobs, &admission->run, JOB_STARTING);
     admission->run.is_stand_in = admission->call.role == JOB_ROLE_STAND_IN;
     admission->claim = JOB_CLAIM_FAILED;
+    admission->poll_since_claim = job_poll_begin(jobs, &admission->request.job, admission->request.quorum);
+    admission->poll_since_claim.began_us += SELKIE_MS(JOB_SPREAD_MS / 2); /* a healthy site has confirmed by then */
     if (admission->view.store == JOB_STORE_OFF) {
         error_set(&admission->store_error, "the agent has %s, and knows only the runs on this machine",
                   jobs->store->awaits_restart ? "no store until it restarts" : "--kv off");

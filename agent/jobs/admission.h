@@ -23,9 +23,10 @@ struct job_admission {
     struct job_call call;
     struct job_view view; /* of the latest step */
     struct job_poll poll;
-    struct job_run run;       /* the claim, and after the start the run */
-    struct job_run other;     /* the run that overlaps, or else the strongest rival */
-    struct error store_error; /* why the store has refused the claim or the record */
+    struct job_poll poll_since_claim; /* it tells a member that hangs from a cut just after the first answers */
+    struct job_run run;               /* the claim, and after the start the run */
+    struct job_run other;             /* the run that overlaps, or else the strongest rival */
+    struct error store_error;         /* why the store has refused the claim or the record */
     enum { JOB_UNCLAIMED, JOB_CLAIM_FAILED, JOB_CLAIM_WRITTEN, JOB_CLAIM_CONFIRMED } claim;
     uint64_t wait;    /* the node's wait for the claim; 0: none */
     uint64_t rejoins; /* the count when that wait began */

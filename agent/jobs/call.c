@@ -1,8 +1,8 @@
 #include "agent/jobs/call.h"
 
 #include "base/minmax.h"
+#include "base/panic.h"
 
-#include <assert.h>
 #include <string.h>
 
 #define NOT_CONFIRMED UINT64_MAX
@@ -208,11 +208,14 @@ static bool is_claim_confirmed(const struct job_call *call, const struct job_vie
 
 /* A member that hangs can cut the store's tree for seconds. An owner that nobody has suspected need not wait that long:
  * a stand-in needs its confirmation, and so does a new owner if the last run was here. An owner that had to wait for
- * its majority may have been cut off, and hears of a suspicion only later. --no-overlap promises more. */
+ * its majority may have been cut off, and hears of a suspicion only later. With --no-overlap, two owners with different
+ * filters must not both start, and only one of them can have made the last run. */
 static bool is_undisputed_owner(const struct job_call *call, const struct job_view *view) {
     const bool may_be_suspected = view->has_rejoined || call->claimed_ms - call->pinging_ms > JOB_ANSWER_LIFETIME_MS;
-    return call->role == JOB_ROLE_OWNER && view->history.machine != LAST_MACHINE_OTHER &&
-           view->store == JOB_STORE_READY && !may_be_suspected && !call->options.no_overlap;
+    const enum last_machine last = view->history.machine;
+    const bool may_have_rival = call->options.no_overlap ? last != LAST_MACHINE_SELF : last == LAST_MACHINE_OTHER;
+    return call->role == JOB_ROLE_OWNER && view->store == JOB_STORE_READY && view->has_quorum_since_claim &&
+           !may_be_suspected && !may_have_rival;
 }
 
 static void step_claiming(struct job_call *call, const struct job_view *view) {
@@ -235,6 +238,7 @@ static void step_claiming(struct job_call *call, const struct job_view *view) {
     }
     call->is_confirmed = false;
     if (job_call_has_priority(call, view)) {
+        call->is_forced = true;
         call->state = JOB_CALL_STARTED;
     } else {
         refuse(call, view->claim == JOB_CLAIM_REFUSED ? JOB_REFUSAL_NOT_STORED : JOB_REFUSAL_UNCONFIRMED);
@@ -292,7 +296,7 @@ void job_call_init(struct job_call *call, struct job_call_options options, const
 }
 
 void job_call_step(struct job_call *call, const struct job_view *view, const struct job_calls *calls) {
-    assert(!job_call_has_ended(call));
+    SELKIE_ASSERT(!job_call_has_ended(call));
     const bool was_paused = advance_age(call, view);
     const struct job_history history = history_at_call(call, view);
     if (calls->count == 0) { /* otherwise the stored calls are from this process, and may be later than this call */
@@ -321,7 +325,7 @@ void job_call_step(struct job_call *call, const struct job_view *view, const str
 }
 
 bool job_call_remember(const struct job_call *call, const struct job_view *view, struct job_calls *calls) {
-    assert(job_call_has_ended(call));
+    SELKIE_ASSERT(job_call_has_ended(call));
     if (!view->has_history || view->store != JOB_STORE_READY) {
         return false;
     }

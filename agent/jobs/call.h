@@ -109,9 +109,10 @@ struct job_view {
     /* The remaining fields matter only in some states. */
     enum job_runner_state runner; /* WATCHING */
     enum job_rival rival;
-    enum job_claim_state claim; /* CLAIMING */
-    bool has_quorum;            /* JOB_PINGS_QUORUM: enough machines have answered recently */
-    bool has_overlap;           /* a run is going on, here or on another machine */
+    enum job_claim_state claim;  /* CLAIMING */
+    bool has_quorum;             /* JOB_PINGS_QUORUM: enough machines have answered recently */
+    bool has_quorum_since_claim; /* CLAIMING: they have also answered pings that were sent well after the claim */
+    bool has_overlap;            /* a run is going on, here or on another machine */
     bool awaits_resumed_runs;
 };
 
@@ -131,6 +132,7 @@ struct job_call {
     enum job_refusal refusal;
     struct selkie_inet runner;
     bool is_confirmed; /* STARTED: by the store */
+    bool is_forced;    /* STARTED: only because of job_call_has_priority */
 
     struct job_calls earlier;       /* this machine's calls, as they were at this call */
     char known_id[JOB_RUN_ID_SIZE]; /* the last run at that time */

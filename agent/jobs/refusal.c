@@ -3,9 +3,9 @@
 #include "agent/base/log.h"
 #include "agent/base/rights.h"
 #include "agent/jobs/jobs.h"
+#include "base/panic.h"
 #include "selkie/private/members.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -120,7 +120,7 @@ struct job_refusal_text job_refusal_explain(const struct jobs *jobs, const struc
     struct selkie_credential_info credential;
     switch (admission->call.refusal) {
     case JOB_REFUSAL_NONE:
-        assert(false);
+        SELKIE_ASSERT(false);
         break;
     case JOB_REFUSAL_NOT_JOINED:
         error_set(&text.cause, "the agent has been joining or leaving the cluster for %d s", JOB_EVIDENCE_MS / 1000);
@@ -177,8 +177,8 @@ struct error job_start_explain_doubt(const struct job_admission *admission) {
         text = admission->store_error;
     } else if (admission->view.store == JOB_STORE_CATCHING_UP) {
         error_set(&text, "the agent's store is not synced yet");
-    } else if (!admission->call.is_confirmed) {
-        error_set(&text, "the store has not confirmed its start in time");
+    } else if (admission->call.is_forced) {
+        error_set(&text, "the store has not confirmed its start within %d s", JOB_CONFIRMATION_MS / 1000);
     }
     return text;
 }

@@ -28,6 +28,7 @@ SITE_TEST(the_owner_starts_within_a_second_whichever_member_hangs) {
         if (hung == owner) {
             continue;
         }
+        site.no_overlap = hung % 2 == 0;
         site_freeze(hung, 20000);
         const struct round round = scenario_call(ALL_BUT(hung));
         const struct round_result result = scenario_await(&round);
@@ -55,10 +56,8 @@ SITE_TEST(the_survivor_of_a_pair_runs_the_job_unless_it_needs_a_quorum) {
     assert_int_equal(refusal_of(round.calls[1 - owner]), JOB_REFUSAL_NO_QUORUM);
 }
 
-/* Only with --no-overlap does the owner wait for longer than its answers count. */
 SITE_TEST(an_owner_that_is_cut_off_while_it_claims_loses_its_majority) {
     const unsigned owner = scenario_start_with_runs(5);
-    site.no_overlap = true;
     const struct round round = scenario_call(ONLY(owner));
     await_claim(round.calls[owner]);
     site.cuts[0] = ONLY(owner);
@@ -110,6 +109,7 @@ static uint64_t time_unconfirmed_claim(uint64_t majority_ms) {
     job_call_init(&call, (struct job_call_options){}, &view, &no_calls);
     for (; !job_call_has_ended(&call); view.steady_ms += JOB_POLL_MS) {
         view.has_quorum = view.steady_ms >= majority_ms;
+        view.has_quorum_since_claim = view.has_quorum;
         job_call_step(&call, &view, &no_calls);
     }
     assert_int_equal(call.state, JOB_CALL_STARTED);

@@ -12,6 +12,12 @@ struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct 
     return (struct kv_confirmation){.member = identity};
 }
 
+bool selkie_node_kv_has_confirmed(const selkie_node *node, const struct selkie_inet *address, uint64_t mark) {
+    struct selkie_member member;
+    return mark != 0 && selkie_find(node->engine, address, &member) && member.state != SELKIE_DOWN &&
+           kv_confirmation_of(node, &member).number >= mark;
+}
+
 bool kv_is_further_disk(const selkie_node *node, const struct selkie_inet *member) {
     return !node->kv->file.exists || !machines_is_local(node, member);
 }
