@@ -8,10 +8,10 @@ import re
 import signal
 import subprocess
 import tempfile
-import textwrap
 import unittest
 
 import _agents
+import _manual
 import _jobs
 from _agents import _selkie, until
 
@@ -58,11 +58,11 @@ class Run(unittest.TestCase):
             ran, _ = self.on_all("--one", f"job {job}", "--tag", "zone=a", "--", "echo", "done")
             self.assertEqual(len(ran), 1)
             self.assertLess(ran[0], 2)
-        manual = (_selkie.SOURCE / "docs/jobs.md").read_text()
+        manual = _manual.block("docs/jobs.md", "selkie run: backup")
         for agent in self.all:
             code, out, err = agent.run("run", "--one", "backup", "--service", "nosuch", "--", "echo", "done")
             self.assertEqual((code, out, err.count("\n")), (1, "", 2))
-            self.assertIn(textwrap.indent(err.replace("nosuch", "web"), 4 * " "), manual)
+            self.assertEqual(err.replace("nosuch", "web").splitlines(), manual.splitlines())
 
     def test_a_quorum_counts_the_machines_that_can_run_it(self):
         self.assertEqual(len(self.on_all("--one", "backup", "--quorum", "5", "--", "echo", "done")[0]), 1)

@@ -61,6 +61,7 @@ MAY = {
     "tests/sim_node": ({"swarm", "common"} | PUBLIC, None),  # for the random numbers of the swarms
     "tests/cli": ({"cli", "common"} | PUBLIC, None),
     "tests/agent": ({"cli", "agent", "common", "base"} | PUBLIC, None),
+    "tests/jobs": ({"cli", "agent", "common", "base", "swarm", "jobs"} | PUBLIC, None),
     "tests/catalog": ({"cli", "agent", "common", "base"} | PUBLIC, None),
     "tests/lab": ({"cli", "lab", "common"} | PUBLIC, None),
     "tests/model": ({"model", "common"} | PUBLIC, None),
