@@ -17,6 +17,12 @@ static uint64_t count_rejoins(const struct jobs *jobs) {
     return stats.rejoins + stats.refutations;
 }
 
+/* An agent that restarts in a network partition syncs only with its own side, and nobody ever suspects it. */
+static bool has_rejoined(const struct jobs *jobs) {
+    const bool has_restarted = jobs->context->remembers_members && !jobs->has_confirmed_claim;
+    return has_restarted || count_rejoins(jobs) != jobs->confirmed_rejoins;
+}
+
 /* ---- The view ---- */
 
 /* The runner's own call may have died, or its cron may have missed this period. A call that began to watch the machine
@@ -105,12 +111,12 @@ static bool is_claim_at_majority(const struct jobs *jobs, const struct job_admis
     return census.has_majority && census.live > 0; /* each machine of a pair is a majority by itself */
 }
 
-/* An agent that the others have considered failed may lack their runs, although its store counts as synced. */
+/* An agent that was away may lack the others' runs, although its store counts as synced. */
 static void await_confirmation(struct jobs *jobs, struct job_admission *admission) {
     admission->claim = JOB_CLAIM_WRITTEN;
     admission->rejoins = count_rejoins(jobs);
-    const bool has_rejoined = admission->rejoins != jobs->confirmed_rejoins;
-    if (selkie_node_kv_wait_for(jobs_node(jobs), has_rejoined ? SELKIE_KV_WAIT_EXCHANGE : SELKIE_KV_WAIT_MEMORY, 0,
+    const bool needs_entries = job_call_may_lack_runs(&admission->call, &admission->view);
+    if (selkie_node_kv_wait_for(jobs_node(jobs), needs_entries ? SELKIE_KV_WAIT_EXCHANGE : SELKIE_KV_WAIT_MEMORY, 0,
                                 SELKIE_MS(JOB_CONFIRMATION_MS), &admission->wait) != 0) {
         admission->wait = 0; /* the call's deadline decides */
     }
@@ -165,12 +171,12 @@ static void renew_view(struct jobs *jobs, struct job_admission *admission, const
         view->has_quorum_since_claim = job_poll_continue(jobs, &admission->poll_since_claim);
     }
     view_claims(jobs, admission, local_run);
+    view->has_rejoined = has_rejoined(jobs);
     const bool has_claim = admission->claim == JOB_CLAIM_WRITTEN || admission->claim == JOB_CLAIM_CONFIRMED;
     if (has_claim && admission->rejoins != count_rejoins(jobs)) {
         await_confirmation(jobs, admission);
     }
     view->claim = view_claim(jobs, admission);
-    view->has_rejoined = count_rejoins(jobs) != jobs->confirmed_rejoins;
     view->awaits_resumed_runs = uv_now(jobs->context->loop) - jobs->context->start_ms < JOB_RESUME_MS;
 }
 
@@ -226,6 +232,7 @@ static void record_start(struct jobs *jobs, struct job_admission *admission) {
     admission->run = run;
     (void)job_store_claim(jobs, definition.name, &run, &error); /* its renewal tries again */
     if (admission->claim == JOB_CLAIM_CONFIRMED) {
+        jobs->has_confirmed_claim = true;
         jobs->confirmed_rejoins = admission->rejoins;
     }
 }

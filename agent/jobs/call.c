@@ -195,6 +195,11 @@ static void step_pinging(struct job_call *call, const struct job_view *view) {
     }
 }
 
+/* An agent that had to wait for its majority was cut off, and hears of a suspicion only later, or never. */
+bool job_call_may_lack_runs(const struct job_call *call, const struct job_view *view) {
+    return view->has_rejoined || call->claimed_ms - call->pinging_ms > JOB_ANSWER_LIFETIME_MS;
+}
+
 /* Of two claims that all members confirm, one has reached the other's machine before that machine starts. Of two claims
  * that only majorities confirm, one has reached a common member first, and needs time to get on from there. No time is
  * sure to be enough for the runs that we have missed while the others considered us failed. */
@@ -203,19 +208,17 @@ static bool is_claim_confirmed(const struct job_call *call, const struct job_vie
         return false;
     }
     return view->claim == JOB_CLAIM_AT_ALL ||
-           (!view->has_rejoined && call->age_ms - call->confirmed_ms >= JOB_SPREAD_MS);
+           (!job_call_may_lack_runs(call, view) && call->age_ms - call->confirmed_ms >= JOB_SPREAD_MS);
 }
 
 /* A member that hangs can cut the store's tree for seconds. An owner that nobody has suspected need not wait that long:
- * a stand-in needs its confirmation, and so does a new owner if the last run was here. An owner that had to wait for
- * its majority may have been cut off, and hears of a suspicion only later. With --no-overlap, two owners with different
- * filters must not both start, and only one of them can have made the last run. */
+ * a stand-in needs its confirmation, and so does a new owner if the last run was here. With --no-overlap, two owners
+ * with different filters must not both start, and only one of them can have made the last run. */
 static bool is_undisputed_owner(const struct job_call *call, const struct job_view *view) {
-    const bool may_be_suspected = view->has_rejoined || call->claimed_ms - call->pinging_ms > JOB_ANSWER_LIFETIME_MS;
     const enum last_machine last = view->history.machine;
     const bool may_have_rival = call->options.no_overlap ? last != LAST_MACHINE_SELF : last == LAST_MACHINE_OTHER;
     return call->role == JOB_ROLE_OWNER && view->store == JOB_STORE_READY && view->has_quorum_since_claim &&
-           !may_be_suspected && !may_have_rival;
+           !job_call_may_lack_runs(call, view) && !may_have_rival;
 }
 
 static void step_claiming(struct job_call *call, const struct job_view *view) {

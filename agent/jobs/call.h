@@ -85,7 +85,7 @@ enum job_claim_state {
     JOB_CLAIM_UNCONFIRMED,
     JOB_CLAIM_REFUSED,     /* this machine cannot write it */
     JOB_CLAIM_AT_MAJORITY, /* and at the machines that may start without confirmation */
-    JOB_CLAIM_AT_ALL       /* live members. With has_rejoined, we also have all their entries */
+    JOB_CLAIM_AT_ALL       /* live members. With job_call_may_lack_runs, we also have all their entries */
 };
 
 struct job_view {
@@ -97,8 +97,7 @@ struct job_view {
     bool is_eligible;
 
     enum job_store_state store;
-    bool
-        has_rejoined; /* the others have suspected us or considered us failed since a claim of ours was last confirmed */
+    bool has_rejoined;  /* we have restarted or been suspected since a claim of ours was last confirmed */
     bool is_unrecorded; /* the owner is another machine, and has no store */
     bool has_history;   /* otherwise: the store knows the job */
     struct job_history history;
@@ -159,6 +158,9 @@ bool job_call_has_ended(const struct job_call *call);
 
 /* Returns true if the call may start without the store: as the owner, or on the machine of the last run. */
 bool job_call_has_priority(const struct job_call *call, const struct job_view *view);
+
+/* CLAIMING: returns true if another machine may have run the job while this machine was away. */
+bool job_call_may_lack_runs(const struct job_call *call, const struct job_view *view);
 
 enum job_pings { JOB_PINGS_NONE, JOB_PINGS_RUNNER, JOB_PINGS_QUORUM };
 

@@ -164,6 +164,8 @@ void site_start_agent(unsigned number) {
     site_trace("m%u: the agent starts%s", number, machine->is_old ? " with version 0.15" : "");
     machine->context =
         (struct agent_context){.loop = &machine->loop, .member = &machine->handle, .log = &log, .start_ms = site_now()};
+    machine->context.remembers_members = machine->has_run;
+    machine->has_run = true;
     machine->store = (struct kv_store){.context = &machine->context};
     machine->jobs = (struct jobs){.context = &machine->context, .store = &machine->store};
     snprintf(name, sizeof name, "m%u", number);

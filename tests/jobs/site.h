@@ -24,6 +24,7 @@ struct machine {
     unsigned number;
     int64_t skew_ms; /* of its wall clock */
     bool has_tag;    /* SITE_TAG, from the next start of its agent */
+    bool has_run;    /* so its snapshot has the other members */
     bool is_old;     /* its agent has version 0.15. Change it only while the agent is down */
 
     uint64_t frozen_until_ms;

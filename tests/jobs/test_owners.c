@@ -3,6 +3,8 @@
 
 #include "jobs/scenario.h"
 
+#include <stdio.h>
+
 static enum job_refusal refusal_of(const struct call *call) {
     assert_int_equal(call->outcome, CALL_FAILED);
     return call->admission.call.refusal;
@@ -157,4 +159,37 @@ SITE_TEST(machines_that_boot_together_run_the_job_once) {
         site_run(1000);
     }
     assert_int_equal(scenario_await(&round).runs, 1);
+}
+
+static void write_bulk(unsigned machine, uint64_t version) {
+    enum { KEYS = 600, VALUE_SIZE = 2000 };
+    const uint64_t value[VALUE_SIZE / sizeof version] = {version};
+    for (unsigned i = 0; i < KEYS; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "bulk/%u", i);
+        const struct selkie_kv_entry entry = {
+            .struct_size = sizeof entry, .key = key, .value = value, .value_size = sizeof value};
+        assert_int_equal(selkie_node_kv_set(jobs_node(site_enter(machine)), &entry), 0);
+    }
+}
+
+/* The other side has so many writes that they arrive after its confirmations.
+ * Nobody has considered this process failed, and its store is synced, but only with its own side. */
+SITE_TEST(an_owner_that_boots_in_a_cut_waits_for_the_runs_of_the_other_side) {
+    const unsigned owner = scenario_start_with_runs(5), neighbour = owner == 4 ? 3 : 4;
+    site.network.delay_us = 10000;
+    for (uint64_t repair_ms = 1000; repair_ms < 8000; repair_ms += 1500) {
+        site.cuts[0] = ONLY(owner) | ONLY(neighbour);
+        site_crash(owner);
+        site_run(SCENARIO_PERIOD_MS / 2);
+        site_start_agent(owner);
+        write_bulk(owner == 0 ? 1 : 0, repair_ms);
+        site_run(SCENARIO_PERIOD_MS / 2);
+        const struct round round = scenario_call(ALL_MACHINES);
+        site_run(repair_ms);
+        site.cuts[0] = 0;
+        assert_int_equal(scenario_await(&round).runs, 1);
+        site_run(SCENARIO_PERIOD_MS);
+        assert_int_equal(scenario_run_period(ALL_MACHINES).runs, 1);
+    }
 }
