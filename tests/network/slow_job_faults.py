@@ -277,15 +277,31 @@ class Site:
 # ---- The limits of docs/jobs.md ----
 
 
-def expected_runners(period):
-    """The machines to which the callers may leave the job: the owner, its successor, and the last run's machine."""
-    troubled = {machine for fault in period.faults(since_s=0) if fault.began < period.due for machine in fault.machines}
-    owners = period.site.owners[period.job]
-    runners = {owners[0], *[machine for machine in owners if machine not in troubled][:1]}
-    earlier = period.previous
-    while earlier is not None and not earlier.runs:
-        earlier = earlier.previous
-    return runners | ({earlier.runs[-1][1].machine} if earlier is not None else set())
+def outages_of(machine, period):
+    return [fault for fault in period.site.faults if fault.is_outage and machine in fault.machines]
+
+
+def is_up(machine, period, moment):
+    return not any(fault.began < moment < fault.ended for fault in outages_of(machine, period))
+
+
+def earlier_periods(period):
+    while (period := period.previous) is not None:
+        yield period
+
+
+def expected_runners(period, moment):
+    """The machines to which a caller may leave the job: the owner among those that are up, and the last run's."""
+    owners = [machine for machine in period.site.owners[period.job] if is_up(machine, period, moment)]
+    last = [earlier.runs[-1][1].machine for earlier in earlier_periods(period) if earlier.runs][:1]
+    return {*owners[:1], *(machine for machine in last if machine in owners)}
+
+
+def find_dividing_cuts(period):
+    """The cuts that lasted through both runs, and were between their machines."""
+    (first, first_call), (second, second_call) = period.runs
+    cuts = [fault for fault in period.faults() if fault.kind == "cut" and fault.began < first and second < fault.ended]
+    return [cut for cut in cuts if (first_call.machine in cut.machines) != (second_call.machine in cut.machines)]
 
 
 def failed_as_it_started(period):
@@ -305,29 +321,54 @@ def froze_as_it_started(period):
 def partition_moved(period):
     """The runs were on both sides of a cut. One side had written off machines in an earlier fault, and had no time to
     meet them again before the cut."""
-    (first, first_call), (second, second_call) = period.runs
-    for cut in period.faults():
-        divides = (first_call.machine in cut.machines) != (second_call.machine in cut.machines)
-        if cut.kind == "cut" and divides and cut.began < first and second < cut.ended:
-            # Each side notices a failure or a return only after some seconds.
-            earlier = [fault for fault in period.site.faults if fault.began < cut.began - WRITE_OFF_S + 3]
-            if any(fault.ended > cut.began - 3 for fault in earlier):
-                return True
+    margin_s = 3  # each side notices a failure or a return only after a while
+    return any(
+        fault.began < cut.began - WRITE_OFF_S + margin_s and fault.ended > cut.began - margin_s
+        for cut in find_dividing_cuts(period)
+        for fault in period.site.faults
+    )
+
+
+def machine_joined_the_smaller_side(period):
+    """The runs were on both sides of a cut. A machine had left before the cut, and returned to a side that was not the
+    larger one without it."""
+    for cut in find_dividing_cuts(period):
+        for stop in period.site.faults:
+            if stop.kind == "stop" and stop.began < cut.began < stop.ended < period.runs[-1][0]:
+                machines = period.site.machines
+                side = [one for one in machines if (one in cut.machines) == (stop.machines[0] in cut.machines)]
+                if len(side) - 1 <= len(machines) - len(side):
+                    return True
     return False
 
 
-def went_down_after_the_other_calls(period):
-    """The runner had answered all other callers, and went down before its own call, or before its command started."""
+def new_owner_knew_no_previous_call(period):
+    """The first run's machine went down before the second run's call, which was its agent's first call of the job."""
+    (first, first_call), (_, second_call) = period.runs
+    successor = second_call.machine
+    has_changed = any(first < fault.began < second_call.began for fault in outages_of(first_call.machine, period))
+    booted = max((fault.ended for fault in outages_of(successor, period) if fault.ended < second_call.began), default=0)
+    calls = [call for earlier in earlier_periods(period) for call in earlier.calls if call.machine is successor]
+    return has_changed and not any(call.began > booted for call in calls)
+
+
+def down_only_at_its_own_call(period):
+    """The job's machine was up whenever a caller left the job to it, but down at its own call or before its start."""
     interrupted = {call.machine for call in period.calls if call.status is None} | period.skipped.keys()
-    runners = interrupted & expected_runners(period)
-    last_call = max(call.began for call in period.calls if call.status == 0)
-    outages = [fault for fault in period.faults() if fault.is_outage and fault.machines[0] in runners]
-    return any(fault.began > last_call for fault in outages)
+    return all(interrupted & expected_runners(period, call.began) for call in period.calls if call.status == 0)
 
 
+DOUBLE_LIMITS = (
+    failed_as_it_started,
+    froze_as_it_started,
+    partition_moved,
+    machine_joined_the_smaller_side,
+    new_owner_knew_no_previous_call,
+)
 LIMITS = {
-    "double": (failed_as_it_started, froze_as_it_started, partition_moved),
-    "silent miss": (went_down_after_the_other_calls,),
+    "double": DOUBLE_LIMITS,
+    "silent miss": (down_only_at_its_own_call,),
+    "interrupted miss": (down_only_at_its_own_call,),
 }
 
 
@@ -335,12 +376,15 @@ LIMITS = {
 
 
 def judge(period):
-    statuses = {call.status for call in period.calls} - {None}
+    """In an interrupted miss, some callers exited with status 0, and the others went down with their machines."""
+    statuses = {call.status for call in period.calls}
     if period.runs:
         return "one run" if len(period.runs) == 1 else "double"
-    if not statuses:
+    if has_failed_call(period):
+        return "loud miss"
+    if 0 not in statuses:
         return "site down"
-    return "silent miss" if statuses == {0} else "loud miss"
+    return "interrupted miss" if None in statuses else "silent miss"
 
 
 def find_limit(period):
@@ -414,7 +458,8 @@ class Faults(unittest.TestCase):
         self.assertEqual([(site.number, site.crashed) for site in sites if site.crashed], [], "agents have crashed")
         self.assertEqual(len(unexplained), 0, "doubles or silent misses are outside the limits")
         self.assertEqual(len(disturbed), 0, "periods without a fault went wrong")
-        self.assertLess(sum(period in silent for period in ordinary), TOLERATED_SHARE * max(len(ordinary), SAMPLE))
+        count = sum(judge(period) in ("double", "silent miss") for period in ordinary)
+        self.assertLess(count, TOLERATED_SHARE * max(len(ordinary), SAMPLE), "doubles and silent misses are frequent")
 
 
 if __name__ == "__main__":
