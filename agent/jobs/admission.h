@@ -15,6 +15,7 @@ struct job_request {
     uint64_t called_ms; /* wall-clock time */
     size_t quorum;      /* 0: not given */
     bool no_overlap;
+    bool is_of_earlier_command; /* that of version 0.15 takes any line but "yielded" for a start */
 };
 
 /* It must not move. */

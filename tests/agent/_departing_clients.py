@@ -77,7 +77,7 @@ ROWS = [
     Row("POST /v1/event", body={"name": "row"}),
     Row("POST /v1/query", body={"name": "row", "timeout_s": 1}),
     Row("POST /v1/jobs/announce", body={"name": "backup"}),
-    Row("POST /v1/jobs/call?key=called", body={"name": "called", **RUN, "id": 16 * "c"}),
+    Row("POST /v1/jobs/call", "?key=attached", body={"name": "attached", **RUN, "id": 16 * "c"}),
     Row("POST /v1/jobs/finish", body={"name": "backup", **RUN, "duration_ms": 1, "exit_status": 0}),
     Row("POST /v1/jobs/forget", body={"name": "backup", "stale": True}),
     Row("POST /v1/jobs/start", body={"name": "attached", **RUN}),

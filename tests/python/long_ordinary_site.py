@@ -355,7 +355,7 @@ class SiteTests:
     def test_run_explains_why_a_service_of_programs_gets_no_job(self):
         status, _, err = self.storeless.agent.run("run", "--one", "sweep", "--service", "app", "--", "true")
         self.assertEqual(status, 1)
-        self.assertRegex(err, "among the members (that run jobs|with the right job:sweep)")
+        self.assertIn("no machine that runs jobs reports the service app", err)
 
     def test_jobs_names_the_machine_of_the_last_run(self):
         self.output(self.second, "register", "reports:7000")
