@@ -290,7 +290,8 @@ void job_admission_begin(struct jobs *jobs, struct job_admission *admission, con
     const struct job_call_options options = {.wall_ms = request->called_ms,
                                              .has_filter = request->job.among != NULL,
                                              .has_quorum = request->quorum != 0,
-                                             .no_overlap = request->no_overlap};
+                                             .no_overlap = request->no_overlap,
+                                             .has_waited = request->is_of_earlier_command};
     job_call_init(&admission->call, options, &admission->view, job_called_find(jobs, request->job.name));
 }
 

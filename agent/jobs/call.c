@@ -105,7 +105,7 @@ static void begin_role(struct job_call *call, const struct job_view *view, const
         break;
     case JOB_ROLE_STAND_IN:
         call->state = JOB_CALL_WAITING;
-        call->pinging_ms = call->age_ms + stand_in_wait_ms(&call->earlier, history);
+        call->pinging_ms = call->age_ms + (call->options.has_waited ? 0 : stand_in_wait_ms(&call->earlier, history));
         break;
     case JOB_ROLE_OWNER:
         call->state = JOB_CALL_PINGING;

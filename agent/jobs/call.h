@@ -122,6 +122,7 @@ struct job_call_options {
     bool has_filter;  /* such a job has no stand-ins, because its record may be that of another filter */
     bool has_quorum;
     bool no_overlap;
+    bool has_waited; /* the command itself has waited for the owner */
 };
 
 struct job_call {
