@@ -77,10 +77,10 @@ void site_trace(const char *format, ...);
 
 /* ---- Machines ---- */
 
-void site_start_agent(unsigned machine);
+void site_start_agent(unsigned number);
 
 /* Both spare `selkie run` and its command. site_stop_agent leaves the cluster first, which takes a moment. */
-void site_kill_agent(unsigned machine);
+void site_kill_agent(unsigned number);
 void site_stop_agent(unsigned machine);
 
 /* Both also end the machine's calls and runs. A crash loses what the store's file has not synced. */

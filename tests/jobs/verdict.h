@@ -35,6 +35,6 @@ enum verdict {
 
 extern const char *const verdict_names[VERDICT_COUNT];
 
-enum verdict verdict_of_period(const struct history *history, unsigned period);
+enum verdict verdict_of_period(const struct history *history, unsigned number);
 
 #endif
