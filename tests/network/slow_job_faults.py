@@ -358,6 +358,11 @@ def down_only_at_its_own_call(period):
     return all(interrupted & expected_runners(period, call.began) for call in period.calls if call.status == 0)
 
 
+def waited_into_the_next_period(period):
+    """Each call that exited with 0 was still waiting in the next period, and took that period's run for its own."""
+    return all(call.ended >= period.due + PERIOD_S for call in period.calls if call.status == 0)
+
+
 DOUBLE_LIMITS = (
     failed_as_it_started,
     froze_as_it_started,
@@ -367,7 +372,7 @@ DOUBLE_LIMITS = (
 )
 LIMITS = {
     "double": DOUBLE_LIMITS,
-    "silent miss": (down_only_at_its_own_call,),
+    "silent miss": (down_only_at_its_own_call, waited_into_the_next_period),
     "interrupted miss": (down_only_at_its_own_call,),
 }
 
