@@ -57,7 +57,8 @@ class Quorum(unittest.TestCase):
         self.start(count)
         for name, rules in CUTS.items():
             with self.subTest(name):
-                self.assertEqual(self.run_job(self.owner), (0, "ran\n", ""))
+                # After a cut, the owner first leaves the job to the machine of the last run.
+                _agents.until(lambda: self.run_job(self.owner) == (0, "ran\n", ""))
                 drop(*rules)
                 self.assertEqual(self.run_job(self.owner)[:2], (1, ""))
                 other = self.others[0]
