@@ -56,7 +56,7 @@ enum {
 
 enum {
     /* A caller waits this long before it accepts a ping as evidence. The record of the start usually arrives meanwhile,
-     * and so does the news that the machine has just ceased to be the owner. */
+     * and so does the update if the machine has just ceased to be the owner. */
     JOB_GOSSIP_MS = 1000,
 
     /* A caller that cannot tell whether the job is due waits this long, because another caller may know, and start it
