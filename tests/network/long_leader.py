@@ -1,5 +1,6 @@
 """With a quorum, only the larger part of a divided network has a leader, and none before the other part lost its."""
 
+import re
 import unittest
 
 import _network
@@ -45,7 +46,9 @@ class Leader(unittest.TestCase):
         second, later = agree(larger, term)
         chosen = next(member for member in larger if member.namespace == second)
         self.assertLess(last(first, "there is no leader"), last(chosen, f"leads, term {later}"))
-        _agents.until(lambda: "2 candidates are alive, and the quorum is 3" in first.run("leader", "db")[2], first)
+        # Whether voters count as missing depends on which of them had received their seats before the partition.
+        too_few = re.compile("2 candidates are alive, and the quorum is 3|start enough new voters for the quorum")
+        _agents.until(lambda: too_few.search(first.run("leader", "db")[2]), first)
 
         network.filter()
         self.assertEqual(agree(members), (second, later))
