@@ -53,6 +53,10 @@ class Quorum(unittest.TestCase):
     def run_job(self, agent):
         return agent.run("run", "--one", self.job, "--quorum", str(self.quorum), "echo", "ran")
 
+    def find_successor(self):
+        """Any other caller would wait for evidence of the run, so 99 calls in turn would take minutes."""
+        return next((agent for agent in self.others if self.look_up(agent, self.job)["owners"][0]["self"]), None)
+
     def check_cuts(self, count):
         self.start(count)
         for name, rules in CUTS.items():
@@ -61,9 +65,8 @@ class Quorum(unittest.TestCase):
                 _agents.until(lambda: self.run_job(self.owner) == (0, "ran\n", ""))
                 drop(*rules)
                 self.assertEqual(self.run_job(self.owner)[:2], (1, ""))
-                other = self.others[0]
-                _agents.until(lambda: not self.look_up(other, self.job)["owners"][0]["address"].startswith(OWNER + ":"))
-                _agents.until(lambda: any(self.run_job(agent)[1] for agent in self.others))
+                successor = _agents.until(self.find_successor)
+                _agents.until(lambda: self.run_job(successor)[1])
                 self.assertEqual(self.run_job(self.owner)[:2], (1, ""))
             drop()
             self.wait_for_all()
