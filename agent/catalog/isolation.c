@@ -101,7 +101,7 @@ bool isolation_is_cluster_of_one(const struct catalog *catalog) {
 
 /* The catalog learns of earlier failures only some time after the join, and errs on the side of a cut until then. */
 static bool may_be_behind_cut(const void *catalog, const struct selkie_node_member *member) {
-    return !gossip_cut_failed_alone_earlier(catalog, &member->address);
+    return !doubts_failed_alone_earlier(catalog, &member->address);
 }
 
 /* Returns true if this agent is not in a minority. Only machines that it saw fail together before its restart are a

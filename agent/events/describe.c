@@ -1,6 +1,7 @@
 #include "agent/events/describe.h"
 
 #include "agent/base/address_text.h"
+#include "agent/base/log.h"
 #include "agent/instances/instance.h"
 #include "cli/memory.h"
 
@@ -68,6 +69,11 @@ json_t *describe_services(const struct selkie_node_member *member) {
         json_append(services, describe_instance(&instance));
     }
     return services;
+}
+
+json_t *describe_time(const selkie_node *node, uint64_t node_us) {
+    char text[LOG_TIME_SIZE];
+    return node_us != 0 ? json_string(log_time_ago(text, selkie_node_now(node) - node_us)) : json_null();
 }
 
 json_t *describe_host_and_port(const char *host, uint16_t port) {

@@ -7,7 +7,8 @@
 #include "selkie/node.h"
 
 json_t *describe_address(const struct selkie_inet *address);
-json_t *describe_tags(const char *tags); /* as in struct selkie_node_member */
+json_t *describe_time(const selkie_node *node, uint64_t node_us); /* "2026-01-31T12:00:00.123Z", or null for 0 */
+json_t *describe_tags(const char *tags);                          /* as in struct selkie_node_member */
 json_t *describe_instance(const struct selkie_node_instance *instance);
 json_t *describe_services(const struct selkie_node_member *member); /* a list of its instances */
 json_t *describe_member(const struct selkie_node_member *member);

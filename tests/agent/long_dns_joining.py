@@ -16,15 +16,15 @@ PROGRAM = _selkie.BUILD / "examples" / "node"
 
 
 class Joining(_dns_case.Case):
-    def test_an_agent_with_silent_seeds_denies_nothing_for_15_seconds(self):
+    def test_an_agent_with_silent_seeds_serves_after_15_seconds_and_denies_nothing(self):
         start = time.monotonic()
         agent, address = self.start("--name", "one", "--join", free_address(), *WEB)
         self.assertEqual(_dns.ask(address, "one.node.selkie"), ("NOERROR", 1))
-        while (answer := _dns.ask(address, "two.node.selkie")) == ("SERVFAIL", 0):
-            self.assertLess(time.monotonic() - start, _agents.DEADLINE)
+        while (answer := _dns.ask(address, "web.service.selkie")) == ("SERVFAIL", 0):
+            self.assertLess(time.monotonic() - start, 15 + _agents.DEADLINE)
             time.sleep(0.25)
         self.assertGreaterEqual(time.monotonic() - start, 14.9)
-        self.assertEqual((answer, _dns.ask(address, "web.service.selkie")), (("NXDOMAIN", 0), ("NOERROR", 1)))
+        self.assertEqual((answer, _dns.ask(address, "two.node.selkie")), (("NOERROR", 1), ("SERVFAIL", 0)))
         self.assertGreater(self.metric(agent, 'questions_total{result="not-ready"}'), 0)
 
     def test_the_first_answer_for_a_service_is_complete(self):

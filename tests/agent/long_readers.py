@@ -94,24 +94,27 @@ class Case(unittest.TestCase):
 class Table(Case):
     def check(self, state, reader, name):
         row, seen = self.unchecked.pop(state), []
-        expected = {**row, "DNS": row["DNS"].replace("fallback", "yes")}
         try:
-            until(lambda: seen.append(observe(reader, name)) or seen[-1] == expected, reader)
+            until(lambda: seen.append(observe(reader, name)) or seen[-1] == row, reader)
         except AssertionError:
-            self.assertEqual(seen[-1], expected, state)
-        if row["DNS"] == "fallback":
-            register(reader, f"{name}:192.0.2.1:81")
-            self.assertEqual(count_in_dns(reader, name), 1, state)
+            self.assertEqual(seen[-1], row, state)
+        listing = request(reader, "GET", f"services?name={name}")[1]
+        for instance in listing["services"] + listing["lost"]:
+            is_returned = row["DNS"] == "yes"
+            self.assertEqual(instance["dns_returned"], is_returned, state)
+            self.assertEqual(instance["dns_since"] is None, is_returned, state)
+            reason = "invalid-name" if "." in name else row["`selkie services`"]
+            self.assertEqual(instance["dns_reason"], None if is_returned else reason, state)
 
     def check_live_members(self):
-        reader = self.start(*_jobs.PATIENT, *SERVES)
+        reader = self.start(*_jobs.PATIENT, *SERVES, "--dns-fail-open", "open")
         owner = self.start(*_jobs.PATIENT, join=reader)
         for state, service, fields in (
             ("passes its checks", "good:80", {"status": "passing"}),
             ("has a warning", "warns:80", {"status": "warning"}),
             ("is not checked yet", "starts:80", {"check_ttl_s": 3600}),
             ("fails a check", "fails:80", {"status": "critical"}),
-            ("fails a check, and is `strict`", "strict:80", {"status": "critical", "strict": True}),
+            ("fails a check, and its service fails open", "open:80", {"status": "critical"}),
             ("has no port", "worker:none", {}),
             ("has a host name", "named:db.example.com:80", {}),
             ("has `_` in its name", "a_b:80", {}),

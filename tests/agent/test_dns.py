@@ -10,6 +10,7 @@ import unittest
 import _dns
 import _dns_case
 import _loopback
+import _manual
 from _agents import _selkie, until
 from _dns_case import WEB, response
 
@@ -42,13 +43,25 @@ class Dns(_dns_case.Case):
         self.assertEqual(agent.run("undrain", "web")[0], 0)
         self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
 
-    def test_all_members_are_named_if_their_checks_fail(self):
-        agent, address = self.start("--service", "web:8080", "--check", "web=false", "--check-every", "100ms")
+    def test_a_failing_instance_is_named_once_its_service_fails_open(self):
+        settings = self.agents.folder / "agent.conf"
+        settings.write_text("service web:8080\ncheck web=false\ncheck-every 100ms\n")
+        agent, address = self.start("--config", settings)
+        until(lambda: _dns.ask(address, "web.service.selkie") == ("NXDOMAIN", 0), agent)
+        recipe = _manual.block("docs/dns.md", "dns-fail-open web")
+        settings.write_text(f"{settings.read_text()}{recipe}\ndns-fail-open db, cache\n")
+        self.assertEqual(agent.run("reload")[0], 0)
         until(lambda: _dns.ask(address, "web.service.selkie") and "DNS returns failing" in agent.text(), agent)
         for _ in range(2):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
         message = "all instances of the service web are failing their health checks, so DNS returns failing instances\n"
         self.assertEqual(agent.text().count(message), 1)
+
+    def test_the_variable_of_the_upgrade_step_lets_services_fail_open(self):
+        name, value = _manual.block("docs/upgrading.md", "[Service]\nEnvironment=SELKIE_DNS").split("=")[1:]
+        flags = "--service", "etcd:2379", "--check", "etcd=false", "--check-every", "100ms"
+        agent, address = self.start(*flags, environment={name: value.strip()})
+        until(lambda: _dns.ask(address, "etcd.service.selkie") and "DNS returns failing" in agent.text(), agent)
 
     def test_off_removes_the_addresses_of_earlier_files_also_in_a_reload(self):
         packaged, own = self.agents.folder / "agent.conf", self.agents.folder / "own.conf"

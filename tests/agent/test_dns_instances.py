@@ -12,6 +12,7 @@ from _dns_case import response
 class Instances(_dns_case.Case):
     def test_a_strict_service_whose_instances_all_fail_has_no_answer(self):
         flags = "--service", "db:5432 strict", "--service", "db:5433", "--check", "db=false", "--check-every", "100ms"
+        flags += "--dns-fail-open", "db"
         agent, address = self.start(*flags)
         answers = []
         until(lambda: answers.append(_dns.ask(address, "db.service.selkie")) or answers[-1][0] == "NXDOMAIN", agent)

@@ -15,7 +15,7 @@ static char *fail_first_member(void) {
     return catalog_save(catalog);
 }
 
-/* Changes the file as if no probe had been answered since the failure: both lists then have the member. */
+/* If no probe had been answered since the failure, version 0.15 wrote the member into both lists. */
 static char *make_undecided(char *saved) {
     json_t *contents = json_loads(saved, 0, NULL);
     assert_int_equal(json_object_set(contents, "doubted", json_object_get(contents, "failed")), 0);
@@ -73,48 +73,9 @@ CLUSTER_TEST(a_reader_that_stays_alone_keeps_the_first_member_too) {
     assert_true(is_web_kept());
 }
 
-CLUSTER_TEST(one_crash_during_a_downtime_does_not_bring_back_an_undecided_failure) {
-    char *saved = make_undecided(fail_first_member());
-    catalog_free(catalog);
-    network_crash(&network, READER);
-    network_run(&network, SELKIE_S(300));
-    network_crash(&network, WEB - 1);
-    network_run(&network, SELKIE_S(200));
-    start_reader_and_await_members(saved);
-    assert_false(is_web_kept());
-}
-
 CLUSTER_TEST(missing_members_make_each_undecided_failure_part_of_a_cut) {
     crash(WEB - 1);
     run_ms(50000); /* so each of the two fails alone */
     restart_in_cut(make_undecided(fail_first_member()), SELKIE_S(60));
     assert_true(member_at(WEB - 1)->may_be_partitioned && is_web_kept());
-}
-
-/* The members on the reader's side of the cut go on answering. */
-TEST_WITH(an_answer_does_not_decide_a_failure_while_another_machine_is_suspect, NULL, tear_down) {
-    enum { PROGRAM = WEB - 1, SECOND = WEB - 2 };
-    (void)set_up_alone(NULL);
-    network.members[PROGRAM].address = network.members[WEB].address; /* so the failure of WEB awaits an answer */
-    selkie_inet_set_port(&network.members[PROGRAM].address, 20000);
-    network.options.name = NULL;
-    for (unsigned i = READER + 1; i < MEMBERS; i++) {
-        network.options.runs_jobs = i != PROGRAM;
-        network_start(&network, i, "10.0.0.2:7946");
-    }
-    run_ms(20000);
-    OFFER(WEB, "web");
-
-    network_crash(&network, WEB);
-    RUN_UNTIL(member_at(WEB)->is_suspect, 10)
-    run_ms(4500);
-    network.partition = 1; /* no answer comes between the failure and the second suspicion */
-    RUN_UNTIL(member_at(WEB)->is_failed, 1)
-    network.partition = 0;
-    network_crash(&network, SECOND);
-    hear_of_suspicion(SECOND);
-    for (unsigned ms = 0; ms < 10000; ms += STEP_MS) {
-        run_ms(STEP_MS);
-        assert_true(is_web_kept());
-    }
 }

@@ -236,12 +236,12 @@ CLUSTER_TEST(an_instance_that_awaits_its_record_ends_the_keeping_only_while_it_p
     assert_null(catalog_unavailable(catalog, "db"));
 }
 
-CLUSTER_TEST(an_instance_that_could_have_said_strict_is_never_replaced) {
+CLUSTER_TEST(an_instance_in_the_native_format_is_replaced_too) {
     PUBLISH(PRIMARY, "db", .id = "a");
     cut_off_primary();
     PASS(STANDBY, NULL);
     FAIL(STANDBY, NULL);
-    assert_true(is_primary_kept());
+    assert_false(is_primary_kept());
 }
 
 /* The reader is off when the cut begins, and has not listed the primary yet when this returns. */

@@ -6,7 +6,9 @@
 #include "reader.h"
 
 static void expect_finding(struct service_tally tally, const char *expected) {
+    static const struct dns_settings defaults;
     struct findings findings = {0};
+    tally.dns = tally.dns != nullptr ? tally.dns : &defaults;
     while (service_tally_continue(&tally)) {
     }
     service_tally_report(&tally, &findings);
@@ -22,14 +24,11 @@ static void expect_finding_in_cut(const char *name, const char *expected) {
     expect_finding((struct service_tally){.catalog = catalog, .lost.counts = json_pack("{s:i}", name, 1)}, expected);
 }
 
-CLUSTER_TEST(dns_does_not_hand_out_a_standby) {
-    OFFER(2, "db");
+CLUSTER_TEST(dns_hands_out_a_failing_instance_only_if_its_service_fails_open) {
     OFFER(3, "db", .health = SELKIE_HEALTH_FAILING);
-    struct standbys *standbys = standbys_new(catalog, node_of(READER));
-    crash(2);
-    expect_finding((struct service_tally){.catalog = catalog, .standbys = standbys},
-                   "db has no instance in use: 1 failing.");
-    standbys_free(standbys);
+    expect_finding((struct service_tally){.catalog = catalog}, "db has no instance in use: 1 failing.");
+    expect_finding((struct service_tally){.catalog = catalog, .dns = &(struct dns_settings){.fail_open = "db"}},
+                   "db has no passing instance: 1 failing. DNS still hands out its instances.");
 }
 
 CLUSTER_TEST(dns_still_hands_out_a_kept_instance) {

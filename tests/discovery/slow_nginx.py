@@ -83,8 +83,8 @@ class Nginx(unittest.TestCase):
         self.start_agent()
         self.nginx.start(self.instances)
         with self.no_request_fails():
-            self.until_dns_answers("NXDOMAIN", 0)  # after SERVFAIL, the agent answers as a cluster of one
-            time.sleep(3)  # for the script to get this answer too
+            time.sleep(18)  # the agent stops joining after 15 s, and the script has then got an answer too
+            self.until_dns_answers("SERVFAIL", 0)
             self.assertEqual(self.nginx.servers(), self.instances)
             self.network.filter()
             self.until_dns_answers("NOERROR", 3)

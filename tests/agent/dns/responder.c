@@ -20,7 +20,6 @@ static selkie_node *nodes[MEMBERS_MAX]; /* only to encode the instances of a mem
 static size_t member_count;
 static selkie_node *own_node;
 static struct catalog *catalog;
-static struct standbys *standbys;
 
 static uint64_t find_round_trip_us(const selkie_node *node, const struct selkie_inet *address) {
     (void)node;
@@ -80,8 +79,6 @@ static void start_responder(const char *name, const char *address) {
     own_node = made_up_node(name, address);
     catalog = made_up_catalog(own_node);
     dns_responder_init(&responder, catalog, own_node, &settings, 0);
-    standbys = standbys_new(catalog, own_node);
-    responder.hosts.standbys = standbys;
     view.readiness = CATALOG_READY;
     responder.view = &view;
     responder.hosts.round_trip_us = find_round_trip_us;
@@ -105,7 +102,6 @@ int responder_set_up(void **state) {
 int responder_tear_down(void **state) {
     (void)state;
     dns_responder_free(&responder);
-    standbys_free(standbys);
     catalog_free(catalog);
     selkie_node_free(own_node);
     for (size_t i = 0; i < member_count; i++) {

@@ -78,6 +78,7 @@ DNS_TEST(only_passing_instances_replace_an_impaired_one) {
 }
 
 DNS_TEST(the_fallback_has_the_instances_of_impaired_members) {
+    strcpy(settings.fail_open, "web");
     impair(ADD_WEB(1, NULL, .health = SELKIE_HEALTH_FAILING), true);
     ADD_WEB(2, NULL, .health = SELKIE_HEALTH_FAILING);
     assert_int_equal(count_addresses(WEB), 2);

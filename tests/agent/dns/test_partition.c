@@ -1,4 +1,5 @@
 /* When gossip may be cut, DNS serves the instances that the catalog keeps. */
+#include "made_up.h"
 #include "responder.h"
 
 #include <stdio.h>
@@ -59,6 +60,7 @@ DNS_TEST(all_instances_return_when_the_last_one_fails) {
 
 DNS_TEST(a_single_failure_is_not_kept_later) {
     set(add_web(1, passing), SELKIE_MEMBER_FAILED);
+    made_up_now_us += SELKIE_S(1);
     begin_cut();
     assert_string_equal(ask(WEB, A), "NXDOMAIN\n" AUTHORITY);
     assert_string_equal(ask("rack.node.selkie", A), "NXDOMAIN\n" AUTHORITY);
@@ -72,11 +74,14 @@ DNS_TEST(only_instances_that_were_passing_are_kept) {
     set(add_web(4, (struct selkie_node_instance){.health = SELKIE_HEALTH_PASSING, .is_draining = true}),
         SELKIE_MEMBER_FAILED);
     set(add_web(5, passing), SELKIE_MEMBER_LEFT);
-    assert_string_equal(ask(WEB, A), "NOERROR\n" WEB " A 10.0.1.1\n");
+    set(add_web(6, passing), SELKIE_MEMBER_FAILED); /* a single instance could be a primary */
+    assert_int_equal(count_addresses(WEB), 2);
+    assert_int_equal(count(" A 10.0.1.1\n") + count(" A 10.0.1.6\n"), 2);
     assert_string_equal(ask("canary." WEB, A), "NXDOMAIN\n" AUTHORITY);
 }
 
 DNS_TEST(kept_instances_count_as_passing_so_nothing_falls_back) {
+    strcpy(settings.fail_open, "web");
     struct selkie_node_member *kept = add_web(1, passing);
     begin_cut();
     set(kept, SELKIE_MEMBER_FAILED);
@@ -89,6 +94,7 @@ DNS_TEST(kept_instances_count_as_passing_so_nothing_falls_back) {
 }
 
 DNS_TEST(a_kept_instance_that_no_client_reaches_prevents_no_fallback) {
+    strcpy(settings.fail_open, "web");
     struct selkie_node_member *kept = add("kept", "10.0.0.2:7946", "");
     offer(kept, "web", "127.0.0.1:80", passing);
     begin_cut();

@@ -1,0 +1,149 @@
+/* Only the silence of a third machine makes a failed member doubtful, and time alone does not end a cut. */
+#include "reader.h"
+#include "selkie/private/agent.h"
+
+enum { WEB = 7, OTHER = 6, PROGRAM = 5, DEFAULT_KEEP_S = 900 };
+
+static bool is_web_kept(void) {
+    assert_true(member_at(WEB)->is_failed);
+    return catalog_is_kept(catalog, service("web")->instances.items[0]);
+}
+
+/* The program shares the machine of the agent `beside`. */
+static void start_site(unsigned beside, unsigned keep_s) {
+    set_up_network();
+    start_reader_keeping(nullptr, keep_s);
+    network.members[PROGRAM].address = network.members[beside].address;
+    selkie_inet_set_port(&network.members[PROGRAM].address, 20000);
+    for (unsigned i = READER + 1; i < MEMBERS; i++) {
+        if (i != PROGRAM) {
+            start_numbered(i);
+        }
+    }
+    network.options.name = "program";
+    network.options.runs_jobs = false;
+    network_start(&network, PROGRAM, "10.0.0.2:7946");
+    network.options.runs_jobs = true;
+    run_ms(20000);
+    assert_true(member_at(PROGRAM) != nullptr && !member_at(PROGRAM)->is_agent);
+    OFFER(WEB, "web");
+}
+
+#define SITE_TEST(name) TEST_WITH(name, nullptr, tear_down)
+
+SITE_TEST(a_machine_that_is_back_is_no_sign_of_a_cut) {
+    start_site(WEB, KEEP_S);
+    crash(OTHER);
+    start_numbered(OTHER);
+    RUN_UNTIL(!member_at(OTHER)->is_failed, 5)
+    crash(WEB);
+    assert_false(is_web_kept());
+}
+
+SITE_TEST(a_machine_that_is_back_without_its_program_ends_the_doubt) {
+    start_site(OTHER, KEEP_S);
+    network_crash(&network, PROGRAM);
+    crash(OTHER);
+    crash(WEB);
+    assert_true(is_web_kept() && member_at(PROGRAM)->is_failed);
+    start_numbered(OTHER);
+    RUN_UNTIL(!is_web_kept(), 15)
+}
+
+SITE_TEST(a_program_that_fails_beside_its_agent_is_no_sign_of_a_cut) {
+    start_site(OTHER, KEEP_S);
+    crash(PROGRAM);
+    crash(WEB);
+    assert_false(is_web_kept());
+}
+
+/* A wrong key or a broken upgrade stops only the agents, and the servers go on working. */
+SITE_TEST(an_agent_that_fails_beside_its_program_is_a_sign_of_a_cut) {
+    start_site(OTHER, KEEP_S);
+    crash(OTHER);
+    crash(WEB);
+    run_ms(30000);
+    assert_true(is_web_kept());
+}
+
+SITE_TEST(a_false_suspicion_brings_no_crashed_member_back) {
+    start_site(WEB, KEEP_S);
+    crash(WEB);
+    run_ms(3000);
+    hear_of_suspicion(OTHER);
+    for (unsigned ms = 0; ms < 5000; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        assert_false(is_web_kept());
+    }
+}
+
+/* Returns at the end of the limit. */
+static void stay_in_cut(unsigned first_behind, unsigned keep_s) {
+    network.partition = first_behind;
+    RUN_UNTIL(member_at(WEB)->is_failed, 60)
+    run_ms((keep_s - 1) * 1000);
+    assert_true(is_web_kept());
+    run_ms(15000);
+}
+
+SITE_TEST(an_agent_that_nobody_answers_keeps_the_others_beyond_the_limit) {
+    start_site(WEB, DEFAULT_KEEP_S);
+    stay_in_cut(READER + 1, DEFAULT_KEEP_S);
+    run_ms(120000);
+    assert_true(is_web_kept());
+    assert_int_equal(view->readiness, CATALOG_READY);
+
+    network_crash(&network, WEB);
+    network_crash(&network, OTHER);
+    network.partition = 0;
+    RUN_UNTIL(!is_web_kept(), 120)
+}
+
+SITE_TEST(a_restart_beyond_the_limit_does_not_end_the_cut) {
+    start_site(WEB, DEFAULT_KEEP_S);
+    stay_in_cut(READER + 1, DEFAULT_KEEP_S);
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    start_reader_keeping(saved, DEFAULT_KEEP_S);
+    free(saved);
+    RUN_UNTIL(member_at(WEB) != nullptr, 150)
+    run_ms(30000);
+    assert_true(is_web_kept());
+}
+
+SITE_TEST(the_limit_ends_the_doubt_of_an_agent_that_gets_answers) {
+    start_site(WEB, DEFAULT_KEEP_S);
+    stay_in_cut(PROGRAM, DEFAULT_KEEP_S);
+    assert_false(is_web_kept());
+}
+
+SITE_TEST(a_short_limit_has_no_exception) {
+    start_site(WEB, KEEP_S);
+    stay_in_cut(READER + 1, KEEP_S);
+    assert_false(is_web_kept());
+}
+
+SITE_TEST(a_disposable_member_has_no_exception) {
+    start_site(WEB, DEFAULT_KEEP_S);
+    assert_int_equal(selkie_node_set_forget_after(node_of(WEB), SELKIE_S(60)), 0);
+    run_ms(3000);
+    stay_in_cut(READER + 1, DEFAULT_KEEP_S);
+    assert_false(is_web_kept());
+}
+
+SITE_TEST(a_pair_keeps_nothing_although_the_peer_has_a_program) {
+    start_site(WEB, KEEP_S);
+    for (unsigned i = READER + 1; i < WEB; i++) {
+        if (i != PROGRAM) {
+            assert_int_equal(selkie_node_leave(node_of(i), SELKIE_S(1)), 0);
+        }
+    }
+    run_ms(20000);
+    network.partition = READER + 1;
+    RUN_UNTIL(member_at(WEB)->is_failed, 60)
+    for (unsigned ms = 0; ms < 30000; ms += STEP_MS) {
+        assert_false(is_web_kept());
+        run_ms(STEP_MS);
+    }
+}
