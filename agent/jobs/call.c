@@ -173,8 +173,10 @@ enum job_pings job_call_pings(const struct job_call *call, const struct job_view
         return JOB_PINGS_NONE;
     }
     const bool is_last_chance = waited_ms >= JOB_EVIDENCE_MS - JOB_ANSWER_LIFETIME_MS;
-    return is_last_chance && seems_healthy(view->runner) && !awaits_store(call, view) ? JOB_PINGS_QUORUM
-                                                                                      : JOB_PINGS_RUNNER;
+    if (is_last_chance && seems_healthy(view->runner) && !awaits_store(call, view)) {
+        return JOB_PINGS_QUORUM;
+    }
+    return JOB_PINGS_RUNNER;
 }
 
 /* ---- Starting the job ---- */
@@ -251,8 +253,8 @@ static void step_claiming(struct job_call *call, const struct job_view *view) {
 /* ---- Steps ---- */
 
 static void step_in_role(struct job_call *call, const struct job_view *view) {
-    if (call->options.no_overlap && view->has_overlap &&
-        (call->state == JOB_CALL_PINGING || call->state == JOB_CALL_CLAIMING)) {
+    const bool is_starting = call->state == JOB_CALL_PINGING || call->state == JOB_CALL_CLAIMING;
+    if (is_starting && call->options.no_overlap && view->has_overlap) {
         refuse(call, JOB_REFUSAL_OVERLAP);
         return;
     }
