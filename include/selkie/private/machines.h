@@ -1,0 +1,20 @@
+/* Tells an engine which members share a machine, and so fall silent together when it crashes. Only the node needs that:
+ * to any other engine, each member is a machine of its own. */
+#ifndef SELKIE_PRIVATE_MACHINES_H
+#define SELKIE_PRIVATE_MACHINES_H
+
+#include "selkie/selkie.h"
+
+struct selkie_machines {
+    /* Members share a machine if this many of the first bytes of their addresses are equal (P7.36). */
+    uint16_t prefix_size;
+
+    /* Returns the slot of the member to probe after a failed probe of the member in this slot, or SELKIE_NO_SLOT
+     * (P6.23). It gets the `ctx` of the runtime, and may call the read-only functions. */
+    uint32_t (*find_next_target)(void *ctx, uint32_t slot);
+};
+
+/* The engine keeps the pointer, so *machines must outlive it. */
+SELKIE_API void selkie_set_machines(selkie *engine, const struct selkie_machines *machines);
+
+#endif
