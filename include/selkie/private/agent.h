@@ -16,6 +16,10 @@ SELKIE_API int selkie_node_set_entry(selkie_node *node, const struct selkie_node
 SELKIE_API bool selkie_node_next_entry(const struct selkie_node_member *member, struct selkie_cursor *cursor,
                                        struct selkie_node_entry *entry);
 
+/* The reason with which a program publishes the maintenance of its agent (P45.10). Members of all versions see it, so
+ * it must not change. */
+#define SELKIE_MACHINE_MAINTENANCE "set by the agent of its machine"
+
 /* Instances and digests leave room for maintenance, or fail with TOO_LARGE. While this is allowed, they may use that
  * room, as tags always may. */
 SELKIE_API void selkie_node_allow_reserve(selkie_node *node, bool is_allowed);
