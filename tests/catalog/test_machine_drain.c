@@ -68,6 +68,14 @@ SITE_TEST(maintenance_drains_the_programs_of_that_machine_until_it_ends) {
     assert_false(is_drained(PROGRAM));
 }
 
+SITE_TEST(a_reader_drains_a_paused_program_by_itself) {
+    start_site(AGENT);
+    network.members[PROGRAM].paused_until = network.now + SELKIE_S(4);
+    set_maintenance(AGENT, "");
+    assert_null(member_at(PROGRAM)->maintenance);
+    assert_true(is_drained(PROGRAM));
+}
+
 SITE_TEST(a_reader_drains_the_programs_of_its_own_machine) {
     start_site(READER);
     set_maintenance(READER, "");

@@ -197,6 +197,8 @@ class SiteTests:
         self.output(self.storeless, "drain", "--all", *TIMEOUT)
         self.expect_addresses("web", HOSTS[:2])
         expect_app_on(HOSTS[:2])
+        self.expect_match("set by the agent of its machine", self.first, "members")  # the programs publish it
+        self.assertIn(f"notice: {self.storeless.name} is in maintenance.", self.first.agent.run("status")[1])
         self.output(self.storeless, "undrain", "--all", *TIMEOUT)
         expect_app_on(HOSTS)
 
