@@ -19,6 +19,7 @@ static struct selkie_row describe_row(const selkie_node *node, const struct memb
                                    .source = row->source,
                                    .slot = row->slot,
                                    .since_us = row->since_us};
+    described.was_alive = row->remembered != nullptr && row->remembered->status == SELKIE_MEMBER_ALIVE;
     struct selkie_member member;
     /* At our own address, the engine would give our data. */
     if (selkie_inet_same_address(&row->identity, node_self(node)) || row->standing == SELKIE_STANDING_NONE) {

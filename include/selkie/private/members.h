@@ -42,6 +42,7 @@ struct selkie_row {
     bool has_data;                        /* it is live, and the data of its current process has arrived */
     bool has_name;                        /* programs get a name for it */
     bool lacks_store;                     /* by that data, it has no store or no right to read it */
+    bool was_alive;                       /* the snapshot of the previous run has it as alive */
     uint16_t data_size;                   /* with has_data */
     uint32_t slot;                        /* in the engine, or SELKIE_NO_SLOT */
     uint32_t record_digest, record_state; /* see selkie/private/agent.h */
