@@ -119,7 +119,7 @@ SELKIE_API bool selkie_node_find_known(const selkie_node *node, const struct sel
  * instances or votes. */
 SELKIE_API bool selkie_node_awaits_absent(const selkie_node *node);
 
-/* Iterates over those members, and describes them as selkie_node_next_known does. */
+/* Iterates over those members, and describes them as selkie_node_next_known does, but with the saved instances. */
 SELKIE_API bool selkie_node_next_awaited(const selkie_node *node, struct selkie_cursor *cursor,
                                          struct selkie_node_member *member);
 
