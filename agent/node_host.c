@@ -92,7 +92,6 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
 static void on_kv_synced(void *ctx) {
     log_write(&agent_of(ctx)->options.log, SELKIE_LOG_INFO, "the key-value store is synced");
     agent_of(ctx)->kv.log_limit.is_synced = true;
-    lost_notify_synced(&agent_of(ctx)->lost);
     kv_feeds_notify_all(&agent_of(ctx)->kv);
     kv_waits_notify_synced(&agent_of(ctx)->kv);
 }

@@ -164,9 +164,8 @@ PARTLY = {
     "commands/rtt.c": "",
     "commands/services.c": "",
     "agent/discovery/lost.c": "",
-    "agent/discovery/lost_file.c": "is_key_of_instance is_intact restore_contents",
-    "agent/discovery/lost_records.c": "loss_is_valid",
-    "agent/discovery/replacements.c": "",
+    "agent/discovery/lost_file.c": "is_intact restore_contents",
+    "agent/discovery/lost_records.c": "loss_parse loss_is_valid",
     "agent/status/earlier_failures.c": "",
     "src/node/core/codec.c": "codec_get_identity codec_get_marked_identity skip_extension decode_start "
     "decode_header codec_read_source is_valid_member decode_member",

@@ -1,6 +1,7 @@
 #include "agent/discovery/discovery.h"
 
 #include "agent/catalog/catalog.h"
+#include "agent/discovery/lost.h"
 #include "agent/settings/options.h"
 #include "base/fnv.h"
 
@@ -55,6 +56,9 @@ static void tick_catalog(void *context) {
     uv_timer_t *timer = &discovery->timer;
     (void)uv_timer_start(timer, on_timer, catalog_tick(discovery->catalog), 0);
     after_poll_stop(&discovery->requested_tick); /* the timer covers what the tick itself has asked for */
+    if (discovery->lost != NULL && !uv_is_closing((uv_handle_t *)timer)) {
+        lost_review(discovery->lost);
+    }
     if (uv_now(timer->loop) >= discovery->allowed_ms && !uv_is_closing((uv_handle_t *)timer)) {
         save_changes(discovery);
     }

@@ -11,7 +11,8 @@
 struct discovery {
     const struct agent_context *context;
     struct catalog *catalog;
-    uv_timer_t timer; /* for the periodic ticks */
+    struct lost_instances *lost; /* reviewed after each tick; may be NULL */
+    uv_timer_t timer;            /* for the periodic ticks */
     struct after_poll requested_tick;
     struct saved_file file;
     uint64_t version, hash; /* of the catalog and the text that were saved last */

@@ -1,12 +1,11 @@
 #include "agent/discovery/lost_file.h"
 
 #include "agent/base/own_member.h"
-#include "agent/discovery/replacements.h"
+#include "agent/discovery/lost_records.h"
 #include "agent/settings/options.h"
 #include "base/minmax.h"
 #include "cli/json_density.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,26 +17,18 @@ enum {
 
 /* ---- Reading ---- */
 
-static bool is_key_of_instance(const char *key) {
-    char service[SERVICE_NAME_SIZE];
-    const char *rest = loss_parse_key(key, service);
-    return rest != NULL && *rest == '/' && strlen(key) < LOSS_KEY_SIZE;
-}
-
 static bool is_intact(const json_t *contents) {
-    json_t *losses = json_object_get(contents, "losses"), *known = json_object_get(contents, "known"), *value;
+    char service[SERVICE_NAME_SIZE];
+    json_t *losses = json_object_get(contents, "losses"), *value;
     const char *key;
     json_object_foreach(losses, key, value) {
-        if (!is_key_of_instance(key) || !loss_is_valid(json_object_get(value, "record"))) {
+        const char *rest = loss_parse_key(key, service);
+        if (rest == NULL || *rest != '/' || strlen(key) >= LOSS_KEY_SIZE ||
+            !loss_is_valid(json_object_get(value, "record"))) {
             return false;
         }
     }
-    json_object_foreach(known, key, value) {
-        if (!is_key_of_instance(key)) {
-            return false;
-        }
-    }
-    return json_is_object(losses) && json_is_object(known);
+    return json_is_object(losses);
 }
 
 static void restore_contents(struct lost_instances *lost, const json_t *contents) {
@@ -52,29 +43,13 @@ static void restore_contents(struct lost_instances *lost, const json_t *contents
             continue;
         }
         char *text = json_line(json_incref(json_object_get(value, "record")));
-        loss_remember(lost, key,
-                      (struct loss_record){
-                          .text = text, .age_us = 1000 * age_ms, .generation = json_count_of(value, "generation")});
+        struct loss_record record = loss_parse(text, 1000 * age_ms);
+        record.generation = json_count_of(value, "generation");
+        record.count = json_count_of(value, LOSS_COUNT_FIELD);
+        loss_remember(lost, key, record);
         free(text);
     }
-    json_object_foreach(json_object_get(contents, "known"), key, value) {
-        replacements_mark_known(lost, key);
-    }
-}
-
-/* The store's file can be newer than ours, as after a crash, and the node has reported its entries already. */
-static void apply_forgotten_services(struct lost_instances *lost) {
-    char key[LOSS_KEY_SIZE];
-    struct selkie_kv_entry entry;
-    const char *service;
-    json_t *records, *services = json_copy(lost->records);
-    json_object_foreach(services, service, records) {
-        snprintf(key, sizeof key, LOSS_KEY_PREFIX "%s", service);
-        if (selkie_node_kv_get(lost->node, key, &entry)) {
-            lost_follow_entry(lost, &entry);
-        }
-    }
-    json_decref(services);
+    lost->earlier_counts = json_incref(json_object_get(contents, LOSS_COUNT_FIELD));
 }
 
 static const char *load_losses(void *context, const char *text, size_t size) {
@@ -92,7 +67,6 @@ static const char *load_losses(void *context, const char *text, size_t size) {
         problem = "it is damaged (a field is missing or invalid)";
     } else if (strcmp(json_text_of(contents, "cluster"), file->file.context->options->cluster) == 0) {
         restore_contents(file->lost, contents);
-        apply_forgotten_services(file->lost);
     }
     json_decref(contents);
     return problem;
@@ -101,14 +75,19 @@ static const char *load_losses(void *context, const char *text, size_t size) {
 /* ---- Writing ---- */
 
 static json_t *describe_losses(const struct lost_instances *lost) {
-    json_t *losses = json_object(), *records, *record;
+    json_t *losses = json_object(), *records, *fields;
     const char *service, *key;
     json_object_foreach(lost->records, service, records) {
-        json_object_foreach(records, key, record) {
+        json_object_foreach(records, key, fields) {
+            const struct loss_record record = loss_read(lost, fields);
+            if (record.is_stored) {
+                continue;
+            }
             json_t *loss = json_object();
-            json_put(loss, "age_ms", json_count(loss_age_of(lost, record) / 1000));
-            json_put(loss, "generation", json_count(loss_generation_of(record)));
-            json_put(loss, "record", json_loads(loss_text_of(record), 0, NULL));
+            json_put(loss, "age_ms", json_count(record.age_us / 1000));
+            json_put(loss, "generation", json_count(record.generation));
+            json_put(loss, LOSS_COUNT_FIELD, json_count(record.count));
+            json_put(loss, "record", json_loads(record.text, 0, NULL));
             json_put(losses, key, loss);
         }
     }
@@ -116,26 +95,50 @@ static json_t *describe_losses(const struct lost_instances *lost) {
 }
 
 static json_t *describe_known(const struct lost_instances *lost) {
-    json_t *known = json_object(), *keys;
-    const char *service;
-    json_object_foreach(lost->known, service, keys) {
-        (void)json_object_update(known, keys);
+    char key[LOSS_KEY_SIZE];
+    json_t *known = json_object(), *records;
+    const char *name;
+    json_object_foreach(lost->records, name, records) {
+        const struct catalog_service *service = catalog_find_service(lost->catalog, name);
+        for (size_t i = 0; service != NULL && i < service->instances.count; i++) {
+            const struct catalog_member *member = service->instances.items[i]->member;
+            const struct instance_id id = record_identity(&service->instances.items[i]->record);
+            struct selkie_inet address = member->address;
+            if (!member->is_agent) {
+                selkie_inet_set_port(&address, 0); /* version 0.15 knows a program by its IP address */
+            }
+            if (!member->is_failed) {
+                json_put(known, loss_format_key(key, &address, &id), json_true());
+            }
+        }
     }
     return known;
 }
 
-static void save_losses(struct lost_file *file) {
+static json_t *describe_endpoints(const struct lost_instances *lost) {
+    const struct catalog_services services = catalog_view(lost->catalog)->services;
+    json_t *counts = json_object();
+    for (size_t i = 0; i < services.count; i++) {
+        struct service_losses losses = service_losses_collect(lost, services.items[i]->name);
+        json_put(counts, services.items[i]->name, json_count(losses.endpoint_count));
+        service_losses_free(&losses);
+    }
+    return counts;
+}
+
+/* Takes ownership of `endpoints`. */
+static void save_losses(struct lost_file *file, json_t *endpoints) {
     loss_prune_records(file->lost);
-    replacements_prune(file->lost);
     const struct selkie_inet self = own_address(file->lost->node);
-    json_t *contents = json_object(), *losses = describe_losses(file->lost), *known = describe_known(file->lost);
+    json_t *contents = json_object(), *losses = describe_losses(file->lost);
     json_put(contents, "version", json_count(FORMAT_VERSION));
     json_put(contents, "cluster", json_text(file->file.context->options->cluster));
     /* The generation is ahead of a clock that went backwards, and `saved_ms` must not precede it: see lost_file.h. */
     json_put(contents, "saved_ms", json_count(max_u64(selkie_inet_generation_now(), selkie_inet_generation(&self))));
     json_put(contents, "losses", losses);
-    json_put(contents, "known", known);
-    if (!file->file.exists && json_object_size(losses) == 0 && json_object_size(known) == 0) {
+    json_put(contents, "known", describe_known(file->lost));
+    json_put(contents, LOSS_COUNT_FIELD, endpoints);
+    if (!file->file.exists && json_object_size(losses) == 0 && json_object_size(endpoints) == 0) {
         json_decref(contents);
         return;
     }
@@ -145,7 +148,7 @@ static void save_losses(struct lost_file *file) {
 }
 
 static void on_timer(uv_timer_t *timer) {
-    save_losses(timer->data);
+    save_losses(timer->data, json_object());
 }
 
 static void on_changed(void *context) {
@@ -175,7 +178,7 @@ void lost_file_close(struct lost_file *file) {
     if (file->file.path == NULL) {
         return;
     }
-    save_losses(file);
+    save_losses(file, lost_can_count(file->lost) ? describe_endpoints(file->lost) : json_object());
     file->lost->changed = NULL;
     saved_file_close(&file->file);
     uv_close((uv_handle_t *)&file->timer, NULL);

@@ -1,86 +1,92 @@
-/* The records of lost instances, in memory and in the store. Only for the files that implement lost.h. */
+/* The table of losses, and its entries in the store. Only for the files that implement lost.h. */
 #ifndef SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
 #define SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
 
 #include "agent/discovery/lost.h"
 
 #define LOSS_KEY_PREFIX "selkie/lost/"
-#define LOSS_CLAIM_FIELD "replaced_by"
+#define LOSS_COUNT_FIELD "endpoints"
 #define LOSS_KEPT_US SELKIE_S(UINT64_C(86400))
 
 enum { LOSS_KEY_SIZE = SELKIE_KV_KEY_MAX + 1 }; /* a long host name is cut off */
 
-/* ---- Keys and records ---- */
+struct loss_record {
+    const char *text; /* valid until the table or the node changes */
+    uint64_t age_us;
+    uint64_t generation; /* of the member that has failed; 0: the loss has another cause */
+    uint64_t endpoint;   /* see loss_hash_endpoint */
+    uint64_t count;      /* the endpoints that the service had just before; 0: not known yet */
+    bool is_stored;      /* it is the copy of an entry of the store */
+};
 
 const char *loss_format_key(char key[LOSS_KEY_SIZE], const struct selkie_inet *member, const struct instance_id *id);
 
 /* Returns the part of the key after the service, or NULL if the key is not ours. Any member can write any key. */
 const char *loss_parse_key(const char *key, char service[SERVICE_NAME_SIZE]);
 
-bool loss_is_key_of_member(const char *key, const char *address);
+/* Returns the row of the member in the key of an instance. */
+struct selkie_row loss_find_row(const struct lost_instances *lost, const char *key);
 
-/* Returns the key by which an instance is recognized after a restart. A program often returns on another port, so its
- * member address gets the port 0. The result is either `lasting` or `key`. */
-const char *loss_format_lasting_key(char lasting[LOSS_KEY_SIZE], const selkie_node *node, const char *key);
+/* `shown_id` is the ID that the instance had in the API, or NULL if that is unknown. */
+json_t *loss_describe(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
+                      const char *shown_id, const char *cause);
 
-/* `shown_id` is the ID that the instance had in the API, or NULL if that is unknown. The caller frees the text. */
-char *loss_format_record(const selkie_node *node, const struct selkie_node_member *member, const struct instance_id *id,
-                         const char *shown_id, const char *cause, bool is_client);
+/* Identifies an endpoint within its service. A member goes by its name, or else by its IP address, so that it is the
+ * same after it has restarted at another address or port. */
+uint64_t loss_hash_endpoint(const char *member_name, const struct selkie_inet *member, const char *default_id);
+
+struct loss_record loss_parse(const char *text, uint64_t age_us);
 
 /* Returns true if a parsed record has the fields that readers need. */
 bool loss_is_valid(const json_t *record);
 
-bool loss_is_of_client(const struct lost_instances *lost, const struct instance_id *id);
+/* `fields` is a value in the object that lost->records has for a service. NULL gives a record without a text. */
+struct loss_record loss_read(const struct lost_instances *lost, const json_t *fields);
+struct loss_record loss_find(const struct lost_instances *lost, const char *key);
 
-/* A client socket must not end a loss that the operator's instance has announced. `text` may be NULL. */
-bool loss_is_protected(const char *text, bool by_client);
-
-struct instance_id loss_identity_of(const struct catalog_instance *instance);
-
-/* Returns true if the record is of a disposable member that is forgotten. */
-bool loss_is_left_behind(const selkie_node *node, const char *text, uint64_t age_us);
-
-/* ---- Records in memory ---- */
-
-uint64_t loss_age_of(const struct lost_instances *lost, const json_t *record);
-const char *loss_text_of(const json_t *record);
-uint64_t loss_generation_of(const json_t *record);
-
-struct loss_record {
-    const char *text;
-    uint64_t age_us;
-    uint64_t generation; /* of the member that has failed; 0: the loss has another cause */
-};
+/* The record replaces an earlier one with this key, and keeps the higher number. */
 void loss_remember(struct lost_instances *lost, const char *key, struct loss_record record);
+void loss_drop(struct lost_instances *lost, const char *key);
+void loss_notify_change(struct lost_instances *lost);
 
-/* Returns true if there was such a record. */
-bool loss_drop(struct lost_instances *lost, const char *key);
+/* Drops a loss, and deletes its entry. Returns false if the store refuses that. */
+bool loss_end(struct lost_instances *lost, const char *key);
 
-/* Returns true if the record is no longer to be reported, although it has not been dropped. */
-bool loss_has_ended(const struct lost_instances *lost, const char *key, const json_t *record);
-
-void loss_notify_change(const struct lost_instances *lost);
-
-/* Drops the records of a service that have at least this age. */
-void loss_drop_older(struct lost_instances *lost, const char *service, uint64_t age_us);
-
-/* Drops the records in memory that have ended, and the services that have none left. */
+/* Drops the records that are a day old, or whose member is forgotten, or has left after it failed. */
 void loss_prune_records(const struct lost_instances *lost);
 
-/* ---- Records in the store ---- */
-
-uint64_t loss_age_of_entry(const struct selkie_kv_entry *entry);
 bool loss_write_entry(struct lost_instances *lost, const char *key, const char *text, uint64_t ttl_us);
 
-/* Returns true if a value says that its loss has ended. `value` may be NULL. */
-bool loss_is_claim(const char *value);
+/* Marks an entry as that of an instance that is back, and keeps its number and its age. */
+void loss_close_entry(struct lost_instances *lost, const char *key, struct loss_record record);
+bool loss_is_closed(const char *text);
 
-/* Returns true if there was such a loss. A delete of a missing key would be remembered for a month. */
-bool loss_delete_entry(struct lost_instances *lost, const char *key);
+/* ---- Counting, in lost_counts.c ---- */
 
-/* Deletes the entries with the prefix, and returns their number. `address`: only those of this member; NULL: all. */
-size_t loss_delete_entries(struct lost_instances *lost, const char *prefix, const char *address, bool by_client);
+struct loss {
+    char key[LOSS_KEY_SIZE];
+    struct loss_record record;
+    struct selkie_row member;
+    bool is_present; /* a live member has its endpoint */
+    bool is_open;    /* neither the instance nor its failed process is back */
+};
 
-size_t loss_delete_service(struct lost_instances *lost, const char *name, const char *address, bool by_client);
+struct service_losses {
+    struct loss *items; /* the open losses come first, and of those the latest */
+    size_t count;
+    size_t shown_count;  /* the first items that are reported. 0: all losses of the service are over */
+    uint64_t next_count; /* the number for the losses that have none yet */
+    uint64_t *endpoints; /* the hashes of the present endpoints, sorted and without duplicates */
+    size_t endpoint_count;
+    const struct catalog_member *first_agent; /* of those with a present endpoint, or NULL */
+};
+
+/* `service` is in lower case. */
+struct service_losses service_losses_collect(const struct lost_instances *lost, const char *service);
+bool service_losses_have_endpoint(const struct service_losses *losses, uint64_t endpoint);
+void service_losses_free(struct service_losses *losses);
+
+/* Returns false while members have yet to arrive. Their instances would later look like replacements. */
+bool lost_can_count(const struct lost_instances *lost);
 
 #endif

@@ -58,7 +58,6 @@ static void log_and_deliver(void *context, const struct agent_event *change) {
             event.change == SELKIE_NODE_FAILED ? accusers_of(&agent->accused, &event.member.address) : NULL;
     }
     (void)notify_event(agent, &event);
-    lost_follow_event(&agent->lost, &event);
 }
 
 static struct roster make_roster(const struct agent *agent, agent_event_cb *deliver, void *context) {
@@ -84,15 +83,10 @@ static void on_catalog_changed(void *agent, const struct catalog_change *change)
     roster_follow(&roster, change);
 }
 
-static void on_catalog_batch_ended(void *agent) {
-    lost_delete_obsolete(&((struct agent *)agent)->lost);
-}
-
 void notify_start(struct agent *agent) {
     (void)catalog_update(agent->catalog);
     agent->notifier = memory_zeroed(1, sizeof *agent->notifier);
-    *agent->notifier = (struct catalog_observer){
-        .changed = on_catalog_changed, .batch_ended = on_catalog_batch_ended, .context = agent};
+    *agent->notifier = (struct catalog_observer){.changed = on_catalog_changed, .context = agent};
     catalog_observe(agent->catalog, agent->notifier);
 }
 
@@ -110,7 +104,6 @@ void notify_replay(void *host, agent_event_cb *deliver, void *context) {
 
 void notify_own_data(struct agent *agent) {
     (void)catalog_update(agent->catalog);
-    lost_delete_obsolete(&agent->lost);
 }
 
 /* ---- Custom events ---- */

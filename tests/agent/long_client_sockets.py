@@ -188,7 +188,7 @@ class Instances(Case):
         self.assertEqual(request(self.web, "POST", "deregister", {"service": "web", "lost": True})[0], 403)
         self.assertEqual(request(agent, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 1)
 
-    def test_a_client_ends_only_the_losses_of_clients(self):
+    def test_a_client_cannot_deregister_the_loss_of_the_operators_instance(self):
         def lost():
             return [each["id"] for each in request(agent, "GET", "services?stale=true")[1]["lost"]]
 
@@ -197,12 +197,12 @@ class Instances(Case):
             self.register(agent, "web:1", ttl_s=1)
             self.register(self.web, "web:2", ttl_s=1)
             until(lambda: len(lost()) == 2, agent)
-            self.register(self.web, "web:1")
-            self.assertEqual(request(self.web, "POST", "deregister", {"service": "web:1"})[1]["forgotten"], 0)
-            self.assertEqual(lost(), ["web:1"], flags)
-            self.register(agent, "web:3")
+            self.refuse(self.web, "deregister", "web:1", "only the operator can clear it")
+            self.register(self.web, "web:3")  # a client's instance counts like any other
+            self.assertEqual(len(lost()), 1, flags)
+            self.register(agent, "web:4")
             self.assertEqual(lost(), [])
-            request(agent, "POST", "deregister", {"service": "web:3"})
+            request(agent, "POST", "deregister", {"service": "web"})
             stop(agent)
 
     def test_a_second_instance_cannot_depose_a_leader(self):

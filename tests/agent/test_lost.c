@@ -15,18 +15,22 @@ static struct served served;
 static void crash_member(struct lost_instances *lost, unsigned number) {
     char name[20];
     snprintf(name, sizeof name, "job-%u", number);
-    struct selkie_node_member member = {
-        .struct_size = sizeof member, .name = name, .tags = "", .status = SELKIE_MEMBER_FAILED};
-    struct event_instance instance = {.data = {.service = name, .tags = ""}};
-    member.address.ip[15] = (uint8_t)(number + 2);
-    selkie_inet_set_port(&instance.data.address, 80);
-    const struct agent_event event = agent_event_from_service(&member, &instance, true);
-    lost_follow_event(lost, &event);
+    const struct catalog_instance instance = {.record = {.service = name, .id = name, .host = "", .port = 80},
+                                              .expects_record = true};
+    const struct catalog_instance *items[] = {&instance};
+    struct catalog_member before = {.name = name, .has_name = true, .tags = "", .instances = {items, 1}};
+    assert_true(selkie_inet_parse(&before.address, "10.0.1.0:7946"));
+    before.address.ip[15] = (uint8_t)number;
+    selkie_inet_set_generation(&before.address, 1);
+    struct catalog_member after = before;
+    after.is_failed = true;
+    lost_follow_change(lost, &(struct catalog_change){.kind = SELKIE_NODE_FAILED, .before = &before, .after = &after});
 }
 
 static void pass_hours(unsigned hours) {
     served.now += hours * SELKIE_S(UINT64_C(3600));
     selkie_node_wake(served.agent.member.node);
+    (void)catalog_tick(served.agent.catalog);
 }
 
 TEST(losses_take_no_memory_after_a_day_although_nobody_reads_them) {
@@ -37,13 +41,13 @@ TEST(losses_take_no_memory_after_a_day_although_nobody_reads_them) {
     }
     pass_hours(23);
     crash_member(lost, MEMBERS);
-    lost_delete_obsolete(lost);
+    lost_review(lost);
     assert_int_equal(json_object_size(lost->records), MEMBERS + 1);
     pass_hours(2);
-    lost_delete_obsolete(lost);
+    lost_review(lost);
     assert_int_equal(json_object_size(lost->records), 1);
     pass_hours(23);
-    lost_delete_obsolete(lost);
+    lost_review(lost);
     assert_null(lost->records);
     served_free(&served);
 }
@@ -79,7 +83,7 @@ TEST(a_listed_record_has_no_tags) {
     void *first = json_object_iter(json_object_get(lost->records, "job-0"));
     char key[200], text[1000];
     snprintf(key, sizeof key, "%s", json_object_iter_key(first));
-    snprintf(text, sizeof text, "{\"tags\": 5, %s", loss_text_of(json_object_iter_value(first)) + 1);
+    snprintf(text, sizeof text, "{\"tags\": 5, %s", loss_find(lost, key).text + 1);
     loss_remember(lost, key, (struct loss_record){.text = text});
     json_t *list = lost_list(lost, &(struct service_filter){0});
     assert_int_equal(json_array_size(list), 1);

@@ -6,6 +6,7 @@
 struct network network;
 struct catalog *catalog;
 const struct catalog_view *view;
+void (*after_tick)(void);
 
 selkie_node *node_of(unsigned member) {
     return network.members[member].node;
@@ -26,6 +27,9 @@ void run_ms(unsigned duration_ms) {
     for (unsigned ms = 0; ms < duration_ms; ms += STEP_MS) {
         network_run(&network, SELKIE_MS(STEP_MS));
         (void)catalog_tick(catalog);
+        if (after_tick != NULL) {
+            after_tick();
+        }
     }
 }
 

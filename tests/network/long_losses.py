@@ -50,7 +50,7 @@ class Case(unittest.TestCase):
         self.cluster.run(2)
         remaining = lost(self.first)
         self.assertEqual(len(remaining), 1)
-        self.restart(self.first, self.cluster.crash)  # the instance is not new a second time
+        self.restart(self.first, self.cluster.crash)  # the instance does not count twice
         self.expect(remaining)
         self.second.request("register", service="web:82")
         self.expect([])
@@ -108,51 +108,42 @@ class FailedMembers(Case):
 
 
 class Restarts(Case):
-    """A server is down for a restart while another crashes."""
-
-    def setUp(self):
-        self.form()
-        self.restarting, self.victim = self.victims
-
-    def lose_by_failure(self):
-        self.victim.request("register", service="web:80")
-        self.cluster.run(2)
-        self.cluster.crash(self.victim)
-        self.cluster.run(10)
-
-    def lose_by_ttl(self):
-        self.victim.request("register", service="web:80", ttl_s=2)
-        self.cluster.run(4)
-
-    def check_that_a_reboot_ends_no_loss(self, lose):
-        self.restarting.request("register", service="web:80")
-        self.cluster.run(2)
-        self.cluster.stop(self.restarting)
-        lose()
-        self.restarting.start()
-        self.cluster.run(8)
-        self.expect(["m4 web:80"])
-
-    def test_a_reboot_does_not_end_the_loss_of_a_failed_member(self):
-        self.check_that_a_reboot_ends_no_loss(self.lose_by_failure)
-
-    def test_a_reboot_does_not_end_an_announced_loss(self):
-        self.check_that_a_reboot_ends_no_loss(self.lose_by_ttl)
-
-    def test_an_instance_that_registers_again_ends_no_loss(self):
-        self.restarting.request("register", service="web:80")
-        self.cluster.run(2)
-        self.restarting.request("deregister", service="web:80")
-        self.lose_by_ttl()
-        self.restarting.request("register", service="web:80")
-        self.expect(["m4 web:80"])
-
     def test_a_restart_with_a_new_service_line_ends_a_loss(self):
-        self.lose_by_ttl()
-        self.restarting.flags += "--service", "web:80"
-        self.restart(self.restarting)
+        self.form()
+        restarting, victim = self.victims
+        victim.request("register", service="web:80", ttl_s=2)
+        self.cluster.run(4)
+        self.expect(["m4 web:80"])
+        restarting.flags += "--service", "web:80"
+        self.restart(restarting)
         self.cluster.run(3)
         self.expect([])
+
+    def crash_while_the_first_is_down(self):
+        self.form("--service", "web:80")
+        self.cluster.run(10)  # until the snapshot has all members
+        self.cluster.stop(self.first)
+        self.cluster.crash(self.victims[1])
+        self.cluster.run(10)
+
+    def expect_after_the_start(self, losses):
+        self.first.start()
+        self.cluster.run(35)
+        self.assertEqual((self.first.members("failed"), lost(self.first)), ({"m4"}, losses))
+
+    def test_a_member_that_fails_while_an_agent_is_down_loses_its_instances(self):
+        self.crash_while_the_first_is_down()
+        self.expect_after_the_start(["m4 web:80"])
+
+    def test_but_not_if_they_are_replaced_in_that_time(self):
+        self.crash_while_the_first_is_down()
+        self.second.request("register", service="web:81")
+        self.expect_after_the_start([])
+
+    def test_nor_if_the_operator_ends_the_loss_in_that_time(self):
+        self.crash_while_the_first_is_down()
+        self.second.request("deregister", service="web", lost=True)
+        self.expect_after_the_start([])
 
 
 class Partitions(Case):
@@ -185,7 +176,7 @@ class AnnouncedLosses(Case):
     def test_only_a_new_instance_ends_a_loss(self):
         self.check_that_only_a_new_instance_ends_a_loss()
 
-    def test_a_server_on_another_port_ends_the_loss_of_its_own_machine(self):
+    def test_a_server_on_another_port_ends_one_loss(self):
         self.victims[0].request("register", service="web:81")
         self.expect(["m4 web:80"])
 
@@ -193,7 +184,7 @@ class AnnouncedLosses(Case):
         self.cluster.cut(self.first)
         for machine in self.survivors:
             machine.request("register", service="web:81")
-        self.assertEqual(lost(self.first), lost(self.second))  # both have chosen the same
+        self.assertEqual(lost(self.first), lost(self.second))  # each counts only its own
         self.cluster.cut()
         self.cluster.run(2)
         self.expect([])
@@ -201,7 +192,7 @@ class AnnouncedLosses(Case):
     def test_the_instance_of_a_new_machine_ends_one_loss(self):
         self.cluster.start(*self.cluster.add(1, "--profile", "local", "--service", "web:80"))
         self.cluster.run(8)
-        self.expect(["m3 web:80"])
+        self.expect(["m4 web:80"])
 
 
 if __name__ == "__main__":

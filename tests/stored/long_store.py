@@ -151,7 +151,7 @@ class Store(Case):
         """web-1 and web-2 had web:80 in the cluster `prod`. web-2 had `forget-after 15m`, and failed."""
         self.set_date(1799168930 + 60)  # a minute after the file was written
         self.start("--bind 127.0.15.1:7946 --name web-1 --cluster prod --snapshot agent.snapshot --service web:80")
-        self.clock.run(20)  # the known instance of web-1 does not end the loss
+        self.clock.run(20)  # the instance of web-1 is no replacement
         (lost,) = self.api("services?stale=true")["lost"]
         self.assertEqual(
             pick(lost, "id address member member_address cause since"),

@@ -26,6 +26,24 @@ class Losses(unittest.TestCase):
             cluster.run(5)
             self.assertEqual([one["member"] for one in reader.request("services?stale=true")["lost"]], [victim.name])
 
+    def test_a_replacement_on_either_version_ends_an_announced_loss_of_the_other(self):
+        cluster = Cluster(self)
+        old, new = machines = cluster.add(2, "--profile", "local")
+        old.program = _earlier.previous() / "bin/selkie"
+        cluster.start(*machines)
+        cluster.run(20)
+
+        def counts():
+            return [len(machine.request("services?stale=true")["lost"]) for machine in machines]
+
+        for service, victim, successor in ("web", old, new), ("api", new, old):
+            victim.request("register", service=f"{service}:80", ttl_s=2)
+            cluster.run(5)
+            self.assertEqual(counts(), [1, 1])
+            successor.request("register", service=f"{service}:81")
+            cluster.run(3)
+            self.assertEqual(counts(), [0, 0])
+
 
 if __name__ == "__main__":
     _network.main()
