@@ -36,6 +36,10 @@ SELKIE_API uint32_t selkie_node_record_digest(const struct selkie_node_member *m
  * NO_MEMORY. */
 SELKIE_API int selkie_node_set_problem(selkie_node *node, uint8_t code) SELKIE_CHECK;
 
+/* Returns true if this node has refused packets or handshakes for their key or credential within this time, and each
+ * of their senders has become alive since. The node remembers only the latest few senders. */
+SELKIE_API bool selkie_node_have_refused_senders_joined(const selkie_node *node, uint64_t within_us);
+
 /* Returns the code that the member at this address publishes, or 0 if it has none, has failed or has left. */
 SELKIE_API uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address);
 

@@ -9,7 +9,6 @@
 
 #define BACKOFF_INITIAL SELKIE_S(1) /* also the minimum between two lines of one kind */
 #define BACKOFF_MAX SELKIE_S(300)
-#define REFUSAL_LIFETIME SELKIE_S(60)
 
 enum { LINE_SIZE = 400, SUFFIX_SIZE = 40 };
 

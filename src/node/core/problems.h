@@ -53,6 +53,8 @@ enum problem {
         PROBLEM_COUNT
 };
 
+#define REFUSAL_LIFETIME SELKIE_S(60)
+
 enum { PROBLEM_REASONS = 16, REFUSALS_PER_KIND = 4 };
 
 struct refusal {
