@@ -1,4 +1,5 @@
 #include "agent/status/departures.h"
+#include "base/minmax.h"
 #include "selkie/private/members.h"
 
 #include <strings.h>
@@ -42,29 +43,37 @@ void departure_tally_add(struct departure_tally *tally, const selkie_node *node,
         tally->expects_return = true;
         left = &tally->recent;
     }
+    const size_t service_count = left->services.count;
     add_services(&left->services, catalog, member);
     if (election != NULL) {
         add_subject(&left->elections, election, member);
+    }
+    if (left == &tally->recent && (left->services.count > service_count || election != NULL)) {
+        const uint64_t age_us = selkie_node_now(node) - member->since_us;
+        tally->warning_ms = max_u64(tally->warning_ms, (RECENT_US - age_us) / 1000);
     }
 }
 
 /* ---- Findings ---- */
 
-static void report_left_behind(const struct left_behind *left, enum severity severity, struct findings *findings) {
+static void report_left_behind(const struct left_behind *left, enum severity severity, const char *end,
+                               struct findings *findings) {
     if (left->services.count > 0) {
         findings_add(findings, FINDING_NO_INSTANCES, severity,
-                     "A service has no instance, because its last agent has left: %s.",
-                     names_join(&left->services).text);
+                     "A service has no instance, because its last agent has left: %s.%s",
+                     names_join(&left->services).text, end);
     }
     if (left->elections.count > 0) {
         findings_add(findings, FINDING_NO_VOTERS, severity,
-                     "An election has no voter, because its last agent has left: %s.",
-                     names_join(&left->elections).text);
+                     "An election has no voter, because its last agent has left: %s.%s",
+                     names_join(&left->elections).text, end);
     }
 }
 
 /* A second finding of a kind is ignored, so the warnings win. */
 void departure_tally_report(const struct departure_tally *tally, struct findings *findings) {
-    report_left_behind(&tally->recent, SEVERITY_WARNING, findings);
-    report_left_behind(&tally->earlier, SEVERITY_NOTICE, findings);
+    const struct phrase end =
+        phrase_format(" This becomes a notice within %s.", phrase_duration(tally->warning_ms).text);
+    report_left_behind(&tally->recent, SEVERITY_WARNING, end.text, findings);
+    report_left_behind(&tally->earlier, SEVERITY_NOTICE, "", findings);
 }

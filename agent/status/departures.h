@@ -15,6 +15,7 @@ struct left_behind {
 /* Start with all fields zero. */
 struct departure_tally {
     struct left_behind recent, earlier;
+    uint64_t warning_ms; /* until all in `recent` is no longer recent */
     bool expects_return; /* an agent that is expected back has left recently */
 };
 

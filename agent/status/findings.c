@@ -23,6 +23,7 @@ static const struct {
     [FINDING_AGENT_FAILED] = {"agent-failed", SEE "the-other-members-consider-this-agent-failed"},
     [FINDING_AGENT_LEAVING] = {"agent-leaving", "Start it again to rejoin."},
     [FINDING_AGENT_STARTING] = {"agent-starting", "Ask again in a few seconds."},
+    [FINDING_INSTANCES_STARTING] = {"instances-starting", "`selkie services --state starting` lists the instances."},
     [FINDING_DISK_FULL] = {"disk-full", "Free some space. " SEE_FULL_DISK},
     [FINDING_ADDRESS] = {"address", "See docs/configuration.md#the-advertised-address"},
     [FINDING_CHECKS_CANNOT_RUN] = {"checks-cannot-run", "Check the agent's limits. " SEE "a-health-check-cannot-run"},
@@ -53,7 +54,8 @@ static const struct {
                                         "a-service-or-an-election-has-left-with-its-agent"},
     [FINDING_MEMBER_IMPAIRED] = {"member-impaired",
                                  "`journalctl -u selkie -p warning` there has the reason. " SEE "a-member-is-impaired"},
-    [FINDING_INSTANCES_LOST] = {"instances-lost", "`selkie services --state lost` has the causes."},
+    [FINDING_INSTANCES_LOST] = {"instances-lost", "`selkie services --state lost` has the causes. A loss ends with its "
+                                                  "replacement, with `selkie deregister --lost NAME`, or after a day."},
     [FINDING_INSTANCES_FAILING] = {"instances-failing", "`selkie services --state failing` has the reasons."},
     [FINDING_CHECKS_FLAP] = {"checks-flap", "`selkie monitor --last 100 log:warning` has the reasons."},
     [FINDING_LEADER_FAILS] = {"leader-fails", "`selkie monitor --last 100 log:warning` has the reason."},
@@ -62,11 +64,14 @@ static const struct {
     [FINDING_JOB_NOT_ALLOWED] = {"job-not-allowed", "Add the right to the credentials of the job's machines, or run "
                                                     "`selkie jobs forget`. " SEE "a-right-is-missing"},
     [FINDING_JOB_REFUSED] = {"job-refused", "`selkie credentials` lists the rights. " SEE "a-right-is-missing"},
-    [FINDING_JOB_FAILED] = {"job-failed", "`selkie jobs` has the machine and the exit status."},
+    [FINDING_JOB_FAILED] =
+        {"job-failed",
+         "`selkie jobs` has the machine and the exit status. This ends with the job's next successful run."},
     [FINDING_JOB_MISSED] = {"job-missed", "If that cause remains, remove it. This ends with the job's next run."},
-    [FINDING_JOB_OVERDUE] = {"job-overdue",
-                             "Check the crontab and `selkie status` on the machine that `selkie owner --job "
-                             "NAME` prints, and compare `date` there and here."},
+    [FINDING_JOB_OVERDUE] =
+        {"job-overdue",
+         "Check the crontab and `selkie status` on the machine that `selkie owner --job "
+         "NAME` prints, and compare `date` there and here. This ends with the job's next successful run."},
     [FINDING_SNAPSHOT_FAILS] = {"snapshot-fails", CHECK_FILE},
     [FINDING_STORE_FILE_FAILS] = {"store-file-fails", CHECK_FILE},
     [FINDING_REVOCATIONS_NOT_STORED] = {"revocations-not-stored", CHECK_FILE},

@@ -8,7 +8,7 @@
 #include "selkie/private/agent.h"
 
 enum {
-    PAUSE_MIN_MS = 30000,         /* between two changes of the published code */
+    PAUSE_MIN_MS = 30000,         /* for each change of the published code */
     PAUSE_AFTER_OUTAGE_MS = 9000, /* until the second sample */
     PAUSE_PER_PROBLEM_MS = 1000,
     PAUSE_PER_BYTE_MS = 4,       /* for each problem, if that is more */
@@ -30,7 +30,7 @@ static void report_own_elections(const struct agent *agent, struct findings *fin
 
 /* A change spreads all of our member data, which costs each of 1,000 members about 1.3 KB, and 12 bytes for each byte
  * of the data. A pause that grows with the number of problems and with that size keeps the traffic below 10 KB/s,
- * however many members keep changing. A single problem still ends soon. */
+ * however many members keep changing. */
 static uint64_t choose_pause_ms(const selkie_node *node) {
     struct selkie_node_member member;
     uint64_t problem_count = 0;
@@ -56,14 +56,16 @@ static void publish_code(struct own_problem *problem, struct agent *agent, uint8
         /* The others would get the code only after the outage, which is usually its cause. */
         problem->next_change_ms = max_u64(problem->next_change_ms, now_ms + PAUSE_AFTER_OUTAGE_MS);
     }
-    if (!is_steady || code == problem->published_code || now_ms < problem->next_change_ms) {
+    /* The end of a problem does not wait, but delays the next report as if it had, so the traffic stays the same. */
+    const bool must_wait = code != 0 && now_ms < problem->next_change_ms;
+    if (!is_steady || code == problem->published_code || must_wait) {
         return;
     }
     if (selkie_node_set_problem(node, code) != 0) {
         return; /* the next sample tries again */
     }
     problem->published_code = code;
-    problem->next_change_ms = now_ms + choose_pause_ms(node);
+    problem->next_change_ms = max_u64(problem->next_change_ms, now_ms) + choose_pause_ms(node);
 }
 
 /* Reading the elections takes a pass over the members, and checking a file starts a thread. That would add much to the

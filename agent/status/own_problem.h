@@ -10,7 +10,7 @@ struct agent;
 struct own_problem {
     uint8_t sampled_code, published_code;
     uint8_t steady_code;     /* the latest code that two samples in a row had */
-    uint64_t next_change_ms; /* in loop time: until then, the published code stays */
+    uint64_t next_change_ms; /* in loop time: until then, no other problem is published */
     uint64_t next_full_sample_ms;
 };
 

@@ -54,7 +54,7 @@ class LocalProblems(Case):
             self.reload(is_valid=True)
             self.assertNotIn(True, seen + self.watch(7))
 
-    def test_a_problem_arrives_within_seconds_and_changes_at_most_every_30_seconds(self):
+    def test_a_problem_arrives_within_seconds_and_is_published_at_most_once_a_minute(self):
         seen = []
         for is_valid in 6 * [False, True]:
             self.reload(is_valid)
@@ -63,7 +63,8 @@ class LocalProblems(Case):
         durations = [len(list(run)) for _, run in itertools.groupby(seen)]
         self.assertLessEqual(durations[0], 11)
         self.assertGreaterEqual(len(durations), 4)
-        self.assertGreaterEqual(min(durations[1:-1]), 29)
+        beginnings = list(itertools.accumulate(durations))[0:-1:2]
+        self.assertGreaterEqual(min(later - earlier for earlier, later in itertools.pairwise(beginnings)), 59)
         self.assertFalse(seen[-1])
 
     def test_a_problem_from_an_outage_is_in_the_own_metrics_and_spreads_afterwards(self):
@@ -105,7 +106,7 @@ class LocalProblems(Case):
 
 
 class ManyProblems(Case):
-    def test_a_report_changes_less_often_while_many_members_have_a_problem(self):
+    def test_a_problem_is_published_less_often_while_many_members_have_a_problem(self):
         count = 44
         self.cluster = Cluster(self)
         shared, own = self.cluster.agents.folder / "shared.conf", self.cluster.agents.folder / "own.conf"
@@ -128,10 +129,13 @@ class ManyProblems(Case):
         reload(own, "typo 1\n", [machine])
         self.cluster.run(11)  # it has published 5 to 10 s after the reload
         reload(own, "tag rack=1\n", [machine])
-        self.cluster.run(36)
-        self.assertTrue(is_reported())
-        self.cluster.run(16)
+        self.cluster.run(4)
         self.assertFalse(is_reported())
+        reload(own, "typo 1\n", [machine])
+        self.cluster.run(70)  # without the other problems, the pause would be over
+        self.assertFalse(is_reported())
+        self.cluster.run(25)
+        self.assertTrue(is_reported())
 
 
 class Departures(Case):
