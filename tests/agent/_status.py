@@ -76,6 +76,7 @@ WITHOUT_ALERT = {
     "errors-logged": NOTICE,
     "healthy": "it is no problem",
     "instances-lost": "the service still works, and a loss lasts for a day; SelkieServiceDown fires for the last one",
+    "instances-starting": NOTICE,
     "job-missed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
     "job-not-allowed": "`selkie run` fails in cron, and a job with an interval fires SelkieJobMissed",
     "job-refused": "`selkie run` fails in cron, and the job may have no record",
@@ -134,5 +135,14 @@ def until_notice(agent, name, *parts):
 
 
 def until_healthy(*agents):
+    """A lone agent has a notice instead of "Healthy" for its first 15 seconds, and this does not wait for them."""
+
+    def is_healthy(agent):
+        found = findings(agent)
+        return "healthy" in found or found.get("agent-starting", {}).get("severity") == "notice"
+
     for agent in agents:
-        until_finding(agent, "healthy", among=findings)
+        try:
+            until(lambda: is_healthy(agent), agent)
+        except AssertionError:
+            raise AssertionError(f"not healthy: {agent.run('status')[1]}") from None

@@ -406,7 +406,7 @@ class Truthful(unittest.TestCase):
         browser.check_widths("login")
         browser.password = TOKEN
         browser.activate("#log-in")
-        browser.wait_for_text("Healthy")
+        browser.wait_for_text("vault-1", selector="#table")
         browser.activate("#table a", "vault-1")
 
         for number, is_paused in enumerate((False, True)):

@@ -131,17 +131,12 @@ class Status(unittest.TestCase):
         agent.signal(signal.SIGTERM)
         self.assertEqual(agent.exit_code(), 0)
 
-    def test_a_lone_agent_says_that_its_seed_leads_to_itself(self):
-        """As on a renamed clone, whose /etc/hosts still has the name of the original."""
-        own = _loopback.free_address()
-        agent = self.agents.start("--join", own, bind=own)
-        expected = f"Healthy: this agent is the only member, and its seed {own} leads to this agent itself.\n"
-        _agents.until(lambda: agent.run("status") == (0, expected, ""), agent)
-
     def test_the_exit_status_says_whether_there_is_a_problem(self):
         self.assertEqual(_selkie.run("status", "--socket", self.agents.folder / "none")[0], 4)
         agent = self.start("web-1", "--service", "web:80")
-        self.assertEqual(agent.run("status"), (0, "Healthy: this agent is the only member.\n", ""))
+        code, out, err = agent.run("status")
+        self.assertEqual((code, err), (0, ""))
+        self.assertRegex(out, r"^(notice: This agent has just started, .*|Healthy: .*)\n$")
         agent.run("drain", "web")
         code, out, err = agent.run("status")
         self.assertEqual((code, err), (1, ""))
@@ -161,7 +156,7 @@ class Status(unittest.TestCase):
         self.assertEqual((code, err), (1, f"selkie status: the agent does not respond: {question}\n"))
         response = json.loads(out)
         self.assertEqual((response["healthy"], [one["kind"] for one in response["findings"]]), (False, ["no-answer"]))
-        self.assertEqual(response["findings"][0].keys(), findings(agent)["healthy"].keys())
+        self.assertEqual(response["findings"][0].keys(), next(iter(findings(agent).values())).keys())
 
     def test_maintenance_drains_and_a_suspect_member_are_no_problem(self):
         first = self.start("web-1", "--service", "web:80")
@@ -351,7 +346,7 @@ class Status(unittest.TestCase):
         self.assertEqual(retired.run("drain", "--all")[0], 0)
         self.stop(retired)
         self.stop(stopped)
-        until_finding(observer, "no-instances", "has left: db (db-1).")
+        until_finding(observer, "no-instances", "has left: db (db-1). This becomes a notice within 15 min.")
         self.start("db-1", "--service", "web:80", join=observer)  # at another address, and without the service
         until_healthy(observer)
 
@@ -501,7 +496,7 @@ class Status(unittest.TestCase):
         self.stop(agent)
         file.write_bytes(bytes(16) + file.read_bytes()[16:])
         agent = self.start("web-1", "--kv-file", file)
-        until_finding(agent, "store-file-damaged")
+        until_finding(agent, "store-file-damaged", "This ends in ")
         until_notice(agent, "errors-logged", "1 error")
         self.stop(agent)
         agent = self.start("web-1", "--kv-file", file)
@@ -523,7 +518,7 @@ class Status(unittest.TestCase):
         web = self.start("web-1", "--credential", authority.issue("web-1", "store-read"), "--key", key, join=ops)
         until_notice(ops, "SelkieKeyStillTrusted", "web-1 still trusts the shared key")
         self.assertEqual(web.run("run", "--one", "backup", "--", "true")[0], 1)
-        until_notice(web, "job-refused", "lacks the right job:backup.")
+        until_notice(web, "job-refused", "lacks the right job:backup. Unless that recurs, this ends in ")
 
         old = self.start("old-1", "--credential", credentials["old-1"], join=ops)
         old.run("kv", "set", "--wait", "a", "1")

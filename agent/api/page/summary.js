@@ -2,7 +2,7 @@
 
 const severityStates = {critical: 'failed', warning: 'warning', notice: 'left', ok: 'alive'};
 const noticeStates = {'member-suspect': 'suspect', maintenance: 'draining', draining: 'draining'};
-const SERVICE_KINDS = ['service-down', 'instances-lost', 'instances-failing', 'draining'];
+const SERVICE_KINDS = ['service-down', 'instances-lost', 'instances-failing', 'instances-starting', 'draining'];
 const TIMES = /just now|\d+ (s|min|h|days)( ago)?/g;
 
 /* `topic` does not change when only a time in the sentence does, so screen readers announce each condition once. */
