@@ -74,6 +74,8 @@ class LostInstances(Case):
         first, second = _jobs.start_cluster(self.agents, 2, *_jobs.PATIENT)
         second.run("register", "web:3")
         crashing = self.wrap(first, "web:1"), self.wrap(second, "web:2")
+        for agent in first, second:  # a loss counts the instances that its agent knows
+            agent.until_prints(r"(?s)(passing.*){3}", "services")
         for wrapper in crashing:
             wrapper.kill()
         until(lambda: len(lost(first)) == len(lost(second)) == 2, first, second)
