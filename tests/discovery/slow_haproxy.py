@@ -1,6 +1,7 @@
 """The haproxy and canary recipes of docs/discovery.md, when an agent dies, gossip is cut, or a machine crashes."""
 
 import contextlib
+import http.client
 import re
 import shutil
 import subprocess
@@ -141,6 +142,20 @@ class Haproxy(unittest.TestCase):
             self.assertEqual(site.resolve_web(), ("NOERROR", 3 - count))
             print(f"a crashed machine left DNS after {time.monotonic() - start:.1f} s")
         site.until_haproxy_uses({f"{site.webs[2].host}:8080"})
+
+    def test_a_crashed_machine_delays_a_request_by_less_than_the_default_timeout(self):
+        def time_request():
+            start = time.monotonic()
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1")) as connection:
+                connection.request("GET", "/")
+                self.assertEqual(connection.getresponse().status, 200)
+            return time.monotonic() - start
+
+        site = Site(self, 1)
+        self.network.filter(f'oifname "{site.webs[0].namespace}" drop')
+        slowest_s = max(_namespaces.call(site.balancer.namespace, time_request) for _ in site.webs)
+        self.assertGreater(slowest_s, 1, "no request went to the crashed machine")
+        self.assertLess(slowest_s, 4)
 
     def test_a_canary_gets_a_tenth_of_the_requests_while_it_is_healthy(self):
         recipe = _manual.file("docs/discovery.md", "/etc/haproxy/haproxy.cfg")
