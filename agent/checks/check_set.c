@@ -90,7 +90,7 @@ static void add_check(struct replacement *replacement, const char *text, json_t 
     if (is_kept) {
         check_reschedule(check);
     } else {
-        check_start(check, find_by_id(&replacement->before, id), replacement->delay_ms);
+        check_start(check, find_by_id(&replacement->before, id), replacement->set, replacement->delay_ms);
     }
 }
 

@@ -20,9 +20,15 @@ struct check_spread {
 /* Returns the delay for the next instance, in milliseconds. */
 uint64_t own_checks_next_delay(struct check_spread *spread);
 
-/* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`.
- * `is_edit`: the row has replaced an offered one, so its new checks are not from before the agent's start. */
-void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms, bool is_edit);
+enum check_cause {
+    CAUSE_AGENT_START,
+    CAUSE_CHANGE, /* a reload, or a new registration */
+    CAUSE_EDIT    /* a registration has replaced an offered row, so its new checks are not from before the start */
+};
+
+/* Call it for each new row when it is committed, and commit again. New checks first run after `delay_ms`. */
+void own_checks_start(struct services *services, struct own_instance *instance, uint64_t delay_ms,
+                      enum check_cause cause);
 
 /* Only checks that begin from now on count. */
 void own_checks_restart(struct own_instance *instance, struct check_spread *spread);

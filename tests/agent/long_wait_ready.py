@@ -59,7 +59,8 @@ class Ready(unittest.TestCase):
 
     def test_it_waits_for_the_cluster_and_for_all_successes_of_a_check(self):
         address, passed = _loopback.free_address(), self.agents.folder / "passed"
-        check = f"web=every=1s successes=3 mkdir {passed}"  # passes only once, like a server in a crash loop
+        passed.mkdir()  # a first run that succeeds would be enough
+        check = f"web=every=1s successes=3 mkdir {passed}"  # passes once after each rmdir, as in a crash loop
         server = self.agents.start("--join", address, "--service", "web:1", "--check", check)
         self.until_missing(server, "join")
         self.agents.start(bind=address)

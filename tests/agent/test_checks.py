@@ -88,6 +88,35 @@ class Checks(unittest.TestCase):
         pathlib.Path(f"{check}.good").touch()
         until(lambda: states(agent) == {"web": "passing"}, agent)
 
+    def test_only_the_first_run_after_the_start_of_the_agent_needs_no_further_success(self):
+        def count_runs(name):
+            return len(runs.read_text().split()) if (runs := self.agents.folder / f"check.{name}").exists() else 0
+
+        # It fails only in the first run for `late`. No check gets as far as its successes.
+        text = '#!/bin/sh\n[ -e "$0.$1" ] || [ $1 != late ]\nresult=$?\necho run >>"$0.$1"\nexit $result\n'
+        check, options = self.program("check", text), "check-successes=100 check-grace=1h check-every=1s"
+        lines = [f"service {name}:80 {options}\ncheck {name}={check} {name}" for name in ("web", "late", "added")]
+        agent = self.agents.start("--config", self.settings(*lines[:2]))
+        until(lambda: states(agent)["web"] == "passing", agent)
+        self.settings(*lines)
+        self.assertEqual(agent.run("reload")[0], 0)
+        until(lambda: count_runs("late") >= 3 and count_runs("added") >= 2, agent)
+        self.assertEqual(states(agent), {"web": "passing", "late": "failing", "added": "failing"})
+
+    def test_registrations_pass_at_their_first_run_after_a_restart(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        port, flags = listener.getsockname()[1], ("--snapshot", self.agents.folder / "snapshot")
+        check = {"check": "tcp", "check_successes": 100}
+        agent = self.agents.start(*flags)
+        self.assertEqual(_agents.request(agent, "POST", "register", {"service": f"stored:{port}", **check})[0], 200)
+        agent.process.terminate()
+        self.assertEqual(agent.exit_code(), 0)
+        agent = self.agents.start(*flags)
+        for name, is_resumed in ("new", False), ("resumed", True):  # `selkie register -- COMMAND` resumes
+            body = {"service": f"{name}:{port}", "resumed": is_resumed, **check}
+            self.assertEqual(_agents.request(agent, "POST", "register", body)[0], 200)
+        until(lambda: states(agent) == {"stored": "passing", "resumed": "passing", "new": "failing"}, agent)
+
     def test_ports_and_pages_are_checked_without_a_program(self):
         listener = socket.create_server(("127.0.0.1", 0))
         port = listener.getsockname()[1]
