@@ -12,9 +12,6 @@
  * `quote` is the first line of what they have sent, or "". */
 typedef void check_ended(void *context, enum health_result result, const char *failure, const char *quote);
 
-/* Returns RESULT_NONE for a libuv error that means that the agent lacks resources, and otherwise RESULT_FAILED. */
-enum health_result result_of_error(int error);
-
 struct connection;
 
 /* Starts a check. The target must be resolved, and stay valid until `ended` is called. */

@@ -13,7 +13,8 @@ enum health_result {
     RESULT_FAILED,
     RESULT_LATE, /* it failed, but long after its timeout: the machine or this process was paused */
     RESULT_NONE, /* the run says nothing about the service, for example because the agent has no file descriptors */
-    RESULT_WARNED
+    RESULT_WARNED,
+    RESULT_MISSING /* it failed, because the program or the server does not exist */
 };
 
 /* Set `state`, usually to STATUS_STARTING, and zero the other fields. */

@@ -3,6 +3,7 @@
 import http.server
 import json
 import os
+import socket
 import threading
 import unittest
 
@@ -374,7 +375,7 @@ class Files(_consul_api.Case):
         until(lambda: instances(self.agent) == {"new": "passing"}, self.agent)
         self.assertNotIn(SECRET, self.agent.text())
 
-    def test_a_check_of_the_whole_machine_applies_to_all_instances_once_it_has_passed(self):
+    def test_a_check_of_the_whole_machine_applies_to_all_instances_from_its_first_result(self):
         def expect(state):
             until(lambda: instances(self.agent) == dict.fromkeys(("web", "named", "plain:81"), state), self.agent)
             for name in "web", "named":
@@ -386,23 +387,47 @@ class Files(_consul_api.Case):
         self.write("all.json", {**service("web"), "checks": checks})
         self.start_with_files("--service", "plain:81")
         self.put(self.agent, "agent/service/register", {"Name": "named", "Address": "db.test", "Port": 82})
-        self.agent.until_prints("failing check disk of the machine", "status")
-        until(lambda: self.statuses() == {"disk": "critical", "beat": "critical"}, self.agent)
-        expect("passing")  # neither check has passed: an initial status is no result
-        space.touch()
-        until(lambda: self.statuses()["disk"] == "passing", self.agent)
-        space.unlink()
         expect("failing")
         self.assertIn("/bin/sh: exit code 2", self.agent.run("services")[1])
-        self.put(self.agent, "agent/reload")  # the check has still passed in this run
+        self.put(self.agent, "agent/reload")  # the check keeps its result
         expect("failing")
         space.touch()
-        expect("passing")
+        self.agent.until_prints("failing check beat of the machine", "status")
+        expect("passing")  # the TTL has expired, but an initial status is no report
         self.put(self.agent, "agent/check/pass/beat")
         expect("failing")  # when the TTL expires
         self.write("all.json", service("web"))
         self.put(self.agent, "agent/reload")
         expect("passing")
+
+    def test_a_leftover_check_of_the_whole_machine_is_skipped_until_it_has_passed(self):
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        address, program = f"localhost:{closed.getsockname()[1]}", self.agents.folder / "uninstalled"
+        orphan = self.agents.folder / "orphan"
+        orphan.write_text(f"#!{self.agents.folder}/no-interpreter\n")
+        orphan.chmod(0o755)
+        leftovers = [{"args": [str(program)]}, {"args": [str(orphan)]}, script(str(program))]
+        leftovers += [{"tcp": address}, {"http": f"http://{address}/"}]
+        checks = [{"name": f"old{number}", "interval": "1s", **check} for number, check in enumerate(leftovers)]
+        self.write("all.json", {**service("web"), "checks": [*checks, {"name": "beat", "ttl": "1s"}]})
+        self.start_with_files()
+        self.until(self.agent, "agent/checks", lambda found: all(check["Output"] for check in found.values()))
+        self.assertIn("skips the failing check old0 of the machine", self.agent.run("status")[1])
+        self.assertEqual(instances(self.agent), {"web": "passing"})
+        self.assertNotIn("all instances of this agent are failing", self.agent.text())
+        program.symlink_to("/bin/true")
+        until(lambda: self.statuses()["old0"] == "passing", self.agent)
+        program.unlink()
+        until(lambda: instances(self.agent) == {"web": "failing"}, self.agent)
+
+    def test_a_failure_that_is_reported_for_the_whole_machine_outlasts_its_ttl(self):
+        self.write("all.json", {**service("web"), "check": {"name": "beat", "ttl": "1s"}})
+        self.start_with_files()
+        self.put(self.agent, "agent/check/fail/beat")
+        self.assertEqual(instances(self.agent), {"web": "failing"})
+        self.until(self.agent, "agent/checks", lambda found: "TTL expired" in found["beat"]["Output"])
+        self.assertEqual(instances(self.agent), {"web": "failing"})
 
     def test_a_check_of_the_whole_machine_also_applies_after_a_warning(self):
         full = self.directory / ".full"
