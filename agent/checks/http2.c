@@ -69,6 +69,8 @@ static void note_header(struct http2 *http2, const char *name, const char *value
     } else if (is_in_head && strcasecmp(name, "location") == 0 && strlen(value) < RESPONSE_LINE_SIZE) {
         free(response->location);
         response->location = copy_value(value);
+    } else if (is_in_head && strcasecmp(name, "location") == 0) {
+        response->has_long_location = true;
     }
 }
 

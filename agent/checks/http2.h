@@ -11,6 +11,7 @@ struct http2_response {
     int call_status; /* grpc-status, from the head or the trailers; -1: there is none */
     bool is_grpc;    /* the head says so */
     char *location;  /* NULL: there is none, or it is too long */
+    bool has_long_location;
     unsigned char *body;
     size_t body_size;
 };

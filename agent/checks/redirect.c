@@ -70,12 +70,12 @@ static void remove_dot_segments(char *path) {
     memmove(end, rest, strlen(rest) + 1);
 }
 
-static bool is_redirect(unsigned status) {
+bool is_redirect_status(unsigned status) {
     return (status >= 301 && status <= 303) || status == 307 || status == 308;
 }
 
 char *redirect_path(const struct target *target, unsigned status, const char *location) {
-    if (!is_redirect(status) || location[0] == '\0') {
+    if (!is_redirect_status(status) || location[0] == '\0') {
         return NULL;
     }
     const char *rest = skip_origin(target, location);
@@ -118,6 +118,11 @@ static bool read_origin(struct target *origin, const struct target *target, cons
         return false;
     }
     return target_read(origin, text, &ignored) && origin->host[0] != '\0';
+}
+
+bool redirect_names_server(const struct target *target, const char *location) {
+    struct target origin;
+    return read_origin(&origin, target, location);
 }
 
 char *redirect_to_other_origin(const struct target *target, unsigned status, const char *location,

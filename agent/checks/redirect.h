@@ -6,6 +6,12 @@
 
 #include "agent/checks/target.h"
 
+/* Returns false for statuses such as 300 and 304, which clients do not follow. */
+bool is_redirect_status(unsigned status);
+
+/* Returns true if the location is an HTTP or HTTPS URL with a valid host and port. */
+bool redirect_names_server(const struct target *target, const char *location);
+
 /* Returns the path and query for the next request of a resolved target; the caller frees the text. Returns NULL unless
  * the response redirects to the same scheme, and to the host and port of the URL or of the Host header. */
 char *redirect_path(const struct target *target, unsigned status, const char *location);

@@ -62,6 +62,7 @@ static enum http_progress read_status_line(struct check_response *response, cons
         return HTTP_REFUSED;
     }
     response->has_status_line = true;
+    response->has_long_location = false;
     response->location[0] = response->framing[0] = '\0';
     snprintf(plain, sizeof plain, "HTTP/1.1 %.3s X\r\n", status);
     return http_message_read(response->message, plain, strlen(plain));
@@ -83,6 +84,8 @@ static enum http_progress end_line(struct check_response *response) {
     }
     if (is_complete) {
         note_header(response, response->line);
+    } else if (header_value(response->line, "Location:") != NULL) {
+        response->has_long_location = true;
     }
     return HTTP_INCOMPLETE;
 }

@@ -12,6 +12,7 @@ enum { RESPONSE_LINE_SIZE = 4096 };
 struct check_response {
     struct http_message *message;      /* has the status and the body */
     char location[RESPONSE_LINE_SIZE]; /* "": there is none, or it is too long */
+    bool has_long_location;
     /* The remaining fields are private. */
     char line[RESPONSE_LINE_SIZE], framing[64];
     size_t line_length, head_size;

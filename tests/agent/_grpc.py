@@ -20,9 +20,18 @@ def frame(kind, flags, stream, payload=b""):
     return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
 
 
+def literal(text):
+    """A string of HPACK, with its length as in RFC 7541, section 5.1."""
+    length, rest = [min(len(text), 127)], len(text) - 127
+    while rest >= 128:
+        length.append(rest % 128 + 128)
+        rest //= 128
+    return bytes(length + [rest] if rest >= 0 else length) + text.encode()
+
+
 def fields(**values):
     names = {":status" if name == "status" else name.replace("_", "-"): value for name, value in values.items()}
-    return "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in names.items()).encode()
+    return b"".join(b"\0" + literal(name) + literal(value) for name, value in names.items())
 
 
 class WithContentLength(socketserver.StreamRequestHandler):

@@ -34,6 +34,8 @@ class Page(http.server.BaseHTTPRequestHandler):
         if status.startswith("hops/"):
             left = int(status[5:])
             status, location = 307 if left else 200, str(left - 1)
+        if status == "long":  # a check's own URL cannot be that long
+            status, location = 302, location + 5000 * "x"
         if status in UNCLEAN:
             self.wfile.write(b"HTTP/1.1 302 Found\r\n" + UNCLEAN[status] % location.encode())
             if status == "silent":
@@ -73,7 +75,8 @@ class Redirects(_consul_api.Case):
         by_address = other.url.replace("localhost", "127.0.0.1")
         refusing = self.enterContext(socket.socket())
         refusing.bind(("127.0.0.1", 0))
-        passing = ["/301?/200", "/302?ftp://localhost/503?hunter2", f"/302?{other.url}/200", f"/302?{by_address}/200"]
+        too_long = f"/long?{server.url}/503?hunter2"
+        passing = ["/301?/200", too_long, f"/302?{other.url}/200", f"/302?{by_address}/200"]
         failing = ["/301?/503", f"/308?{server.url}/503?{1500 * 'x'}", f"/302?{other.url}/503?hunter2"]
         failing += [f"/302?{by_address}/503", f"/302?https://localhost:{refusing.getsockname()[1]}/"]
         self.expect(agent, server, passing, failing)
@@ -113,9 +116,17 @@ class Redirects(_consul_api.Case):
     def test_the_method_may_be_in_lower_case(self):
         self.expect(self.start("m0", *_consul_api.EVERYTHING), self.serve(), ["/200"], [], Method="get")
 
-    def test_redirects_can_be_disabled_and_other_checks_follow_none(self):
+    def test_a_redirect_without_a_valid_location_fails(self):
         agent, server = self.start("m0", *_consul_api.EVERYTHING), self.serve()
-        self.expect(agent, server, ["/301?/503"], [], DisableRedirects=True)
+        invalid = ["/302", "/302?ftp://localhost/200?hunter2", "/302?http://localhost:99999/", "/307?http:///200"]
+        self.expect(agent, server, [], [*invalid, "/300?/200", "/304"])
+        outputs = ask(agent, "agent/checks").text
+        self.assertEqual(outputs.count("without a valid Location"), len(invalid))
+        self.assertNotIn("hunter2", outputs + agent.text())
+
+    def test_a_disabled_redirect_fails_and_other_checks_can_accept_one(self):
+        agent, server = self.start("m0", *_consul_api.EVERYTHING), self.serve()
+        self.expect(agent, server, ["/200"], ["/301?/200"], DisableRedirects=True)
         check = {"id": "native", "http": f"{server.url}/301?/503", "status": "200-399"}
         _agents.request(agent, "POST", "register", {"id": "a", "service": "a:80", "checks": [check]})
         self.until(agent, "agent/checks", lambda checks: checks["native"]["Status"] == "passing")

@@ -332,6 +332,10 @@ class RedirectsToHttps(CaseWithAgent):
             name = self.register(port, "http://127.0.0.1", timeout_s=1, every_s=1, **AS_IN_CONSUL)
             until(lambda: server.requests and "timed out after" in str(self.instance(name)["reason"]), self.agent)
 
+    def test_a_missing_location_fails_in_http2_but_a_long_one_does_not(self):
+        self.expect_behind("HTTP 302 without a valid Location", self.serve_http2(head(302)).port)
+        self.expect_behind(PASSES, self.serve_http2(head(302, location="/" + 5000 * "x")).port)
+
     def test_a_late_handshake_leaves_the_server_its_whole_timeout(self):
         """The agent's thread waits 5 s for its authorities, and the server needs 2 s. The timeout is 6 s."""
 
