@@ -72,10 +72,6 @@ static void on_full_size_reply(void *ctx, const struct selkie_inet *address) {
     reachability_answered_full_size(agent_of(ctx), address);
 }
 
-static const char *on_explain_service(void *ctx, const char *service) {
-    return services_explain(&agent_of(ctx)->services, service);
-}
-
 static void on_election(void *ctx, const struct selkie_node_election *election) {
     elections_notify(&agent_of(ctx)->elections, election);
 }
@@ -159,7 +155,6 @@ const struct selkie_host agent_host = {.struct_size = sizeof agent_host,
                                        .query = on_asked,
                                        .replied = on_replied,
                                        .store_keys = on_store_keys,
-                                       .explain_service = on_explain_service,
                                        .election = on_election,
                                        .kv_changed = on_kv_changed,
                                        .kv_synced = on_kv_synced,

@@ -5,6 +5,7 @@
 #include "agent/api/requests.h"
 #include "agent/base/rights.h"
 #include "agent/http/pending.h"
+#include "agent/instances/reason_lines.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -156,19 +157,8 @@ void get_versions(struct agent *agent, struct http_request *request) {
     serve_survey(agent, &versions, request);
 }
 
-/* Each line is "web: connection refused", or starts with "web:8080" if the member has several instances of web. */
 static json_t *read_reasons(const struct selkie_node_reply *reply) {
-    json_t *reasons = json_object();
-    char *text = memory_copy_part(reply->answer_size > 0 ? reply->answer : "", reply->answer_size), *rest;
-    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        char *separator = strstr(line, ": ");
-        if (separator != NULL) {
-            *separator = '\0';
-            (void)json_object_set_new(reasons, line, json_text(separator + 2)); /* refuses a key that is not UTF-8 */
-        }
-    }
-    free(text);
-    return reasons;
+    return reason_lines_read(reply->answer, reply->answer_size);
 }
 
 void get_reasons(struct agent *agent, struct http_request *request) {

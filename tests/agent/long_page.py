@@ -109,7 +109,7 @@ class Page(unittest.TestCase):
         self.assertEqual(reasons["first"], {})
         self.assertIn("connection refused", reasons["second"]["web"])
 
-    def test_a_warning_is_reported_unless_it_could_pass_for_the_failure_of_another_instance(self):
+    def test_a_warning_cannot_pass_for_the_failure_of_another_instance(self):
         agent = self.enterContext(_agents.Agents()).start("--http", "127.0.0.1:0")
         states = {"api": ["warning"], "db": ["warning", "failing"], "queue": ["failing", "warning"], "web": ["passing"]}
         for service, of_instances in states.items():
@@ -118,7 +118,9 @@ class Page(unittest.TestCase):
                 agent.run("report", f"{service}-{number}", state)
         until(lambda: all(one["health"] != "starting" for one in agent.json("services")["services"]), agent)
         (answer,) = json.loads(get(agent, "/v1/reasons")[2])["members"]
-        self.assertEqual(list(answer["reasons"]), ["api"])
+        expected = {"api": "warning", "id=db-0": "warning", "id=db-1": "failure"}
+        expected |= {"id=queue-0": "failure", "id=queue-1": "warning"}
+        self.assertEqual({label: reason.split()[-1] for label, reason in answer["reasons"].items()}, expected)
 
 
 class InBrowser(unittest.TestCase):
@@ -215,6 +217,19 @@ class InBrowser(unittest.TestCase):
         (agents.folder / "host1.primary").unlink()
         browser.wait_for_text("the tag primary")
         browser.wait_for_text("host2 db-primary (primary) failing", selector="#services .is-warning")
+        self.assertEqual(browser.errors, [])
+
+    def test_instances_on_one_port_and_starting_instances_have_their_own_reasons(self):
+        agents = self.enterContext(_agents.Agents())
+        browser = self.enterContext(_browser.Browser())
+        flags = ["--http", "127.0.0.1:0", "--service", "db:1 id=db-a check=tcp check-port=2"]
+        flags += ["--service", "db:1 id=db-b check=tcp check-port=3"]
+        flags += ["--service", "slow_start:4 check=tcp check-grace=1h"]
+        agent = agents.start(*flags)
+        browser.open(f"http://{agent.json('info')['http']}/")
+        expected = ("db-a failing", 2), ("db-b failing", 3), ("starting", 4)
+        texts = [f"{state}: tcp:127.0.0.1:{port}: connection refused" for state, port in expected]
+        browser.wait_for_text(*texts, selector="#services")
         self.assertEqual(browser.errors, [])
 
     def test_the_summary_names_lost_services_and_jobs(self):

@@ -75,7 +75,7 @@ class Roles(_consul_api.Case):
         of_cache = {("m0", "cache-replica"), ("m1", "cache-primary")}
         until(lambda: listed_in_other_role(second) == 2 * [of_cache | {("m0", "replica"), ("m1", "primary")}], second)
         second.until_prints(r"(?m)^m0 .* id=primary, db:5432 id=replica in another role", "members")
-        second.until_prints(r"(?m)^db +failing +m0 .* in another role$", "services")
+        second.until_prints(r"(?m)^db +failing +m0 .* in another role; TTL check: reported a failure$", "services")
 
         self.become(first, None)
         until_finding(second, "SelkieServiceFails", "the tag primary (db).")
@@ -104,10 +104,11 @@ class Roles(_consul_api.Case):
     def test_the_log_names_a_replica_that_passes_and_fails(self):
         self.assert_log_names("replica")
 
-    def test_the_list_names_the_machine_that_has_the_output_of_a_check(self):
+    def test_the_list_names_the_machine_whose_reasons_do_not_all_fit_into_its_answer(self):
         first, second = self.cluster((), ())
-        self.register(first, "external", "critical", Address="db.example.com")
-        second.until_prints("see `selkie services` on m0", "services")
+        for number in range(260):  # their IDs alone have about 64 KiB
+            self.register(first, f"{number:0250}", "critical")
+        second.until_prints(r"(?s)not checked yet.*see `selkie services` on m0", "services")
         self.assertNotIn("see `", first.run("services")[1])
 
     def test_a_failing_instance_that_is_no_role_is_a_problem(self):

@@ -135,6 +135,28 @@ class Checks(unittest.TestCase):
         until(lambda: reasons(agent)["web"] == f"{url}: HTTP 503: the path is /health?x", agent)
         self.assertEqual(states(agent), {"db": "failing", "web": "failing"})
 
+    def test_each_instance_has_its_own_reason_on_another_machine(self):
+        def list_reasons(agent):
+            return {service["id"]: service["reason"] for service in agent.json("services", "--stale")["services"]}
+
+        closed = [self.enterContext(socket.socket()) for _ in range(8)]
+        for each in closed:
+            each.bind(("127.0.0.1", 0))
+        # The instance at a host name comes first, so that its reason could pass for that of its sibling.
+        instances = ["web:localhost:1", "web:1", "node_exporter:1", "api.v2:1", "mailer:none", "db:1", "db:1", "slow:1"]
+        ids = [*instances[:5], "db", "db: b", "slow:1"]  # the second ID contains the separator of the answer's lines
+        first = self.agents.start()
+        second, expected = self.agents.start(join=first), {}
+        for instance, name, each in zip(instances, ids, closed):
+            target = f"127.0.0.1:{each.getsockname()[1]}"
+            check = {"tcp": target, "failures": 100 if name == "slow:1" else 1}  # that instance keeps starting
+            body = {"service": instance, "checks": [check]} | ({"id": name} if name != instance else {})
+            status, answer = _agents.request(first, "POST", "register", body)
+            self.assertEqual(status, 200, answer)
+            expected[name] = f"tcp:{target}: connection refused"
+        until(lambda: list_reasons(first) == expected, first)
+        until(lambda: list_reasons(second) == expected, first, second)
+
     def test_a_program_knows_what_it_checks(self):
         check = self.program("check", '#!/bin/sh\nenv >"$0.new" && mv "$0.new" "$0.env"\n')
         variables = pathlib.Path(f"{check}.env")

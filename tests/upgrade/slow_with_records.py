@@ -1,5 +1,7 @@
 """Instance records and stored registrations work in both versions."""
 
+import json
+
 from _machines import NEW, OLD, Case, _agents, _network
 from _registration import instances
 
@@ -36,6 +38,29 @@ class Registrations(Case):
                 self.machine.run(f"selkie drain web:{drained}")
             self.machine.change_to(version)
             self.expect(**{f"web:{port}": "draining" if port == drained else "passing" for port in (1, 2)})
+
+    def test_each_version_shows_the_reasons_of_the_other(self):
+        def expect_reasons(machine, ports):
+            def list_reasons():
+                listed = json.loads(machine.run("selkie services --stale --json"))  # with that machine's version
+                return {one["id"]: one["reason"] for one in listed["services"]}
+
+            address = self.machine.agent.address.rpartition(":")[0]
+            expected = {name: port and f"tcp:{address}:{port}: connection refused" for name, port in ports.items()}
+            _agents.until(lambda: list_reasons() == expected, machine.agent)
+
+        _, old, new = self.machines
+        for instance in "api:1", "web:2", "web:3", "node_exporter:4":
+            self.machine.run(f"selkie register {instance} --check tcp")
+        for name, port in ("a", 5), ("b", 6):
+            self.machine.run(f"selkie register db:1 --id {name} --check tcp --check-port {port}")
+        # The previous release explains only member data, and has one reason for each endpoint.
+        of_member_data = {"api:1": 1, "web:2": 2, "web:3": 3, "node_exporter:4": None, "a": 5, "b": 5}
+        self.machine.change_to(OLD, has_failing_check=True)
+        expect_reasons(new, of_member_data)
+        self.machine.change_to(NEW, has_failing_check=True)
+        expect_reasons(old, of_member_data)
+        expect_reasons(new, of_member_data | {"node_exporter:4": 4, "b": 6})
 
     def test_an_instance_in_the_format_of_consul_outlasts_a_rollback(self):
         self.machine.change_to(NEW)

@@ -43,6 +43,12 @@ SELKIE_API bool selkie_node_have_refused_senders_joined(const selkie_node *node,
 /* Returns the code that the member at this address publishes, or 0 if it has none, has failed or has left. */
 SELKIE_API uint8_t selkie_node_problem(const selkie_node *node, const struct selkie_inet *address);
 
+/* Writes the answer to the query `selkie:services` (P32.44), and returns its size. It must not change the node. */
+typedef size_t selkie_node_explainer(void *context, char *answer, size_t capacity);
+
+/* Replaces selkie_host.explain_service, with which the node can ask only about the entries of its member data. */
+SELKIE_API void selkie_node_set_explainer(selkie_node *node, selkie_node_explainer *explain, void *context);
+
 /* Declares this member disposable: once it has been down for so long, other members forget it. They then list it as
  * left, and report no change. 0: never. At most a day. INVALID, TOO_LARGE, LEAVING,
  * NO_MEMORY. */

@@ -13,7 +13,7 @@
 #include "base/list.h"
 #include "node/events/head.h"
 #include "selkie/codec.h"
-#include "selkie/node.h"
+#include "selkie/private/agent.h"
 
 /* ---- The body of a query ---- */
 
@@ -42,7 +42,9 @@ struct queries {
     struct list incoming; /* of struct incoming_query */
     struct reach *reach;  /* NULL: no reachability test is running */
     unsigned outgoing_count, incoming_count;
-    unsigned silent_count; /* of the members that were reported as silent, in all queries */
+    unsigned silent_count;          /* of the members that were reported as silent, in all queries */
+    selkie_node_explainer *explain; /* or NULL */
+    void *explain_context;
 };
 
 /* See selkie_node_send_query. */

@@ -300,6 +300,34 @@ NETWORK_TEST(the_node_itself_answers_which_members_have_failed) {
     assert_int_equal(replies[SELKIE_REPLY_ANSWER], 2);
 }
 
+static const char reason_line[] = "mailer:none: TTL expired\n";
+
+static size_t write_reason(void *line, char *text, size_t capacity) {
+    return (size_t)snprintf(text, capacity, "%s", (const char *)line);
+}
+
+static void expect_reason(struct member *member, const struct selkie_node_reply *reply) {
+    (void)member;
+    if (reply->kind == SELKIE_REPLY_ANSWER && reply->answer_size > 0) {
+        replies[reply->kind]++;
+        assert_int_equal(reply->answer_size, strlen(reason_line));
+        assert_memory_equal(reply->answer, reason_line, reply->answer_size);
+    }
+}
+
+/* tests/agent/test_checks.py covers the labels that an agent chooses. */
+/* Rules: P32.44 */
+NETWORK_TEST(an_agent_explains_instances_that_are_not_in_its_member_data) {
+    form(2, 7);
+    selkie_node_set_explainer(node_of(1), write_reason, (void *)reason_line);
+    network.on_reply = expect_reason;
+    memset(replies, 0, sizeof replies);
+    const struct selkie_node_query query = {.struct_size = sizeof query, .name = "selkie:services"};
+    assert_int_equal(selkie_node_send_query(node_of(0), &query, &number), 0);
+    network_run(&network, SELKIE_S(2));
+    assert_int_equal(replies[SELKIE_REPLY_ANSWER], 1);
+}
+
 /* If the receipt of a datagram is lost, the answer arrives a second time. */
 /* Rules: P32.28, P32.32 */
 NETWORK_TEST(an_answer_that_arrives_in_the_channel_and_as_a_datagram_counts_once) {
