@@ -10,10 +10,11 @@
 #include "agent/catalog/machine_drain.h"
 
 #include "agent/catalog/state.h"
+#include "selkie/private/agent.h"
 
 const char *machine_drain_reason(const struct catalog_member *member) {
     if (member->maintenance == NULL && member->is_machine_drained && member->instances.count > 0) {
-        return "set by the agent of its machine";
+        return SELKIE_MACHINE_MAINTENANCE;
     }
     return member->maintenance;
 }

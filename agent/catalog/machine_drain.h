@@ -1,5 +1,5 @@
-/* The maintenance of an agent also drains the instances of the programs at its IP address. Each reader derives that
- * from member data, so the programs take no part in it. docs/protocol/catalog.md has the rules. */
+/* The maintenance of an agent also drains the instances of the programs at its IP address. A program publishes
+ * that itself, but it can be paused or old, so each reader also derives it. docs/protocol/catalog.md has the rules. */
 #ifndef SELKIE_AGENT_CATALOG_MACHINE_DRAIN_H
 #define SELKIE_AGENT_CATALOG_MACHINE_DRAIN_H
 
