@@ -248,10 +248,10 @@ class Registration(Case):
         server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        expected = {"204": "passing", "302": "passing", "429": "warning", "404": "critical"}
+        expected = {"204": "passing", "302": "critical", "429": "warning", "404": "critical"}
         probe = {"HTTP": f"http://localhost:{server.server_port}/", "Method": "HEAD", "Interval": "500ms"}
         checks = [{**probe, "CheckID": code, "Header": {"X-Status": [code]}} for code in expected]
-        checks[-1]["Status"] = "passing"
+        checks[1]["Status"] = checks[-1]["Status"] = "passing"  # the redirect has no Location
         register(one, Name="probed", Checks=[*checks, {"CheckID": "tcp", "TCP": f":{server.server_port}"}])
         until(lambda: statuses(one, "probed") == {**expected, "tcp": "passing"})
         put(one, "agent/service/deregister/probed")
