@@ -35,9 +35,7 @@ static void collect_endpoints(struct service_losses *losses, const struct lost_i
         }
         hashes[count++] = loss_hash_endpoint(member->has_name ? member->name : "", &member->address,
                                              instance_id_format_endpoint(&id, text));
-        if (losses->first_agent == NULL && member->is_agent) {
-            losses->first_agent = member;
-        }
+        losses->has_own_endpoint |= member->is_self;
     }
     qsort(hashes, count, sizeof *hashes, compare_hashes);
     for (size_t i = 0; i < count; i++) {

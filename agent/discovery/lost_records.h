@@ -78,7 +78,7 @@ struct service_losses {
     uint64_t next_count; /* the number for the losses that have none yet */
     uint64_t *endpoints; /* the hashes of the present endpoints, sorted and without duplicates */
     size_t endpoint_count;
-    const struct catalog_member *first_agent; /* of those with a present endpoint, or NULL */
+    bool has_own_endpoint;
 };
 
 /* `service` is in lower case. */
