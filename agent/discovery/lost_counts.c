@@ -4,9 +4,12 @@
 #include "base/minmax.h"
 #include "cli/memory.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { DEPARTED_MAX = 4096 }; /* members that never return must not fill the memory */
 
 bool lost_can_count(const struct lost_instances *lost) {
     const struct catalog_view *view = catalog_view(lost->catalog);
@@ -20,10 +23,16 @@ static int compare_hashes(const void *a, const void *b) {
     return (one > other) - (one < other);
 }
 
+static uint64_t hash_instance(const struct catalog_member *member, const struct catalog_instance *instance) {
+    char text[INSTANCE_ID_SIZE];
+    const struct instance_id id = record_identity(&instance->record);
+    return loss_hash_endpoint(member->has_name ? member->name : "", &member->address,
+                              instance_id_format_endpoint(&id, text));
+}
+
 static void collect_endpoints(struct service_losses *losses, const struct lost_instances *lost, const char *name) {
     const struct catalog_service *service = catalog_find_service(lost->catalog, name);
     const struct catalog_instances instances = service != NULL ? service->instances : (struct catalog_instances){};
-    char text[INSTANCE_ID_SIZE];
     uint64_t *hashes = losses->endpoints = memory_zeroed(instances.count + 1, sizeof *hashes);
     size_t count = 0;
     for (size_t i = 0; i < instances.count; i++) {
@@ -33,8 +42,7 @@ static void collect_endpoints(struct service_losses *losses, const struct lost_i
         if (member->is_failed || (member->is_self && !lost->has_endpoint(lost->context, &id))) {
             continue;
         }
-        hashes[count++] = loss_hash_endpoint(member->has_name ? member->name : "", &member->address,
-                                             instance_id_format_endpoint(&id, text));
+        hashes[count++] = hash_instance(member, instances.items[i]);
         losses->has_own_endpoint |= member->is_self;
     }
     qsort(hashes, count, sizeof *hashes, compare_hashes);
@@ -105,4 +113,40 @@ struct service_losses service_losses_collect(const struct lost_instances *lost, 
 void service_losses_free(struct service_losses *losses) {
     free(losses->items);
     free(losses->endpoints);
+}
+
+static void raise_counts_since(struct lost_instances *lost, const char *service, uint64_t since_us) {
+    const char *key;
+    json_t *fields;
+    json_object_foreach(json_object_get(lost->records, service), key, fields) {
+        struct loss_record record = loss_read(lost, fields);
+        if (record.count != 0 && record.age_us <= selkie_node_now(lost->node) - since_us) {
+            record.count++;
+            loss_remember(lost, key, record);
+        }
+    }
+}
+
+void service_losses_follow_restart(struct lost_instances *lost, const struct catalog_change *change) {
+    const bool has_left = change->after == NULL && change->kind == SELKIE_NODE_LEFT;
+    const struct catalog_member *member = has_left ? change->before : change->after;
+    if (has_left && (lost->departed == NULL || json_object_size(lost->departed) >= DEPARTED_MAX)) {
+        json_decref(lost->departed);
+        lost->departed = json_object();
+    }
+    if (member == NULL || member->is_failed || (!has_left && json_object_size(lost->departed) == 0)) {
+        return;
+    }
+    for (size_t i = 0; i < member->instances.count; i++) {
+        const struct catalog_instance *instance = member->instances.items[i];
+        char service[SERVICE_NAME_SIZE], key[SERVICE_NAME_SIZE + sizeof "/0123456789abcdef"];
+        snprintf(key, sizeof key, "%s/%" PRIx64, service_name_lower(instance->record.service, service),
+                 hash_instance(member, instance));
+        if (has_left) {
+            json_put(lost->departed, key, json_count(selkie_node_now(lost->node)));
+        } else if (json_object_get(lost->departed, key) != NULL) {
+            raise_counts_since(lost, service, json_count_of(lost->departed, key));
+            (void)json_object_del(lost->departed, key);
+        }
+    }
 }

@@ -86,6 +86,10 @@ struct service_losses service_losses_collect(const struct lost_instances *lost, 
 bool service_losses_have_endpoint(const struct service_losses *losses, uint64_t endpoint);
 void service_losses_free(struct service_losses *losses);
 
+/* An instance that returns from a graceful restart of its member replaces nothing. So this raises the numbers of the
+ * losses from the time without it. */
+void service_losses_follow_restart(struct lost_instances *lost, const struct catalog_change *change);
+
 /* Returns false while members have yet to arrive. Their instances would later look like replacements. */
 bool lost_can_count(const struct lost_instances *lost);
 

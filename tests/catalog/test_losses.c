@@ -147,6 +147,32 @@ SITE_TEST(a_member_that_was_only_paused_hides_no_crash_of_that_time) {
     expect_losses("m3 ");
 }
 
+static void leave(unsigned member) {
+    assert_int_equal(selkie_node_leave(node_of(member), SELKIE_S(1)), 0);
+    run_ms(3000);
+    network_crash(&network, member);
+}
+
+SITE_TEST(a_member_that_returns_from_a_rolling_restart_hides_no_crash_of_that_time) {
+    leave(FIRST);
+    crash(SECOND);
+    for (unsigned round = 0; round < 2; round++) {
+        restart(FIRST);
+        expect_losses("m3 ");
+        leave(FIRST);
+    }
+    restart(FIRST);
+    add_server(SPARE, 80); /* its later restarts have raised nothing */
+    expect_losses("");
+}
+
+SITE_TEST(a_member_that_has_left_for_good_needs_no_replacement) {
+    leave(FIRST);
+    crash(SECOND);
+    add_server(SPARE, 80);
+    expect_losses("");
+}
+
 SITE_TEST(a_drained_instance_of_a_failed_member_needs_no_replacement) {
     add_server(FIRST, 81);
     const struct selkie_inet drained = web_at(81).address;
