@@ -5,6 +5,7 @@ import json
 import os
 import socket
 import threading
+import sys
 import unittest
 
 import _consul_api
@@ -408,6 +409,7 @@ class Files(_consul_api.Case):
         orphan.write_text(f"#!{self.agents.folder}/no-interpreter\n")
         orphan.chmod(0o755)
         leftovers = [{"args": [str(program)]}, {"args": [str(orphan)]}, script(str(program))]
+        leftovers += [{"args": [interpreter, str(program)]} for interpreter in ("/bin/sh", sys.executable)]
         leftovers += [{"tcp": address}, {"http": f"http://{address}/"}]
         checks = [{"name": f"old{number}", "interval": "1s", **check} for number, check in enumerate(leftovers)]
         self.write("all.json", {**service("web"), "checks": [*checks, {"name": "beat", "ttl": "1s"}]})
