@@ -423,6 +423,14 @@ class Files(_consul_api.Case):
         program.unlink()
         until(lambda: instances(self.agent) == {"web": "failing"}, self.agent)
 
+    def test_the_status_names_the_checks_of_the_machine_that_have_no_result(self):
+        checks = [script("sleep 600", name="slow", timeout="10m"), {"name": "beat", "ttl": "1h"}]
+        self.write("all.json", {**service("web"), "checks": checks})
+        self.start_with_files()
+        status = self.agent.until_prints("check slow of the machine has no result yet", "status")
+        self.assertIn("skips the failing check beat of the machine", status)
+        self.assertNotIn("Healthy", status)
+
     def test_a_failure_that_is_reported_for_the_whole_machine_outlasts_its_ttl(self):
         self.write("all.json", {**service("web"), "check": {"name": "beat", "ttl": "1s"}})
         self.start_with_files()
