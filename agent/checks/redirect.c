@@ -4,6 +4,7 @@
 #include "cli/memory.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -108,10 +109,14 @@ static bool read_origin(struct target *origin, const struct target *target, cons
     }
     const char *implied_scheme = target->uses_tls ? "https:" : "http:";
     const char *host = skip_userinfo(location + scheme_length + 2);
+    size_t host_length = strcspn(host, "/?#");
+    if (host_length > 0 && host[host_length - 1] == ':') {
+        host_length--; /* an empty port is the default port */
+    }
     char text[sizeof "https://" + TARGET_AUTHORITY_SIZE];
     struct error ignored;
     const int size = snprintf(text, sizeof text, "%s%.*s//%.*s", scheme_length == 0 ? implied_scheme : "",
-                              (int)scheme_length, location, (int)strcspn(host, "/?#"), host);
+                              (int)scheme_length, location, (int)host_length, host);
     const bool is_url =
         strncasecmp(text, "http://", strlen("http://")) == 0 || strncasecmp(text, "https://", strlen("https://")) == 0;
     if (!is_url || (size_t)size >= sizeof text || strpbrk(text, " \t") != NULL) {
@@ -121,8 +126,17 @@ static bool read_origin(struct target *origin, const struct target *target, cons
 }
 
 bool redirect_names_server(const struct target *target, const char *location) {
+    /* A check cannot connect to an internationalised name, but such a location is valid. */
+    char *ascii = memory_copy(location);
+    for (char *c = ascii; *c != '\0'; c++) {
+        if ((unsigned char)*c > 0x7f) {
+            *c = 'x';
+        }
+    }
     struct target origin;
-    return read_origin(&origin, target, location);
+    const bool is_valid = read_origin(&origin, target, ascii);
+    free(ascii);
+    return is_valid;
 }
 
 char *redirect_to_other_origin(const struct target *target, unsigned status, const char *location,

@@ -124,6 +124,9 @@ class Redirects(_consul_api.Case):
         self.assertEqual(outputs.count("without a valid Location"), len(invalid))
         self.assertNotIn("hunter2", outputs + agent.text())
 
+    def test_a_location_with_an_internationalised_name_is_valid(self):
+        self.expect(self.start("m0", *_consul_api.EVERYTHING), self.serve(), ["/302?http://b%C3%BCcher.invalid/"], [])
+
     def test_a_disabled_redirect_fails_and_other_checks_can_accept_one(self):
         agent, server = self.start("m0", *_consul_api.EVERYTHING), self.serve()
         self.expect(agent, server, ["/200"], ["/301?/200"], DisableRedirects=True)
