@@ -155,8 +155,10 @@ static void store_entry(struct agent *agent, const char *part, size_t size) {
                                           .key = key,
                                           .value = newline + 1,
                                           .value_size = (size_t)(part + size - newline) - 1};
-    if (selkie_node_kv_set_reserved(agent->member.node, &entry) == 0) {
-        lost_follow_entry(&agent->lost, &entry);
+    struct selkie_kv_entry stored; /* only a value from the store has a zero byte after it */
+    if (selkie_node_kv_set_reserved(agent->member.node, &entry) == 0 &&
+        selkie_node_kv_get(agent->member.node, key, &stored)) {
+        lost_follow_entry(&agent->lost, &stored);
     }
 }
 
