@@ -134,7 +134,8 @@ class InBrowser(unittest.TestCase):
             flags += ("--kv-size", "2KiB")
             return agents.start("--profile", "local", "--propagation-every", "1s", "--name", name, *flags, **options)
 
-        first = start("web-1", "--http", "127.0.0.1:0", "--http-token", token, "--tag", "zone=a", "--service", "web:80")
+        serves = "--http", "127.0.0.1:0", "--http-token", token, "--dns-fail-open", "api"
+        first = start("web-1", *serves, "--tag", "zone=a", "--service", "web:80")
         second = start("db-1", "--tag", "zone=b", join=first)
         marked = start(MARKUP, "--tag", f"zone={MARKUP}", "--service", "web:80", join=first)
         start("cache-1", "--tag", "zone=a", join=first)
