@@ -100,6 +100,19 @@ static bool are_close(const struct silence *one, const struct silence *other) {
     return one->since_ms < other->failed_ms + TOGETHER_MS && other->since_ms < one->failed_ms + TOGETHER_MS;
 }
 
+/* Returns true if the agent has restarted, and still waits for a third machine. */
+static bool awaits_third_machine(const struct catalog *catalog, const struct silence *own) {
+    const selkie_node *node = catalog->options.node;
+    struct selkie_cursor cursor = {};
+    struct selkie_node_member awaited;
+    while (!catalog->view.has_all_remembered && selkie_node_next_awaited(node, &cursor, &awaited)) {
+        if (is_silent_third_machine(catalog, &awaited.address, &own->member)) {
+            return selkie_node_census(node, nullptr).absent > 0;
+        }
+    }
+    return false;
+}
+
 /* Returns true if a third machine fell silent at about the same time, and still is. */
 static bool is_silent_with_another(const struct catalog *catalog, const struct silence *own) {
     LIST_EACH (other, &catalog->silences, const struct silence, link) {
@@ -114,9 +127,7 @@ static bool is_silent_with_another(const struct catalog *catalog, const struct s
             return true;
         }
     }
-    const selkie_node *node = catalog->options.node;
-    return !catalog->view.has_all_remembered && selkie_node_awaits_absent(node) &&
-           selkie_node_census(node, nullptr).absent > 0;
+    return awaits_third_machine(catalog, own);
 }
 
 /* Returns when another machine last answered this agent, or INT64_MIN. A join is an answer too. */

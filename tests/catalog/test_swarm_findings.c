@@ -1,0 +1,51 @@
+/* Orders of events in which tests/discovery_swarm has found the catalog to break docs/protocol/rotation.md. */
+#include "reader.h"
+#include "selkie/private/agent.h"
+
+enum { WEB = 7, OTHER = 6, PROGRAM = 5 };
+
+static bool is_kept(unsigned member) {
+    const struct catalog_member *found = member_at(member);
+    return found != nullptr && catalog_is_kept(catalog, found->instances.items[0]);
+}
+
+/* Returns the catalog's file. */
+static char *kill_reader(void) {
+    run_ms(15000); /* until the snapshot has all changes */
+    char *saved = catalog_save(catalog);
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    return saved;
+}
+
+static void start_program(unsigned program, unsigned beside, const char *seed) {
+    network.members[program].address = network.members[beside].address;
+    selkie_inet_set_port(&network.members[program].address, 20000);
+    network.options.name = "program";
+    network.options.runs_jobs = false;
+    network_start(&network, program, seed);
+    network.options.runs_jobs = true;
+}
+
+TEST_WITH(an_absent_program_of_the_crashed_machine_is_no_third_machine, nullptr, tear_down) {
+    set_up_network();
+    start_reader(nullptr);
+    for (unsigned i = READER + 1; i < MEMBERS; i++) {
+        if (i != PROGRAM) {
+            start_numbered(i);
+        }
+    }
+    start_program(PROGRAM, WEB, "10.0.0.2:7946");
+    run_ms(20000);
+    OFFER(WEB, "web");
+    OFFER(PROGRAM, "queue"); /* the agent waits only for programs with instances */
+    crash(WEB);
+    char *saved = kill_reader();
+    network_crash(&network, PROGRAM);
+    network_run(&network, SELKIE_S(10)); /* until the others no longer pass it on */
+    start_reader(saved);
+    free(saved);
+    run_ms(5000);
+    assert_true(member_at(WEB)->is_failed && selkie_node_awaits_absent(node_of(READER)));
+    assert_false(is_kept(WEB));
+}
