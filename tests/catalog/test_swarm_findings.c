@@ -49,3 +49,14 @@ TEST_WITH(an_absent_program_of_the_crashed_machine_is_no_third_machine, nullptr,
     assert_true(member_at(WEB)->is_failed && selkie_node_awaits_absent(node_of(READER)));
     assert_false(is_kept(WEB));
 }
+
+/* Without its record, an instance in Consul's format looks strict. */
+CLUSTER_TEST(a_missing_record_behind_the_cut_does_not_empty_the_service) {
+    PUBLISH(WEB, "web", .id = "a", .is_strict = true, .is_strict_implied = true);
+    assert_int_equal(selkie_node_announce_records(node_of(OTHER), 1, 0), 0);
+    OFFER_WITH_RECORD(OTHER, "web", .is_strict = true);
+    crash(WEB);
+    crash(OTHER);
+    assert_true(is_kept(WEB));
+    assert_false(is_kept(OTHER));
+}
