@@ -60,3 +60,20 @@ CLUSTER_TEST(a_missing_record_behind_the_cut_does_not_empty_the_service) {
     assert_true(is_kept(WEB));
     assert_false(is_kept(OTHER));
 }
+
+CLUSTER_TEST(a_successor_counts_although_it_ends_before_the_primary_is_listed) {
+    enum { SUCCESSOR = 2 };
+    OFFER(WEB, "db");
+    OFFER(OTHER, "web");
+    char *saved = kill_reader();
+    network.partition = OTHER;
+    network_run(&network, SELKIE_S(60));
+    start_reader(saved);
+    free(saved);
+    OFFER(SUCCESSOR, "db");
+    assert_int_equal(service("db")->instances.count, 1);
+    assert_int_equal(selkie_node_leave(node_of(SUCCESSOR), SELKIE_S(1)), 0);
+    RUN_UNTIL(service("db") == nullptr, 3)
+    RUN_UNTIL(member_at(WEB) != nullptr && is_kept(OTHER), 40)
+    assert_false(is_kept(WEB));
+}
