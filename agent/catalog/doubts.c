@@ -60,6 +60,15 @@ void doubts_end_silence(struct catalog *catalog, const struct selkie_inet *addre
     }
 }
 
+void doubts_note_return(struct catalog *catalog, const struct selkie_inet *address) {
+    LIST_EACH_SAFE (silence, &catalog->silences, struct silence, link) {
+        if (rows_share_machine(catalog, &silence->member, address) && is_machine_heard(catalog, &silence->member)) {
+            list_remove(&catalog->silences, &silence->link);
+            free(silence);
+        }
+    }
+}
+
 static void add_silence(struct catalog *catalog, struct silence silence) {
     doubts_end_silence(catalog, &silence.member);
     struct silence *added = memory_zeroed(1, sizeof *added);

@@ -77,3 +77,17 @@ CLUSTER_TEST(a_successor_counts_although_it_ends_before_the_primary_is_listed) {
     RUN_UNTIL(member_at(WEB) != nullptr && is_kept(OTHER), 40)
     assert_false(is_kept(WEB));
 }
+
+CLUSTER_TEST(a_machine_is_back_although_it_leaves_before_the_next_tick) {
+    OFFER(WEB, "web");
+    crash(OTHER);
+    start_numbered(OTHER);
+    network_run(&network, SELKIE_S(3));
+    assert_false(member_at(OTHER)->is_failed);
+    assert_int_equal(selkie_node_leave(node_of(OTHER), SELKIE_S(1)), 0);
+    network_run(&network, SELKIE_S(1));
+    assert_null(member_at(OTHER));
+    crash(WEB);
+    run_ms(3000);
+    assert_false(is_kept(WEB));
+}
