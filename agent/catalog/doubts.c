@@ -139,9 +139,11 @@ static bool is_silent_with_another(const struct catalog *catalog, const struct s
     return awaits_third_machine(catalog, own);
 }
 
-/* Returns when another machine last answered this agent, or INT64_MIN. A join is an answer too. */
-static int64_t find_latest_answer_ms(const struct catalog *catalog) {
-    if (catalog->probes.remote_answer_count == 0 && !catalog->readiness.has_joined) {
+/* Returns when another machine last answered this agent, or INT64_MIN. A join is an answer too. But in the first
+ * seconds of a cut, this machine's programs still pass on the members behind it. So a join alone ends no doubt that has
+ * reached its limit. */
+static int64_t find_latest_answer_ms(const struct catalog *catalog, bool is_past_limit) {
+    if (catalog->probes.remote_answer_count == 0 && (is_past_limit || !catalog->readiness.has_joined)) {
         return INT64_MIN;
     }
     return (int64_t)max_u64(catalog->probes.remotely_answered_ms, catalog->readiness.self_joined_ms);
@@ -187,7 +189,7 @@ static bool can_outlast_limit(const struct catalog *catalog, const struct catalo
 
 /* Returns true if a third machine is silent in a way that suggests a cut. */
 static bool has_sign_of_cut(const struct catalog *catalog, const struct silence *own, bool is_past_limit) {
-    const int64_t answered_ms = find_latest_answer_ms(catalog);
+    const int64_t answered_ms = find_latest_answer_ms(catalog, is_past_limit);
     if (answered_ms > own->since_ms) {
         return !is_past_limit && is_silent_with_another(catalog, own);
     }
@@ -213,7 +215,8 @@ bool doubts_decide(const struct catalog *catalog, struct tracked_member *tracked
         return true;
     }
     /* The members that this agent has not probed yet look alive, also if it is cut off from all of them. */
-    return !is_past_limit && find_latest_answer_ms(catalog) <= own.since_ms && is_third_machine_live(catalog, &own);
+    return !is_past_limit && find_latest_answer_ms(catalog, false) <= own.since_ms &&
+           is_third_machine_live(catalog, &own);
 }
 
 /* Applies what the previous run knew of a member that has been absent since. Without the saved file, a failure has only

@@ -91,3 +91,26 @@ CLUSTER_TEST(a_machine_is_back_although_it_leaves_before_the_next_tick) {
     run_ms(3000);
     assert_false(is_kept(WEB));
 }
+
+/* The restarted agent hears of the others from its program, and so has joined, although nobody has answered it. */
+TEST_WITH(a_join_through_a_local_program_does_not_let_time_end_the_cut, nullptr, tear_down) {
+    enum { LOCAL_PROGRAM = READER + 1, DEFAULT_KEEP_S = 900 };
+    set_up_network();
+    start_reader_keeping(nullptr, DEFAULT_KEEP_S);
+    start_program(LOCAL_PROGRAM, READER, "10.0.0.1:7946");
+    for (unsigned i = LOCAL_PROGRAM + 1; i < MEMBERS; i++) {
+        network.options.name = (const char[]){'m', (char)('0' + i), '\0'};
+        network_start(&network, i, "10.0.0.1");
+    }
+    run_ms(20000);
+    OFFER(WEB, "web");
+    crash(WEB);
+    crash(OTHER);
+    char *saved = kill_reader();
+    network.partition = LOCAL_PROGRAM + 1;
+    start_reader_keeping(saved, DEFAULT_KEEP_S);
+    free(saved);
+    RUN_UNTIL(catalog_has_joined(catalog), 10)
+    run_ms((DEFAULT_KEEP_S + 60) * 1000);
+    assert_true(is_kept(WEB));
+}
