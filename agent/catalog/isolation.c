@@ -96,7 +96,7 @@ bool isolation_is_cluster_of_one(const struct catalog *catalog) {
     if (catalog->view.readiness != CATALOG_CUT_OFF || state->has_joined || state->is_leaving) {
         return false;
     }
-    return !isolation_has_absent_machine(catalog);
+    return !isolation_has_absent_machine(catalog) && !selkie_node_awaits_absent(catalog->options.node);
 }
 
 /* The catalog learns of earlier failures only some time after the join, and errs on the side of a cut until then. */

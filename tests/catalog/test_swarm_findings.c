@@ -114,3 +114,17 @@ TEST_WITH(a_join_through_a_local_program_does_not_let_time_end_the_cut, nullptr,
     run_ms((DEFAULT_KEEP_S + 60) * 1000);
     assert_true(is_kept(WEB));
 }
+
+CLUSTER_TEST(a_long_pause_during_the_wait_makes_no_cluster_of_one) {
+    char *saved = kill_reader();
+    network.partition = READER + 1;
+    start_reader(saved);
+    free(saved);
+    run_ms(30000);
+    network.members[READER].paused_until = network.now + SELKIE_S(16 * 60);
+    network_run(&network, SELKIE_S(16 * 60));
+    for (unsigned ms = 0; ms < 3000; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        assert_true(view->has_all_remembered || !view->is_cluster_of_one);
+    }
+}
