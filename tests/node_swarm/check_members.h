@@ -41,6 +41,7 @@ struct held_member {
     uint16_t incarnation;
     uint64_t generation, since_us;
     uint64_t refused_us; /* when its machine last refused a datagram */
+    bool was_active;     /* at any time in this run */
 };
 
 struct member_view {

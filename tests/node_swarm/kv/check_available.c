@@ -92,15 +92,22 @@ static bool waits_for_orphans(const struct process *process) {
     return false;
 }
 
+/* A handshake takes several datagrams in a row, so a very lossy link can prevent it for a long time. */
+static bool has_lost_all_handshakes(const struct process *process, const struct machine *seed) {
+    const struct world *world = process->world;
+    const struct impairment *loss = &world->network.links[seed->index][process->machine->index][LINK_LOSS];
+    return loss->until_us > world->now_us && !process->members.held[seed->address].was_active;
+}
+
 /* Returns false for a machine that is cut off, or that has not run since the process started. So a seed in a crash loop
- * answers, and so does one with a slow or lossy link. */
+ * answers, and so does one with a slow link, or with a lossy link once it has been active. */
 static bool can_answer(const struct process *process, const struct machine *seed) {
     const struct world *world = process->world;
     bool has_run = seed->process != NULL;
     for (const struct process *later = process; later < world->processes + world->process_count; later++) {
         has_run |= later->machine == seed;
     }
-    return has_run && !network_is_cut_off(world, seed);
+    return has_run && !network_is_cut_off(world, seed) && !has_lost_all_handshakes(process, seed);
 }
 
 typedef bool process_predicate(const struct process *process);
