@@ -1,6 +1,7 @@
 /* Compares the answers of an agent with what the operator did; check_absence.h states the invariants. */
 #include "check_absence.h"
 
+#include "check_keeping.h"
 #include "check_readers.h"
 #include "check_truth.h"
 #include "takeovers.h"
@@ -29,6 +30,11 @@ static const struct history *history_of(const struct world *world, unsigned mach
 static bool is_cut(const struct world *world, unsigned one, unsigned other) {
     const struct episode *episode = &world->guest->episode;
     return episode->cut_us != NEVER && ((episode->sides[0] >> one) & 1) != ((episode->sides[0] >> other) & 1);
+}
+
+static bool is_alone_in_cut(const struct process *reader) {
+    const struct episode *episode = &reader->world->guest->episode;
+    return episode->cut_us != NEVER && episode->sides[0] == bit(reader->machine->index);
 }
 
 static bool reaches(const struct process *reader, unsigned machine) {
@@ -80,6 +86,11 @@ static bool is_reported_as_failed(const struct process *reader, const struct mac
     return has_failed;
 }
 
+static bool may_have_replaced(const struct process *reader, unsigned machine, enum service service) {
+    const struct selkie_inet address = network_inet(reader->world, reader->world->machines[machine].address);
+    return takeovers_may_have_replaced(reader, &address, service);
+}
+
 /* ---- The exception failed-first ---- */
 
 static uint64_t failed_after_us(const struct process *reader) {
@@ -87,21 +98,10 @@ static uint64_t failed_after_us(const struct process *reader) {
     return chosen_us != 0 ? chosen_us : FAILED_AFTER_US;
 }
 
-/* A pause raises an agent's local health score, which makes its probes slower for a while. That delays the reader too,
- * if that agent is the one that probes a member as its neighbour (P6.19). */
-static bool probes_slowly_for_its_timeout(const struct process *reader, uint64_t at_us) {
-    FOR_EACH_PROCESS(reader->world, prober) {
-        const bool was_paused = prober->paused_until_us != 0 && prober->paused_until_us + UNTROUBLED_US > at_us;
-        if (was_paused && reaches(reader, prober->machine->index)) {
-            return true;
-        }
-    }
-    return failed_after_us(reader) < FAILED_AFTER_US;
-}
-
 static void note_failures(const struct process *reader) {
     struct world *world = reader->world;
     struct history *history = &world->guest->episode.histories[reader->machine->index];
+    history->has_heard_of_old_failure |= workers_have_reported_old_failure(reader);
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         if (!reaches(reader, i) && is_reported_as_failed(reader, &world->machines[i])) {
             history->saw_failure_us[i] = smaller(history->saw_failure_us[i], world->now_us);
@@ -123,17 +123,17 @@ static bool knows_of_second_failure(const struct process *reader, unsigned machi
 }
 
 /* Members are probed one by one, so one of those that went together can fail before the next is suspect. That can
- * happen to only one of them, so the first that needs the exception gets it, until the next has failed too. */
+ * happen to only one of them, so the first that needs the exception gets it, until the next has failed too. An
+ * agent that is alone gets no answers, which is a sign of a cut without a second failure. */
 static bool claim_failed_first(const struct process *reader, unsigned machine) {
     uint64_t *excused = &reader->world->guest->episode.histories[reader->machine->index].failed_first;
     if (knows_of_second_failure(reader, machine)) {
         return false;
     }
     if ((*excused & bit(machine)) != 0) {
-        return true; /* the slow agent may have stopped since */
+        return true;
     }
-    if (has_failed_alone(reader, machine) ||
-        !probes_slowly_for_its_timeout(reader, unreachable_since(reader, machine))) {
+    if (has_failed_alone(reader, machine) || is_alone_in_cut(reader)) {
         return false;
     }
     for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
@@ -267,20 +267,6 @@ static void check_strict_service(struct process *reader) {
     }
 }
 
-static void check_replaced_instances(struct process *reader) {
-    const struct catalog_instances list = instances_of(reader, API);
-    for (size_t i = 0; i < list.count; i++) {
-        if (!list.items[i]->member->may_be_partitioned || !takeovers_was_seen_replaced(reader, list.items[i])) {
-            continue;
-        }
-        count_check(reader->world, STRICT_IS_NEVER_KEPT);
-        if (catalog_is_kept(reader->guest->catalog, list.items[i])) {
-            violate(reader->world, STRICT_IS_NEVER_KEPT, NO_SUBJECTS, "%s keeps api of %s, which was replaced",
-                    reader->name, list.items[i]->member->name);
-        }
-    }
-}
-
 /* ---- The dead leave ---- */
 
 /* Then most probes of each agent get no answer, as if it were cut off itself. */
@@ -366,7 +352,7 @@ static void check_visitors_are_gone(struct process *reader) {
     for (size_t i = 0; i < members.count && reader->world->guest->aged.is_past_over; i++) {
         const struct catalog_member *member = members.items[i];
         if (is_visitor(&member->address) && member->instances.count > 0 &&
-            (!member->is_failed || member->may_be_partitioned)) {
+            (!member->is_failed || keeping_has_kept_instance(reader, member))) {
             violate(reader->world, DEAD_LEAVE, NO_SUBJECTS, "%s may offer the visitor %s", reader->name, member->name);
         }
     }
@@ -432,28 +418,32 @@ static void check_nothing_returns(struct process *reader, const struct machine *
 
 /* ---- A cut empties nothing ---- */
 
-static void check_cut_member(struct process *reader, const struct machine *owner) {
+static void check_cut_member(struct process *reader, const struct machine *owner, enum invariant invariant) {
     struct world *world = reader->world;
     const struct history *history = history_of(world, owner->index);
     const uint64_t cut_us = world->guest->episode.cut_us;
-    if (forgetting_has_forgotten(reader, owner->index)) {
+    const bool is_disposable = aged_disposal(world, owner->address)->forget_after_us != 0;
+    if (forgetting_has_forgotten(reader, owner->index) || (invariant == TIME_ENDS_NO_CUT && is_disposable)) {
         return;
     }
+    const bool has_heard_of_old_failure = history_of(world, reader->machine->index)->has_heard_of_old_failure;
     const uint64_t heard_until_us = smaller(cut_us, history_of(world, reader->machine->index)->first_stopped_us);
     for (enum service service = 0; service < SERVICE_COUNT; service++) {
         if (service == DB || history->passing_us[service] > heard_until_us - ABSENCE_SPREAD_US) {
             continue;
         }
-        count_check(world, CUT_EMPTIES_NOTHING);
+        count_check(world, invariant);
         const char *denied_by = readers_answer(reader, service)->denied_by;
         if (denied_by != NULL && has_missed(reader, history->changed_before_cut_us)) {
             count(world, EXCUSE_CHANGED);
-        } else if (denied_by != NULL && takeovers_may_have_replaced(reader, owner->index, service)) {
+        } else if (denied_by != NULL && may_have_replaced(reader, owner->index, service)) {
             count(world, EXCUSE_REPLACED);
+        } else if (denied_by != NULL && invariant == TIME_ENDS_NO_CUT && has_heard_of_old_failure) {
+            count(world, EXCUSE_FAILED_LONG_AGO);
         } else if (denied_by != NULL && claim_failed_first(reader, owner->index)) {
             count(world, EXCUSE_FAILED_FIRST);
         } else if (denied_by != NULL) {
-            violate(world, CUT_EMPTIES_NOTHING, NO_SUBJECTS, "on %s (up for %.0f s), %s denies %s of %s after %.0f s",
+            violate(world, invariant, NO_SUBJECTS, "on %s (up for %.0f s), %s denies %s of %s after %.0f s",
                     reader->name, seconds(world->now_us - reader->started_us), denied_by, service_names[service],
                     owner->name, seconds(world->now_us - cut_us));
         }
@@ -463,7 +453,11 @@ static void check_cut_member(struct process *reader, const struct machine *owner
 static void check_cut(struct process *reader) {
     const struct world *world = reader->world;
     const struct episode *episode = &world->guest->episode;
-    if (episode->cut_us == NEVER || world->now_us > episode->cut_us + ABSENCE_CUT_US || !has_store(reader)) {
+    if (episode->cut_us == NEVER || !has_store(reader)) {
+        return;
+    }
+    const bool is_long = world->now_us > episode->cut_us + ABSENCE_CUT_US;
+    if (is_long && !is_alone_in_cut(reader)) {
         return;
     }
     const uint64_t far = episode->sides[(episode->sides[0] >> reader->machine->index) & 1];
@@ -475,7 +469,7 @@ static void check_cut(struct process *reader) {
     }
     for (unsigned i = 0; i < world->plan->machine_count && __builtin_popcountll(cut_off) >= 2; i++) {
         if ((cut_off & bit(i)) != 0) {
-            check_cut_member(reader, &world->machines[i]);
+            check_cut_member(reader, &world->machines[i], is_long ? TIME_ENDS_NO_CUT : CUT_EMPTIES_NOTHING);
         }
     }
 }
@@ -574,7 +568,7 @@ static enum counter find_excuse(const struct process *reader, const struct proce
         return EXCUSE_ONE_BY_ONE;
     }
     const struct process *lacking = offers_more ? neighbour : reader;
-    if (has_failed_alone(reader, machine) && workers_was_killed_beside(lacking, gone_us)) {
+    if (has_failed_alone(reader, machine) && workers_was_any_left_behind(world, gone_us)) {
         return EXCUSE_PROGRAM_FAILED_TOO;
     }
     if (claim_failed_first(lacking, machine)) {
@@ -596,7 +590,8 @@ static bool has_passing_instance(const struct world *world, unsigned machine, en
     return false;
 }
 
-/* DNS falls back to failing instances if it keeps none. So they differ under the same exception as the kept ones. */
+/* A service that fails open has its failing instances in DNS if it keeps none. So they differ under the same exception
+ * as the kept ones. */
 static enum counter find_fallback_excuse(const struct process *reader, const struct process *neighbour,
                                          const struct answer *ours, const struct answer *theirs) {
     for (unsigned i = 0; i < reader->world->plan->machine_count; i++) {
@@ -631,7 +626,7 @@ static bool check_same_answer(struct process *reader, struct process *neighbour,
         if (ours->endpoints[i] == theirs->endpoints[i] || follows_forgetting) {
             continue;
         }
-        if (takeovers_may_have_replaced(offers_more ? neighbour : reader, i, service)) {
+        if (may_have_replaced(offers_more ? neighbour : reader, i, service)) {
             count(world, EXCUSE_REPLACED);
             continue;
         }
@@ -677,7 +672,6 @@ void absence_check_process(struct process *process) {
     check_crashed_are_out(process);
     note_answered_probes(process); /* only now, because the catalog may not have seen the latest answer yet */
     check_strict_service(process);
-    check_replaced_instances(process);
     check_dead_leave(process);
     check_visitors_are_gone(process);
     if (world->phase != PHASE_GUEST || process->is_leaving) {

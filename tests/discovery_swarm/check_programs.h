@@ -1,7 +1,7 @@
 /* The invariant about the programs beside agents. README.md has its exception.
  *
  *   programs-change-nothing  An agent answers as it would without the programs that have no instances or votes:
- *                            - It takes no member of its own machine to be behind a cut.
+ *                            - It keeps no instance of a member of its own machine.
  *                            - A single machine of three or more crashes with its programs, in a cluster that has had
  *                              no other fault for 35 s. The agent is not cut off, and 15 s after the failure it keeps
  *                              nothing of that machine.

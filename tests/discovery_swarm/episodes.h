@@ -4,6 +4,7 @@
  *   an absence  Machines are off for up to two days. Others withdraw instances, leave and fail meanwhile.
  *
  * Some of these runs end with a failover behind a cut, or with a shutdown of all machines, of which only some return.
+ * In others, the last cut outlasts dns-keep-failed.
  * With workers, there is one episode, often a cut that leaves one machine alone. Some other runs have only a reboot.
  *
  * The operator writes down what happens, and check_absence.h states what has to hold. */
@@ -25,6 +26,7 @@ struct history {
     uint64_t saw_failure_us[MACHINES_MAX]; /* when its node first listed each unreachable machine as failed */
     uint64_t changed_before_cut_us;        /* the latest change of its instances */
     uint64_t passing_us[SERVICE_COUNT];    /* since when each service had passed on it, at the time of the cut */
+    bool has_heard_of_old_failure;         /* any of its agents, from its workers */
 };
 
 struct episode {

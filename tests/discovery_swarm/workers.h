@@ -75,11 +75,15 @@ unsigned workers_count_running(const struct world *world, const struct machine *
  * restarts lists a dead worker as failed only after its wait of 30 s. */
 bool workers_may_fail_together(const struct worker *worker, uint64_t silent_us);
 
-/* Returns true if that holds for a worker of this agent's machine. It is a second failure only for the other agents. */
-bool workers_was_killed_beside(const struct process *agent, uint64_t silent_us);
+/* Returns true if that holds for a worker at a former address of its machine. No agent there ends its silence. */
+bool workers_was_any_left_behind(const struct world *world, uint64_t silent_us);
 
 /* Counts such workers that had an instance at a former address of their machine. Each is a failed machine (P45.1). */
 unsigned workers_count_left_behind(const struct world *world, uint64_t silent_us);
+
+/* Returns true if the agent has workers, and has heard that a remembered machine failed long ago (P33.14). Nobody else
+ * can tell that to an agent that is alone. Such a machine is not doubtful, and is no sign of a cut for the others. */
+bool workers_have_reported_old_failure(const struct process *agent);
 
 /* Call it for each sample of an agent. */
 void workers_count_situations(const struct process *agent);

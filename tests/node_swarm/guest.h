@@ -7,7 +7,7 @@
 
 struct visitor;
 
-enum { GUEST_COUNTERS_MAX = 64 };
+enum { GUEST_COUNTERS_MAX = 80 };
 
 /* A line of the summary. */
 struct guest_counter {
