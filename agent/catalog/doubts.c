@@ -1,5 +1,5 @@
 /* Decides which failed members are doubtful: they may only be behind a gossip cut. One silent machine is explained by
- * its crash, so each doubt needs a third machine, beside that of the member and this one. docs/protocol/catalog.md has
+ * its crash, so each doubt needs a third machine, beside that of the member and this one. docs/protocol/rotation.md has
  * the rules. */
 #include "agent/catalog/state.h"
 #include "base/minmax.h"
@@ -193,8 +193,9 @@ static bool has_sign_of_cut(const struct catalog *catalog, const struct silence 
     if (answered_ms > own->since_ms) {
         return !is_past_limit && is_silent_with_another(catalog, own);
     }
-    /* A pause of this agent can put more than TOGETHER_MS between the failures of one cut. */
-    return is_silent_with_another(catalog, own) || has_third_machine_failed_since(catalog, own, answered_ms);
+    /* A pause of this agent can put more than TOGETHER_MS between the failures of one cut. That test is first, because
+     * it ends at the first silence of a cut, however many there are. */
+    return has_third_machine_failed_since(catalog, own, answered_ms) || is_silent_with_another(catalog, own);
 }
 
 bool doubts_decide(const struct catalog *catalog, struct tracked_member *tracked) {
