@@ -52,8 +52,12 @@ enum instance_health rotation_find_health(const struct catalog *catalog, const s
     return best;
 }
 
-bool rotation_may_be_replaced(const struct catalog_service *service, const struct catalog_instance *instance) {
-    for (size_t i = 0; instance->member->is_failed && i < service->instances.count; i++) {
+bool rotation_may_be_replaced(const struct dns_settings *settings, const struct catalog_service *service,
+                              const struct catalog_instance *instance) {
+    if (!instance->member->is_failed || dns_settings_find_fail_open(settings, service->name) == FAILS_OPEN_BY_NAME) {
+        return false;
+    }
+    for (size_t i = 0; i < service->instances.count; i++) {
         const struct catalog_instance *other = service->instances.items[i];
         const bool is_hidden = other->member != instance->member && other->member->may_be_partitioned;
         if (is_hidden && other->health != INSTANCE_DRAINING) {
@@ -122,7 +126,7 @@ struct rotation rotation_of(const struct catalog *catalog, const struct dns_sett
             rotation.returned_count++;
         }
     }
-    if (rotation.returned_count == 1 && rotation_may_be_replaced(service, returned)) {
+    if (rotation.returned_count == 1 && rotation_may_be_replaced(settings, service, returned)) {
         rotation.withholds_kept = true;
         rotation.returned_count = 0;
     }

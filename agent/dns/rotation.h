@@ -20,8 +20,10 @@ enum instance_health rotation_find_health(const struct catalog *catalog, const s
                                           const void *context);
 
 /* For the only instance of an answer, which may be a primary. Returns true if it is kept in a gossip cut, and another
- * instance behind that cut could have taken over unseen. The answer is then an error. */
-bool rotation_may_be_replaced(const struct catalog_service *service, const struct catalog_instance *instance);
+ * instance behind that cut could have taken over unseen. The answer is then an error, unless the operator has said
+ * that a wrong instance of this service is better than none. */
+bool rotation_may_be_replaced(const struct dns_settings *settings, const struct catalog_service *service,
+                              const struct catalog_instance *instance);
 
 /* ---- For the name of a service ---- */
 

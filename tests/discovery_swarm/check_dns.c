@@ -30,6 +30,11 @@ void dns_plan_fail_open(struct world *world) {
     }
 }
 
+static bool is_named_to_fail_open(const struct process *process, enum service service) {
+    const struct fail_open *fail_open = fail_open_of(process->world);
+    return strcmp(fail_open->setting, "*") != 0 && (fail_open->services & bit(service)) != 0;
+}
+
 static bool is_live_or_kept(const struct process *process, const struct catalog_instance *instance) {
     return !instance->member->is_failed || catalog_is_kept(process->guest->catalog, instance);
 }
@@ -198,7 +203,8 @@ struct dns_outcome dns_check_name(struct process *process, enum service service,
     struct record_set records;
     const enum dns_result result = ask_dns(process, service, name, &records);
     const struct selection selection = select_instances(process, service, tag);
-    const enum doubt rival = judge_rivals(process, service, &selection);
+    const enum doubt rival =
+        is_named_to_fail_open(process, service) ? NOT_DOUBTFUL : judge_rivals(process, service, &selection);
     const bool is_withheld = rival != NOT_DOUBTFUL && result == DNS_WAS_NOT_READY;
     if (rival == DOUBTFUL) {
         count_check(process->world, NO_GUESSED_PRIMARY);

@@ -125,6 +125,11 @@ DNS_TEST(the_tag_of_a_primary_is_not_guessed_although_its_service_is_kept) {
     set_status(REPLICA, SELKIE_MEMBER_FAILED);
     assert_string_equal(reason_of(PRIMARY), "returned");
     assert_string_equal(ask("primary." DB, A), "SERVFAIL\n");
+    assert_non_null(reply.kept); /* for the warning in the log */
+    fail_open("*");
+    assert_string_equal(ask("primary." DB, A), "SERVFAIL\n");
+    fail_open("db"); /* the operator says that a wrong instance is better than none */
+    assert_string_equal(ask("primary." DB, A), "NOERROR\nprimary." DB " A 10.0.0.1\n");
 }
 
 DNS_TEST(a_drained_instance_behind_the_cut_replaces_nothing) {
