@@ -114,7 +114,7 @@ const struct instance_option instance_options[] = {
      .is_free_form = true, .set = instance_spec_add_meta_pair},
     {"weight", "weight", "N", "the weight in SRV records (1)", OPTION_COUNT, SPEC_FIELD(weight), .is_basic = true,
      .min = 1, .max = UINT16_MAX},
-    {"strict", "strict", NULL, "if all instances of the service fail, answer DNS queries with none of them",
+    {"strict", "strict", NULL, "never return an instance of the service that does not pass, or whose member has failed",
      OPTION_SWITCH, SPEC_FIELD(is_strict), .is_basic = true},
     {"check", "check", "KIND",
      "tcp: check that the instance accepts connections; grpc or grpc/SERVICE: ask its gRPC health service", OPTION_TEXT,

@@ -56,6 +56,9 @@ class Dns(_dns_case.Case):
             self.assertEqual(_dns.ask(address, "_web._tcp.service.selkie", _dns.SRV), ("NOERROR", 1))
         message = "all instances of the service web are failing their health checks, so DNS returns failing instances\n"
         self.assertEqual(agent.text().count(message), 1)
+        settings.write_text(f"{settings.read_text()}dns-fail-open off\n")
+        self.assertEqual(agent.run("reload")[0], 0)
+        self.assertEqual(_dns.ask(address, "web.service.selkie"), ("NXDOMAIN", 0))
 
     def test_the_variable_of_the_upgrade_step_lets_services_fail_open(self):
         name, value = _manual.block("docs/upgrading.md", "[Service]\nEnvironment=SELKIE_DNS").split("=")[1:]
