@@ -50,12 +50,15 @@ static bool is_machine_heard(const struct catalog *catalog, const struct selkie_
     return false;
 }
 
+static void remove_silence(struct catalog *catalog, struct silence *silence) {
+    list_remove(&catalog->silences, &silence->link);
+    free(silence);
+}
+
 void doubts_end_silence(struct catalog *catalog, const struct selkie_inet *address) {
-    LIST_EACH (silence, &catalog->silences, struct silence, link) {
+    LIST_EACH_SAFE (silence, &catalog->silences, struct silence, link) {
         if (selkie_inet_same_address(&silence->member, address)) {
-            list_remove(&catalog->silences, &silence->link);
-            free(silence);
-            return;
+            remove_silence(catalog, silence);
         }
     }
 }
@@ -63,8 +66,7 @@ void doubts_end_silence(struct catalog *catalog, const struct selkie_inet *addre
 void doubts_note_return(struct catalog *catalog, const struct selkie_inet *address) {
     LIST_EACH_SAFE (silence, &catalog->silences, struct silence, link) {
         if (rows_share_machine(catalog, &silence->member, address) && is_machine_heard(catalog, &silence->member)) {
-            list_remove(&catalog->silences, &silence->link);
-            free(silence);
+            remove_silence(catalog, silence);
         }
     }
 }
@@ -81,8 +83,7 @@ void doubts_review(struct catalog *catalog) {
     LIST_EACH_SAFE (silence, &catalog->silences, struct silence, link) {
         const bool is_over = silence->failed_ms < oldest_ms && !find_tracked_member(catalog, &silence->member);
         if (is_over || is_machine_heard(catalog, &silence->member)) {
-            list_remove(&catalog->silences, &silence->link);
-            free(silence);
+            remove_silence(catalog, silence);
         }
     }
 }
