@@ -110,6 +110,17 @@ static bool are_close(const struct silence *one, const struct silence *other) {
     return one->since_ms < other->failed_ms + TOGETHER_MS && other->since_ms < one->failed_ms + TOGETHER_MS;
 }
 
+/* The suspicion of such a program may have begun while its agent was alive, so only that of the agent counts. */
+static bool is_program_beside_agent(const struct catalog *catalog, const struct catalog_member *member) {
+    const struct catalog_members at_ip = index_find_ip(catalog, &member->address);
+    for (size_t i = 0; !member->is_agent && i < at_ip.count; i++) {
+        if (at_ip.items[i]->is_agent && !at_ip.items[i]->is_failed) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the agent has restarted, and still waits for a third machine. */
 static bool awaits_third_machine(const struct catalog *catalog, const struct silence *own) {
     const selkie_node *node = catalog->options.node;
@@ -132,7 +143,7 @@ static bool is_silent_with_another(const struct catalog *catalog, const struct s
     }
     /* A later suspicion counts once it is a failure, or each false one would bring a crashed member back. */
     LIST_EACH (other, &catalog->suspects, const struct tracked_member, suspect_link) {
-        if (other->silent_ms <= own->failed_ms &&
+        if (other->silent_ms <= own->failed_ms && !is_program_beside_agent(catalog, &other->member) &&
             is_silent_third_machine(catalog, &other->member.address, &own->member)) {
             return true;
         }

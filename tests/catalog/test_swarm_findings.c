@@ -27,7 +27,7 @@ static void start_program(unsigned program, unsigned beside, const char *seed) {
     network.options.runs_jobs = true;
 }
 
-TEST_WITH(an_absent_program_of_the_crashed_machine_is_no_third_machine, nullptr, tear_down) {
+static void start_site_with_program(unsigned beside) {
     set_up_network();
     start_reader(nullptr);
     for (unsigned i = READER + 1; i < MEMBERS; i++) {
@@ -35,9 +35,13 @@ TEST_WITH(an_absent_program_of_the_crashed_machine_is_no_third_machine, nullptr,
             start_numbered(i);
         }
     }
-    start_program(PROGRAM, WEB, "10.0.0.2:7946");
+    start_program(PROGRAM, beside, "10.0.0.2:7946");
     run_ms(20000);
     OFFER(WEB, "web");
+}
+
+TEST_WITH(an_absent_program_of_the_crashed_machine_is_no_third_machine, nullptr, tear_down) {
+    start_site_with_program(WEB);
     OFFER(PROGRAM, "queue"); /* the agent waits only for programs with instances */
     crash(WEB);
     char *saved = kill_reader();
@@ -127,4 +131,20 @@ CLUSTER_TEST(a_long_pause_during_the_wait_makes_no_cluster_of_one) {
         run_ms(STEP_MS);
         assert_true(view->has_all_remembered || !view->is_cluster_of_one);
     }
+}
+
+TEST_WITH(a_suspect_program_is_no_sign_although_its_agent_is_suspected_later, nullptr, tear_down) {
+    start_site_with_program(OTHER);
+    network_crash(&network, WEB);
+    RUN_UNTIL(member_at(WEB)->is_suspect, 10)
+    run_ms(4000);
+    network_crash(&network, PROGRAM);
+    hear_of_suspicion(PROGRAM);
+    RUN_UNTIL(member_at(WEB)->is_failed, 3)
+    run_ms(500);
+    network.members[OTHER].paused_until = network.now + SELKIE_S(2);
+    hear_of_suspicion(OTHER);
+    run_ms(1000);
+    assert_true(member_at(PROGRAM)->is_suspect && member_at(OTHER)->is_suspect);
+    assert_false(is_kept(WEB));
 }
