@@ -11,7 +11,7 @@
 #define SUSPECT_AT_LATEST_US SELKIE_MS(4500) /* with the exception probe-order */
 #define FAILED_AT_LATEST_US SELKIE_S(10) /* plus failed-after. That exception ends then, however slow the probes are */
 #define REVIEW_US SELKIE_MS(150)         /* the catalog looks at its suspects every 100 ms */
-#define PER_LOST_WORKER_US SELKIE_S(3)   /* each may be the neighbour that has to be found dead first (P6.19) */
+#define WITH_WORKERS_US SELKIE_S(3)      /* the probe of an agent may follow that of its worker (P45.9) */
 #define CALM_US SELKIE_S(20)
 #define UNANSWERED_US SELKIE_MS(2900) /* three probe periods on a fast clock */
 #define DOUBT_US SELKIE_S(10)         /* after that, the agent does not trust its suspicions */
@@ -215,7 +215,7 @@ static bool does_probe_order_excuse(const struct process *reader, const struct s
                                     const struct site *crashed) {
     struct world *world = reader->world;
     const uint64_t crashed_us = crashed->stopped_us;
-    const uint64_t probed_from_us = crashed_us + crashed->lost_workers * PER_LOST_WORKER_US;
+    const uint64_t probed_from_us = crashed_us + (crashed->lost_workers > 0 ? WITH_WORKERS_US : 0);
     if (world->now_us >= probed_from_us + FAILED_AT_LATEST_US + failed_after_us(reader)) {
         return false;
     }

@@ -8,7 +8,8 @@
  *                            The other invariants do not know of programs, and so say the same for their answers.
  *                            tests/catalog/long_twin_sites.c compares whole sites with and without programs.
  *
- * After the faults, catalog-converges also requires the instances of the programs that run. */
+ * After the faults, catalog-converges also requires the instances of the programs that run. Those programs
+ * publish a maintenance exactly while their agent is in maintenance. */
 #ifndef DISCOVERY_SWARM_CHECK_PROGRAMS_H
 #define DISCOVERY_SWARM_CHECK_PROGRAMS_H
 
