@@ -16,10 +16,6 @@ struct silence {
     int64_t since_ms, failed_ms; /* as silent_ms and failed_ms of struct tracked_member */
 };
 
-static int64_t now_ms(const struct catalog *catalog) {
-    return (int64_t)catalog->now_ms;
-}
-
 static struct silence silence_of(const struct tracked_member *failed) {
     return (struct silence){
         .member = failed->member.address, .since_ms = failed->silent_ms, .failed_ms = failed->failed_ms};
@@ -32,22 +28,24 @@ static int64_t unknown_since_ms(const struct catalog *catalog) {
 
 /* ---- Silent machines ---- */
 
-/* A program that ends beside a working agent says nothing about the network. The reverse does not hold: a wrong key or
- * a firewall can stop just the agents. */
-static bool is_machine_heard(const struct catalog *catalog, const struct selkie_inet *address) {
-    if (is_member_alive(catalog_find_member(catalog, address))) {
-        return true;
-    }
+/* Returns true if the member is a program, and its agent is alive, or with `or_suspect` has not failed. A program that
+ * ends beside a working agent says nothing about the network. But a wrong key or a firewall can stop just the agents. */
+static bool has_agent(const struct catalog *catalog, const struct selkie_inet *address, bool or_suspect) {
     if (catalog_find_row(catalog, address).kind == SELKIE_KIND_AGENT) {
         return false;
     }
     const struct catalog_members at_ip = index_find_ip(catalog, address);
     for (size_t i = 0; i < at_ip.count; i++) {
-        if (at_ip.items[i]->is_agent && is_member_alive(at_ip.items[i])) {
+        const struct catalog_member *other = at_ip.items[i];
+        if (other->is_agent && !other->is_failed && (or_suspect || !other->is_suspect)) {
             return true;
         }
     }
     return false;
+}
+
+static bool is_machine_heard(const struct catalog *catalog, const struct selkie_inet *address) {
+    return is_member_alive(catalog_find_member(catalog, address)) || has_agent(catalog, address, false);
 }
 
 static void remove_silence(struct catalog *catalog, struct silence *silence) {
@@ -79,7 +77,8 @@ static void add_silence(struct catalog *catalog, struct silence silence) {
 }
 
 void doubts_review(struct catalog *catalog) {
-    const int64_t oldest_ms = now_ms(catalog) - (int64_t)(catalog->options.keep_failed_us / 1000) - TOGETHER_MS;
+    const int64_t oldest_ms =
+        (int64_t)catalog->now_ms - (int64_t)(catalog->options.keep_failed_us / 1000) - TOGETHER_MS;
     LIST_EACH_SAFE (silence, &catalog->silences, struct silence, link) {
         const bool is_over = silence->failed_ms < oldest_ms && !find_tracked_member(catalog, &silence->member);
         if (is_over || is_machine_heard(catalog, &silence->member)) {
@@ -110,17 +109,6 @@ static bool are_close(const struct silence *one, const struct silence *other) {
     return one->since_ms < other->failed_ms + TOGETHER_MS && other->since_ms < one->failed_ms + TOGETHER_MS;
 }
 
-/* The suspicion of such a program may have begun while its agent was alive, so only that of the agent counts. */
-static bool is_program_beside_agent(const struct catalog *catalog, const struct catalog_member *member) {
-    const struct catalog_members at_ip = index_find_ip(catalog, &member->address);
-    for (size_t i = 0; !member->is_agent && i < at_ip.count; i++) {
-        if (at_ip.items[i]->is_agent && !at_ip.items[i]->is_failed) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns true if the agent has restarted, and still waits for a third machine. */
 static bool awaits_third_machine(const struct catalog *catalog, const struct silence *own) {
     const selkie_node *node = catalog->options.node;
@@ -141,10 +129,11 @@ static bool is_silent_with_another(const struct catalog *catalog, const struct s
             return true;
         }
     }
-    /* A later suspicion counts once it is a failure, or each false one would bring a crashed member back. */
+    /* A later suspicion counts once it is a failure, or each false one would bring a crashed member back. That includes
+     * the suspicion of an agent whose program was suspect before. */
     LIST_EACH (other, &catalog->suspects, const struct tracked_member, suspect_link) {
-        if (other->silent_ms <= own->failed_ms && !is_program_beside_agent(catalog, &other->member) &&
-            is_silent_third_machine(catalog, &other->member.address, &own->member)) {
+        if (other->silent_ms <= own->failed_ms && !has_agent(catalog, &other->member.address, true) &&
+            is_third_machine(catalog, &other->member.address, &own->member)) {
             return true;
         }
     }
@@ -212,7 +201,7 @@ static bool has_sign_of_cut(const struct catalog *catalog, const struct silence 
 
 bool doubts_decide(const struct catalog *catalog, struct tracked_member *tracked) {
     const int64_t keep_ms = (int64_t)(catalog->options.keep_failed_us / 1000);
-    const bool is_past_limit = now_ms(catalog) - tracked->failed_ms >= keep_ms;
+    const bool is_past_limit = (int64_t)catalog->now_ms - tracked->failed_ms >= keep_ms;
     if (!tracked->member.is_failed || (is_past_limit && !can_outlast_limit(catalog, &tracked->member))) {
         return false;
     }
@@ -264,7 +253,7 @@ void doubts_note_failure(struct catalog *catalog, struct tracked_member *next, b
     if (catalog_find_row(catalog, &own.member).source == SELKIE_SOURCE_CHANGED_SNAPSHOT) {
         /* It has no age of its own, but another member has seen it fail recently. */
         own.since_ms = unknown_since_ms(catalog);
-        own.failed_ms = now_ms(catalog);
+        own.failed_ms = (int64_t)catalog->now_ms;
     }
     add_silence(catalog, own);
     /* Members are probed one by one, so the first behind a cut may have looked like a single crash until now. */
@@ -279,7 +268,7 @@ void doubts_note_failure(struct catalog *catalog, struct tracked_member *next, b
 /* ---- Across a restart ---- */
 
 void doubts_restore(struct catalog *catalog) {
-    struct silence silence = {.since_ms = unknown_since_ms(catalog), .failed_ms = now_ms(catalog)};
+    struct silence silence = {.since_ms = unknown_since_ms(catalog), .failed_ms = (int64_t)catalog->now_ms};
     const char *address;
     const json_t *unused;
     json_object_foreach(catalog->saved.partitioned, address, unused) {
