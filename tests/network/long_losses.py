@@ -119,6 +119,19 @@ class Restarts(Case):
         self.cluster.run(3)
         self.expect([])
 
+    def test_an_agent_that_returns_hides_no_loss_that_was_announced_without_it(self):
+        self.form()
+        self.victims[0].request("register", service="web:80")
+        self.cluster.run(2)
+        self.cluster.stop(self.first)
+        self.victims[0].request("register", service="web:80", ttl_s=2)
+        self.cluster.run(5)
+        self.first.start()
+        self.cluster.run(5)
+        self.expect(["m3 web:80"])
+        self.victims[1].request("register", service="web:81")
+        self.expect([])
+
     def crash_while_the_first_is_down(self):
         self.form("--service", "web:80")
         self.cluster.run(10)  # until the snapshot has all members

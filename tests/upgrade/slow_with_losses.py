@@ -44,6 +44,20 @@ class Losses(unittest.TestCase):
             cluster.run(3)
             self.assertEqual(counts(), [0, 0])
 
+    def test_a_replacement_ends_a_loss_although_the_first_agent_of_the_service_is_old(self):
+        cluster = Cluster(self)
+        survivor, victim, successor = machines = cluster.add(3, "--profile", "local")
+        survivor.program = victim.program = _earlier.previous() / "bin/selkie"
+        cluster.start(*machines)
+        cluster.run(20)
+        survivor.request("register", service="web:80")
+        victim.request("register", service="web:81", ttl_s=2)
+        cluster.run(5)
+        self.assertEqual([len(machine.request("services?stale=true")["lost"]) for machine in machines], [1, 1, 1])
+        successor.request("register", service="web:82")
+        cluster.run(3)
+        self.assertEqual([machine.request("services?stale=true")["lost"] for machine in machines], [[], [], []])
+
 
 if __name__ == "__main__":
     _network.main()
