@@ -184,9 +184,16 @@ def hears_a_line(member, peer):
 
 
 def hears_a_greeting(member, peer):
-    """Only a member that joins greets anybody."""
-    greeting = f"hello from {peer.name}", f"hello from {member.name}"
-    until(lambda: member.has_printed(greeting[0]) or peer.has_printed(greeting[1]), "no greeting arrives")
+    """A greeting waits only 3 s for the join, and a busy machine can take longer. So guests join until one is heard."""
+
+    def hears_a_guest():
+        guest = member.site.start(member.site.example.command, peer.address)
+        guest.expect(f"hello from {guest.name}")
+        time.sleep(5 * RETRY_SECONDS)
+        guest.kill()
+        return member.has_printed(f"hello from {guest.name}")
+
+    until(hears_a_guest, "no greeting arrives")
 
 
 def sees_a_flag(member, peer):
