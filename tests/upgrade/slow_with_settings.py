@@ -16,7 +16,7 @@ PLACES = "README.md", "docs/*.md", "contrib/*/README.md", "packaging/systemd/*.c
 PROGRAM = re.compile(r"(?<=[= ])(/\S+|sh)(?= |$)")
 # These follow from the time, or from the results of the checks.
 VARYING = re.compile(r"since|_at$|term|Index$|^(state|health|passing|reason|Status|Output|leader|lease_left.*)$")
-OF_ONE_VERSION = {"peak_voters", "missing_voters", "voter_list"}
+OF_ONE_VERSION = {"peak_voters", "missing_voters", "voter_list", "dns_returned", "dns_reason"}
 
 
 def lines_of_previous_release():
