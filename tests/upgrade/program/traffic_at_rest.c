@@ -9,16 +9,21 @@ enum { MEMBERS = 5, IP_AND_UDP_HEADERS = 28, SECONDS = 3600 };
 
 #define NOISE 1.005 /* the versions draw other random numbers for their timers */
 
-static uint64_t bytes_sent(void) {
-    uint64_t bytes = 0;
+struct traffic {
+    double packets, bytes;
+};
+
+static struct traffic count_sent(void) {
+    struct traffic sent = {};
     for (unsigned i = 0; i < MEMBERS; i++) {
-        bytes += network.members[i].sent_bytes + network.members[i].sent * IP_AND_UDP_HEADERS;
+        sent.packets += (double)network.members[i].sent;
+        sent.bytes += (double)(network.members[i].sent_bytes + network.members[i].sent * IP_AND_UDP_HEADERS);
     }
-    return bytes;
+    return sent;
 }
 
-/* Returns the bytes per second and member of an encrypted cluster with the defaults of agents. */
-static double measure(enum version version, unsigned candidates, uint32_t quorum) {
+/* Returns the traffic per second and member of an encrypted cluster with the defaults of agents. */
+static struct traffic measure(enum version version, unsigned candidates, uint32_t quorum) {
     static const unsigned char key[SELKIE_KEY_SIZE] = {1};
     network_init(&network, MEMBERS, seed);
     network.options.keys = key;
@@ -30,20 +35,23 @@ static double measure(enum version version, unsigned candidates, uint32_t quorum
         must(i >= candidates || vote_in(network.members[i].node, ELECTION, quorum) == 0, "cannot vote");
     }
     network_run(&network, SELKIE_S(300));
-    uint64_t before = bytes_sent();
+    const struct traffic before = count_sent();
     network_run(&network, SELKIE_S(SECONDS));
-    double rate = (double)(bytes_sent() - before) / SECONDS / MEMBERS;
+    const struct traffic after = count_sent();
     must((election_of(network.members[0].node, ELECTION).term != 0) == (candidates > 0),
          "the candidates have no leader");
     network_free(&network);
-    return rate;
+    return (struct traffic){(after.packets - before.packets) / SECONDS / MEMBERS,
+                            (after.bytes - before.bytes) / SECONDS / MEMBERS};
 }
 
 static bool has_not_grown(unsigned candidates, uint32_t quorum) {
-    double previous = measure(PREVIOUS, candidates, quorum), current = measure(CURRENT, candidates, quorum);
-    printf("%d members, %u candidates, quorum %u: %.1f bytes/s per member, previously %.1f\n", MEMBERS, candidates,
-           (unsigned)quorum, current, previous);
-    return current <= previous * NOISE;
+    const struct traffic previous = measure(PREVIOUS, candidates, quorum),
+                         current = measure(CURRENT, candidates, quorum);
+    printf(
+        "%d members, %u candidates, quorum %u: %.3f packets/s and %.1f bytes/s per member, previously %.3f and %.1f\n",
+        MEMBERS, candidates, (unsigned)quorum, current.packets, current.bytes, previous.packets, previous.bytes);
+    return current.packets <= previous.packets * NOISE && current.bytes <= previous.bytes * NOISE;
 }
 
 int main(int argc, char **argv) {
