@@ -14,6 +14,7 @@ struct silence {
     struct list_link link;
     struct selkie_inet member;
     int64_t since_ms, failed_ms; /* as silent_ms and failed_ms of struct tracked_member */
+    bool was_doubtful;           /* in the previous run */
 };
 
 static struct silence silence_of(const struct tracked_member *failed) {
@@ -152,8 +153,9 @@ static int64_t find_latest_answer_ms(const struct catalog *catalog, bool is_past
 
 static bool has_third_machine_failed_since(const struct catalog *catalog, const struct silence *own, int64_t since_ms) {
     LIST_EACH (other, &catalog->silences, const struct silence, link) {
-        const bool is_later = other->failed_ms >= since_ms && other->failed_ms >= unknown_since_ms(catalog);
-        if (is_later && is_silent_third_machine(catalog, &other->member, &own->member)) {
+        /* A failure long before a restart is a sign only if it began the cut. */
+        const bool is_sign = other->failed_ms >= unknown_since_ms(catalog) || other->was_doubtful;
+        if (other->failed_ms >= since_ms && is_sign && is_silent_third_machine(catalog, &other->member, &own->member)) {
             return true;
         }
     }
@@ -226,14 +228,13 @@ bool doubts_decide(const struct catalog *catalog, struct tracked_member *tracked
 static void recall_failure(const struct catalog *catalog, struct tracked_member *next, bool is_reported) {
     char address[SELKIE_INET_TEXT_SIZE];
     (void)selkie_inet_format(&next->member.address, address);
-    const int64_t started_ms = (int64_t)catalog->readiness.started_ms;
     if (json_flag_of(catalog->saved.partitioned, address)) {
         next->silent_ms = next->failed_ms - REALLY_GONE_MS;
         next->member.may_be_partitioned = true;
     } else if (is_reported) {
         next->silent_ms = unknown_since_ms(catalog);
     } else if (json_flag_of(catalog->saved.failed, address)) {
-        next->has_crashed_earlier = next->failed_ms + TOGETHER_MS < started_ms;
+        next->has_crashed_earlier = next->failed_ms + TOGETHER_MS < (int64_t)catalog->readiness.started_ms;
     }
 }
 
@@ -247,14 +248,15 @@ void doubts_note_failure(struct catalog *catalog, struct tracked_member *next, b
         recall_failure(catalog, next, is_reported);
     }
     struct silence own = silence_of(next);
-    if (rows_is_local(catalog, &own.member)) {
-        return; /* no cut can hide it */
+    if (rows_is_local(catalog, &own.member) || has_agent(catalog, &own.member, false)) {
+        return; /* no cut hides it */
     }
     if (catalog_find_row(catalog, &own.member).source == SELKIE_SOURCE_CHANGED_SNAPSHOT) {
         /* It has no age of its own, but another member has seen it fail recently. */
         own.since_ms = unknown_since_ms(catalog);
         own.failed_ms = (int64_t)catalog->now_ms;
     }
+    own.was_doubtful = next->member.may_be_partitioned;
     add_silence(catalog, own);
     /* Members are probed one by one, so the first behind a cut may have looked like a single crash until now. */
     LIST_EACH (earlier, &catalog->polled, struct tracked_member, polled_link) {
