@@ -279,7 +279,7 @@ class Site(unittest.TestCase):
         until(lambda: all(set(problems(machine.agent)) <= {FLAPPING} for machine in self.machines))
 
     def check_cut_without_failover(self):
-        """The default keeps the primary."""
+        """A standby could take over behind the cut, so DNS does not guess that the primary still is one."""
         self.cut_gossip(self.databases)
         self.until_failed(self.databases)
-        self.until_written(self.clients[:1])
+        self.until_absent(self.primary)
