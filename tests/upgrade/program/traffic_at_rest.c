@@ -1,4 +1,5 @@
-/* A cluster at rest sends no more with the current version than with the previous one (versions.h). */
+/* A cluster at rest sends no more packets with the current version than with the previous one (versions.h), and no more
+ * bytes apart from the voter records. */
 #include "versions.h"
 
 #include <stdio.h>
@@ -45,13 +46,24 @@ static struct traffic measure(enum version version, unsigned candidates, uint32_
                             (after.bytes - before.bytes) / SECONDS / MEMBERS};
 }
 
+/* Returns the bytes per second and member that P36.49 adds to the Renews of version 0.15 and to their replies. */
+static double voter_record_traffic(unsigned voters) {
+    enum { RENEWS_PER_SECOND = 2, EXTENSION_SIZE = 4, RECORD_SIZE = 33, SEAT_SIZE = 10 };
+    if (voters == 0) {
+        return 0;
+    }
+    const unsigned packets = 2 * RENEWS_PER_SECOND * (voters - 1);
+    return (double)packets * (EXTENSION_SIZE + RECORD_SIZE + SEAT_SIZE * voters) / MEMBERS;
+}
+
 static bool has_not_grown(unsigned candidates, uint32_t quorum) {
     const struct traffic previous = measure(PREVIOUS, candidates, quorum),
                          current = measure(CURRENT, candidates, quorum);
     printf(
         "%d members, %u candidates, quorum %u: %.3f packets/s and %.1f bytes/s per member, previously %.3f and %.1f\n",
         MEMBERS, candidates, (unsigned)quorum, current.packets, current.bytes, previous.packets, previous.bytes);
-    return current.packets <= previous.packets * NOISE && current.bytes <= previous.bytes * NOISE;
+    const double allowed_bytes = previous.bytes * NOISE + voter_record_traffic(candidates);
+    return current.packets <= previous.packets * NOISE && current.bytes <= allowed_bytes;
 }
 
 int main(int argc, char **argv) {
