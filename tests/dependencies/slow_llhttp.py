@@ -22,8 +22,7 @@ def last_command(target):
 class Llhttp(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        if not LLHTTP.exists():
-            call(_selkie.SOURCE / "scripts/sources", "--llhttp")
+        call(_selkie.SOURCE / "scripts/sources", "--llhttp")
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         words = last_command("agent/CMakeFiles/selkie_agent.dir/http/parser.c.o")
         flags = [word for word in words if word.startswith(("-I", "-D", "-std"))]
