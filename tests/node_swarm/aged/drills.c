@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "node_swarm/workload.h"
 #include "node_swarm/world.h"
 
@@ -93,12 +94,23 @@ static uint64_t snapshot_bytes_of_visitors(const struct world *world) {
     return world->visitors.count * (SNAPSHOT_BYTES_PER_MEMBER + crashed_bytes);
 }
 
+/* A brief cut may cause suspicions in only one twin, and their refutations are gossiped to each member. That includes
+ * the workers of the discovery swarm. */
+static uint64_t slack_for_gossip(struct world *world) {
+    const uint64_t machines = world->plan->machine_count;
+    uint64_t members = machines;
+    FOR_EACH_PROCESS(world, process) {
+        members = max_u64(members, selkie_active_count(selkie_node_engine(process->node)) + 1);
+    }
+    return SLACK_DATAGRAMS * members / machines;
+}
+
 /* The slack of one machine. A tombstone that is sent again may also be appended to the receiver's file. */
-static uint64_t slack_of(const struct world *world, const struct drill *drill, enum work_kind kind) {
+static uint64_t slack_of(struct world *world, const struct drill *drill, enum work_kind kind) {
     const uint64_t store_bytes = drill->is_idle ? 0 : ageing_store_bytes(world->plan);
     switch (kind) {
     case WORK_DATAGRAMS:
-        return SLACK_DATAGRAMS + 2 * resent_bytes(world->plan, drill) / world->plan->max_datagram_size;
+        return slack_for_gossip(world) + 2 * resent_bytes(world->plan, drill) / world->plan->max_datagram_size;
     case WORK_SENT_BYTES:
         return SLACK_BYTES + resent_bytes(world->plan, drill);
     case WORK_FILE_BYTES:
