@@ -30,7 +30,8 @@ static bool sees_all_processes(struct process *process) {
 }
 
 static bool may_need_drop(const struct world *world, unsigned election) {
-    return !elections_have_majority_quorum(world->plan, election) || world->leaders.of[election].have_voters_changed;
+    return !elections_have_majority_quorum(world->plan, election) || world->leaders.of[election].have_voters_changed ||
+           leader_has_lost_voters_beside_new_one(world, election);
 }
 
 void voter_splits_operate(struct world *world) {

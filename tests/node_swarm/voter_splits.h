@@ -19,7 +19,8 @@ struct world;
 void voter_splits_lower_quorum(struct world *world, struct plan *plan);
 void voter_splits_change_voters(struct world *world, struct plan *plan, unsigned election);
 
-/* After the faults: the operator of a voter that misses others drops them, unless the quorum has been a majority. */
+/* After the faults: the operator of a voter that misses others drops them, where README.md allows that for
+ * leader-elected. */
 void voter_splits_operate(struct world *world);
 
 #endif
