@@ -80,7 +80,8 @@ void silences_note_answers(struct process *reader) {
     silences->answer_count = answer_count;
     silences->answered_us = now_of(reader);
     FOR_EACH_SILENCE(reader, silence) {
-        if (silence->answered_us == NOT_YET) {
+        /* The answer to a probe can come in the millisecond in which the previous probe has failed. */
+        if (silence->answered_us == NOT_YET && silences->answered_us >= silence->latest_us + ROUNDING_US) {
             silence->answered_us = silences->answered_us;
         }
     }
