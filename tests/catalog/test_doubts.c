@@ -10,23 +10,28 @@ static bool is_web_kept(void) {
 }
 
 /* The program shares the machine of the agent `beside`. */
-static void start_site(unsigned beside, unsigned keep_s) {
+static void start_site_with_program(unsigned program, unsigned beside, unsigned keep_s) {
     set_up_network();
     start_reader_keeping(nullptr, keep_s);
-    network.members[PROGRAM].address = network.members[beside].address;
-    selkie_inet_set_port(&network.members[PROGRAM].address, 20000);
+    network.members[PROGRAM].address = network.members[program].address; /* which may be that of the seed */
+    network.members[program].address = network.members[beside].address;
+    selkie_inet_set_port(&network.members[program].address, 20000);
     for (unsigned i = READER + 1; i < MEMBERS; i++) {
-        if (i != PROGRAM) {
+        if (i != program) {
             start_numbered(i);
         }
     }
     network.options.name = "program";
     network.options.runs_jobs = false;
-    network_start(&network, PROGRAM, "10.0.0.2:7946");
+    network_start(&network, program, "10.0.0.2:7946");
     network.options.runs_jobs = true;
     run_ms(20000);
-    assert_true(member_at(PROGRAM) != nullptr && !member_at(PROGRAM)->is_agent);
+    assert_true(member_at(program) != nullptr && !member_at(program)->is_agent);
     OFFER(WEB, "web");
+}
+
+static void start_site(unsigned beside, unsigned keep_s) {
+    start_site_with_program(PROGRAM, beside, keep_s);
 }
 
 #define SITE_TEST(name) TEST_WITH(name, nullptr, tear_down)
@@ -99,16 +104,31 @@ SITE_TEST(an_agent_that_nobody_answers_keeps_the_others_beyond_the_limit) {
     RUN_UNTIL(!is_web_kept(), 120)
 }
 
-SITE_TEST(a_restart_beyond_the_limit_does_not_end_the_cut) {
-    start_site(WEB, DEFAULT_KEEP_S);
-    stay_in_cut(READER + 1, DEFAULT_KEEP_S);
+static void restart_reader(unsigned after_s) {
     char *saved = catalog_save(catalog);
     network_crash(&network, READER);
     catalog_free(catalog);
+    network_run(&network, SELKIE_S(after_s));
     start_reader_keeping(saved, DEFAULT_KEEP_S);
     free(saved);
     RUN_UNTIL(member_at(WEB) != nullptr, 150)
     run_ms(30000);
+}
+
+SITE_TEST(a_restart_beyond_the_limit_does_not_end_the_cut) {
+    start_site(WEB, DEFAULT_KEEP_S);
+    stay_in_cut(READER + 1, DEFAULT_KEEP_S);
+    restart_reader(0);
+    assert_true(is_web_kept());
+}
+
+/* The program has run through the whole cut, and answers that the members behind it have failed long ago. */
+/* Rules: P33.14 */
+SITE_TEST(a_restart_beside_a_program_does_not_end_the_cut) {
+    start_site_with_program(READER + 1, READER, DEFAULT_KEEP_S);
+    run_ms(30000); /* until the snapshot has the instance */
+    network.partition = READER + 2;
+    restart_reader(DEFAULT_KEEP_S + 120);
     assert_true(is_web_kept());
 }
 

@@ -101,7 +101,6 @@ static uint64_t failed_after_us(const struct process *reader) {
 static void note_failures(const struct process *reader) {
     struct world *world = reader->world;
     struct history *history = &world->guest->episode.histories[reader->machine->index];
-    history->has_heard_of_old_failure |= workers_have_reported_old_failure(reader);
     for (unsigned i = 0; i < world->plan->machine_count; i++) {
         if (!reaches(reader, i) && is_reported_as_failed(reader, &world->machines[i])) {
             history->saw_failure_us[i] = smaller(history->saw_failure_us[i], world->now_us);
@@ -426,7 +425,6 @@ static void check_cut_member(struct process *reader, const struct machine *owner
     if (forgetting_has_forgotten(reader, owner->index) || (invariant == TIME_ENDS_NO_CUT && is_disposable)) {
         return;
     }
-    const bool has_heard_of_old_failure = history_of(world, reader->machine->index)->has_heard_of_old_failure;
     const uint64_t heard_until_us = smaller(cut_us, history_of(world, reader->machine->index)->first_stopped_us);
     for (enum service service = 0; service < SERVICE_COUNT; service++) {
         if (service == DB || history->passing_us[service] > heard_until_us - ABSENCE_SPREAD_US) {
@@ -438,8 +436,6 @@ static void check_cut_member(struct process *reader, const struct machine *owner
             count(world, EXCUSE_CHANGED);
         } else if (denied_by != NULL && may_have_replaced(reader, owner->index, service)) {
             count(world, EXCUSE_REPLACED);
-        } else if (denied_by != NULL && invariant == TIME_ENDS_NO_CUT && has_heard_of_old_failure) {
-            count(world, EXCUSE_FAILED_LONG_AGO);
         } else if (denied_by != NULL && claim_failed_first(reader, owner->index)) {
             count(world, EXCUSE_FAILED_FIRST);
         } else if (denied_by != NULL) {

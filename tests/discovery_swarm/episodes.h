@@ -26,7 +26,6 @@ struct history {
     uint64_t saw_failure_us[MACHINES_MAX]; /* when its node first listed each unreachable machine as failed */
     uint64_t changed_before_cut_us;        /* the latest change of its instances */
     uint64_t passing_us[SERVICE_COUNT];    /* since when each service had passed on it, at the time of the cut */
-    bool has_heard_of_old_failure;         /* any of its agents, from its workers */
 };
 
 struct episode {

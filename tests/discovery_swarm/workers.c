@@ -347,17 +347,6 @@ bool workers_may_fail_together(const struct worker *worker, uint64_t silent_us) 
     return worker->killed_us != 0 && worker->killed_us + 2 * TOGETHER_US > silent_us;
 }
 
-bool workers_have_reported_old_failure(const struct process *agent) {
-    const struct world *world = agent->world;
-    for (unsigned i = 0; i < world->plan->machine_count; i++) {
-        const struct selkie_inet address = network_inet(world, world->machines[i].address);
-        if (selkie_node_row(agent->node, &address).source == SELKIE_SOURCE_EXPIRED_SNAPSHOT) {
-            return workers_count_running(world, agent->machine) > 0;
-        }
-    }
-    return false;
-}
-
 bool workers_was_any_left_behind(const struct world *world, uint64_t silent_us) {
     const struct workers *workers = &world->guest->workers;
     for (const struct worker *worker = workers->items; worker < workers->items + workers->count; worker++) {

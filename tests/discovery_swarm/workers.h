@@ -81,10 +81,6 @@ bool workers_was_any_left_behind(const struct world *world, uint64_t silent_us);
 /* Counts such workers that had an instance at a former address of their machine. Each is a failed machine (P45.1). */
 unsigned workers_count_left_behind(const struct world *world, uint64_t silent_us);
 
-/* Returns true if the agent has workers, and has heard that a remembered machine failed long ago (P33.14). Nobody else
- * can tell that to an agent that is alone. Such a machine is not doubtful, and is no sign of a cut for the others. */
-bool workers_have_reported_old_failure(const struct process *agent);
-
 /* Call it for each sample of an agent. */
 void workers_count_situations(const struct process *agent);
 
