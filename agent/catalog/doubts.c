@@ -229,7 +229,7 @@ static void recall_failure(const struct catalog *catalog, struct tracked_member 
     char address[SELKIE_INET_TEXT_SIZE];
     (void)selkie_inet_format(&next->member.address, address);
     if (json_flag_of(catalog->saved.partitioned, address)) {
-        next->silent_ms = next->failed_ms - REALLY_GONE_MS;
+        next->silent_ms = is_reported ? unknown_since_ms(catalog) : next->failed_ms - REALLY_GONE_MS;
         next->member.may_be_partitioned = true;
     } else if (is_reported) {
         next->silent_ms = unknown_since_ms(catalog);

@@ -272,3 +272,23 @@ CLUSTER_TEST(a_restarted_reader_keeps_a_primary_if_only_another_service_has_pass
     RUN_UNTIL(view->readiness == CATALOG_READY, 35)
     assert_true(is_primary_kept());
 }
+
+/* The reader's machine is suspended just after the restart, so the primary fails over 15 minutes after the start. */
+CLUSTER_TEST(a_long_pause_does_not_hide_the_successor_of_a_primary_that_was_doubtful) {
+    PASS(PRIMARY, "primary", "zone-a");
+    cut_off_primary();
+    char *saved = catalog_save(catalog);
+    network.partition = 0;
+    run_ms(60000); /* until the snapshot has the primary as alive again. The saved catalog is older */
+    network_crash(&network, READER);
+    catalog_free(catalog);
+    network.partition = READER + 1;
+    start_reader(saved);
+    free(saved);
+    PASS(READER, "primary", "zone-b");
+    FAIL(READER, "primary", "zone-b");
+    network.members[READER].paused_until = network.now + SELKIE_S(20 * 60);
+    network_run(&network, SELKIE_S(20 * 60));
+    RUN_UNTIL(member_at(PRIMARY) != nullptr && member_at(PRIMARY)->may_be_partitioned, 150)
+    assert_false(is_primary_kept());
+}
