@@ -53,7 +53,7 @@ static struct silence *append_silence(struct silences *silences, struct silence 
 void silences_init(struct process *reader) {
     const struct silences *saved = &site_of(reader)->saved_silences;
     struct silences *silences = &reader->guest->silences;
-    *silences = (struct silences){.started_us = now_of(reader), .answered_us = now_of(reader)};
+    *silences = (struct silences){.started_us = now_of(reader), .left_us = INT64_MIN, .answered_us = now_of(reader)};
     for (size_t i = 0; i < saved->count; i++) {
         const struct silence inherited = {
             .row = {.identity = saved->items[i].row.identity, .standing = SELKIE_STANDING_FORGOTTEN},
@@ -184,6 +184,9 @@ void silences_follow(struct process *reader, const struct selkie_row_change *cha
     const bool has_failed = silence != nullptr && silence->failed_us != NOT_YET;
     const bool has_moved = change->reported != nullptr && change->kind == SELKIE_NODE_MOVED;
     const bool has_left = row->standing == SELKIE_STANDING_LEFT || row->standing == SELKIE_STANDING_NONE;
+    if (has_left && selkie_standing_is_live(change->former_standing)) {
+        reader->guest->silences.left_us = now_of(reader);
+    }
     if (is_back(row) || has_moved || (has_left && !has_failed)) {
         if (silence != nullptr) {
             end_silence(reader, silence);
@@ -227,6 +230,9 @@ static int64_t find_sign_since_us(const struct process *reader, int64_t outlasts
 static bool may_have_third_sign(const struct process *reader, const struct silence *subject) {
     if (subject->answered_us < find_sign_since_us(reader, 0)) {
         return false;
+    }
+    if (reader->guest->silences.left_us > find_sign_since_us(reader, 0)) {
+        return true; /* the third machine may have been live at the catalog's last review */
     }
     for (size_t i = 0; i < reader->mirror.count; i++) {
         const struct selkie_row *row = &reader->mirror.items[i];

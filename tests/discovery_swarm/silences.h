@@ -30,6 +30,7 @@ struct silences {
     size_t count, capacity;
     int64_t started_us;
     int64_t joined_us;     /* the latest member */
+    int64_t left_us;       /* likewise */
     uint64_t answer_count; /* from other machines */
     int64_t answered_us;   /* when that count was last seen to grow */
 };
