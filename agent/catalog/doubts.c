@@ -22,8 +22,7 @@ static struct silence silence_of(const struct tracked_member *failed) {
         .member = failed->member.address, .since_ms = failed->silent_ms, .failed_ms = failed->failed_ms};
 }
 
-/* Nobody knows when a member fell silent that has been absent since this agent's restart. */
-static int64_t unknown_since_ms(const struct catalog *catalog) {
+int64_t doubts_unknown_since_ms(const struct catalog *catalog) {
     return (int64_t)catalog->readiness.started_ms - REALLY_GONE_MS;
 }
 
@@ -154,7 +153,7 @@ static int64_t find_latest_answer_ms(const struct catalog *catalog, bool is_past
 static bool has_third_machine_failed_since(const struct catalog *catalog, const struct silence *own, int64_t since_ms) {
     LIST_EACH (other, &catalog->silences, const struct silence, link) {
         /* A failure long before a restart is a sign only if it began the cut. */
-        const bool is_sign = other->failed_ms >= unknown_since_ms(catalog) || other->was_doubtful;
+        const bool is_sign = other->failed_ms >= doubts_unknown_since_ms(catalog) || other->was_doubtful;
         if (other->failed_ms >= since_ms && is_sign && is_silent_third_machine(catalog, &other->member, &own->member)) {
             return true;
         }
@@ -229,10 +228,10 @@ static void recall_failure(const struct catalog *catalog, struct tracked_member 
     char address[SELKIE_INET_TEXT_SIZE];
     (void)selkie_inet_format(&next->member.address, address);
     if (json_flag_of(catalog->saved.partitioned, address)) {
-        next->silent_ms = is_reported ? unknown_since_ms(catalog) : next->failed_ms - REALLY_GONE_MS;
+        next->silent_ms = is_reported ? doubts_unknown_since_ms(catalog) : next->failed_ms - REALLY_GONE_MS;
         next->member.may_be_partitioned = true;
     } else if (is_reported) {
-        next->silent_ms = unknown_since_ms(catalog);
+        next->silent_ms = doubts_unknown_since_ms(catalog);
     } else if (json_flag_of(catalog->saved.failed, address)) {
         next->has_crashed_earlier = next->failed_ms + TOGETHER_MS < (int64_t)catalog->readiness.started_ms;
     }
@@ -253,7 +252,7 @@ void doubts_note_failure(struct catalog *catalog, struct tracked_member *next, b
     }
     if (catalog_find_row(catalog, &own.member).source == SELKIE_SOURCE_CHANGED_SNAPSHOT) {
         /* It has no age of its own, but another member has seen it fail recently. */
-        own.since_ms = unknown_since_ms(catalog);
+        own.since_ms = doubts_unknown_since_ms(catalog);
         own.failed_ms = (int64_t)catalog->now_ms;
     }
     own.was_doubtful = next->member.may_be_partitioned;
@@ -270,7 +269,7 @@ void doubts_note_failure(struct catalog *catalog, struct tracked_member *next, b
 /* ---- Across a restart ---- */
 
 void doubts_restore(struct catalog *catalog) {
-    struct silence silence = {.since_ms = unknown_since_ms(catalog), .failed_ms = (int64_t)catalog->now_ms};
+    struct silence silence = {.since_ms = doubts_unknown_since_ms(catalog), .failed_ms = (int64_t)catalog->now_ms};
     const char *address;
     const json_t *unused;
     json_object_foreach(catalog->saved.partitioned, address, unused) {
@@ -300,7 +299,7 @@ json_t *doubts_list(const struct catalog *catalog, bool are_doubtful) {
 
 bool doubts_cover_absent(const struct catalog *catalog) {
     LIST_EACH (silence, &catalog->silences, const struct silence, link) {
-        if (silence->failed_ms >= unknown_since_ms(catalog)) {
+        if (silence->failed_ms >= doubts_unknown_since_ms(catalog)) {
             return true;
         }
     }

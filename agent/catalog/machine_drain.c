@@ -1,4 +1,5 @@
-/* A program follows the agents at its IP address:
+/* The maintenance of an agent also drains the instances of the programs at its IP address. A program publishes that
+ * itself, but it can be paused or old, so each reader also derives it from the agents at that address:
  *
  *     one agent    its instances are drained while that agent is in maintenance
  *     several      they are not drained, because nothing says which agent is that of the program
@@ -7,7 +8,6 @@
  * The last rule is for a reboot, in which the agent can stop before the programs. A live program counts only live
  * agents. A failed program counts only failed agents: the end of the maintenance must not make the instances of a dead
  * program pass, and a reader that restores both members after its own restart must find them drained. */
-#include "agent/catalog/machine_drain.h"
 
 #include "agent/catalog/state.h"
 #include "selkie/private/agent.h"

@@ -1,6 +1,5 @@
 #include "agent/events/views.h"
 
-#include "agent/catalog/machine_drain.h"
 #include "agent/events/describe.h"
 #include "agent/events/instance_views.h"
 #include "cli/memory.h"

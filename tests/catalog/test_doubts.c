@@ -10,21 +10,25 @@ static bool is_web_kept(void) {
 }
 
 /* The program shares the machine of the agent `beside`. */
+static void start_program(unsigned program, unsigned beside) {
+    network.members[program].address = network.members[beside].address;
+    selkie_inet_set_port(&network.members[program].address, 20000);
+    network.options.name = "program";
+    network.options.runs_jobs = false;
+    network_start(&network, program, "10.0.0.2:7946");
+    network.options.runs_jobs = true;
+}
+
 static void start_site_with_program(unsigned program, unsigned beside, unsigned keep_s) {
     set_up_network();
     start_reader_keeping(nullptr, keep_s);
     network.members[PROGRAM].address = network.members[program].address; /* which may be that of the seed */
-    network.members[program].address = network.members[beside].address;
-    selkie_inet_set_port(&network.members[program].address, 20000);
     for (unsigned i = READER + 1; i < MEMBERS; i++) {
         if (i != program) {
             start_numbered(i);
         }
     }
-    network.options.name = "program";
-    network.options.runs_jobs = false;
-    network_start(&network, program, "10.0.0.2:7946");
-    network.options.runs_jobs = true;
+    start_program(program, beside);
     run_ms(20000);
     assert_true(member_at(program) != nullptr && !member_at(program)->is_agent);
     OFFER(WEB, "web");
@@ -104,21 +108,21 @@ SITE_TEST(an_agent_that_nobody_answers_keeps_the_others_beyond_the_limit) {
     RUN_UNTIL(!is_web_kept(), 120)
 }
 
-static void restart_reader(unsigned after_s) {
+static void restart_reader(unsigned awaited, unsigned after_s) {
     char *saved = catalog_save(catalog);
     network_crash(&network, READER);
     catalog_free(catalog);
     network_run(&network, SELKIE_S(after_s));
     start_reader_keeping(saved, DEFAULT_KEEP_S);
     free(saved);
-    RUN_UNTIL(member_at(WEB) != nullptr, 150)
+    RUN_UNTIL(member_at(awaited) != nullptr, 150)
     run_ms(30000);
 }
 
 SITE_TEST(a_restart_beyond_the_limit_does_not_end_the_cut) {
     start_site(WEB, DEFAULT_KEEP_S);
     stay_in_cut(READER + 1, DEFAULT_KEEP_S);
-    restart_reader(0);
+    restart_reader(WEB, 0);
     assert_true(is_web_kept());
 }
 
@@ -128,8 +132,31 @@ SITE_TEST(a_restart_beside_a_program_does_not_end_the_cut) {
     start_site_with_program(READER + 1, READER, DEFAULT_KEEP_S);
     run_ms(30000); /* until the snapshot has the instance */
     network.partition = READER + 2;
-    restart_reader(DEFAULT_KEEP_S + 120);
+    restart_reader(WEB, DEFAULT_KEEP_S + 120);
     assert_true(is_web_kept());
+}
+
+/* The program tells the restarted agent of a suspicion, which may be as old as the failure of the other machine. */
+SITE_TEST(a_restart_does_not_end_a_doubt_that_rests_on_a_suspicion) {
+    enum { LOCAL = READER + 1, ONE, ANOTHER, COUNT };
+    set_up_network_of(COUNT);
+    start_reader_keeping(nullptr, DEFAULT_KEEP_S);
+    network.members[ONE].address = network.members[LOCAL].address; /* of the seed */
+    start_numbered(ONE);
+    start_numbered(ANOTHER);
+    start_program(LOCAL, READER);
+    run_ms(30000);
+    network_crash(&network, ONE);
+    RUN_UNTIL(member_at(ONE)->is_suspect, 20)
+    network.partition = ONE;
+    RUN_UNTIL(member_at(ONE)->may_be_partitioned && member_at(ANOTHER)->is_suspect, 60)
+
+    /* A pause makes the suspicion outlast the 30 s in which two failures belong together. */
+    network.members[READER].paused_until = network.members[LOCAL].paused_until = network.now + SELKIE_S(60);
+    run_ms(60100);
+    assert_true(member_at(ANOTHER)->is_suspect);
+    restart_reader(ONE, 0);
+    assert_true(member_at(ONE)->may_be_partitioned);
 }
 
 SITE_TEST(the_limit_ends_the_doubt_of_an_agent_that_gets_answers) {

@@ -1,7 +1,6 @@
 /* The maintenance of an agent, as a reader applies it to the programs at the agent's IP address. */
 #include "reader.h"
 
-#include "agent/catalog/machine_drain.h"
 #include "common/node_calls.h"
 
 enum { AGENT = 4, SECOND_AGENT = 5, PROGRAM = 6, REMOTE_PROGRAM = 7 };
