@@ -5,6 +5,10 @@
 
 #include "selkie/selkie.h"
 
+#ifdef __cplusplus /* the amalgamation has this header, and also compiles as C++ */
+extern "C" {
+#endif
+
 struct selkie_machines {
     /* Members share a machine if this many of the first bytes of their addresses are equal (P7.36). */
     uint16_t prefix_size;
@@ -16,5 +20,9 @@ struct selkie_machines {
 
 /* The engine keeps the pointer, so *machines must outlive it. */
 SELKIE_API void selkie_set_machines(selkie *engine, const struct selkie_machines *machines);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif
