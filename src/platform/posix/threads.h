@@ -3,6 +3,7 @@
 #define SELKIE_PLATFORM_POSIX_THREADS_H
 
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -112,6 +113,12 @@ static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
 #endif
 
 static inline void stderr_try_write(const char *text) {
+    /* An inherited descriptor does not close on exec. So a descriptor 2 that does is a file which the program has opened
+     * after closing its standard error. */
+    const int flags = fcntl(STDERR_FILENO, F_GETFD);
+    if (flags < 0 || (flags & FD_CLOEXEC) != 0) {
+        return;
+    }
     struct pollfd output = {STDERR_FILENO, POLLOUT, 0};
     if (poll(&output, 1, 0) == 1 && output.revents == POLLOUT) {
         (void)!write(STDERR_FILENO, text, strlen(text));
