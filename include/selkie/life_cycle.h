@@ -8,7 +8,11 @@
  *
  * A joining node does not know the other members yet, and would own every key. So its messages and requests for owners
  * wait until it has joined or is alone, and so do its messages to all and its events. A request that has no receiver
- * waits until a seed has answered. host.state_changed reports each change. */
+ * waits until a seed has answered. host.state_changed reports each change.
+ *
+ * It also reports JOINED again, 2 s after this node has learned that other members had declared it failed, and 2 s after
+ * a pause of a minute or more. So at each JOINED, the program may have missed messages to all and events. Discard what
+ * they keep up to date, such as a cache, and start work that must run only once at the first JOINED only. */
 #ifndef SELKIE_LIFE_CYCLE_H
 #define SELKIE_LIFE_CYCLE_H
 
@@ -46,7 +50,10 @@ SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) S
 
 /* Returns how many messages, requests, responses, answers and events of this node are still on their way, plus those
  * that were lost or, if they are messages, rejected since selkie_node_leave. Earlier losses do not count. An incoming
- * request that still waits for its response does. If it is 0 in host.left, everything was delivered. */
+ * request that still waits for its response does. If it is 0 in host.left, everything was delivered.
+ *
+ * It is at least 1 if this node has sent an event or a message to all, has never met another member, and expects another
+ * machine because of its seeds or its snapshot. The seed `lan` expects no machine. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 
 #ifdef __cplusplus

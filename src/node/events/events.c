@@ -481,7 +481,11 @@ int events_send_plain(selkie_node *node, const char *name, const void *payload, 
     if (size > 0) {
         memcpy(text + length + 1, payload, size);
     }
-    return events_send(node, EVENT_KIND_PLAIN, text, length + 1 + size, NEVER);
+    const int error = events_send(node, EVENT_KIND_PLAIN, text, length + 1 + size, NEVER);
+    if (error == 0) {
+        node->joining.has_sent_to_all = true;
+    }
+    return error;
 }
 
 /* ---- Joining ---- */

@@ -6,6 +6,8 @@
 #include "node/requests/requests.h"
 
 #define JOIN_TIMEOUT_DEFAULT SELKIE_S(3)
+#define RETURN_SPREAD_US SELKIE_S(2) /* until gossip has told all members that we are back */
+#define LONG_PAUSE_US SELKIE_S(60)
 
 void life_cycle_init(selkie_node *node, const struct selkie_node_options *options) {
     node->joining.timeout_us = options->join_timeout_us != 0 ? options->join_timeout_us : JOIN_TIMEOUT_DEFAULT;
@@ -98,13 +100,54 @@ static bool still_awaits_seeds(selkie_node *node) {
     return node->now < joining->data_due_at && lacks_data_of_some_member(node);
 }
 
+/* ---- Returning after a failure (P37.8) ---- */
+
+/* Senders skip us until they know that we are back, so an immediate report would come before the last missed message. */
+static void note_return(selkie_node *node) {
+    node->joining.return_spread_at = node->now + RETURN_SPREAD_US;
+    node_lower_deadline(node, DEADLINE_RETURN, node->joining.return_spread_at);
+}
+
+void life_cycle_notify(selkie_node *node, const struct selkie_notification *notification) {
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP) {
+        node->joining.has_met_member = true;
+    } else if (notification->kind == SELKIE_NOTIFY_REJOIN) {
+        note_return(node);
+    }
+}
+
+/* After a long pause the other members may have removed us, and then nobody tells us that we had failed. */
+void life_cycle_paused(selkie_node *node, uint64_t duration_us) {
+    if (duration_us >= LONG_PAUSE_US) {
+        note_return(node);
+    }
+}
+
+/* A node that is not JOINED now reports that state anyway when it reaches it. A further return does not postpone the
+ * report of an earlier one, but gets its own. */
+void life_cycle_report_return(selkie_node *node) {
+    struct joining *joining = &node->joining;
+    joining->repeats_state = selkie_node_get_state(node) == SELKIE_NODE_STATE_JOINED;
+    if (joining->return_spread_at > node->now) {
+        node_lower_deadline(node, DEADLINE_RETURN, joining->return_spread_at);
+    }
+}
+
+/* ---- Reporting ---- */
+
+bool life_cycle_has_reached_nobody(const selkie_node *node) {
+    const struct joining *joining = &node->joining;
+    return joining->has_sent_to_all && !joining->has_met_member && selkie_node_census(node, NULL).expects_machine;
+}
+
 /* Does one step per call: reports a state that the host has not seen yet, or else computes the next state. When joining
  * ends, the messages and requests that have waited for the member list go out. */
 bool life_cycle_deliver(selkie_node *node) {
     struct joining *joining = &node->joining;
     const enum selkie_node_state visible = selkie_node_get_state(node);
-    if (visible != joining->reported) {
+    if (visible != joining->reported || joining->repeats_state) {
         joining->reported = visible;
+        joining->repeats_state = false;
         if (node->host.state_changed != NULL) {
             node->host.state_changed(node->host.ctx, visible);
         }

@@ -257,6 +257,9 @@ int messages_send_to_all(selkie_node *node, const char *among, const struct selk
         error = node_is_joining(node) ? hold_until_joined(node, message) : send_to_all(node, message);
         message_release(node, message);
     }
+    if (error == 0) {
+        node->joining.has_sent_to_all = true;
+    }
     return error;
 }
 

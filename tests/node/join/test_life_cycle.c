@@ -6,6 +6,8 @@
 
 #include "common/node_calls.h"
 #include "common/test.h"
+#include "node/call.h"
+#include "node/core/state.h"
 
 static char states[200]; /* that member 0 has reported */
 static uint64_t undelivered_when_left;
@@ -84,6 +86,124 @@ LEDGER_TEST(a_node_reports_each_state) {
     leave();
     assert_string_equal(states, "joining joined alone joined leaving left");
     assert_string_equal(selkie_node_state_name((enum selkie_node_state)5), "unknown");
+}
+
+/* Rules: P37.8 */
+LEDGER_TEST(a_node_that_was_out_reports_joined_again) {
+    static const struct {
+        uint64_t pause_us;
+        const char *states;
+    } rows[] = {
+        {SELKIE_S(2), ""},           /* it is at most suspected */
+        {SELKIE_S(30), "joined"},    /* it is declared failed */
+        {SELKIE_S(90000), "joined"}, /* the others have removed it, so nobody tells it */
+    };
+    form_others(3);
+    start("10.0.0.2");
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        ledger_run(SELKIE_S(10));
+        states[0] = '\0';
+        ledger_pause(0, rows[i].pause_us);
+        ledger_run(rows[i].pause_us + SELKIE_S(20));
+        assert_string_equal(states, rows[i].states);
+    }
+}
+
+/* A program drops its cache at JOINED. A sender that skipped it after that would leave the cache stale. */
+/* Rules: P37.8 */
+LEDGER_TEST(all_members_list_a_node_again_before_it_reports_joined_again) {
+    form_others(LEDGER_MEMBERS);
+    start("10.0.0.2");
+    ledger_run(SELKIE_S(10));
+    states[0] = '\0';
+    ledger_pause(0, SELKIE_S(30));
+    ledger_run(SELKIE_S(30));
+    for (unsigned ms = 0; states[0] == '\0'; ms++) {
+        assert_true(ms < 20000);
+        ledger_run(SELKIE_MS(1));
+    }
+    for (unsigned i = 1; i < LEDGER_MEMBERS; i++) {
+        assert_int_equal(network_status(&ledger.network, i, 0), SELKIE_MEMBER_ALIVE);
+    }
+}
+
+/* Rules: P37.8 */
+LEDGER_TEST(a_node_that_keeps_being_declared_failed_reports_joined_meanwhile_and_afterwards) {
+    form_others(3);
+    start("10.0.0.2");
+    ledger_run(SELKIE_S(10));
+    states[0] = '\0';
+    for (unsigned i = 0; i < 4; i++) {
+        const struct selkie_member down = {.struct_size = sizeof down,
+                                           .identity = node_self(ledger_node(0)),
+                                           .incarnation = (uint16_t)(10 * (i + 1)),
+                                           .state = SELKIE_DOWN};
+        ledger_run(SELKIE_MS(1500));
+        selkie_node *node = call_begin(ledger_node(0));
+        assert_int_equal(call_end(node, selkie_apply_many(node->engine, &down, 1, false)), 0);
+    }
+    assert_non_null(strstr(states, "joined"));
+    ledger_run(SELKIE_MS(1900));
+    states[0] = '\0';
+    ledger_run(SELKIE_S(10));
+    assert_string_equal(states, "joined");
+}
+
+/* Rules: P37.8 */
+LEDGER_TEST(a_lone_node_reports_no_state_after_a_long_pause) {
+    form_others(1);
+    start(NULL);
+    ledger_pause(0, SELKIE_S(100));
+    ledger_run(SELKIE_S(110));
+    assert_string_equal(states, "");
+}
+
+/* Rules: P37.9 */
+LEDGER_TEST(what_is_sent_to_all_is_undelivered_if_no_expected_member_was_ever_there) {
+    enum sent { NOTHING, MESSAGE, EVENT };
+    static const unsigned char key[SELKIE_KEY_SIZE] = {1};
+    static const struct {
+        const char *seeds;
+        enum sent sent;
+        uint64_t undelivered;
+    } rows[] = {
+        {"10.0.0.9", MESSAGE, 1}, /* that seed is silent */
+        {"10.0.0.9", EVENT, 1},
+        {"10.0.0.9", NOTHING, 0},
+        {"10.0.0.9,10.0.0.2", MESSAGE, 0},
+        {"10.0.0.1", EVENT, 0}, /* it is its own seed */
+        {"lan", EVENT, 0},
+        {NULL, MESSAGE, 0},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        form_others(2);
+        if (rows[i].seeds != NULL && strcmp(rows[i].seeds, "lan") == 0) {
+            ledger.network.options.keys = key; /* `lan` needs one, and the other member has none */
+            ledger.network.options.key_count = 1;
+        }
+        start(rows[i].seeds);
+        if (rows[i].sent == MESSAGE) {
+            assert_int_equal(ledger_send_to_all(0), 0);
+        } else if (rows[i].sent == EVENT) {
+            assert_int_equal(selkie_node_send_event(ledger_node(0), "deploy", NULL, 0), 0);
+        }
+        ledger_run(SELKIE_S(5)); /* the join has timed out, so nothing is queued any more */
+        leave();
+        assert_int_equal(undelivered_when_left, rows[i].undelivered);
+        ledger_free();
+    }
+}
+
+/* Rules: P37.9 */
+LEDGER_TEST(the_last_member_of_a_cluster_delivers_its_events) {
+    form_others(2);
+    start("10.0.0.2");
+    ledger_run(SELKIE_S(1));
+    network_crash(&ledger.network, 1);
+    ledger_run(SELKIE_S(30));
+    assert_int_equal(selkie_node_send_event(ledger_node(0), "deploy", NULL, 0), 0);
+    leave();
+    assert_int_equal(undelivered_when_left, 0);
 }
 
 /* Rules: P37.1 */
