@@ -98,6 +98,7 @@ static void event_queue_free(selkie_node *node) {
 #define ORDER_WAIT SELKIE_S(1)             /* how long an event waits for missing predecessors */
 #define PULL_TIME SELKIE_S(3)              /* how long to pull after a sign of a missed event */
 #define OWN_PAUSE_MIN SELKIE_S(2)          /* after a pause of this length, the clock may be behind */
+#define FOUNDER_DOUBT SELKIE_S(60)         /* how long after its first member a founder asks older members */
 #define CLOCK_STEP_MAX (UINT64_C(1) << 20) /* the clock may advance this far at any time, */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 48) /* and this far once per CLOCK_LEAP_INTERVAL */
 #define CLOCK_LEAP_INTERVAL SELKIE_S(600)
@@ -501,6 +502,7 @@ void events_start_join(selkie_node *node) {
     if (is_alone(node)) {
         node->events.knows_clock = node->events.is_first = false;
         node->events.joined_at = node->events.first_guess_at = node->events.highest_guess = 0;
+        node->events.elder = (struct elder){0};
     }
 }
 
@@ -514,6 +516,7 @@ bool events_is_awaiting_clock(const struct events *events) {
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
+    events->elder.met_at = 0;
     events->joined_time = max_u64(events->joined_time, base);
     if (!events->replays && base > events->base) { /* P32.23: old events are delivered only with replay_events */
         events->base = base;
@@ -532,6 +535,28 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     if (events->base > base) {
         (void)events_send(node, EVENT_KIND_EMPTY, "", 0, NEVER);
     }
+}
+
+bool events_may_meet_elder(const selkie_node *node) {
+    const struct events *events = &node->events;
+    const bool is_in_first_minute = events->joined_at == 0 || node->now - events->joined_at < FOUNDER_DOUBT;
+    return events->is_first && !events->elder.has_given_base && is_in_first_minute;
+}
+
+/* P32.23: a node without seeds may have restarted in a running cluster, and a newcomer may only have found it first. So
+ * when a member that started earlier comes up, this starts to wait for the base again. */
+static void await_base_from_elder(selkie_node *node, const struct selkie_inet *member) {
+    struct events *events = &node->events;
+    struct elder *elder = &events->elder;
+    const struct selkie_inet *oldest = elder->met_at != 0 ? &elder->member : node_self(node);
+    if (!events_may_meet_elder(node) || selkie_inet_generation(member) >= selkie_inet_generation(oldest)) {
+        return;
+    }
+    elder->member = *member;
+    if (elder->met_at == 0) {
+        elder->met_at = node->now;
+    }
+    events->knows_clock = false;
 }
 
 /* Reacts to a change of a member. If the member returns, repair must also offer the events from its absence. If it may
@@ -554,6 +579,10 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
         notification->kind == SELKIE_NOTIFY_MEMBER_REFUTED) {
         events->clock_check.is_needed = true;
         events->clock_check.member = node_identity_of(&notification->member);
+    }
+    if (notification->kind == SELKIE_NOTIFY_MEMBER_UP) {
+        const struct selkie_inet member = node_identity_of(&notification->member);
+        await_base_from_elder(node, &member);
     }
     /* We have seen our first member, so we now ask for the cluster's clock. */
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {

@@ -107,12 +107,36 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
     } while (unvisited > 0);
 }
 
+/* Returns true if the member at this address is active, and started before us. */
+static bool is_elder(const selkie_node *node, const struct selkie_inet *address) {
+    struct selkie_member member;
+    if (!node_find_active(node, address, &member)) {
+        return false;
+    }
+    const struct selkie_inet identity = node_identity_of(&member);
+    return selkie_inet_generation(&identity) < selkie_inet_generation(node_self(node));
+}
+
+/* Returns true if an answer may end our wait for the base. While we wait for an elder, younger members know no more than
+ * we do, because they have their base from us. Only the oldest can say that no event predates us. */
+static bool may_end_wait(const selkie_node *node, const struct selkie_inet *from, bool is_guess) {
+    const struct elder *elder = &node->events.elder;
+    if (elder->met_at == 0) {
+        return true;
+    }
+    return is_guess ? selkie_inet_same_address(from, &elder->member) : is_elder(node, from);
+}
+
 /* Handles the base that a member has sent us while we join. Unless it is a guess, it completes the join. Otherwise we
  * remember the highest guess, which the timer uses if no better answer arrives soon. When all members start at once,
  * all answers are guesses. */
-static void receive_base(selkie_node *node, uint64_t base, bool is_guess) {
+static void receive_base(selkie_node *node, const struct selkie_inet *from, uint64_t base, bool is_guess) {
     struct events *events = &node->events;
+    if (!may_end_wait(node, from, is_guess)) {
+        return;
+    }
     if (!is_guess) {
+        events->elder.has_given_base = events->elder.met_at != 0;
         events_learn_clock(node, base);
         return;
     }
@@ -158,6 +182,11 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &our_hashes.salt)) {
         return;
     }
+    /* P32.23: the sender may be an elder that offers old events to the former process at our address. */
+    struct selkie_member sender;
+    if (flags == 0 && events_may_meet_elder(node) && !node_find_active(node, from, &sender)) {
+        return;
+    }
     const bool is_clock_accepted = events_advance_clock(node, clock);
     /* We have refused the sender's clock if it is implausibly far ahead. Then we ignore the whole Known, except on a
      * strict node, which still fetches the events, because it does not reject events for their times (P42.14). */
@@ -167,7 +196,7 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (is_clock_accepted && (flags & KNOWN_ANSWER) != 0 && events_is_awaiting_clock(events) &&
         sender_may_give_base(node)) {
         /* P42.15: a peer with credentials may be hostile, so its base counts only up to its own clock. */
-        receive_base(node, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
+        receive_base(node, from, node->peer != NULL ? min_u64(base, clock) : base, (flags & KNOWN_GUESS) != 0);
     }
     if ((flags & (KNOWN_ANSWER | KNOWN_GUESS)) == KNOWN_ANSWER) {
         finish_clock_check(node, from);
@@ -330,9 +359,12 @@ static void ask_for_base(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other = {0};
     const bool accepts_guess = events->first_guess_at != 0 && node->now - events->first_guess_at >= ANSWER_WAIT;
-    if (accepts_guess || node->now - events->joined_at >= JOIN_WAIT_MAX) {
+    if (accepts_guess || node->now - max_u64(events->joined_at, events->elder.met_at) >= JOIN_WAIT_MAX) {
         events_learn_clock(node, events->highest_guess);
         return;
+    }
+    if (events->elder.met_at != 0) {
+        send_ask(node, &events->elder.member);
     }
     const bool has_preferred_member = pick_member_with_event_right(node, &other);
     if (has_preferred_member) {
