@@ -13,3 +13,8 @@ bool agent_has_nobody_to_await(const struct agent_context *context) {
     /* The programs of this machine end the node's join early, while a seed may be about to answer. */
     return !selkie_node_is_in_contact(node) && uv_now(context->loop) - context->start_ms >= JOIN_TIMEOUT_MS;
 }
+
+bool agent_awaits_first_machine(const struct agent_context *context) {
+    const struct selkie_census census = selkie_node_census(context->member->node, NULL);
+    return census.expects_machine && !census.has_met_machine;
+}

@@ -1,9 +1,12 @@
 """Events between real agents."""
 
+import concurrent.futures
 import re
+import signal
 import unittest
 
 import _agents
+import _loopback
 from _agents import until
 
 STRANGE = "a \"b\" 'c' $(touch x) `d` \\ \x1b[31m %s\n\u202e"
@@ -59,6 +62,32 @@ class Events(unittest.TestCase):
         self.refused("without control characters", "a\nb")
         self.refused("more than 1,024 bytes", "name", 1021 * "x")
         self.assertEqual(self.first.run("event", "name", 1020 * "x"), (0, "", ""))
+
+
+class BeforeTheFirstJoin(unittest.TestCase):
+    def setUp(self):
+        self.agents = self.enterContext(_agents.Agents())
+        self.seed = _loopback.member_address()
+        self.agent = self.agents.start("--join", self.seed)
+
+    def test_an_agent_whose_seed_has_never_answered_refuses_events(self):
+        status, response = _agents.request(self.agent, "POST", "event", {"name": "deploy"})
+        self.assertEqual(status, 503)
+        self.assertIn("has not reached another machine", response["error"])
+
+    def test_the_command_waits_for_the_join(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(self.agent.run, "event", "deploy")
+            seed = self.agents.start("--join", self.agent.address, "--replay", bind=self.seed)
+            self.assertEqual(command.result(), (0, "", ""))
+        until(lambda: "event deploy " in seed.text(), seed)
+
+    def test_an_agent_that_has_lost_its_cluster_sends_events(self):
+        seed = self.agents.start("--join", self.agent.address, bind=self.seed)
+        until(lambda: not self.agent.json("info")["awaits_first_machine"], self.agent)
+        seed.signal(signal.SIGTERM)
+        seed.exit_code()
+        self.assertEqual(_agents.request(self.agent, "POST", "event", {"name": "deploy"}), (200, {}))
 
 
 if __name__ == "__main__":
