@@ -103,7 +103,7 @@ PARTLY = {
     "src/node/join/lan.c": "should_ignore",
     "src/node/kv/kv.c": "",
     "src/node/kv/repair.c": "",
-    "src/node/kv/waits.c": "receive_confirmation answer_confirmation_request",
+    "src/node/kv/confirmations.c": "receive_confirmation answer_confirmation_request",
     "src/node/kv/store.c": "",
     "src/node/kv/reconcile.c": "kv_reconcile_start has_missed_delete",
     "src/node/kv/signing.c": "write_signed_object has_valid_signature verify_update",

@@ -1,8 +1,8 @@
-/* Sums up what the members have answered about our mark. waits.h has the terms and the state. */
+/* Sums up what the members have answered about our mark. waits.h has the terms, and confirmations.h the state. */
 #ifndef SELKIE_NODE_KV_TALLY_H
 #define SELKIE_NODE_KV_TALLY_H
 
-#include "node/kv/waits.h"
+#include "node/kv/confirmations.h"
 
 struct kv_confirmation kv_confirmation_of(const selkie_node *node, const struct selkie_member *member);
 

@@ -11,53 +11,8 @@
 #include "selkie/node.h"
 
 #include "base/list.h"
+#include "node/kv/confirmations.h"
 #include "selkie/private/kv.h"
-
-/* What a member has answered. */
-struct kv_confirmation {
-    struct selkie_inet member;
-    uint64_t number, stored; /* of our mark: in its memory, and in its file */
-    bool has_answered, has_no_store;
-    bool has_file; /* that works */
-};
-
-/* The confirmations of the other members that are alive or suspect. */
-struct kv_tally {
-    uint64_t reached;                     /* the highest mark that all of them have; UINT64_MAX: there are no members */
-    uint64_t stored[SELKIE_KV_DISKS_MAX]; /* the highest number in a file of each of the `files` machines */
-    uint32_t stores;                      /* how many of them may have a store */
-    uint32_t files; /* machines with a working file, up to the size of `stored`. Ours counts only if we have no file */
-    bool may_be_cut_off; /* none of them has the store on another machine, and such machines are expected */
-};
-
-struct kv_confirmations {
-    uint64_t origin, number; /* our mark */
-    uint64_t echoed;         /* the highest number whose echo has returned */
-    bool is_raise_deferred;  /* until the echo has returned */
-    uint64_t raise_at;
-    uint64_t raised_at, raised_wall_clock; /* when it was last raised, on both clocks */
-    struct kv_confirmation *by_slot;       /* of the member */
-    uint32_t capacity;
-    struct kv_tally tally;
-    uint64_t tally_at;           /* when the tally is renewed */
-    struct selkie_cursor cursor; /* the next member to ask in this round */
-    uint64_t rounds;             /* that have ended */
-    uint64_t ask_at, backoff_us;
-
-    /* A lone writer (marks.h) that has asked us to flush gets a second answer when that is done. */
-    struct kv_owed_answer {
-        struct selkie_inet writer;
-        uint64_t origin;
-        uint64_t revision; /* that our file has to flush; 0: we owe no answer */
-    } owed;
-};
-
-/* Draws a new origin for our mark: at the start, and whenever the others may have marks that we do not remember. */
-void kv_confirmations_restart(selkie_node *node);
-
-/* A handler of payloads: see transport/payloads.h. */
-void kv_confirmations_receive(selkie_node *node, const struct selkie_inet *from, const unsigned char *payload,
-                              size_t size);
 
 struct kv_waits {
     struct list open, ended;
