@@ -53,7 +53,8 @@ SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) S
  * request that still waits for its response does. If it is 0 in host.left, everything was delivered.
  *
  * It is at least 1 if this node has sent an event or a message to all, has never met another member, and expects another
- * machine because of its seeds or its snapshot. The seed `lan` expects no machine. */
+ * machine because of its seeds or its snapshot. The seed `lan` expects no machine. It is also at least 1 if this node has
+ * no file for the store, and no member that stays has confirmed the writes that its leave hands over. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 
 #ifdef __cplusplus

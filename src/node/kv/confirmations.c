@@ -13,7 +13,14 @@
 #define KV_RAISE_EVERY_US SELKIE_S(10) /* because members forget marks */
 
 enum { KV_ASKS_PER_BURST = 32, KV_CONFIRMATIONS_FIRST = 16 };
-enum { KV_IS_ANSWER = 1, KV_MUST_FLUSH = 2, KV_HAS_FILE = 4, KV_HAS_NO_STORE = 8 };
+enum {
+    KV_IS_ANSWER = 1,
+    KV_MUST_FLUSH = 2,
+    KV_HAS_FILE = 4,
+    KV_HAS_NO_STORE = 8,
+    KV_IS_LEAVING = 16,
+    KV_TAKE_OVER = 32
+};
 
 /* A request is as large as its answer, so that it cannot amplify traffic. A second answer takes a flush. */
 struct kv_confirmation_payload {
@@ -130,13 +137,16 @@ static void ask_members(selkie_node *node, const struct kv_needs *needs) {
     uint64_t flushes_left = count_flushes_to_request(node, needs);
     const bool is_overdue = needs->overdue_number != 0;
     unsigned asked = 0;
+    state->seeks_heirs = needs->heirs;
     struct selkie_member member;
     while (asked < KV_ASKS_PER_BURST && kv_next_active(node, &state->cursor, &member)) {
         const struct kv_confirmation confirmation = kv_confirmation_of(node, &member);
         const bool may_have_file =
             (confirmation.has_file || !confirmation.has_answered) && kv_is_further_disk(node, &confirmation.member);
         const bool must_flush = flushes_left > 0 && may_have_file && confirmation.stored < number;
-        if ((confirmation.number >= number && !must_flush) || !may_ask(node, &member, is_overdue)) {
+        const bool may_become_heir = needs->heirs && !confirmation.is_heir && !confirmation.is_leaving;
+        const bool has_all_we_need = confirmation.number >= number && !must_flush && !may_become_heir;
+        if (has_all_we_need || !may_ask(node, &member, is_overdue)) {
             continue;
         }
         /* A member that lacks the overdue number checks the link to its parent. */
@@ -144,6 +154,9 @@ static void ask_members(selkie_node *node, const struct kv_needs *needs) {
         if (must_flush) {
             request.flags = KV_MUST_FLUSH;
             flushes_left--;
+        }
+        if (needs->heirs) {
+            request.flags |= KV_TAKE_OVER;
         }
         send_confirmation_payload(node, &confirmation.member, request);
         asked++;
@@ -189,6 +202,12 @@ static uint64_t tally_delay_us(const selkie_node *node) {
     return KV_ASK_PACING_US + KV_COUNT_US_PER_MEMBER * slots;
 }
 
+void kv_confirmations_count_soon(selkie_node *node) {
+    struct kv_confirmations *state = &node->kv->confirmations;
+    state->tally_at = min_u64(state->tally_at, node->now + tally_delay_us(node));
+    kv_wake_at(node, state->tally_at);
+}
+
 /* Stores a member's answer about our mark, and schedules a new tally. */
 static void receive_confirmation(selkie_node *node, const struct selkie_member *member,
                                  const struct kv_confirmation_payload *answer) {
@@ -207,6 +226,10 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
     confirmation.has_answered = true;
     confirmation.has_no_store = (answer->flags & KV_HAS_NO_STORE) != 0;
     confirmation.has_file = (answer->flags & KV_HAS_FILE) != 0;
+    if ((answer->flags & KV_IS_LEAVING) != 0) {
+        confirmation.is_leaving = true;
+    }
+    confirmation.is_heir = state->seeks_heirs;
     struct kv_confirmation *by_slot =
         node_grow_array(node, state->by_slot, &state->capacity, sizeof *by_slot, member->slot, KV_CONFIRMATIONS_FIRST);
     if (by_slot == NULL) {
@@ -214,8 +237,7 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
     }
     state->by_slot = by_slot;
     by_slot[member->slot] = confirmation;
-    state->tally_at = min_u64(state->tally_at, node->now + tally_delay_us(node));
-    kv_wake_at(node, state->tally_at);
+    kv_confirmations_count_soon(node);
 }
 
 /* ---- Answering ---- */
@@ -246,6 +268,12 @@ static void answer_confirmation_request(selkie_node *node, const struct kv_confi
     struct kv_mark *mark = kv_marks_find(node, request->origin);
     if (kv_file_is_working(node)) {
         answer.flags |= KV_HAS_FILE;
+    }
+    /* P39.31: our own handover may have begun without these writes, so the member must not count on us. */
+    if (node_is_leaving(node)) {
+        answer.flags |= KV_IS_LEAVING;
+    } else if ((request->flags & KV_TAKE_OVER) != 0) {
+        kv_handover_take_over(node);
     }
     if (mark != NULL && node->kv->file.exists) {
         advance_stored_number(node, mark);

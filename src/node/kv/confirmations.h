@@ -13,6 +13,16 @@ struct kv_confirmation {
     uint64_t number, stored; /* of our mark: in its memory, and in its file */
     bool has_answered, has_no_store;
     bool has_file; /* that works */
+    bool is_leaving;
+    bool is_heir; /* it has answered since we have asked the members to take over our writes (handover.h) */
+};
+
+/* The members with the store that do not leave. They are counted only while we leave. */
+struct kv_stayers {
+    uint32_t count;
+    bool has_heir;
+    struct selkie_inet heir; /* the heir with the highest number of our mark, */
+    uint64_t heir_number;    /* and that number */
 };
 
 /* The confirmations of the other members that are alive or suspect. */
@@ -22,6 +32,7 @@ struct kv_tally {
     uint32_t stores;                      /* how many of them may have a store */
     uint32_t files; /* machines with a working file, up to the size of `stored`. Ours counts only if we have no file */
     bool may_be_cut_off; /* none of them has the store on another machine, and such machines are expected */
+    struct kv_stayers stayers;
 };
 
 struct kv_confirmations {
@@ -37,6 +48,7 @@ struct kv_confirmations {
     struct selkie_cursor cursor; /* the next member to ask in this round */
     uint64_t rounds;             /* that have ended */
     uint64_t ask_at, backoff_us;
+    bool seeks_heirs; /* our requests ask the members to take over our writes */
 
     /* A lone writer (marks.h) that has asked us to flush gets a second answer when that is done. */
     struct kv_owed_answer {
@@ -52,6 +64,7 @@ struct kv_needs {
     uint64_t overdue_number; /* the highest that an overdue wait needs; 0: none is overdue */
     uint32_t disks;          /* other files that should flush the writes of that mark */
     uint64_t disk_wait_us;   /* the age of the oldest wait that lacks such files */
+    bool heirs;              /* the wait of our leave is overdue */
 };
 
 /* Draws a new origin for our mark: at the start, and whenever the others may have marks that we do not remember. */
@@ -73,5 +86,8 @@ void kv_confirmations_send_owed_answer(selkie_node *node);
 
 /* Call this when the last wait has ended. */
 void kv_confirmations_free(selkie_node *node);
+
+/* Has the tally renewed in a moment. */
+void kv_confirmations_count_soon(selkie_node *node);
 
 #endif

@@ -67,6 +67,20 @@ static bool expects_other_stores(const selkie_node *node) {
     return kv_waits_for_seeds(node) || census_suggests_partition(&count);
 }
 
+/* Counts a member with the store unless it leaves. Its answers say that sooner than its data, except in version 0.15. */
+static void count_stayer(const selkie_node *node, struct kv_stayers *stayers,
+                         const struct kv_confirmation *confirmation) {
+    if (confirmation->is_leaving || availability_of(node, &confirmation->member) == AVAILABILITY_LEAVING) {
+        return;
+    }
+    stayers->count++;
+    if (confirmation->is_heir && (!stayers->has_heir || confirmation->number > stayers->heir_number)) {
+        stayers->has_heir = true;
+        stayers->heir = confirmation->member;
+        stayers->heir_number = confirmation->number;
+    }
+}
+
 void kv_tally_renew(selkie_node *node) {
     struct kv_tally tally = {.reached = UINT64_MAX};
     struct selkie_inet machines[SELKIE_KV_DISKS_MAX];
@@ -80,6 +94,9 @@ void kv_tally_renew(selkie_node *node) {
             continue;
         }
         tally.stores++;
+        if (node_is_leaving(node)) {
+            count_stayer(node, &tally.stayers, &confirmation);
+        }
         if (!machines_is_local(node, &confirmation.member)) {
             has_store_elsewhere = true;
         }
