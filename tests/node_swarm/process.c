@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/keys/keys.h"
+#include "routine/scale_down.h"
 #include "workload.h"
 #include "world.h"
 
@@ -127,8 +128,10 @@ static void write_store_file(void *ctx, const struct selkie_kv_write *write) {
 }
 
 static void write_log(void *ctx, enum selkie_log_level level, const char *line) {
-    const struct process *process = ctx;
-    (void)level;
+    struct process *process = ctx;
+    if (level == SELKIE_LOG_WARNING && strstr(line, "no member that stays has confirmed") != NULL) {
+        process->has_warned_of_writes = true;
+    }
     trace(process->world, TOPIC_LOG, process, "logs: %s", line);
 }
 
@@ -242,6 +245,7 @@ static bool on_revoked(void *ctx, const struct selkie_revocation *revocation) {
 static void on_left(void *ctx, bool heard) {
     struct process *process = ctx;
     trace(process->world, TOPIC_FAULTS, process, "has left%s", heard ? "" : ", but nobody confirmed it");
+    scale_down_on_left(process);
     process->machine->refuses_datagrams = true;
     process_end(process);
     if (!process->machine->stays_off) {

@@ -26,7 +26,8 @@ struct process {
     uint64_t started_us;        /* at its present address */
     uint64_t wall_clock_offset; /* from the monotonic clock, as a node without host.wall_clock counts */
     bool is_leaving;
-    bool was_unavailable; /* at any time */
+    bool has_warned_of_writes; /* that no member which stays has confirmed them */
+    bool was_unavailable;      /* at any time */
     uint64_t paused_until_us;
     unsigned buffered_datagrams;
     uint64_t wake_at_local_us;

@@ -46,6 +46,7 @@ struct kv_write {
     bool may_be_orphan;      /* which is not replicated until it is endorsed */
     bool may_return;         /* after a later write that became an orphan */
 
+    bool is_reported; /* a process that had the write has left, and has said that its writes may be lost */
     bool is_confirmed;
     uint64_t awaited_since_us; /* the start of a wait that confirmed it */
     unsigned disks;            /* that this wait promised */
