@@ -21,14 +21,18 @@ static void form(unsigned count, unsigned running_count) {
 }
 
 /* The process of a member ends as soon as it has left. */
+static void end_processes(void) {
+    for (unsigned i = 0; i < stores.network.count; i++) {
+        if (stores.network.members[i].left && stores_node(i) != NULL) {
+            stores_crash(i);
+        }
+    }
+}
+
 static void run_ms(unsigned duration_ms) {
     for (unsigned ms = 0; ms < duration_ms; ms++) {
         stores_run(SELKIE_MS(1));
-        for (unsigned i = 0; i < stores.network.count; i++) {
-            if (stores.network.members[i].left && stores_node(i) != NULL) {
-                stores_crash(i);
-            }
-        }
+        end_processes();
     }
 }
 
@@ -81,6 +85,43 @@ STORES_TEST(workers_that_leave_soon_after_their_start_lose_no_write) {
             leave(member);
         }
         expect_results(0, COUNT - PERMANENT);
+    }
+}
+
+/* Stops all members, one each `gap_us`, some seconds after one in `members_per_writer` has written. */
+static void expect_quick_and_silent_stop(unsigned count, uint64_t gap_us, unsigned members_per_writer) {
+    form(count, count);
+    for (unsigned member = members_per_writer / 2; member < count; member += members_per_writer) {
+        stores_set(member, stores_key(member), "result");
+    }
+    stores_run(SELKIE_S(2));
+    for (unsigned member = 0; member < count; member++) {
+        leave(member);
+        stores_run(gap_us);
+        end_processes();
+    }
+    const uint64_t stopped_at = stores.network.now;
+    for (unsigned member = 0; member < count; member++) {
+        while (stores_node(member) != NULL && !node_has_announced_leave(stores_node(member))) {
+            run_ms(1);
+        }
+    }
+    assert_in_range(stores.network.now - stopped_at, 0, SELKIE_MS(100));
+    for (unsigned member = 0; member < count; member++) {
+        assert_int_equal(stores_logged(member, "no member that stays"), 0);
+    }
+}
+
+/* Rules: P39.30 */
+STORES_TEST(recent_writes_neither_delay_the_stop_of_all_members_nor_cause_a_warning) {
+    for (uint64_t gap_us = 0; gap_us <= SELKIE_MS(2); gap_us += SELKIE_MS(1)) {
+        for (unsigned count = 3; count <= 7; count += 4) {
+            expect_quick_and_silent_stop(count, gap_us, /* members_per_writer */ 1);
+            expect_quick_and_silent_stop(count, gap_us, /* members_per_writer */ 3);
+            expect_quick_and_silent_stop(count, gap_us, /* members_per_writer */ count);
+        }
+        /* Among many members, gossip can miss a writer with the leave of one that has written nothing. */
+        expect_quick_and_silent_stop(/* count */ 30, gap_us, /* members_per_writer */ 1);
     }
 }
 
