@@ -2,8 +2,9 @@
  *
  * All messages to one receiver form a byte stream, a channel. It is cut into numbered segments, and a retransmitted
  * segment has the same bytes. Each segment carries a hash of the stream before it, so both sides notice if their
- * streams differ. Answers to queries and responses have their own channel, so they never wait for a program that
- * handles its messages slowly. The links of the key-value store have a third kind of channel. */
+ * streams differ, as after a restore from a VM snapshot. Authentication cannot show that, because both streams are
+ * authentic. Answers to queries and responses have their own channel, so they never wait for a program that handles its
+ * messages slowly. The links of the key-value store have a third kind of channel. */
 #ifndef SELKIE_NODE_MESSAGES_WIRE_H
 #define SELKIE_NODE_MESSAGES_WIRE_H
 
