@@ -268,6 +268,7 @@ TABLE = [
     Example(SET_FLAG, peer_prints("flags/a is {member.name}"), f"feature_flags.c {USUAL}", when_alone="", exits=True),
     Example("certified.c {key} {address} {seed}", hears_a_greeting, key_digits=None),
     Example(f"cache.c {USUAL}", reads_what_the_peer_writes),
+    Example("invalidations.c {key} .. {address} {seed}", reads_what_the_peer_writes),
     Example(f"overload_thread.c {USUAL}", peer_prints("b'done'"), peer=f"render_client {USUAL}"),
     Example(f"presence.py {{name}} {USUAL}", prints("lobby/{peer.name} is here")),
     Example(f"cache.py {USUAL}", reads_what_the_peer_writes),
