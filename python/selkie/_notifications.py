@@ -170,7 +170,8 @@ class ElectionChange(Notification):
 
 @dataclasses.dataclass(frozen=True)
 class StateChange(Notification):
-    """The state of the local member changed."""
+    """The state of the local member changed, or it is JOINED again after the others had declared it failed. At each
+    JOINED, it may have missed messages to all and events."""
 
     state: State  #: the new state
 
