@@ -1,7 +1,7 @@
 /* Each member caches the rows of a shared database, and a write invalidates the row on all members. Here, a directory
  * stands in for the database. Start two: `invalidations cluster.key rows 127.0.0.1:7000` and
- * `invalidations cluster.key rows 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into the
- * other. The end of the input stops a member.
+ * `invalidations cluster.key rows 127.0.0.1:7001 127.0.0.1:7000`. Then type `colour=blue` into one, and `colour` into
+ * the other. The end of the input stops a member.
  *
  * A write leaves a marker in the key-value store, which also reaches a member that was frozen or cut off meanwhile.
  * Until the marker has arrived, reads return the overwritten value, but never for longer than LIFETIME_US. */

@@ -10,9 +10,9 @@
  * wait until it has joined or is alone, and so do its messages to all and its events. A request that has no receiver
  * waits until a seed has answered. host.state_changed reports each change.
  *
- * It also reports JOINED again, 2 s after this node has learned that other members had declared it failed, and 2 s after
- * a pause of a minute or more. So at each JOINED, the program may have missed messages to all and events. Discard what
- * they keep up to date, such as a cache, and start work that must run only once at the first JOINED only. */
+ * It also reports JOINED again, 2 s after this node has learned that other members had declared it failed, and 2 s
+ * after a pause of a minute or more. So at each JOINED, the program may have missed messages to all and events. Discard
+ * what they keep up to date, such as a cache, and start work that must run only once at the first JOINED only. */
 #ifndef SELKIE_LIFE_CYCLE_H
 #define SELKIE_LIFE_CYCLE_H
 
@@ -52,9 +52,9 @@ SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) S
  * that were lost or, if they are messages, rejected since selkie_node_leave. Earlier losses do not count. An incoming
  * request that still waits for its response does. If it is 0 in host.left, everything was delivered.
  *
- * It is at least 1 if this node has sent an event or a message to all, has never met another member, and expects another
- * machine because of its seeds or its snapshot. The seed `lan` expects no machine. It is also at least 1 if this node has
- * no file for the store, and no member that stays has confirmed the writes that its leave hands over. */
+ * It is at least 1 if this node has sent an event or a message to all, has never met another member, and expects
+ * another machine because of its seeds or its snapshot. The seed `lan` expects no machine. It is also at least 1 if
+ * this node has no file for the store, and no member that stays has confirmed the writes that its leave hands over. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 
 #ifdef __cplusplus

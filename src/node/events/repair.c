@@ -117,8 +117,8 @@ static bool is_elder(const selkie_node *node, const struct selkie_inet *address)
     return selkie_inet_generation(&identity) < selkie_inet_generation(node_self(node));
 }
 
-/* Returns true if an answer may end our wait for the base. While we wait for an elder, younger members know no more than
- * we do, because they have their base from us. Only the oldest can say that no event predates us. */
+/* Returns true if an answer may end our wait for the base. While we wait for an elder, younger members know no more
+ * than we do, because they have their base from us. Only the oldest can say that no event predates us. */
 static bool may_end_wait(const selkie_node *node, const struct selkie_inet *from, bool is_guess) {
     const struct elder *elder = &node->events.elder;
     if (elder->met_at == 0) {

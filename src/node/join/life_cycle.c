@@ -102,7 +102,8 @@ static bool still_awaits_seeds(selkie_node *node) {
 
 /* ---- Returning after a failure (P37.8) ---- */
 
-/* Senders skip us until they know that we are back, so an immediate report would come before the last missed message. */
+/* Senders skip us until they know that we are back, so an immediate report would come before the last missed
+ * message. */
 static void note_return(selkie_node *node) {
     node->joining.return_spread_at = node->now + RETURN_SPREAD_US;
     node_lower_deadline(node, DEADLINE_RETURN, node->joining.return_spread_at);

@@ -56,8 +56,8 @@ static bool may_have_missed_cluster(const selkie_node *node) {
     return !kv_is_synced(node) && seed_count_take(node, NULL).silent > 0;
 }
 
-/* Returns true if the only store that stays may be cut off from us, and not count as live. The confirmations of all live
- * members are then not enough. If we are alone, waiting would change nothing. */
+/* Returns true if the only store that stays may be cut off from us, and not count as live. The confirmations of all
+ * live members are then not enough. If we are alone, waiting would change nothing. */
 static bool needs_heir(selkie_node *node) {
     struct kv_handover *handover = &node->kv->handover;
     if (node->kv->confirmations.tally.stores == 0) {

@@ -67,7 +67,8 @@ static bool expects_other_stores(const selkie_node *node) {
     return kv_waits_for_seeds(node) || census_suggests_partition(&count);
 }
 
-/* Counts a member with the store unless it leaves. Its answers say that sooner than its data, except in version 0.15. */
+/* Counts a member with the store unless it leaves. Its answers say that sooner than its data, except in version
+ * 0.15. */
 static void count_stayer(const selkie_node *node, struct kv_stayers *stayers,
                          const struct kv_confirmation *confirmation) {
     if (confirmation->is_leaving || availability_of(node, &confirmation->member) == AVAILABILITY_LEAVING) {

@@ -23,7 +23,8 @@ struct kv_waits {
 /* See selkie_node_kv_wait_for. */
 int kv_waits_add(selkie_node *node, enum selkie_kv_wait_scope scope, uint32_t disks, uint64_t timeout_us, uint64_t *id);
 
-/* Starts the wait of a handover (handover.h), if one is needed. It needs no disks, and the host does not learn of it. */
+/* Starts the wait of a handover (handover.h), if one is needed. It needs no disks, and the host does not learn of
+ * it. */
 void kv_waits_add_for_leave(selkie_node *node);
 
 /* Timer. */

@@ -113,8 +113,8 @@ static inline void loop_wait(uv_loop_t *loop, int timeout_ms) {
 #endif
 
 static inline void stderr_try_write(const char *text) {
-    /* An inherited descriptor does not close on exec. So a descriptor 2 that does is a file which the program has opened
-     * after closing its standard error. */
+    /* An inherited descriptor does not close on exec. So a descriptor 2 that does is a file which the program has
+     * opened after closing its standard error. */
     const int flags = fcntl(STDERR_FILENO, F_GETFD);
     if (flags < 0 || (flags & FD_CLOEXEC) != 0) {
         return;

@@ -4,8 +4,8 @@
  *
  *   kv-last-writes  Once the cluster has settled, each store that remains has all of these writes.
  *
- * In half of the runs, an outage of up to 12 s cuts that member off meanwhile, alone or with others, and the leaves take
- * up to 6 s.
+ * In half of the runs, an outage of up to 12 s cuts that member off meanwhile, alone or with others, and the leaves
+ * take up to 6 s.
  *
  *   kv-silent-loss  If a store that remains lacks such a write, a process that had the write has warned in its leave.
  *                   A process that warns and has no file also says that something is undelivered. */
