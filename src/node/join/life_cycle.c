@@ -2,7 +2,9 @@
 
 #include "node/core/state.h"
 #include "node/join/seeds.h"
+#include "node/kv/handover.h"
 #include "node/messages/messages.h"
+#include "node/queries/answers.h"
 #include "node/requests/requests.h"
 
 #define JOIN_TIMEOUT_DEFAULT SELKIE_S(3)
@@ -136,11 +138,6 @@ void life_cycle_report_return(selkie_node *node) {
 
 /* ---- Reporting ---- */
 
-bool life_cycle_has_reached_nobody(const selkie_node *node) {
-    const struct joining *joining = &node->joining;
-    return joining->has_sent_to_all && !joining->has_met_member && selkie_node_census(node, NULL).expects_machine;
-}
-
 /* Does one step per call: reports a state that the host has not seen yet, or else computes the next state. When joining
  * ends, the messages and requests that have waited for the member list go out. */
 bool life_cycle_deliver(selkie_node *node) {
@@ -181,4 +178,20 @@ enum selkie_node_state selkie_node_get_state(const selkie_node *node) {
 const char *selkie_node_state_name(enum selkie_node_state state) {
     static const char *const names[] = {"alone", "joining", "joined", "leaving", "left"};
     return (unsigned)state < sizeof names / sizeof *names ? names[state] : "unknown";
+}
+
+/* Returns true if the host has sent something to all, and this node expects members but has never met one (P37.9). */
+static bool has_reached_nobody(const selkie_node *node) {
+    const struct joining *joining = &node->joining;
+    return joining->has_sent_to_all && !joining->has_met_member && selkie_node_census(node, NULL).expects_machine;
+}
+
+uint64_t selkie_node_undelivered(const selkie_node *node) {
+    uint64_t lost = node_is_leaving(node) ? node->messages.lost_count - node->leave.lost_before : 0;
+    const uint64_t count = lost + messages_count_pending(node) + requests_count_pending(node) +
+                           answers_count_pending(node) + node->events.queue.count;
+    if (count == 0 && (has_reached_nobody(node) || kv_handover_may_lose_writes(node))) {
+        return 1;
+    }
+    return count;
 }

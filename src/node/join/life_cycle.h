@@ -31,9 +31,6 @@ void life_cycle_paused(selkie_node *node, uint64_t duration_us);
 /* Handles DEADLINE_RETURN: has JOINED reported again. */
 void life_cycle_report_return(selkie_node *node);
 
-/* Returns true if the host has sent something to all, and this node expects members but has never met one (P37.9). */
-bool life_cycle_has_reached_nobody(const selkie_node *node);
-
 /* Updates the state, or reports it to the host. Returns false if neither is due. */
 bool life_cycle_deliver(selkie_node *node);
 
