@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "node/keys/keys.h"
-#include "routine/scale_down.h"
+#include "node_swarm/routine/scale_down.h"
 #include "workload.h"
 #include "world.h"
 

@@ -1,6 +1,5 @@
 /* A program without host.log, whatever its standard error is. */
-#define _GNU_SOURCE /* for the platform layer */
-#include "platform/threads.h"
+#define _POSIX_C_SOURCE 200809L
 #include "selkie/uv.h"
 #include "uv/default_log.h"
 #include "uv/inner.h"
@@ -79,7 +78,7 @@ TEST_WITH(a_full_standard_error_neither_blocks_nor_gets_other_flags, redirect, r
 /* A daemon has closed its standard error, and the next file that it opens gets the number 2. */
 TEST_WITH(a_descriptor_that_closes_on_exec_is_not_standard_error, redirect, restore) {
     assert_int_equal(fcntl(STDERR_FILENO, F_SETFD, FD_CLOEXEC), 0);
-    stderr_try_write("into the data file\n");
+    default_log_write(NULL, SELKIE_LOG_WARNING, "a warning");
     assert_int_equal(poll(&(struct pollfd){ends[0], POLLIN, 0}, 1, 0), 0);
 }
 

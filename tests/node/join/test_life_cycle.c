@@ -167,13 +167,13 @@ LEDGER_TEST(what_is_sent_to_all_is_undelivered_if_no_expected_member_was_ever_th
         enum sent sent;
         uint64_t undelivered;
     } rows[] = {
-        {"10.0.0.9", MESSAGE, 1}, /* that seed is silent */
-        {"10.0.0.9", EVENT, 1},
-        {"10.0.0.9", NOTHING, 0},
-        {"10.0.0.9,10.0.0.2", MESSAGE, 0},
-        {"10.0.0.1", EVENT, 0}, /* it is its own seed */
-        {"lan", EVENT, 0},
-        {NULL, MESSAGE, 0},
+        {"10.0.0.9", MESSAGE, 1},          /* that seed is silent */
+        {"10.0.0.9", EVENT, 1},            /* the same for an event */
+        {"10.0.0.9", NOTHING, 0},          /* nothing is lost */
+        {"10.0.0.9,10.0.0.2", MESSAGE, 0}, /* one seed answers */
+        {"10.0.0.1", EVENT, 0},            /* it is its own seed */
+        {"lan", EVENT, 0},                 /* that seed expects nobody */
+        {NULL, MESSAGE, 0},                /* it has no seed */
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         form_others(2);

@@ -68,7 +68,8 @@ static void cut_off_survivor(struct world *world, const struct action *action) {
     const uint64_t all = bit(MACHINES_MAX) - 1;
     uint64_t side = bit(action->machine->index);
     if (draw_chance(draw, 50)) {
-        side |= draw_between(draw, 0, all) & draw_between(draw, 0, all);
+        const uint64_t half = draw_between(draw, 0, all);
+        side |= half & draw_between(draw, 0, all); /* about a quarter of the machines */
     }
     const unsigned percentile = draw_below(draw, 100);
     if (percentile < 85) {
