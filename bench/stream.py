@@ -36,6 +36,7 @@ async def stream_on_selkie() -> None:
         async for notification in cluster:
             if isinstance(notification, selkie.Message):
                 counter[0] += 1
+                notification.acknowledge()
 
 
 async def stream_on_pyzmq() -> None:

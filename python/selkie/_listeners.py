@@ -29,6 +29,7 @@ class Item:
     holders: int
     is_handled: bool = False  # a loop has gone past it
     release_shared: Optional[Callable[[], None]] = None  # of a SharedReceipt
+    reject_ignored: Optional[Callable[[Any], None]] = None  # of a message that the program has to acknowledge
 
     @property
     def is_droppable(self) -> bool:
@@ -41,10 +42,15 @@ class Item:
 
     def release(self) -> None:
         self.holders -= 1
+        if self.holders > 0:
+            return
         receipt = receipt_of(self.notification)
-        if self.holders == 0 and receipt is not None and not receipt.is_deferred:
-            receipt.free()
-        if self.holders == 0 and self.release_shared is not None:
+        if receipt is not None and not receipt.is_complete and not receipt.is_deferred:
+            if self.reject_ignored is not None:
+                self.reject_ignored(self.notification)
+            else:
+                receipt.free()
+        if self.release_shared is not None:
             self.release_shared()
 
 
@@ -153,6 +159,7 @@ class Listeners:
         self.is_closed = False
         self._loop = asyncio.get_running_loop()
         self._unfinished: dict[asyncio.Task[Any], list[Item]] = {}
+        self._has_warned_of_rejection = False
 
     def iterate(self) -> Iterator:
         """A loop inside another loop of the same task continues the outer loop, which cannot read meanwhile."""
@@ -174,8 +181,17 @@ class Listeners:
         item = Item(notification, holders=len(self.queues))
         if shared is not None and self.was_iterated:  # otherwise the program may never have a loop
             item.release_shared = shared.hold()
+        # Every member gets a message to all, so it is no loss if this program ignores it.
+        if isinstance(notification, Message) and not notification.is_for_all:
+            item.reject_ignored = self._reject_ignored
         for queue in self.queues:
             queue.put(item)
+
+    def _reject_ignored(self, message: Message) -> None:
+        if not self._has_warned_of_rejection:
+            self._has_warned_of_rejection = True
+            log.warning("%s is rejected, because no loop has called acknowledge() or defer() for it", message.text)
+        message.reject()
 
     def close(self) -> list[Incoming]:
         """Ends all loops. Returns what no loop has seen, although a sender waits for it."""
@@ -185,6 +201,8 @@ class Listeners:
             for item in queue.take_all():
                 if item.holders == 1 and not item.is_handled and isinstance(item.notification, Incoming):
                     unseen.append(item.notification)
+                elif item.reject_ignored is not None:
+                    continue  # this loop might have handled the message, so it stays open for the next owner
                 else:
                     item.release()
             queue.changed.set()

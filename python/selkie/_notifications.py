@@ -92,7 +92,8 @@ class IncomingQuery(Incoming):
 
 @dataclasses.dataclass(frozen=True)
 class Message(Incoming):
-    """An incoming message. It is acknowledged when its handler returns, or the loop asks for the next notification."""
+    """An incoming message. It is acknowledged when its handler returns. A loop has to call acknowledge or defer before
+    it goes on, or the message is rejected. Only a message to all needs no such call."""
 
     name: str  #: the message's name
     payload: bytes  #: the message's content

@@ -112,7 +112,7 @@ class Listeners(Case):
         self.assertEqual(first.counters["messages_handled"], 0)
         (await next_of(second, selkie.Request)).respond("late")
         self.assertEqual(await requesting, b"late")
-        await until(lambda: first.counters["messages_handled"] == 1)
+        self.assertIs((await next_of(first, selkie.Lost)).error.code, selkie.ErrorCode.REJECTED)
 
     @mock.patch("selkie._listeners.QUEUE_BYTES_MAX", 20_000)
     async def test_a_program_that_only_sends_queries_keeps_a_limited_number_of_events(self):
@@ -126,6 +126,89 @@ class Listeners(Case):
         self.assertEqual((await next_of(cluster, selkie.Message)).name, "never dropped")
         cluster.send_event("again")
         await next_of(cluster, selkie.Event, lambda notification: notification.name == "again")
+
+
+class Acknowledgements(Case):
+    async def listen(self, cluster, on_message=lambda message: None):
+        """Starts a loop, which ends with the member. Returns the names of the messages that it has got."""
+        names = []
+
+        async def loop():
+            async for notification in cluster:
+                if isinstance(notification, selkie.Message):
+                    names.append(notification.name)
+                    if (waiting := on_message(notification)) is not None:
+                        await waiting
+
+        self.addCleanup(asyncio.create_task(loop()).cancel)
+        await asyncio.sleep(0)
+        return names
+
+    async def test_a_loop_that_ignores_messages_rejects_them_with_one_warning(self):
+        (first, second), lost = await self.start_two(), []
+        first.on(selkie.Lost)(lost.append)
+        await self.listen(second)
+        with self.assertLogs("selkie", "WARNING") as logs:
+            first.send(address_of(second), "to the member")
+            first.send_to_owner("key", "to the owner", among="role=b")
+            await until(lambda: len(lost) + first.counters["messages_handled"] >= 2)
+        await until(lambda: len(lost) == 2)
+        self.assertEqual({each.error.code for each in lost}, {selkie.ErrorCode.REJECTED})
+        self.assertEqual(sum("acknowledge()" in line for line in logs.output), 1)
+
+    async def test_a_loop_that_ignores_a_message_to_all_acknowledges_it(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        await self.listen(first)
+        second.send_to_all("news")
+        self.assertTrue(await second.stop())
+
+    async def test_a_loop_that_ignores_a_message_leaves_it_to_the_other(self):
+        first, second = await self.start_two(leave_timeout=SECONDS)
+        watched, deferred = await self.listen(first), []
+
+        async def work(message):
+            await until(lambda: "end" in watched)
+            if message.name == "deferred":
+                message.defer()
+                deferred.append(message)
+            else:
+                message.acknowledge()
+
+        worked = await self.listen(first, work)
+        for name in ("acknowledged", "deferred", "end"):
+            second.send(address_of(first), name)
+        await until(lambda: "end" in worked)
+        deferred.pop().acknowledge()
+        self.assertTrue(await second.stop())
+
+    async def test_at_the_stop_the_next_owner_gets_the_messages_that_only_one_of_two_loops_has_seen(self):
+        (first, second), passed_on = await self.start_two(), []
+        first.on_message()(lambda message: passed_on.append(message.name))
+        key = key_of(second, first)
+
+        async def acknowledge_and_hang(message):
+            message.acknowledge()
+            await asyncio.Event().wait()
+
+        async def watch(message):
+            if message.name == "passed during the stop":
+                await until(lambda: second._session.dispatcher.listeners.is_closed)
+
+        async def hold_up_the_stop(request):
+            await until(lambda: not second._session.dispatcher.listeners.queues[1].current)
+
+        await self.listen(second, acknowledge_and_hang)
+        watched = await self.listen(second, watch)
+        second.on_request()(hold_up_the_stop)
+        for name in ("handled", "passed", "passed during the stop"):
+            first.send_to_owner(key, name)
+        await until(lambda: len(watched) == 3)
+        request = asyncio.create_task(first.request(address_of(second), "", timeout=SECONDS))
+        await until(lambda: second._session.dispatcher.runner.is_busy_with((selkie.Request,)))
+        await second.stop()
+        await request
+        await until(lambda: len(passed_on) == 2)
+        self.assertEqual(passed_on, ["passed", "passed during the stop"])
 
 
 class Stalls(Case):

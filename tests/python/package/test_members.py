@@ -97,6 +97,7 @@ class Members(Case):
         for number in range(500):
             message = await next_of(second, selkie.Message)
             self.assertEqual((message.name, message.number, message.payload), ("count", number, b"\0" * number))
+            message.acknowledge()
         message = await next_of(second, selkie.Message)
         self.assertEqual((message.name, message.is_for_all), ("end", True))
 
