@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import abc
 import asyncio
+import contextlib
 import dataclasses
 import logging
 import time
@@ -16,6 +17,7 @@ from selkie._errors import Error, Rejected
 from selkie._handle import NotRunning
 from selkie._native import lib
 from selkie._notifications import Incoming, Message, Notification, IncomingQuery, Request, receipt_of
+from selkie._order import MessageOrder
 from selkie._receipt import SharedReceipt
 
 log = logging.getLogger("selkie")
@@ -29,6 +31,7 @@ class Handler:
     kind: type[Notification]
     name: Optional[str]  # None: any name
     function: Callable[[Any], Any]
+    is_ordered: bool  # its messages wait for the earlier messages of their senders
 
 
 class Registry:
@@ -88,6 +91,7 @@ class HandlerCall:
     notification: Notification
     request_id: int  # 0 for other notifications than requests
     release: Optional[Callable[[], None]]  # of a SharedReceipt
+    ordered: Optional[Message] = None  # the notification, if the call needs its sender's turn
 
 
 class Runner(abc.ABC):
@@ -98,6 +102,8 @@ class Runner(abc.ABC):
         self._calls: set[HandlerCall] = set()
         self._limited: set[HandlerCall] = set()  # those that count towards RUNNING_MAX
         self._requests: dict[int, HandlerCall] = {}  # those whose requesters wait, by ID
+        self.order: MessageOrder[HandlerCall] = MessageOrder()
+        self._loop = asyncio.get_running_loop()
         self._dropped = 0
         self.is_leaving = False
         self.has_interrupted_requests = False  # their handlers were cancelled, but their requesters still wait
@@ -118,6 +124,8 @@ class Runner(abc.ABC):
         receipt = receipt_of(notification)
         if receipt is not None:
             receipt.is_begun_request = isinstance(notification, Request)
+            if handler.is_ordered and isinstance(notification, Message):
+                call.ordered, receipt.on_deferred = notification, self._on_deferred
         self._submit(call)
 
     def cancel_request(self, request_id: int) -> None:
@@ -144,6 +152,15 @@ class Runner(abc.ABC):
     @abc.abstractmethod
     def _cancel(self, call: HandlerCall) -> None:
         """The requester no longer waits."""
+
+    @abc.abstractmethod
+    def _pass_turn(self, message: Message) -> None:
+        """Starts the sender's next message, if this message has the turn. Call it on the event loop."""
+
+    def _on_deferred(self, message: Message) -> None:
+        """The handler may go on for long, so its end must not be what starts the next one. Any thread may call this."""
+        with contextlib.suppress(RuntimeError):  # the event loop is closed
+            self._loop.call_soon_threadsafe(self._pass_turn, message)
 
     def _forget(self, call: HandlerCall) -> None:
         self._requests.pop(call.request_id, None)

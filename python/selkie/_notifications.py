@@ -57,11 +57,13 @@ class Incoming(Notification):
 
     def defer(self) -> None:
         """Keeps this open after its handler has returned or the loop has gone on. Complete it later, from any thread.
-        It is rejected if the program drops it first."""
+        It is rejected if the program drops it first. After a message is deferred, its sender's next one can start."""
         receipt = receipt_of(self)
         if receipt is not None and not receipt.is_deferred:
             receipt.is_deferred = True
             weakref.finalize(self, receipt.reject, "the program dropped it without an answer").atexit = False
+            if receipt.on_deferred is not None:
+                receipt.on_deferred(self)
 
     def reject(self, reason: str = "") -> None:
         """A requester gets selkie.Rejected with the reason, the sender of a message gets selkie.Lost, and the sender of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Optional
 
 from selkie._convert import c_text
 from selkie._handle import Handle, NotRunning
@@ -17,6 +17,7 @@ class Receipt:
     """Owns a C notification until it is completed. Any thread may complete it; only the first time counts."""
 
     deadline = math.inf  # of a request, by time.monotonic
+    on_deferred: Optional[Callable[[Any], None]] = None  # gets the message, and lets its sender's next message start
 
     def __init__(self, handle: Handle, native: Any, incomplete: dict[Receipt, Any]) -> None:
         self.handle = handle

@@ -49,7 +49,7 @@ class Session:
         self._was_delivered: Optional[bool] = None  # set once the member is stopped
         self._has_cut_off_request = False  # the library does not count a request that has expired
         timeout, releases = options.thread["stall_timeout_us"] / 1e6, options.thread["release_when_stalled"]
-        self._stall_watch = StallWatch(self.handle, self.dispatcher.listeners, timeout, releases)
+        self._stall_watch = StallWatch(self.handle, self.dispatcher.listeners, runner, timeout, releases)
 
     def add_leader_job(self, job: LeaderJob) -> None:
         self._leaderships.append(Leadership(self.handle, job))
@@ -142,6 +142,7 @@ class Session:
         for leadership in self._leaderships:
             leadership.resign()
         await self.dispatcher.runner.finish((Message, Request), timeout / 2)
+        self.dispatcher.runner.order.close()  # a later message could change state that has already been handed over
         if self._leaderships:
             rest = max(0, start + timeout / 2 - time.monotonic())
             await asyncio.wait([leadership.task for leadership in self._leaderships], timeout=rest)
@@ -192,6 +193,7 @@ class Session:
         """Stops the member without the help of the event loop, which must not run on another thread."""
         if self._was_delivered is None:
             self._was_delivered = False
+            self.dispatcher.runner.order.close()
             if not self.loop.is_closed():
                 self._stall_watch.close()
                 for leadership in self._leaderships:

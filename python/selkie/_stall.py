@@ -1,5 +1,5 @@
 """Detects a loop `async for` over a cluster that hangs while the event loop runs. The C library detects a blocked
-event loop, but cannot see the queues of the listeners."""
+event loop, but cannot see the queues of the listeners, nor the messages that wait for their senders' earlier ones."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import asyncio
 import logging
 
 from selkie._handle import Handle
+from selkie._handlers import Runner
 from selkie._listeners import Listeners, Queue
 from selkie._native import lib
 
@@ -23,10 +24,11 @@ def is_pending(queue: Queue, releases: bool) -> bool:
 class StallWatch:
     """Uses timers, because a task would keep a program waiting that gathers asyncio.all_tasks()."""
 
-    def __init__(self, handle: Handle, listeners: Listeners, timeout: float, releases: bool) -> None:
+    def __init__(self, handle: Handle, listeners: Listeners, runner: Runner, timeout: float, releases: bool) -> None:
         self._handle, self._listeners, self._timeout, self._releases = handle, listeners, timeout, releases
         self._idle: dict[tuple[Queue, int], int] = {}  # for how many checks a pending queue has had this count of reads
-        self._is_stalled = self._is_released = False
+        self._order = runner.order
+        self._is_stalled = self._is_released = self._has_warned_of_order = False
         self._schedule()
 
     def close(self) -> None:
@@ -39,6 +41,19 @@ class StallWatch:
         if not self._handle.is_running:
             return
         self._schedule()
+        self._check_order()
+        self._check_listeners()
+
+    def _check_order(self) -> None:
+        if not self._has_warned_of_order and self._order.longest_wait() >= self._timeout:
+            self._has_warned_of_order = True
+            log.warning(
+                "a message has waited for %g s, because one sender's messages are handled one at a time: "
+                "if their order does not matter, use on_message(name, concurrent=True)",
+                self._timeout,
+            )
+
+    def _check_listeners(self) -> None:
         pending = [(queue, queue.reads) for queue in self._listeners.queues if is_pending(queue, self._releases)]
         self._idle = {key: self._idle.get(key, -1) + 1 for key in pending}
         is_stalled = any(checks >= CHECKS_PER_TIMEOUT for checks in self._idle.values())

@@ -17,6 +17,7 @@ class TaskRunner(Runner):
     def __init__(self) -> None:
         super().__init__()
         self._tasks: dict[HandlerCall, asyncio.Task[None]] = {}
+        self._turns: dict[HandlerCall, asyncio.Future[None]] = {}  # what the tasks of waiting messages await
 
     def _submit(self, call: HandlerCall) -> None:
         task = self._tasks[call] = asyncio.create_task(self._run(call))
@@ -24,11 +25,31 @@ class TaskRunner(Runner):
 
     async def _run(self, call: HandlerCall) -> None:
         try:
+            # A message joins its queue only now. So it waits only if an earlier handler has awaited something, and
+            # otherwise runs before the task of a later request.
+            if call.ordered is not None and not self.order.add(call.ordered, call):
+                await self._wait_for_turn(call)
             check_deadline(call.notification)
             result = call.function(call.notification)
             deliver_result(call.notification, await result if inspect.isawaitable(result) else result)
         except Exception as error:
             self._report_failure(call.notification, error)
+        finally:
+            if call.ordered is not None:
+                self._pass_turn(call.ordered)
+
+    async def _wait_for_turn(self, call: HandlerCall) -> None:
+        turn = self._turns[call] = self._loop.create_future()
+        await turn
+
+    def _pass_turn(self, message: Message) -> None:
+        while (call := self.order.end_turn(message)) is not None:
+            turn = self._turns.pop(call)
+            if not turn.cancelled():
+                turn.set_result(None)
+                return
+            assert call.ordered is not None
+            message = call.ordered
 
     def _on_done(self, call: HandlerCall) -> None:
         task, notification = self._tasks.pop(call), call.notification

@@ -14,9 +14,12 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
-from selkie._notifications import Change, Incoming, Notification
+from selkie._notifications import Change, Incoming, Message, Notification
+from selkie._values import Address
 
 log = logging.getLogger("selkie")
+
+Job = Callable[[], Optional[bool]]  # if it returns True, it runs again after the jobs that are waiting
 
 FINISH_POLL_SECONDS = 0.002  # only a member that leaves waits for handlers, so they never wake the event loop
 ORDER_TIMEOUT_SECONDS = 10  # how far a handler may fall behind before its changes no longer wait for each other
@@ -32,11 +35,12 @@ def call_in_thread(function: Callable[..., Any], *arguments: Any) -> Any:
         raise RuntimeError(f"the function raised {error!r}") from error
 
 
-def run_job(job: Callable[[], None]) -> None:
+def run_job(job: Callable[..., Optional[bool]], *arguments: Any) -> Optional[bool]:
     try:
-        job()
+        return job(*arguments)
     except Exception:  # nothing would replace this thread
         log.exception("the outcome of a handler cannot be reported")
+        return None
 
 
 class Workers:
@@ -45,11 +49,11 @@ class Workers:
 
     def __init__(self, max_threads: int) -> None:
         self.max_threads = max_threads
-        self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
+        self._jobs: queue.SimpleQueue[Optional[Job]] = queue.SimpleQueue()
         self._idle: list[None] = []  # one entry per idle thread: a counter that needs no lock
         self._threads = 0
 
-    def submit(self, job: Callable[[], None]) -> None:
+    def submit(self, job: Job) -> None:
         if self._idle:
             self._idle.pop()
         elif self._threads < self.max_threads:
@@ -63,7 +67,9 @@ class Workers:
 
     def _work(self) -> None:
         while (job := self._jobs.get()) is not None:
-            run_job(job)
+            if run_job(job):
+                self._jobs.put(job)
+                continue
             del job  # a deferred request is rejected when its last reference is gone
             self._idle.append(None)
 
@@ -99,7 +105,7 @@ class ChangeQueue:
         with self._lock:
             call, _ = self._calls[0]
         while True:
-            run_job(functools.partial(self._run, call))
+            run_job(self._run, call)
             with self._lock:
                 self._calls.popleft()
                 if not self._calls:
@@ -133,10 +139,15 @@ class ThreadRunner(Runner):
         super().__init__()
         self._running: set[HandlerCall] = set()
         self._workers = workers
+        self._message_workers = Workers(workers.max_threads)  # so that slow messages hold up no request
         self._change_queues: dict[int, ChangeQueue] = {}  # by the ID of the function, which need not be hashable
         self._is_closed = False
 
     def _submit(self, call: HandlerCall) -> None:
+        if call.ordered is not None:
+            if self.order.add(call.ordered, call):
+                self._submit_queue(call)
+            return
         if not isinstance(call.notification, Change) or self._is_closed:
             self._submit_to_pool(call)
             return
@@ -149,10 +160,35 @@ class ThreadRunner(Runner):
             self._fail_without_thread(call, error)
 
     def _submit_to_pool(self, call: HandlerCall) -> None:
+        workers = self._message_workers if isinstance(call.notification, Message) else self._workers
         try:
-            self._workers.submit(functools.partial(self._run, call))
+            workers.submit(functools.partial(self._run, call))
         except RuntimeError as error:
             self._fail_without_thread(call, error)
+
+    def _pass_turn(self, message: Message) -> None:
+        self._submit_queue(self.order.end_turn(message))
+
+    def _submit_queue(self, call: Optional[HandlerCall]) -> None:
+        """Finds a thread for the call that has got the turn, and for those behind it."""
+        while call is not None and call.ordered is not None:
+            try:
+                self._message_workers.submit(functools.partial(self._run_queue, call.ordered.sender))
+                return
+            except RuntimeError as error:
+                self._fail_without_thread(call, error)
+                call = self.order.end_turn(call.ordered)
+
+    def _run_queue(self, sender: Address) -> bool:
+        """Runs the calls that wait now as one batch, so a stream of messages rarely has to wake a thread. Returns
+        whether more have arrived. They queue for a thread again, so that busy senders cannot keep all threads."""
+        call, count = self.order.peek(sender)
+        for _ in range(count):
+            if call is None or call.ordered is None:
+                break
+            run_job(self._run, call)
+            call = self.order.end_turn(call.ordered)
+        return call is not None
 
     def _fail_without_thread(self, call: HandlerCall, error: RuntimeError) -> None:
         """The process cannot start another thread."""
@@ -194,14 +230,16 @@ class ThreadRunner(Runner):
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = self._is_closed = True
         # The last notifications, such as Lost, still reach their handlers, unless they would have to wait for a thread.
-        # Changes have threads of their own, so their backlog must not cost the other handlers their calls.
+        # Changes and messages have threads of their own, so their backlog must not cost the other handlers their calls.
         calls = self._calls.copy()
         changes = {call for call in calls if isinstance(call.notification, Change)}
-        for group in changes, calls - changes:
+        messages = {call for call in calls if isinstance(call.notification, Message)}
+        for group in changes, messages, calls - changes - messages:
             has_backlog = len(group) > self._workers.max_threads
             for call in group:
                 if has_backlog or isinstance(call.notification, Incoming):
                     self._forget(call)
         for change_queue in self._change_queues.values():
             change_queue.close()
+        self._message_workers.close()
         return []

@@ -416,20 +416,22 @@ class Requests(Case):
         client.on_request()(lambda request: f"{request.redeliveries}")
         client.on_message()(messages.append)
         server.on_request()(lambda request: (self.hang(request), server.owns("key")))  # fails after the stop
-        server.on_message()(self.hang)
+        server.on_message(concurrent=True)(self.hang)
         key = key_of(server, client)
         response = self.pool.submit(client.request_owner, key, "hangs", timeout=SECONDS)
         wait_until(lambda: self.begun)
+        client.send_to_owner(key, "hangs too")
+        wait_until(lambda: len(self.begun) == 2)
         client.send_to_owner(key, "waits")
         client.query("after the message", timeout=SECONDS)
         self.assertFalse(server.stop())
         self.assertEqual(response.result(), b"1")
-        wait_until(lambda: messages)
+        wait_until(lambda: len(messages) == 2)
         client.stop()
         with mock.patch("logging.Logger.handle") as log:
             self.may_end.set()
             wait_until(lambda: all(t in threads or t.name != "selkie-handler" for t in threading.enumerate()))
-        self.assertEqual((self.begun, log.call_args_list), (["hangs"], []))
+        self.assertEqual((self.begun, log.call_args_list), (["hangs", "hangs too"], []))
 
     def test_a_message_that_is_lost_at_the_stop_reaches_its_handler(self):
         (client, server), lost = self.start_two(leave_timeout=SECONDS), []

@@ -21,7 +21,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [path for pattern in ("README.md", "python/*.md", "docs/**/*.md") for path in SOURCE.glob(pattern)]
 BLOCK = re.compile(r"(?:^<!-- example: (\S+) -->\n+)?^ *```py\w*\n(.*?)^ *```$", re.M | re.S)
 BLOCKS = [block for page in PAGES for block in BLOCK.findall(page.read_text())]
-RUN_HERE = ("greet", "peers:", "scheduler", "flags/checkout", "backup", "who", "render")
+RUN_HERE = ("greet", "peers:", "scheduler", "flags/checkout", "backup", "who", "render", "resize")
 RUN_IN_A_NETWORK = ("wsgi.credential",)  # by network/slow_workers.py
 
 
@@ -75,6 +75,18 @@ class Pages(Case):
         self.assertIn(f" {address_of(self.clusters[0])} {{'role': 'web'}}", self.lines)
         await asyncio.gather(*(cluster.stop() for cluster in self.clusters), *programs)
         self.assertEqual([line for line in self.lines if "owners" in line], [])
+
+    async def test_the_jobs_of_one_producer_run_concurrently(self):
+        worker, running = await self.start_member(), []
+
+        async def resize(image):
+            running.append(image)
+            await until(lambda: len(running) == 3)
+
+        self.run_block("resize", cluster=worker, resize=resize)
+        for image in "abc":
+            worker.send_to_owner(image, "resize", image)
+        await until(lambda: running == [b"a", b"b", b"c"])
 
     async def test_the_command_makes_a_private_key_file_and_never_replaces_it(self):
         command = re.search(r"(?m)^    (test -s cluster.key .*)", (SOURCE / "python/README.md").read_text())[1]
