@@ -56,7 +56,7 @@ class Handle:
 
     def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Calls a C function whose first parameter is the member."""
-        if self.is_forked:
+        if self._process != os.getpid():  # is_forked, without the cost of a property
             raise Error("another process started this member: after fork, start another in the child", ErrorCode.FORKED)
         try:
             # One instruction reads the list and calls the function, so no signal handler runs in between.

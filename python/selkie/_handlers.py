@@ -17,8 +17,8 @@ from selkie._errors import Error, Rejected
 from selkie._handle import NotRunning
 from selkie._native import lib
 from selkie._notifications import Incoming, Message, Notification, IncomingQuery, Request, receipt_of
-from selkie._order import MessageOrder
 from selkie._receipt import SharedReceipt
+from selkie._series import Series
 
 log = logging.getLogger("selkie")
 
@@ -45,11 +45,14 @@ class Registry:
         self.handlers.append(handler)
         self._by_name[handler.kind, handler.name] = handler
 
-    def find(self, notification: Notification) -> list[Handler]:
+    def find_one(self, kind: type[Incoming], name: Optional[str]) -> Optional[Handler]:
         """What has one outcome gets one handler, preferably the handler for its name."""
+        return self._by_name.get((kind, name)) or self._by_name.get((kind, None))
+
+    def find(self, notification: Notification) -> list[Handler]:
         name = getattr(notification, "name", None)
         if isinstance(notification, Incoming):
-            found = self._by_name.get((type(notification), name)) or self._by_name.get((type(notification), None))
+            found = self.find_one(type(notification), name)
             return [found] if found is not None else []
         named = [handler for handler in self.handlers if handler.name in (name, None)]
         return [handler for handler in named if isinstance(notification, handler.kind)]
@@ -91,7 +94,6 @@ class HandlerCall:
     notification: Notification
     request_id: int  # 0 for other notifications than requests
     release: Optional[Callable[[], None]]  # of a SharedReceipt
-    ordered: Optional[Message] = None  # the notification, if the call needs its sender's turn
 
 
 class Runner(abc.ABC):
@@ -102,7 +104,6 @@ class Runner(abc.ABC):
         self._calls: set[HandlerCall] = set()
         self._limited: set[HandlerCall] = set()  # those that count towards RUNNING_MAX
         self._requests: dict[int, HandlerCall] = {}  # those whose requesters wait, by ID
-        self.order: MessageOrder[HandlerCall] = MessageOrder()
         self._loop = asyncio.get_running_loop()
         self._dropped = 0
         self.is_leaving = False
@@ -111,6 +112,9 @@ class Runner(abc.ABC):
     def start(
         self, handler: Handler, notification: Notification, request_id: int, shared: Optional[SharedReceipt] = None
     ) -> None:
+        if handler.is_ordered and isinstance(notification, Message):
+            self.start_in_order(handler.function, Series.of(notification))
+            return
         is_limited = not isinstance(notification, (Message, Request))
         if is_limited and len(self._limited) >= RUNNING_MAX:
             self._drop(notification)
@@ -124,14 +128,24 @@ class Runner(abc.ABC):
         receipt = receipt_of(notification)
         if receipt is not None:
             receipt.is_begun_request = isinstance(notification, Request)
-            if handler.is_ordered and isinstance(notification, Message):
-                call.ordered, receipt.on_deferred = notification, self._on_deferred
         self._submit(call)
 
     def cancel_request(self, request_id: int) -> None:
         call = self._requests.pop(request_id, None)
         if call is not None:
             self._cancel(call)
+
+    @abc.abstractmethod
+    def start_in_order(self, function: Callable[[Any], Any], series: Series) -> None:
+        """Handles each message when it has the turn: after its sender's previous message has ended or was deferred."""
+
+    @abc.abstractmethod
+    def waiting_since(self) -> float:
+        """Returns when the oldest message that waits for its turn arrived, by time.monotonic, or infinity."""
+
+    @abc.abstractmethod
+    def end_turns(self) -> None:
+        """The messages that wait for their turn never start. They stay open for the next owners."""
 
     @abc.abstractmethod
     async def finish(self, kinds: tuple[type[Notification], ...], timeout: float) -> None:

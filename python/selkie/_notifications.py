@@ -197,22 +197,6 @@ class Revocation(Notification):
 LEVELS = {lib.SELKIE_LOG_ERROR: LogLevel.ERROR, lib.SELKIE_LOG_WARNING: LogLevel.WARNING}
 
 
-def incoming_message_of(native: Any) -> Message:
-    """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
-    message, result = native.message, object.__new__(Message)
-    result.__dict__.update(
-        text=text_of(native.text),
-        name=text_of(message.name),
-        payload=bytes_of(message.payload, message.payload_size),
-        number=message.number,
-        sender=Address._from_native(message.sender),
-        is_for_all=message.is_for_all,
-        redeliveries=message.redeliveries,
-        certified_name=optional_text_of(message.certified_name),
-    )
-    return result
-
-
 def message_of(text: str, native: Any) -> Notification:
     message = native.message
     content = (text, text_of(message.name), bytes_of(message.payload, message.payload_size), message.number)

@@ -1,4 +1,4 @@
-"""Lets the handlers of one sender's messages run one at a time, in order."""
+"""The queues in which the messages of a BlockingCluster wait for their senders' earlier messages."""
 
 from __future__ import annotations
 
@@ -6,58 +6,76 @@ import collections
 import math
 import threading
 import time
-from typing import Generic, Optional, TypeVar
+from collections.abc import Callable
+from typing import Any, Optional
 
 from selkie._notifications import Message
+from selkie._series import Series
 from selkie._values import Address
 
-Call = TypeVar("Call")
+Turn = tuple[Callable[[Any], Any], Message]  # the message that may be handled now, and its handler
 
 
-class MessageOrder(Generic[Call]):
-    """A queue for each sender that has unfinished calls. The first call of a queue has the turn, and the others wait.
-    Any thread may use it."""
+class SenderQueue:
+    def __init__(self) -> None:
+        self.turn: Optional[Turn] = None
+        self.waiting: collections.deque[tuple[Callable[[Any], Any], Series, float]] = collections.deque()  # and since
+        self.count = 0  # of the waiting messages
+
+    def advance(self) -> Turn:
+        function, series, _ = self.waiting[0]
+        series.count -= 1
+        self.count -= 1
+        if series.count == 0:
+            self.waiting.popleft()
+        self.turn = function, next(series.messages)
+        return self.turn
+
+
+class MessageOrder:
+    """Has a queue for each sender with unfinished messages, of which one has the turn. Any thread may use it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._queues: dict[Address, collections.deque[tuple[Message, Call, float]]] = {}  # with the time of arrival
+        self._queues: dict[Address, SenderQueue] = {}
         self._is_closed = False
 
-    def add(self, message: Message, call: Call) -> bool:
-        """Returns whether the call has the turn. Otherwise end_turn returns it later."""
-        entry = message, call, time.monotonic()
-        with self._lock:
-            queue = self._queues.get(message.sender)
-            if queue is None:
-                self._queues[message.sender] = collections.deque([entry])
-                return True
-            queue.append(entry)
-            return False
+    @property
+    def is_empty(self) -> bool:
+        return not self._queues
 
-    def peek(self, sender: Address) -> tuple[Optional[Call], int]:
-        """Returns the call that has the turn unless it may no longer start, and the length of its queue."""
+    def add(self, function: Callable[[Any], Any], series: Series) -> Optional[Turn]:
+        """Returns the turn of the first message, unless that has to wait. end_turn returns the later turns."""
+        with self._lock:
+            queue = self._queues.get(series.sender)
+            if queue is None:
+                queue = self._queues[series.sender] = SenderQueue()
+            queue.waiting.append((function, series, time.monotonic()))
+            queue.count += series.count
+            return queue.advance() if queue.turn is None else None
+
+    def peek(self, sender: Address) -> tuple[Optional[Turn], int]:
+        """Returns the current turn unless it may no longer start, and how many messages wait behind it."""
         with self._lock:
             queue = self._queues[sender]
-            return None if self._is_closed else queue[0][1], len(queue)
+            return None if self._is_closed else queue.turn, queue.count
 
-    def end_turn(self, message: Message) -> Optional[Call]:
-        """Returns the call that gets the turn, if there is one. Does nothing unless this message has the turn."""
+    def end_turn(self, message: Message) -> Optional[Turn]:
+        """Returns the next turn, if there is one. Does nothing unless this message has the turn."""
         with self._lock:
             queue = self._queues.get(message.sender)
-            if queue is None or queue[0][0] is not message or self._is_closed:
+            if queue is None or queue.turn is None or queue.turn[1] is not message or self._is_closed:
                 return None
-            queue.popleft()
-            if queue:
-                return queue[0][1]
+            if queue.waiting:
+                return queue.advance()
             del self._queues[message.sender]
             return None
 
-    def longest_wait(self) -> float:
-        """Returns the seconds since the arrival of the oldest message that lacks the turn, or 0."""
+    def waiting_since(self) -> float:
+        """Returns when the oldest message without a turn arrived, by time.monotonic, or infinity."""
         with self._lock:
-            oldest = min((queue[1][2] for queue in self._queues.values() if len(queue) > 1), default=math.inf)
-        return max(0, time.monotonic() - oldest)
+            return min((queue.waiting[0][2] for queue in self._queues.values() if queue.waiting), default=math.inf)
 
     def close(self) -> None:
-        """No waiting call starts from now on."""
+        """No waiting message starts from now on."""
         self._is_closed = True

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._convert import c_text
+from selkie._errors import Error
 from selkie._handle import Handle, NotRunning
 from selkie._native import lib
 
@@ -16,13 +17,13 @@ REASON_MAX = 1000  # characters
 class Receipt:
     """Owns a C notification until it is completed. Any thread may complete it; only the first time counts."""
 
+    is_deferred = False  # the program has promised to complete it
+    is_begun_request = False  # a handler has got it
     deadline = math.inf  # of a request, by time.monotonic
     on_deferred: Optional[Callable[[Any], None]] = None  # gets the message, and lets its sender's next message start
 
     def __init__(self, handle: Handle, native: Any, incomplete: dict[Receipt, Any]) -> None:
         self.handle = handle
-        self.is_deferred = False  # the program has promised to complete it
-        self.is_begun_request = False  # a handler has got it
         self._incomplete = incomplete  # the C notifications of all receipts of the member
         incomplete[self] = native
 
@@ -50,12 +51,15 @@ class Receipt:
 
     def _complete(self, outcome: int, payload: bytes = b"") -> int:
         native = self._incomplete.pop(self, None)  # atomic
-        if native is None or self.handle.is_forked:
+        if native is None:
             return 0
         try:
-            return int(self.handle.call(lib.complete, native, outcome, payload, len(payload)))
+            error: int = self.handle.call(lib.complete, native, outcome, payload, len(payload))
         except NotRunning:  # the sender has learned that this member left
             return 0
+        except Error:  # this is the child of a fork, and the outcome is up to its parent
+            return 0
+        return error
 
 
 class SharedReceipt:

@@ -142,7 +142,7 @@ class Session:
         for leadership in self._leaderships:
             leadership.resign()
         await self.dispatcher.runner.finish((Message, Request), timeout / 2)
-        self.dispatcher.runner.order.close()  # a later message could change state that has already been handed over
+        self.dispatcher.runner.end_turns()  # a later message could change state that has already been handed over
         if self._leaderships:
             rest = max(0, start + timeout / 2 - time.monotonic())
             await asyncio.wait([leadership.task for leadership in self._leaderships], timeout=rest)
@@ -193,7 +193,7 @@ class Session:
         """Stops the member without the help of the event loop, which must not run on another thread."""
         if self._was_delivered is None:
             self._was_delivered = False
-            self.dispatcher.runner.order.close()
+            self.dispatcher.runner.end_turns()
             if not self.loop.is_closed():
                 self._stall_watch.close()
                 for leadership in self._leaderships:

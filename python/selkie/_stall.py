@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import time
 
 from selkie._handle import Handle
 from selkie._handlers import Runner
@@ -27,7 +28,7 @@ class StallWatch:
     def __init__(self, handle: Handle, listeners: Listeners, runner: Runner, timeout: float, releases: bool) -> None:
         self._handle, self._listeners, self._timeout, self._releases = handle, listeners, timeout, releases
         self._idle: dict[tuple[Queue, int], int] = {}  # for how many checks a pending queue has had this count of reads
-        self._order = runner.order
+        self._runner = runner
         self._is_stalled = self._is_released = self._has_warned_of_order = False
         self._schedule()
 
@@ -45,7 +46,7 @@ class StallWatch:
         self._check_listeners()
 
     def _check_order(self) -> None:
-        if not self._has_warned_of_order and self._order.longest_wait() >= self._timeout:
+        if not self._has_warned_of_order and time.monotonic() - self._runner.waiting_since() >= self._timeout:
             self._has_warned_of_order = True
             log.warning(
                 "a message has waited for %g s, because one sender's messages are handled one at a time: "

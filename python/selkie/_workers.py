@@ -14,7 +14,9 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
-from selkie._notifications import Change, Incoming, Message, Notification
+from selkie._notifications import Change, Incoming, Message, Notification, receipt_of
+from selkie._order import MessageOrder, Turn
+from selkie._series import Series
 from selkie._values import Address
 
 log = logging.getLogger("selkie")
@@ -140,14 +142,12 @@ class ThreadRunner(Runner):
         self._running: set[HandlerCall] = set()
         self._workers = workers
         self._message_workers = Workers(workers.max_threads)  # so that slow messages hold up no request
+        self._order = MessageOrder()
+        self._batch_threads: set[int] = set()  # those in _run_queue, whose handlers may have given up their turns
         self._change_queues: dict[int, ChangeQueue] = {}  # by the ID of the function, which need not be hashable
         self._is_closed = False
 
     def _submit(self, call: HandlerCall) -> None:
-        if call.ordered is not None:
-            if self.order.add(call.ordered, call):
-                self._submit_queue(call)
-            return
         if not isinstance(call.notification, Change) or self._is_closed:
             self._submit_to_pool(call)
             return
@@ -166,29 +166,56 @@ class ThreadRunner(Runner):
         except RuntimeError as error:
             self._fail_without_thread(call, error)
 
-    def _pass_turn(self, message: Message) -> None:
-        self._submit_queue(self.order.end_turn(message))
+    def start_in_order(self, function: Callable[[Any], Any], series: Series) -> None:
+        self._submit_queue(self._order.add(function, series))
 
-    def _submit_queue(self, call: Optional[HandlerCall]) -> None:
-        """Finds a thread for the call that has got the turn, and for those behind it."""
-        while call is not None and call.ordered is not None:
+    def waiting_since(self) -> float:
+        return self._order.waiting_since()
+
+    def end_turns(self) -> None:
+        self._order.close()
+
+    def _pass_turn(self, message: Message) -> None:
+        self._submit_queue(self._order.end_turn(message))
+
+    def _submit_queue(self, turn: Optional[Turn]) -> None:
+        """Finds a thread for the message that has got the turn, and for those behind it."""
+        while turn is not None:
+            _, message = turn
             try:
-                self._message_workers.submit(functools.partial(self._run_queue, call.ordered.sender))
+                self._message_workers.submit(functools.partial(self._run_queue, message.sender))
                 return
-            except RuntimeError as error:
-                self._fail_without_thread(call, error)
-                call = self.order.end_turn(call.ordered)
+            except RuntimeError as error:  # the process cannot start another thread
+                self._report_failure(message, error)
+                turn = self._order.end_turn(message)
 
     def _run_queue(self, sender: Address) -> bool:
-        """Runs the calls that wait now as one batch, so a stream of messages rarely has to wake a thread. Returns
-        whether more have arrived. They queue for a thread again, so that busy senders cannot keep all threads."""
-        call, count = self.order.peek(sender)
-        for _ in range(count):
-            if call is None or call.ordered is None:
+        """Handles the messages that wait now as one batch, so a stream rarely has to wake a thread. Returns whether
+        more have arrived. They queue for a thread again, so that busy senders cannot keep all threads."""
+        self._batch_threads.add(threading.get_ident())
+        turn, waiting = self._order.peek(sender)
+        for _ in range(1 + waiting):
+            if turn is None:
                 break
-            run_job(self._run, call)
-            call = self.order.end_turn(call.ordered)
-        return call is not None
+            function, message = turn
+            run_job(self._run_message, function, message)
+            turn = self._order.end_turn(message)
+        self._batch_threads.remove(threading.get_ident())
+        return turn is not None
+
+    def _run_message(self, function: Callable[[Any], Any], message: Message) -> None:
+        """Unlike other calls, a message has no deadline, result or cancellation, so it needs no HandlerCall."""
+        receipt = receipt_of(message)
+        assert receipt is not None
+        receipt.on_deferred = self._on_deferred
+        try:
+            call_in_thread(function, message)
+        except Exception as error:
+            if not self._is_closed:
+                self._report_failure(message, error)
+            return
+        if not receipt.is_deferred and not self._is_closed:
+            receipt.free()
 
     def _fail_without_thread(self, call: HandlerCall, error: RuntimeError) -> None:
         """The process cannot start another thread."""
@@ -225,10 +252,13 @@ class ThreadRunner(Runner):
             await asyncio.sleep(FINISH_POLL_SECONDS)
 
     def is_busy_with(self, kinds: tuple[type[Notification], ...]) -> bool:
+        if Message in kinds and (not self._order.is_empty or self._batch_threads):
+            return True
         return any(isinstance(call.notification, kinds) for call in self._calls.copy() | self._running.copy())
 
     def close(self, spared: Optional[asyncio.Task[Any]]) -> list[asyncio.Task[None]]:
         self.is_leaving = self._is_closed = True
+        self.end_turns()
         # The last notifications, such as Lost, still reach their handlers, unless they would have to wait for a thread.
         # Changes and messages have threads of their own, so their backlog must not cost the other handlers their calls.
         calls = self._calls.copy()

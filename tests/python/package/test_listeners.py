@@ -1,12 +1,13 @@
 """Loops over the notifications: several at a time, slow ones, and those that hang."""
 
 import asyncio
+import itertools
 import os
 import time
 from unittest import mock
 
 import selkie
-from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
+from _cases import SECONDS, Case, address_of, key_of, main, next_of, until, wait_until
 
 
 class Listeners(Case):
@@ -103,6 +104,21 @@ class Listeners(Case):
         self.assertEqual((message, vars(message), type(message.sender)), (expected, vars(expected), selkie.Address))
         self.assertIn(f"DEBUG:selkie:{expected.text}", logs.output)
 
+    async def test_the_messages_of_a_batch_keep_their_own_fields(self):
+        (first, second), received = await self.start_two(), []
+        second.on_message()(received.append)
+        expected = []
+        for number, (sender, name) in enumerate(itertools.product((first, second), "aabab")):
+            sender.send(address_of(second), name, b"\0" * number, number)
+            expected.append((address_of(sender), name, b"\0" * number, number, False))
+        first.send_to_all("b", number=10)
+        expected.append((address_of(first), "b", b"", 10, True))
+        wait_until(lambda: second.counters["messages_received"] == 11)  # the event loop is blocked, so they pile up
+        await until(lambda: len(received) == 11)
+        received.sort(key=lambda each: each.number)
+        self.assertEqual([(m.sender, m.name, m.payload, m.number, m.is_for_all) for m in received], expected)
+        self.assertEqual([each.text for each in received], [f"message {m.name} from {m.sender}" for m in received])
+
     async def test_after_a_break_everything_waits_for_the_next_loop(self):
         first, second = await self.start_two()
         first.send(address_of(second), "last")
@@ -182,9 +198,10 @@ class Acknowledgements(Case):
         self.assertTrue(await second.stop())
 
     async def test_at_the_stop_the_next_owner_gets_the_messages_that_only_one_of_two_loops_has_seen(self):
-        (first, second), passed_on = await self.start_two(), []
+        (first, second), passed_on = await self.start_two(leave_timeout=SECONDS), []
         first.on_message()(lambda message: passed_on.append(message.name))
-        key = key_of(second, first)
+        await until(lambda: len(first.owners("key", 2)) == 2)
+        key, has_passed = key_of(second, first), asyncio.Event()
 
         async def acknowledge_and_hang(message):
             message.acknowledge()
@@ -193,9 +210,10 @@ class Acknowledgements(Case):
         async def watch(message):
             if message.name == "passed during the stop":
                 await until(lambda: second._session.dispatcher.listeners.is_closed)
+                has_passed.set()
 
         async def hold_up_the_stop(request):
-            await until(lambda: not second._session.dispatcher.listeners.queues[1].current)
+            await has_passed.wait()
 
         await self.listen(second, acknowledge_and_hang)
         watched = await self.listen(second, watch)

@@ -39,6 +39,7 @@ class Order:
         self.addCleanup(lambda: self.released.add("all"))
         await self.call(self.receiver.start)
         await until(lambda: len(self.sender.owners("key", 2)) == 2)
+        await self.ask()  # until the sender has the receiver's tags, requests wait and messages do not
 
     async def ask(self):
         """The messages that were sent before have reached the receiver's package when this returns."""
@@ -120,6 +121,17 @@ class Order:
                 await until(lambda: checks.call_count >= 3)
         self.assertEqual(sum("concurrent=True" in line for line in logs.output), 1)
 
+    async def test_a_stop_waits_for_a_handler_that_goes_on_after_defer(self):
+        await self.start_receiver(leave_timeout=SECONDS)
+        self.send("defer", 1, waits_for="the stop")
+        self.send("next", 2)
+        await until(lambda: self.ended == [2])
+        runner = self.receiver._session.dispatcher.runner
+        await self.ask()
+        self.assertTrue(runner.is_busy_with((selkie.Message,)))
+        self.released.add("the stop")
+        await until(lambda: not runner.is_busy_with((selkie.Message,)))
+
     async def test_a_stop_handles_the_waiting_messages(self):
         await self.start_receiver(leave_timeout=SECONDS)
         for number in range(3):
@@ -174,6 +186,15 @@ class Tasks(Order, Case):
                 self.send("add")
             answer = await self.sender.request(address_of(self.receiver), "count", timeout=SECONDS)
             self.assertEqual(int(answer), count)
+
+    async def test_a_message_does_not_overtake_an_earlier_request(self):
+        await self.start_receiver()
+        self.receiver.on_request("count")(lambda request: f"{len(self.ended)}")
+        self.send("add")
+        request = asyncio.create_task(self.sender.request(address_of(self.receiver), "count", timeout=SECONDS))
+        await asyncio.sleep(0)
+        self.send("add")
+        self.assertEqual(await request, b"1")
 
     @mock.patch("selkie._tasks.EXIT_GRACE_SECONDS", 0.01)
     async def test_a_task_that_is_cancelled_while_it_waits_does_not_change_the_order_of_the_others(self):
