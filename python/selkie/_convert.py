@@ -13,6 +13,7 @@ Path = Union[str, "os.PathLike[str]", None]
 Tags = Mapping[str, Union[str, int]]
 
 FOREVER_US = 2**64 - 1
+NUMBER_MAX = 2**32 - 1
 
 
 def text_of(pointer: Any) -> str:
@@ -116,7 +117,7 @@ def c_flag(what: str, flag: bool) -> bool:
     return bool(flag)
 
 
-def c_number(what: str, number: int, minimum: int = 0, maximum: int = 2**32 - 1) -> int:
+def c_number(what: str, number: int, minimum: int = 0, maximum: int = NUMBER_MAX) -> int:
     if not isinstance(number, int):
         raise wrong_type(what, number, "an int")
     if not minimum <= number <= maximum:

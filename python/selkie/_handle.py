@@ -13,7 +13,7 @@ from typing import Any, Optional
 
 from selkie._convert import c_duration, c_text, text_of
 from selkie._enums import ErrorCode, State
-from selkie._errors import Error, check, code_of
+from selkie._errors import Error, code_of
 from selkie._native import ffi, lib
 from selkie._options import Options, Struct, with_absolute_paths
 from selkie._values import Election
@@ -54,10 +54,12 @@ class Handle:
     def is_running(self) -> bool:
         return bool(self._native) and not self.is_forked
 
-    def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
-        """Calls a C function whose first parameter is the member."""
-        if self._process != os.getpid():  # is_forked, without the cost of a property
+    def _check_process(self) -> None:
+        if self.is_forked:
             raise Error("another process started this member: after fork, start another in the child", ErrorCode.FORKED)
+
+    def invoke(self, function: Callable[..., Any], arguments: tuple[Any, ...]) -> Any:
+        """Calls a C function whose first parameter is the member, also in the child of a fork."""
         try:
             # One instruction reads the list and calls the function, so no signal handler runs in between.
             return function(*itertools.chain(self._native, arguments))
@@ -66,9 +68,18 @@ class Handle:
                 raise NotRunning() from None
             raise
 
+    def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
+        """Like invoke, but fails in the child of a fork."""
+        self._check_process()
+        return self.invoke(function, arguments)
+
     def run(self, function: Callable[..., Any], *arguments: Any) -> None:
-        """Like call, for a function that returns an error code."""
-        check(self.call(function, *arguments))
+        """Like call, for a function that returns an error code. The library then fails by itself in the child of a
+        fork, which saves a system call."""
+        error = self.invoke(function, arguments)
+        if error != 0:
+            self._check_process()
+            raise Error._from_native(error)
 
     def state(self) -> State:
         return State(text_of(lib.selkie_node_state_name(self.call(lib.selkie_thread_get_state))))

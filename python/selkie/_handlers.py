@@ -77,7 +77,7 @@ def deliver_result(notification: Notification, result: Any) -> None:
     receipt.free()
 
 
-def was_cut_off(notification: Notification, error: Exception) -> bool:
+def was_cut_off(notification: Notification, error: BaseException) -> bool:
     """Returns whether a handler failed only because its own member no longer sends."""
     receipt = receipt_of(notification)
     if receipt is None or not isinstance(error, Error) or error.code != ErrorCode.LEAVING:
@@ -113,7 +113,7 @@ class Runner(abc.ABC):
         self, handler: Handler, notification: Notification, request_id: int, shared: Optional[SharedReceipt] = None
     ) -> None:
         if handler.is_ordered and isinstance(notification, Message):
-            self.start_in_order(handler.function, Series.of(notification))
+            self.start_in_order(Series(notification.sender, iter([(handler.function, notification)]), 1))
             return
         is_limited = not isinstance(notification, (Message, Request))
         if is_limited and len(self._limited) >= RUNNING_MAX:
@@ -136,7 +136,7 @@ class Runner(abc.ABC):
             self._cancel(call)
 
     @abc.abstractmethod
-    def start_in_order(self, function: Callable[[Any], Any], series: Series) -> None:
+    def start_in_order(self, series: Series) -> None:
         """Handles each message when it has the turn: after its sender's previous message has ended or was deferred."""
 
     @abc.abstractmethod
@@ -190,7 +190,7 @@ class Runner(abc.ABC):
         if isinstance(notification, Incoming):
             notification.reject()
 
-    def _report_failure(self, notification: Notification, error: Exception) -> None:
+    def _report_failure(self, notification: Notification, error: BaseException) -> None:
         if self.is_leaving and isinstance(notification, (Message, Request)) and was_cut_off(notification, error):
             log.warning("the member left before the handler of %s had finished", notification.text)
             return  # it stays open, and goes to the next owner

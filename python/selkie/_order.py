@@ -6,29 +6,26 @@ import collections
 import math
 import threading
 import time
-from collections.abc import Callable
-from typing import Any, Optional
+from typing import Optional
 
 from selkie._notifications import Message
-from selkie._series import Series
+from selkie._series import Series, Turn
 from selkie._values import Address
-
-Turn = tuple[Callable[[Any], Any], Message]  # the message that may be handled now, and its handler
 
 
 class SenderQueue:
     def __init__(self) -> None:
         self.turn: Optional[Turn] = None
-        self.waiting: collections.deque[tuple[Callable[[Any], Any], Series, float]] = collections.deque()  # and since
+        self.waiting: collections.deque[tuple[Series, float]] = collections.deque()  # with the time of arrival
         self.count = 0  # of the waiting messages
 
     def advance(self) -> Turn:
-        function, series, _ = self.waiting[0]
+        series, _ = self.waiting[0]
         series.count -= 1
         self.count -= 1
         if series.count == 0:
             self.waiting.popleft()
-        self.turn = function, next(series.messages)
+        self.turn = next(series.turns)
         return self.turn
 
 
@@ -44,13 +41,13 @@ class MessageOrder:
     def is_empty(self) -> bool:
         return not self._queues
 
-    def add(self, function: Callable[[Any], Any], series: Series) -> Optional[Turn]:
+    def add(self, series: Series) -> Optional[Turn]:
         """Returns the turn of the first message, unless that has to wait. end_turn returns the later turns."""
         with self._lock:
             queue = self._queues.get(series.sender)
             if queue is None:
                 queue = self._queues[series.sender] = SenderQueue()
-            queue.waiting.append((function, series, time.monotonic()))
+            queue.waiting.append((series, time.monotonic()))
             queue.count += series.count
             return queue.advance() if queue.turn is None else None
 
@@ -74,7 +71,7 @@ class MessageOrder:
     def waiting_since(self) -> float:
         """Returns when the oldest message without a turn arrived, by time.monotonic, or infinity."""
         with self._lock:
-            return min((queue.waiting[0][2] for queue in self._queues.values() if queue.waiting), default=math.inf)
+            return min((queue.waiting[0][1] for queue in self._queues.values() if queue.waiting), default=math.inf)
 
     def close(self) -> None:
         """No waiting message starts from now on."""

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from typing import Any, Optional
 
 from selkie._convert import c_text
-from selkie._errors import Error
 from selkie._handle import Handle, NotRunning
 from selkie._native import lib
 
@@ -54,12 +53,10 @@ class Receipt:
         if native is None:
             return 0
         try:
-            error: int = self.handle.call(lib.complete, native, outcome, payload, len(payload))
+            error: int = self.handle.invoke(lib.complete, (native, outcome, payload, len(payload)))
         except NotRunning:  # the sender has learned that this member left
             return 0
-        except Error:  # this is the child of a fork, and the outcome is up to its parent
-            return 0
-        return error
+        return 0 if error != 0 and self.handle.is_forked else error  # in a child, the outcome is up to the parent
 
 
 class SharedReceipt:

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
-import functools
 import itertools
-import operator
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Callable, Iterator
+from typing import Any, Optional
 
 from selkie._convert import optional_text_of, text_of
 from selkie._handle import Handle
@@ -16,23 +14,17 @@ from selkie._notifications import Message, attach_receipt
 from selkie._receipt import Receipt
 from selkie._values import Address
 
+Function = Callable[[Any], Any]
+Turn = tuple[Function, Message]  # a message that is handled in order, and its handler
+
 
 @dataclasses.dataclass
 class Series:
-    """Consecutive messages that differ only in their payloads and numbers.
-
-    The iterator creates each Message when it is needed, from copies of the C library's data. A backlog of finished
-    objects would double the cost of a message, in garbage collections and cache misses."""
+    """Consecutive messages of one sender, which are handled in order."""
 
     sender: Address
-    name: str
-    text: str
-    messages: Iterator[Message]
-    count: int  # how many messages the iterator has left
-
-    @classmethod
-    def of(cls, message: Message) -> Series:
-        return cls(message.sender, message.name, message.text, iter([message]), 1)
+    turns: Iterator[Turn]
+    count: int  # how many turns the iterator has left
 
 
 def shared_fields_of(native: Any) -> dict[str, Any]:
@@ -48,25 +40,44 @@ def shared_fields_of(native: Any) -> dict[str, Any]:
     }
 
 
-def create_message(
-    handle: Handle, incomplete: dict[Receipt, Any], fields: dict[str, Any], native: Any, payload: bytes, number: int
-) -> Message:
-    """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
-    message = object.__new__(Message)
-    own_fields = message.__dict__
-    own_fields.update(fields)
-    own_fields["payload"], own_fields["number"] = payload, number
-    attach_receipt(message, Receipt(handle, native, incomplete))
-    return message
+class Batch:
+    """A copy of the messages at the beginning of a struct batch. It creates each Message only when it is needed: a
+    backlog of finished objects would double the cost of a message, in garbage collections and cache misses."""
 
+    def __init__(self, batch: Any, count: int, handle: Handle, incomplete: dict[Receipt, Any]) -> None:
+        """`handle` and `incomplete` are for the receipts."""
+        self._handle, self._incomplete = handle, incomplete
+        self._natives = ffi.unpack(batch.notifications, count)
+        self._payloads = list(map(ffi.unpack, ffi.unpack(batch.payloads, count), ffi.unpack(batch.sizes, count)))
+        self._numbers = ffi.unpack(batch.numbers, count)
+        self._models = ffi.unpack(batch.models, count)
+        self._fields = {model: shared_fields_of(self._natives[model]) for model in set(self._models)}
 
-def series_of(batch: Any, handle: Handle, incomplete: dict[Receipt, Any]) -> Iterator[Series]:
-    """`batch` is an array of struct taken with only messages. `handle` and `incomplete` are for their receipts."""
-    fields_by_model: dict[int, dict[str, Any]] = {}
-    for model, group in itertools.groupby(batch, operator.attrgetter("model")):
-        contents = [(each.notification, ffi.unpack(each.payload, each.payload_size), each.number) for each in group]
-        if model not in fields_by_model:
-            fields_by_model[model] = shared_fields_of(contents[0][0])
-        fields = fields_by_model[model]
-        messages = itertools.starmap(functools.partial(create_message, handle, incomplete, fields), contents)
-        yield Series(fields["sender"], fields["name"], fields["text"], messages, len(contents))
+    def texts(self) -> list[str]:
+        return [self._fields[model]["text"] for model in self._models]
+
+    def split(self, find_function: Callable[[str], Optional[Function]]) -> Iterator[Series | Message]:
+        """`find_function` returns the handler for a name if it is ordered. The other messages are yielded singly."""
+        functions: dict[int, Function] = {}
+        senders: dict[int, Address] = {}
+        for model, fields in self._fields.items():
+            if (function := find_function(fields["name"])) is not None:
+                functions[model], senders[model] = function, fields["sender"]
+        start = 0
+        for sender, group in itertools.groupby(self._models, senders.get):
+            indexes = range(start, start + len(list(group)))
+            start = indexes.stop
+            if sender is None:
+                yield from map(self._create_message, indexes)
+            else:
+                turns = ((functions[self._models[index]], self._create_message(index)) for index in indexes)
+                yield Series(sender, turns, len(indexes))
+
+    def _create_message(self, index: int) -> Message:
+        """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
+        message = object.__new__(Message)
+        fields = message.__dict__
+        fields.update(self._fields[self._models[index]])
+        fields["payload"], fields["number"] = self._payloads[index], self._numbers[index]
+        attach_receipt(message, Receipt(self._handle, self._natives[index], self._incomplete))
+        return message

@@ -41,8 +41,8 @@ class TaskRunner(Runner):
         except Exception as error:
             self._report_failure(call.notification, error)
 
-    def start_in_order(self, function: Callable[[Any], Any], series: Series) -> None:
-        for message in series.messages:
+    def start_in_order(self, series: Series) -> None:
+        for function, message in series.turns:
             call = HandlerCall(function, message, 0, None)
             on_done = functools.partial(self._on_done, call)
             task = self._tasks[call] = self._loop.create_task(self._run_in_order(call, message, on_done))

@@ -15,8 +15,8 @@ from typing import Any, Optional
 
 from selkie._handlers import CANCELLED, HandlerCall, Runner, check_deadline, deliver_result
 from selkie._notifications import Change, Incoming, Message, Notification, receipt_of
-from selkie._order import MessageOrder, Turn
-from selkie._series import Series
+from selkie._order import MessageOrder
+from selkie._series import Series, Turn
 from selkie._values import Address
 
 log = logging.getLogger("selkie")
@@ -166,8 +166,8 @@ class ThreadRunner(Runner):
         except RuntimeError as error:
             self._fail_without_thread(call, error)
 
-    def start_in_order(self, function: Callable[[Any], Any], series: Series) -> None:
-        self._submit_queue(self._order.add(function, series))
+    def start_in_order(self, series: Series) -> None:
+        self._submit_queue(self._order.add(series))
 
     def waiting_since(self) -> float:
         return self._order.waiting_since()
@@ -198,7 +198,7 @@ class ThreadRunner(Runner):
             if turn is None:
                 break
             function, message = turn
-            run_job(self._run_message, function, message)
+            self._run_message(function, message)
             turn = self._order.end_turn(message)
         self._batch_threads.remove(threading.get_ident())
         return turn is not None
@@ -209,13 +209,12 @@ class ThreadRunner(Runner):
         assert receipt is not None
         receipt.on_deferred = self._on_deferred
         try:
-            call_in_thread(function, message)
-        except Exception as error:
+            function(message)
+            if not receipt.is_deferred and not self._is_closed:
+                receipt.free()
+        except BaseException as error:  # SystemExit too would end the thread, with the turn
             if not self._is_closed:
-                self._report_failure(message, error)
-            return
-        if not receipt.is_deferred and not self._is_closed:
-            receipt.free()
+                run_job(self._report_failure, message, error)
 
     def _fail_without_thread(self, call: HandlerCall, error: RuntimeError) -> None:
         """The process cannot start another thread."""

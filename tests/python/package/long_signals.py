@@ -21,14 +21,14 @@ FILES_WITH_LOCKS = ("threading.py", "futures/_base.py")
 
 def interrupt(call, step, handler, files):
     """Runs `handler` as Python runs a signal handler, before a step of `call`. The steps are the lines in `files`,
-    and in Handle.call each opcode. Returns whether the call has got as far as that step."""
+    and in Handle.invoke each opcode. Returns whether the call has got as far as that step."""
     steps = 0
 
     def trace(frame, event, _):
         nonlocal steps
         if not frame.f_code.co_filename.endswith(files):
             return None
-        frame.f_trace_opcodes = frame.f_code is selkie._handle.Handle.call.__code__
+        frame.f_trace_opcodes = frame.f_code is selkie._handle.Handle.invoke.__code__
         if event == ("opcode" if frame.f_trace_opcodes else "line"):
             steps += 1
             if steps == step:

@@ -1,6 +1,7 @@
 """The handlers of one sender's messages run one at a time and in order, with asyncio and in threads."""
 
 import asyncio
+import sys
 import threading
 import time
 from unittest import mock
@@ -47,7 +48,8 @@ class Order:
 
     async def test_a_long_queue_is_handled_one_at_a_time_and_in_order_whatever_the_names(self):
         await self.start_receiver()
-        self.receiver.on_message("other")(self.handle)
+        others = []
+        self.receiver.on_message("other")(lambda message: (others.append(message.number), self.handle(message))[1])
         self.send("first", 0, waits_for="first")
         for number in range(1, 2000):
             self.send("other" if number % 3 else "any", number)
@@ -57,6 +59,7 @@ class Order:
         self.released.add("first")
         await until(lambda: len(self.ended) == 2000)
         self.assertEqual((self.begun, self.ended), (list(range(2000)), list(range(2000))))
+        self.assertEqual(others, [number for number in range(2000) if number % 3])
 
     async def test_a_slow_handler_holds_up_neither_another_sender_nor_a_request(self):
         await self.start_receiver()
@@ -99,7 +102,8 @@ class Order:
         self.sender.on(selkie.Lost)(lost.append)
         await self.start_receiver()
         self.send("defer", 1)
-        self.send("slow", 2, waits_for="slow")
+        for number in range(2, 5):
+            self.send("slow", number, waits_for="slow")
         await until(lambda: lost)
 
     async def test_concurrent_messages_neither_wait_nor_hold_up_others(self):
@@ -255,6 +259,14 @@ class Threads(Order, Case):
         self.released.add("slow")
         await until(lambda: len(self.ended) == 4)
         self.assertEqual(self.ended, [0, 9, 1, 2])
+
+    async def test_a_handler_that_exits_lets_the_next_message_start(self):
+        await self.start_receiver()
+        self.receiver.on_message("exit")(sys.exit)
+        with self.assertLogs("selkie", "ERROR"):
+            self.send("exit", 1)
+            self.send("next", 2)
+            await until(lambda: self.ended == [2] and self.sender.counters["messages_lost"] == 1)
 
     async def test_a_message_is_rejected_if_no_thread_can_start_and_the_next_is_handled(self):
         lost = []
