@@ -52,7 +52,7 @@ class MessageOrder:
             return queue.advance() if queue.turn is None else None
 
     def peek(self, sender: Address) -> tuple[Optional[Turn], int]:
-        """Returns the current turn unless it may no longer start, and how many messages wait behind it."""
+        """Returns the current turn unless it may no longer start, and how many messages wait after it."""
         with self._lock:
             queue = self._queues[sender]
             return None if self._is_closed else queue.turn, queue.count

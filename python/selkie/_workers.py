@@ -179,7 +179,7 @@ class ThreadRunner(Runner):
         self._submit_queue(self._order.end_turn(message))
 
     def _submit_queue(self, turn: Optional[Turn]) -> None:
-        """Finds a thread for the message that has got the turn, and for those behind it."""
+        """Finds a thread for the message that has got the turn, and for the later ones."""
         while turn is not None:
             _, message = turn
             try:
