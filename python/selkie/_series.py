@@ -40,6 +40,22 @@ def shared_fields_of(native: Any) -> dict[str, Any]:
     }
 
 
+def create_message(shared_fields: dict[str, Any], payload: bytes, number: int, receipt: Receipt) -> Message:
+    """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
+    message = object.__new__(Message)
+    fields = message.__dict__
+    fields.update(shared_fields)
+    fields["payload"], fields["number"] = payload, number
+    attach_receipt(message, receipt)
+    return message
+
+
+def single_message_of(batch: Any, handle: Handle, incomplete: dict[Receipt, Any]) -> Message:
+    """Converts the first message of a struct batch."""
+    native, payload = batch.notifications[0], ffi.unpack(batch.payloads[0], batch.sizes[0])
+    return create_message(shared_fields_of(native), payload, batch.numbers[0], Receipt(handle, native, incomplete))
+
+
 class Batch:
     """A copy of the messages at the beginning of a struct batch. It creates each Message only when it is needed: a
     backlog of finished objects would double the cost of a message, in garbage collections and cache misses."""
@@ -52,9 +68,6 @@ class Batch:
         self._numbers = ffi.unpack(batch.numbers, count)
         self._models = ffi.unpack(batch.models, count)
         self._fields = {model: shared_fields_of(self._natives[model]) for model in set(self._models)}
-
-    def texts(self) -> list[str]:
-        return [self._fields[model]["text"] for model in self._models]
 
     def split(self, find_function: Callable[[str], Optional[Function]]) -> Iterator[Series | Message]:
         """`find_function` returns the handler for a name if it is ordered. The other messages are yielded singly."""
@@ -74,10 +87,5 @@ class Batch:
                 yield Series(sender, turns, len(indexes))
 
     def _create_message(self, index: int) -> Message:
-        """Fills in the fields directly, because the constructor of a frozen dataclass takes three times as long."""
-        message = object.__new__(Message)
-        fields = message.__dict__
-        fields.update(self._fields[self._models[index]])
-        fields["payload"], fields["number"] = self._payloads[index], self._numbers[index]
-        attach_receipt(message, Receipt(self._handle, self._natives[index], self._incomplete))
-        return message
+        receipt = Receipt(self._handle, self._natives[index], self._incomplete)
+        return create_message(self._fields[self._models[index]], self._payloads[index], self._numbers[index], receipt)
