@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -92,6 +93,7 @@ void served_init(struct served *served) {
 void served_init_with_store(struct served *served, uint64_t kv_size) {
     struct agent *agent = &served->agent;
     memset(served, 0, sizeof *served);
+    (void)signal(SIGPIPE, SIG_IGN); /* as in the agent, which may write to a client that has gone */
     reserve_init();
     served->now = SELKIE_S(1000);
     served->clock = &served->now;
