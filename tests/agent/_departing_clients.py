@@ -319,9 +319,8 @@ class Case(unittest.TestCase):
         return server
 
     def start_leaving(self):
-        """It waits for 5 s, since its event has not reached any member."""
-        server = self.start_joining()
-        request(server.agent, "POST", "event", {"name": "unsent"})
+        """It waits for 5 s, since no member confirms its leave."""
+        server = self.start_beside_frozen_member()
         close(server.send("control", LEAVE))
         until(lambda: b" 503 " in read_all(server.send("http", Row("GET /healthz"))), server.agent)
         return server
