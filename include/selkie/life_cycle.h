@@ -54,7 +54,8 @@ SELKIE_API int selkie_node_set_available(selkie_node *node, bool is_available) S
  *
  * It is at least 1 if this node has sent an event or a message to all, has never met another member, and expects
  * another machine because of its seeds or its snapshot. The seed `lan` expects no machine. It is also at least 1 if
- * this node has no file for the store, and no member that stays has confirmed the writes that its leave hands over. */
+ * the node has sent an event just before its leave, and no member has answered the leave; or if it has no file for the
+ * store, and no member that stays has confirmed the writes of the last 30 s, which its leave hands over. */
 SELKIE_API uint64_t selkie_node_undelivered(const selkie_node *node);
 
 #ifdef __cplusplus

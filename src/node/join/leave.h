@@ -16,6 +16,7 @@ struct leave {
     bool delays_announcement; /* the leave has begun, but is not announced yet */
     bool is_delivered;        /* host.left has been called */
     bool confirmed;
+    bool has_recent_event;       /* an event of ours was in flight when the leave began */
     bool are_others_leaving;     /* other members have announced their own leave */
     uint64_t gossip_received_at; /* when gossip last arrived */
     uint64_t lost_before;        /* messages.lost_count when the leave began */
@@ -24,6 +25,9 @@ struct leave {
     struct selkie_inet witnesses[LEAVE_WITNESSES]; /* members that have confirmed */
     struct list forced;                            /* force-leaves of which some members have yet to be notified */
 };
+
+/* Returns true if the leave has ended, and the event that was in flight at its start has probably reached nobody. */
+bool leave_has_lost_event(const selkie_node *node);
 
 /* See selkie_node_leave. */
 int leave_start(selkie_node *node, uint64_t timeout_us);

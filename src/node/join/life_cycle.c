@@ -190,7 +190,7 @@ uint64_t selkie_node_undelivered(const selkie_node *node) {
     uint64_t lost = node_is_leaving(node) ? node->messages.lost_count - node->leave.lost_before : 0;
     const uint64_t count = lost + messages_count_pending(node) + requests_count_pending(node) +
                            answers_count_pending(node) + node->events.queue.count;
-    if (count == 0 && (has_reached_nobody(node) || kv_handover_may_lose_writes(node))) {
+    if (count == 0 && (has_reached_nobody(node) || leave_has_lost_event(node) || kv_handover_may_lose_writes(node))) {
         return 1;
     }
     return count;

@@ -206,6 +206,22 @@ LEDGER_TEST(the_last_member_of_a_cluster_delivers_its_events) {
     assert_int_equal(undelivered_when_left, 0);
 }
 
+/* Rules: P37.9 */
+LEDGER_TEST(an_event_is_undelivered_if_its_sender_leaves_behind_a_cut) {
+    for (int has_event = 0; has_event <= 1; has_event++) {
+        form_others(2);
+        start("10.0.0.2");
+        ledger_run(SELKIE_S(5));
+        ledger.network.partition = 1;
+        if (has_event) {
+            assert_int_equal(selkie_node_send_event(ledger_node(0), "deploy", NULL, 0), 0);
+        }
+        leave();
+        assert_int_equal(undelivered_when_left, has_event);
+        ledger_free();
+    }
+}
+
 /* Rules: P37.1 */
 LEDGER_TEST(a_node_without_other_seeds_does_not_wait) {
     static const char *const seeds[] = {NULL, "", "10.0.0.1"};
