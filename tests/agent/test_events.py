@@ -82,6 +82,20 @@ class BeforeTheFirstJoin(unittest.TestCase):
             self.assertEqual(command.result(), (0, "", ""))
         until(lambda: "event deploy " in seed.text(), seed)
 
+    def test_a_machine_of_the_snapshot_is_awaited_until_it_is_forced_to_leave(self):
+        flags, address = ("--snapshot", self.agents.folder / "snapshot"), _loopback.member_address()
+        first = self.agents.start(*flags, bind=address)
+        other = self.agents.start("--name", "other", join=first)
+        until(lambda: "other" in first.run("members")[1], first)
+        first.signal(signal.SIGTERM)
+        first.exit_code()
+        other.signal(signal.SIGKILL)
+        other.exit_code()
+        first = self.agents.start(*flags, bind=address)
+        self.assertEqual(_agents.request(first, "POST", "event", {"name": "deploy"})[0], 503)
+        self.assertEqual(first.run("force-leave", "other")[0], 0)
+        self.assertEqual(first.run("event", "deploy"), (0, "", ""))
+
     def test_an_agent_that_has_lost_its_cluster_sends_events(self):
         seed = self.agents.start("--join", self.agent.address, bind=self.seed)
         until(lambda: not self.agent.json("info")["awaits_first_machine"], self.agent)

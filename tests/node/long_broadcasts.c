@@ -106,8 +106,8 @@ static unsigned broadcast_for(enum way way, unsigned per_second, uint64_t durati
     return accepted;
 }
 
-/* Broadcasts throughout a fault, and lets the cluster recover. A broken path stays broken. Returns how many broadcasts
- * the receiver has missed. */
+/* Broadcasts throughout a fault, and lets the cluster recover. A path that was broken for long stays broken. Returns
+ * how many broadcasts the receiver has missed. */
 static uint64_t count_missed(enum way way, enum fault fault, uint64_t duration_us, unsigned per_second) {
     form(LIMIT);
     switch (fault) {
@@ -123,6 +123,9 @@ static uint64_t count_missed(enum way way, enum fault fault, uint64_t duration_u
     }
     const unsigned sent = broadcast_for(way, per_second, duration_us, TTL_US);
     stores.network.partition = 0;
+    if (duration_us == SHORT_US) {
+        stores_cut(SENDER, SENDER);
+    }
     stores_run(RECOVERY_US);
     assert_int_equal(sent, per_second * duration_us / SELKIE_S(1));
     assert_int_equal(count_received(BYSTANDER, way), sent);
@@ -131,8 +134,8 @@ static uint64_t count_missed(enum way way, enum fault fault, uint64_t duration_u
 
 /* ---- Faults ---- */
 
-STORES_TEST(every_way_survives_a_short_freeze_or_partition) {
-    for (enum fault fault = FREEZE; fault <= PARTITION; fault++) {
+STORES_TEST(every_way_survives_a_short_fault) {
+    for (enum fault fault = FREEZE; fault <= BROKEN_PATH; fault++) {
         for (enum way way = MESSAGE; way <= STORE; way++) {
             assert_int_equal(count_missed(way, fault, SHORT_US, FEW_PER_SECOND), 0);
         }
