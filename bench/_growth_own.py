@@ -10,6 +10,7 @@ from _fixtures import agents, crowd
 from _growth_meter import BUSY_HANDLER, READERS, Member, Run
 
 DATABASE = crowd.HOST, 9000
+REVIEW_S = 1  # an agent reviews thousands of losses up to this long after the last one, which is part of their cost
 CHECK_EVERY_S, TTL_S = 4, 20
 
 
@@ -97,6 +98,7 @@ def expiring_registrations(run: Run, count: int) -> None:
     with run.measure("all TTLs expire", *pair):
         acting.until_instances("removed", count)
         other.until_instances("passing", 0)
+        time.sleep(REVIEW_S)
     with run.measure("forget the lost instances", *pair):
         acting.post("deregister", service="web")
 
