@@ -136,12 +136,16 @@ class FirstReads(Reads):
     def test_a_leaving_agent_holds_no_read(self):
         self.reader.start()
         reads = self.send(self.reader.agent, *PATHS, "catalog/nodes?index=7")
-        self.reader.request("event", name="unsent")  # which delays the leave by 5 s
+        self.cluster.stop(self.reader)
+        self.assertEqual(self.statuses_after(0, reads), [503] * 3)
+
+        self.cluster.start(self.reader, *self.others)
+        self.cluster.clock.run(5)
+        self.cluster.cut(self.reader)  # so that its leave waits for 5 s
         self.reader.agent.signal(signal.SIGTERM)
         _network._agents.until(lambda: "leaving" in ask(self.reader.agent, "catalog/nodes?wait=1ms").text)
-        self.assertEqual(self.statuses_after(0.2, reads), [503] * 3)
         reads = self.send(self.reader.agent, *PATHS, "catalog/nodes?index=7")
-        self.assertEqual(self.statuses_after(0, reads), [503] * 3)
+        self.assertEqual(self.statuses_after(0, reads), [503, 404, 503])  # it has the store, without that key
 
     def test_a_stalled_store_and_a_cut_are_reported_immediately(self):
         began = self.cluster.clock.uptime
