@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "base/minmax.h"
 #include "node_swarm/workload.h"
 #include "node_swarm/world.h"
 
@@ -100,7 +99,7 @@ static uint64_t slack_for_gossip(struct world *world) {
     const uint64_t machines = world->plan->machine_count;
     uint64_t members = machines;
     FOR_EACH_PROCESS(world, process) {
-        members = max_u64(members, selkie_active_count(selkie_node_engine(process->node)) + 1);
+        members = larger(members, selkie_active_count(selkie_node_engine(process->node)) + 1);
     }
     return SLACK_DATAGRAMS * members / machines;
 }
