@@ -91,6 +91,17 @@ ELECTION_TEST(a_voter_counts_once) {
     }
 }
 
+/* The leader and two voters have most seats of the voter set, so only the quorum stands in the way. */
+/* Rules: P36.18 */
+ELECTION_TEST(a_voter_counts_once_towards_a_quorum_above_the_majority) {
+    unsigned leader = election_settle(/* voters */ 5, /* quorum */ 4, /* seed */ 2);
+    hold_next_renewal();
+    for (unsigned i = 0; i < 4; i++) {
+        deliver(leader, &held[i % 2]);
+    }
+    assert_lease_was_renewed(leader, false);
+}
+
 /* Rules: P36.18 */
 ELECTION_TEST(a_reply_counts_only_for_the_address_that_was_asked) {
     unsigned leader = election_settle(5, 3, 3);
