@@ -212,6 +212,7 @@ ELECTION_TEST(terms_rise_after_an_election_was_left_or_dropped) {
         assert_int_equal(selkie_node_raise_election_term(election_node(0), "db", FAR_TERM), 0);
         uint64_t term = named_at(named_wait("db", FAR_TERM, SELKIE_S(20)), "db").term;
         assert_int_equal(selkie_node_leave_election(election_node(0), "db"), 0);
+        network_run(&cluster, SELKIE_S(5)); /* the election is needed until the stop is stored and announced */
         pass_through_elections(0, others);
         assert_int_equal(selkie_node_set_maintenance(election_node(0), "reboot"), 0); /* which stores a snapshot */
         restart(0);
