@@ -502,7 +502,7 @@ void events_start_join(selkie_node *node) {
     if (is_alone(node)) {
         node->events.knows_clock = node->events.is_first = false;
         node->events.joined_at = node->events.first_guess_at = node->events.highest_guess = 0;
-        node->events.elder = (struct elder){0};
+        node->events.older = (struct older_member){0};
     }
 }
 
@@ -516,7 +516,7 @@ bool events_is_awaiting_clock(const struct events *events) {
 void events_learn_clock(selkie_node *node, uint64_t base) {
     struct events *events = &node->events;
     events->knows_clock = true;
-    events->elder.met_at = 0;
+    events->older.met_at = 0;
     events->joined_time = max_u64(events->joined_time, base);
     if (!events->replays && base > events->base) { /* P32.23: old events are delivered only with replay_events */
         events->base = base;
@@ -537,24 +537,24 @@ void events_learn_clock(selkie_node *node, uint64_t base) {
     }
 }
 
-bool events_may_meet_elder(const selkie_node *node) {
+bool events_may_ask_older_member(const selkie_node *node) {
     const struct events *events = &node->events;
     const bool is_in_first_minute = events->joined_at == 0 || node->now - events->joined_at < FOUNDER_DOUBT;
-    return events->is_first && !events->elder.has_given_base && is_in_first_minute;
+    return events->is_first && !events->older.has_given_base && is_in_first_minute;
 }
 
 /* P32.23: a node without seeds may have restarted in a running cluster, and a newcomer may only have found it first. So
  * when a member that started earlier comes up, this starts to wait for the base again. */
-static void await_base_from_elder(selkie_node *node, const struct selkie_inet *member) {
+static void await_base_from_older_member(selkie_node *node, const struct selkie_inet *member) {
     struct events *events = &node->events;
-    struct elder *elder = &events->elder;
-    const struct selkie_inet *oldest = elder->met_at != 0 ? &elder->member : node_self(node);
-    if (!events_may_meet_elder(node) || selkie_inet_generation(member) >= selkie_inet_generation(oldest)) {
+    struct older_member *older = &events->older;
+    const struct selkie_inet *oldest = older->met_at != 0 ? &older->member : node_self(node);
+    if (!events_may_ask_older_member(node) || selkie_inet_generation(member) >= selkie_inet_generation(oldest)) {
         return;
     }
-    elder->member = *member;
-    if (elder->met_at == 0) {
-        elder->met_at = node->now;
+    older->member = *member;
+    if (older->met_at == 0) {
+        older->met_at = node->now;
     }
     events->knows_clock = false;
 }
@@ -582,7 +582,7 @@ void events_notify(selkie_node *node, const struct selkie_notification *notifica
     }
     if (notification->kind == SELKIE_NOTIFY_MEMBER_UP) {
         const struct selkie_inet member = node_identity_of(&notification->member);
-        await_base_from_elder(node, &member);
+        await_base_from_older_member(node, &member);
     }
     /* We have seen our first member, so we now ask for the cluster's clock. */
     if (notification->kind == SELKIE_NOTIFY_ACTIVE && !events->knows_clock && events->joined_at == 0) {

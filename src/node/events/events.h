@@ -84,13 +84,13 @@ struct events {
     uint64_t absence_us;    /* how long recently returned members were silent; repair looks back this much further */
     uint64_t absence_until; /* until this time */
 
-    /* An *elder* is a member that started before us. It may be from a cluster that ran before we took ourselves for the
-     * founder, so we ask it for our base again (P32.23). Only with `is_first`. */
-    struct elder {
+    /* A member that started before us may be from a cluster that ran before we took ourselves for the founder, so we
+     * ask it for our base again (P32.23). Only with `is_first`. */
+    struct older_member {
         struct selkie_inet member; /* the oldest that has come up during the current wait */
-        uint64_t met_at;           /* when that wait began; 0: we wait for no elder */
-        bool has_given_base;       /* so we are no founder, and ask no further elder */
-    } elder;
+        uint64_t met_at;           /* when that wait began; 0: we wait for no older member */
+        bool has_given_base;       /* so we are no founder, and ask no further member */
+    } older;
 
     /* A member that came up may bring a clock that is ahead of ours: it may be from another partition or cluster. */
     struct clock_check {
@@ -132,8 +132,8 @@ void events_start_join(selkie_node *node);
 /* Returns true while we have joined and are waiting for the cluster's clock. */
 bool events_is_awaiting_clock(const struct events *events);
 
-/* Returns true while an elder that comes up would be asked for our base. */
-bool events_may_meet_elder(const selkie_node *node);
+/* Returns true while an older member that comes up would be asked for our base. */
+bool events_may_ask_older_member(const selkie_node *node);
 
 /* Completes the join: events up to `base` predate our membership. */
 void events_learn_clock(selkie_node *node, uint64_t base);

@@ -108,7 +108,7 @@ static void send_known(selkie_node *node, const struct selkie_inet *to, uint8_t 
 }
 
 /* Returns true if the member at this address is active, and started before us. */
-static bool is_elder(const selkie_node *node, const struct selkie_inet *address) {
+static bool is_older_member(const selkie_node *node, const struct selkie_inet *address) {
     struct selkie_member member;
     if (!node_find_active(node, address, &member)) {
         return false;
@@ -117,14 +117,14 @@ static bool is_elder(const selkie_node *node, const struct selkie_inet *address)
     return selkie_inet_generation(&identity) < selkie_inet_generation(node_self(node));
 }
 
-/* Returns true if an answer may end our wait for the base. While we wait for an elder, younger members know no more
- * than we do, because they have their base from us. Only the oldest can say that no event predates us. */
+/* Returns true if an answer may end our wait for the base. While we wait for an older member, younger members know no
+ * more than we do, because they have their base from us. Only the oldest can say that no event predates us. */
 static bool may_end_wait(const selkie_node *node, const struct selkie_inet *from, bool is_guess) {
-    const struct elder *elder = &node->events.elder;
-    if (elder->met_at == 0) {
+    const struct older_member *older = &node->events.older;
+    if (older->met_at == 0) {
         return true;
     }
-    return is_guess ? selkie_inet_same_address(from, &elder->member) : is_elder(node, from);
+    return is_guess ? selkie_inet_same_address(from, &older->member) : is_older_member(node, from);
 }
 
 /* Handles the base that a member has sent us while we join. Unless it is a guess, it completes the join. Otherwise we
@@ -136,7 +136,7 @@ static void receive_base(selkie_node *node, const struct selkie_inet *from, uint
         return;
     }
     if (!is_guess) {
-        events->elder.has_given_base = events->elder.met_at != 0;
+        events->older.has_given_base = events->older.met_at != 0;
         events_learn_clock(node, base);
         return;
     }
@@ -182,9 +182,9 @@ void event_repair_receive_known(selkie_node *node, const struct selkie_inet *fro
     if (!selkie_get_u64(&reader, &our_hashes.salt)) {
         return;
     }
-    /* P32.23: the sender may be an elder that offers old events to the former process at our address. */
+    /* P32.23: the sender may be an older member that offers old events to the former process at our address. */
     struct selkie_member sender;
-    if (flags == 0 && events_may_meet_elder(node) && !node_find_active(node, from, &sender)) {
+    if (flags == 0 && events_may_ask_older_member(node) && !node_find_active(node, from, &sender)) {
         return;
     }
     const bool is_clock_accepted = events_advance_clock(node, clock);
@@ -359,12 +359,12 @@ static void ask_for_base(selkie_node *node) {
     const struct events *events = &node->events;
     struct selkie_inet other = {0};
     const bool accepts_guess = events->first_guess_at != 0 && node->now - events->first_guess_at >= ANSWER_WAIT;
-    if (accepts_guess || node->now - max_u64(events->joined_at, events->elder.met_at) >= JOIN_WAIT_MAX) {
+    if (accepts_guess || node->now - max_u64(events->joined_at, events->older.met_at) >= JOIN_WAIT_MAX) {
         events_learn_clock(node, events->highest_guess);
         return;
     }
-    if (events->elder.met_at != 0) {
-        send_ask(node, &events->elder.member);
+    if (events->older.met_at != 0) {
+        send_ask(node, &events->older.member);
     }
     const bool has_preferred_member = pick_member_with_event_right(node, &other);
     if (has_preferred_member) {

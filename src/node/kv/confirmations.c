@@ -137,15 +137,15 @@ static void ask_members(selkie_node *node, const struct kv_needs *needs) {
     uint64_t flushes_left = count_flushes_to_request(node, needs);
     const bool is_overdue = needs->overdue_number != 0;
     unsigned asked = 0;
-    state->seeks_heirs = needs->heirs;
+    state->asks_for_takeover = needs->takeover;
     struct selkie_member member;
     while (asked < KV_ASKS_PER_BURST && kv_next_active(node, &state->cursor, &member)) {
         const struct kv_confirmation confirmation = kv_confirmation_of(node, &member);
         const bool may_have_file =
             (confirmation.has_file || !confirmation.has_answered) && kv_is_further_disk(node, &confirmation.member);
         const bool must_flush = flushes_left > 0 && may_have_file && confirmation.stored < number;
-        const bool may_become_heir = needs->heirs && !confirmation.is_heir && !confirmation.is_leaving;
-        const bool has_all_we_need = confirmation.number >= number && !must_flush && !may_become_heir;
+        const bool may_take_over = needs->takeover && !confirmation.has_taken_over && !confirmation.is_leaving;
+        const bool has_all_we_need = confirmation.number >= number && !must_flush && !may_take_over;
         if (has_all_we_need || !may_ask(node, &member, is_overdue)) {
             continue;
         }
@@ -155,7 +155,7 @@ static void ask_members(selkie_node *node, const struct kv_needs *needs) {
             request.flags = KV_MUST_FLUSH;
             flushes_left--;
         }
-        if (needs->heirs) {
+        if (needs->takeover) {
             request.flags |= KV_TAKE_OVER;
         }
         send_confirmation_payload(node, &confirmation.member, request);
@@ -229,7 +229,7 @@ static void receive_confirmation(selkie_node *node, const struct selkie_member *
     if ((answer->flags & KV_IS_LEAVING) != 0) {
         confirmation.is_leaving = true;
     }
-    confirmation.is_heir = state->seeks_heirs;
+    confirmation.has_taken_over = state->asks_for_takeover;
     struct kv_confirmation *by_slot =
         node_grow_array(node, state->by_slot, &state->capacity, sizeof *by_slot, member->slot, KV_CONFIRMATIONS_FIRST);
     if (by_slot == NULL) {

@@ -14,15 +14,15 @@ struct kv_confirmation {
     bool has_answered, has_no_store;
     bool has_file; /* that works */
     bool is_leaving;
-    bool is_heir; /* it has answered since we have asked the members to take over our writes (handover.h) */
+    bool has_taken_over; /* it has answered since we have asked the members to take over our writes (handover.h) */
 };
 
 /* The members with the store that do not leave. They are counted only while we leave. */
 struct kv_stayers {
     uint32_t count;
-    bool has_heir;
-    struct selkie_inet heir; /* the heir with the highest number of our mark, */
-    uint64_t heir_number;    /* and that number */
+    bool has_takeover;                  /* one of them has answered a request to take over our writes */
+    struct selkie_inet takeover_member; /* the one with the highest number of our mark, */
+    uint64_t takeover_number;           /* and that number */
 };
 
 /* The confirmations of the other members that are alive or suspect. */
@@ -48,7 +48,7 @@ struct kv_confirmations {
     struct selkie_cursor cursor; /* the next member to ask in this round */
     uint64_t rounds;             /* that have ended */
     uint64_t ask_at, backoff_us;
-    bool seeks_heirs; /* our requests ask the members to take over our writes */
+    bool asks_for_takeover; /* our requests ask the members to take over our writes */
 
     /* A lone writer (marks.h) that has asked us to flush gets a second answer when that is done. */
     struct kv_owed_answer {
@@ -64,7 +64,7 @@ struct kv_needs {
     uint64_t overdue_number; /* the highest that an overdue wait needs; 0: none is overdue */
     uint32_t disks;          /* other files that should flush the writes of that mark */
     uint64_t disk_wait_us;   /* the age of the oldest wait that lacks such files */
-    bool heirs;              /* the wait of our leave is overdue */
+    bool takeover;           /* the wait of our leave is overdue, so a member has to take over our writes */
 };
 
 /* Draws a new origin for our mark: at the start, and whenever the others may have marks that we do not remember. */

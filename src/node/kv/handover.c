@@ -14,11 +14,11 @@ bool kv_handover_is_needed(const selkie_node *node) {
     const struct kv *kv = node->kv;
     const bool has_unconfirmed_write = kv->own.revision > kv->own.confirmed_revision;
     return (has_unconfirmed_write && node->now < kv->own.written_at + KV_RECENT_WRITE_US) ||
-           node->now < kv->handover.heir_until;
+           node->now < kv->handover.taken_over_until;
 }
 
 void kv_handover_take_over(selkie_node *node) {
-    node->kv->handover.heir_until = node->now + KV_RECENT_WRITE_US;
+    node->kv->handover.taken_over_until = node->now + KV_RECENT_WRITE_US;
 }
 
 uint64_t kv_handover_begin(selkie_node *node) {
@@ -31,17 +31,18 @@ uint64_t kv_handover_begin(selkie_node *node) {
 
 /* ---- Waiting ---- */
 
-/* Opens a direct link to an heir if none has our writes. The tree may lead through a member that has crashed or left,
- * and a bypass takes longer than a leave may. */
+/* Opens a direct link to a member that has agreed to take over our writes, if no such member has them yet. The tree
+ * may lead through a member that has crashed or left, and a bypass takes longer than a leave may. */
 void kv_handover_run(selkie_node *node) {
     struct kv_handover *handover = &node->kv->handover;
     const struct kv_stayers *stayers = &node->kv->confirmations.tally.stayers;
-    if (!stayers->has_heir || stayers->heir_number >= handover->number || node_has_announced_leave(node)) {
+    if (!stayers->has_takeover || stayers->takeover_number >= handover->number || node_has_announced_leave(node)) {
         return;
     }
-    if (!node_same_identity(&handover->linked, &stayers->heir) && kv_link_find(node, &stayers->heir) == NULL) {
-        handover->linked = stayers->heir;
-        (void)kv_link_open(node, &stayers->heir);
+    if (!node_same_identity(&handover->linked, &stayers->takeover_member) &&
+        kv_link_find(node, &stayers->takeover_member) == NULL) {
+        handover->linked = stayers->takeover_member;
+        (void)kv_link_open(node, &stayers->takeover_member);
     }
 }
 
@@ -58,7 +59,7 @@ static bool may_have_missed_cluster(const selkie_node *node) {
 
 /* Returns true if the only store that stays may be cut off from us, and not count as live. The confirmations of all
  * live members are then not enough. If we are alone, waiting would change nothing. */
-static bool needs_heir(selkie_node *node) {
+static bool needs_takeover(selkie_node *node) {
     struct kv_handover *handover = &node->kv->handover;
     if (node->kv->confirmations.tally.stores == 0) {
         return false;
@@ -83,12 +84,12 @@ bool kv_handover_is_over(selkie_node *node, bool is_confirmed) {
     const bool has_had_time = kv->own.revision == 0 || kv_due_or_wake_at(node, kv->own.written_at + KV_SPREAD_US);
     const bool does_nobody_stay = tally->stayers.count == 0;
     const bool has_spread = is_confirmed || (has_had_time && (does_nobody_stay || tally->reached >= handover->number));
-    if (has_spread && !needs_heir(node)) {
+    if (has_spread && !needs_takeover(node)) {
         return true;
     }
     /* Members that are stopped together with us need a moment to say so. */
     return kv_due_or_wake_at(node, handover->began_at + KV_SPREAD_US) &&
-           (does_nobody_stay || tally->stayers.heir_number >= handover->number);
+           (does_nobody_stay || tally->stayers.takeover_number >= handover->number);
 }
 
 /* ---- The outcome ---- */
@@ -101,7 +102,7 @@ static bool lacks_confirmation(const selkie_node *node) {
         const struct selkie_census_filter filter = {.scope = SELKIE_CENSUS_STORE};
         return selkie_node_census(node, &filter).missing > 0 || may_have_missed_cluster(node);
     }
-    if (tally->stayers.heir_number >= handover->number) {
+    if (tally->stayers.takeover_number >= handover->number) {
         return false;
     }
     return tally->reached < handover->number || handover->follows_failure || may_have_missed_cluster(node);
@@ -109,7 +110,7 @@ static bool lacks_confirmation(const selkie_node *node) {
 
 void kv_handover_end(selkie_node *node) {
     struct kv_handover *handover = &node->kv->handover;
-    if (node->kv->confirmations.tally.stayers.heir_number >= handover->number) {
+    if (node->kv->confirmations.tally.stayers.takeover_number >= handover->number) {
         node->kv->own.delivered_count = node->kv->own.count; /* our neighbours in the tree may be silent */
     }
     handover->has_failed = lacks_confirmation(node);

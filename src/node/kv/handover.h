@@ -2,15 +2,15 @@
  * (P39.30, P39.31). It runs as a wait that the host does not see.
  *
  * Normally all members confirm the writes. If one is silent, a member that stays is enough. That member may then have
- * the only copy, and may leave soon too. So the leaver asks it to *take over* the writes, which makes it an *heir*: its
- * own leave has a handover, as if it had just written. */
+ * the only copy, and may leave soon too. So the leaver asks it to *take over* the writes: its own leave then has a
+ * handover, as if it had just written. */
 #ifndef SELKIE_NODE_KV_HANDOVER_H
 #define SELKIE_NODE_KV_HANDOVER_H
 
 #include "selkie/node.h"
 
 struct kv_handover {
-    uint64_t heir_until;       /* until then, our leave has to hand over the writes of another member */
+    uint64_t taken_over_until; /* until then, our leave has to hand over the writes of another member */
     uint64_t number;           /* of the mark that the members have to confirm; 0: no handover is running */
     uint64_t began_at;         /* of the running handover */
     bool follows_failure;      /* a store has failed recently */

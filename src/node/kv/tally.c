@@ -75,10 +75,10 @@ static void count_stayer(const selkie_node *node, struct kv_stayers *stayers,
         return;
     }
     stayers->count++;
-    if (confirmation->is_heir && (!stayers->has_heir || confirmation->number > stayers->heir_number)) {
-        stayers->has_heir = true;
-        stayers->heir = confirmation->member;
-        stayers->heir_number = confirmation->number;
+    if (confirmation->has_taken_over && (!stayers->has_takeover || confirmation->number > stayers->takeover_number)) {
+        stayers->has_takeover = true;
+        stayers->takeover_member = confirmation->member;
+        stayers->takeover_number = confirmation->number;
     }
 }
 

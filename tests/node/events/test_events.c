@@ -196,7 +196,7 @@ NETWORK_TEST(a_first_member_that_restarts_without_seeds_or_snapshot_gets_only_ne
     }
 }
 
-enum { FIRST, NEWCOMER, ELDER, OTHER_ELDER };
+enum { FIRST, NEWCOMER, OLDER, OTHER_OLDER };
 
 static void start_dated(unsigned member, const char *seeds) {
     network_date(&network, member);
@@ -205,18 +205,18 @@ static void start_dated(unsigned member, const char *seeds) {
 
 /* The first member handles two events, and restarts without its snapshot. For now, it reaches only a newcomer. */
 static void restart_first_beside_newcomer(uint64_t seed) {
-    network_init(&network, OTHER_ELDER + 1, seed);
+    network_init(&network, OTHER_OLDER + 1, seed);
     start_dated(FIRST, "");
-    start_dated(ELDER, "10.0.0.1");
-    start_dated(OTHER_ELDER, "10.0.0.1");
+    start_dated(OLDER, "10.0.0.1");
+    start_dated(OTHER_OLDER, "10.0.0.1");
     network_run(&network, SELKIE_S(5));
-    run_events(ELDER, 0, 2);
+    run_events(OLDER, 0, 2);
     network_run(&network, SELKIE_S(2));
     assert_int_equal(network.members[FIRST].events, 2);
     network_crash(&network, FIRST);
     network.members[FIRST].snapshot_size = 0;
     network.members[FIRST].events = 0;
-    network.partition = ELDER;
+    network.partition = OLDER;
     start_dated(FIRST, "");
     start_dated(NEWCOMER, "10.0.0.1");
 }
@@ -230,7 +230,7 @@ NETWORK_TEST(a_first_member_gets_no_old_events_if_a_newcomer_meets_it_before_the
         network.partition = 0;
         assert_true(network_until_agreed(&network, SELKIE_S(60)) <= SELKIE_S(60));
         network_run(&network, SELKIE_S(3));
-        run_events(ELDER, 2, 3);
+        run_events(OLDER, 2, 3);
         run_events(NEWCOMER, 3, 4);
         network_run(&network, SELKIE_S(20));
         assert_int_equal(network.members[FIRST].events, 2);
@@ -241,14 +241,14 @@ NETWORK_TEST(a_first_member_gets_no_old_events_if_a_newcomer_meets_it_before_the
 /* Rules: P32.23 */
 NETWORK_TEST(an_older_member_that_does_not_answer_holds_the_events_of_a_first_member_for_two_seconds) {
     restart_first_beside_newcomer(1);
-    network_crash(&network, OTHER_ELDER);
+    network_crash(&network, OTHER_OLDER);
     network_run(&network, SELKIE_S(1));
     network.partition = 0;
-    for (unsigned step = 0; network_status(&network, FIRST, ELDER) != SELKIE_MEMBER_ALIVE; step++) {
+    for (unsigned step = 0; network_status(&network, FIRST, OLDER) != SELKIE_MEMBER_ALIVE; step++) {
         assert_true(step < 300000);
         network_run(&network, SELKIE_MS(1) / 10);
     }
-    network_crash(&network, ELDER);
+    network_crash(&network, OLDER);
     assert_int_equal(send_number(FIRST, 2), 0);
     network_run(&network, SELKIE_S(2) + 3 * EVENTS_ASK_INTERVAL); /* and the clock check */
     assert_int_equal(network.members[FIRST].events, 1);
