@@ -89,9 +89,11 @@ NETWORK_TEST(most_of_a_cluster_leaves_at_once) {
     }
 }
 
+/* A member that missed the leave of another would wait a second for its confirmation. */
+/* Rules: P37.5 */
 NETWORK_TEST(a_whole_cluster_leaves_at_once) {
     for (unsigned count = 2; count <= 32; count *= 2) {
-        assert_true(leave_together(count, count, 5) < SELKIE_S(5));
+        assert_true(leave_together(count, count, 5) < SELKIE_MS(100));
         network_free(&network);
     }
 }

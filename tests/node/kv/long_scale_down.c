@@ -102,8 +102,9 @@ static void expect_quick_and_silent_stop(unsigned count, uint64_t gap_us, unsign
     }
     const uint64_t stopped_at = stores.network.now;
     for (unsigned member = 0; member < count; member++) {
-        while (stores_node(member) != NULL && !node_has_announced_leave(stores_node(member))) {
-            run_ms(1);
+        while (stores_node(member) != NULL) {
+            stores_run(LAN_DELAY_US / 2); /* a process that lingered would confirm the leaves of others */
+            end_processes();
         }
     }
     assert_in_range(stores.network.now - stopped_at, 0, SELKIE_MS(100));
@@ -120,8 +121,8 @@ STORES_TEST(recent_writes_neither_delay_the_stop_of_all_members_nor_cause_a_warn
             expect_quick_and_silent_stop(count, gap_us, /* members_per_writer */ 3);
             expect_quick_and_silent_stop(count, gap_us, /* members_per_writer */ count);
         }
-        /* Among many members, gossip can miss a writer with the leave of one that has written nothing. */
         expect_quick_and_silent_stop(/* count */ 30, gap_us, /* members_per_writer */ 1);
+        expect_quick_and_silent_stop(/* count */ 30, gap_us, /* members_per_writer */ 3);
     }
 }
 
