@@ -97,6 +97,7 @@ uint64_t kv_confirmations_request(selkie_node *node) {
     } else {
         raise_own_mark(node);
     }
+    kv_topology_replace_lost_parent(node);
     state->backoff_us = KV_ASK_FIRST_US;
     if (node->kv->waits.count == 0) {
         state->tally_at = node->now; /* there may be nobody to ask */
@@ -288,6 +289,7 @@ static void answer_confirmation_request(selkie_node *node, const struct kv_confi
     if (answer.number < request->number && !node->kv->stall.is_stalled) {
         kv_repair_check_parent(node); /* our end of the link may be stuck, as after a restore from a VM snapshot */
     }
+    kv_topology_replace_lost_parent(node);
     send_confirmation_payload(node, &request->sender, answer);
 }
 

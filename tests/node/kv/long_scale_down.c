@@ -126,6 +126,22 @@ STORES_TEST(recent_writes_neither_delay_the_stop_of_all_members_nor_cause_a_warn
     }
 }
 
+/* The oldest member stops first, so each stop takes the parent of all others away. */
+/* Rules: P39.30 */
+STORES_TEST(recent_writers_that_stop_one_after_the_other_do_not_wait_for_a_new_tree) {
+    enum { COUNT = 7 };
+    form(COUNT, COUNT);
+    for (unsigned member = 0; member < COUNT; member++) {
+        stores_set(member, stores_key(member), "result");
+    }
+    stores_run(SELKIE_S(2));
+    for (unsigned member = 0; member < COUNT; member++) {
+        leave(member);
+        STORES_UNTIL(stores.network.members[member].left, SELKIE_MS(50));
+        end_processes();
+    }
+}
+
 /* docs/kv.md, "Restarting and replacing machines". Each new machine has the address of a seed, and an empty disk. */
 STORES_TEST(seeds_that_are_replaced_one_at_a_time_never_serve_an_empty_store) {
     enum { SEEDS = 3, ENTRIES = 200, VALUE_SIZE = 1000 };
