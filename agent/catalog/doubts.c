@@ -287,10 +287,14 @@ json_t *doubts_list(const struct catalog *catalog, bool are_doubtful) {
             json_put(list, selkie_inet_format(&tracked->member.address, address), json_true());
         }
     }
-    /* The snapshot has no forgotten member, although another doubt may rest on its silence. */
+    /* Another doubt may rest on the silence of a member that is forgotten, or disposable and past its limit. */
+    const int64_t limit_ms = (int64_t)catalog->now_ms - (int64_t)(catalog->options.keep_failed_us / 1000);
     LIST_EACH (silence, &catalog->silences, const struct silence, link) {
+        const bool is_disposable = catalog_find_row(catalog, &silence->member).forget_after_us != 0;
+        const bool is_over =
+            !find_tracked_member(catalog, &silence->member) || (is_disposable && silence->failed_ms <= limit_ms);
         const bool is_needed = are_doubtful && catalog->counts.partitioned > 0;
-        if (is_needed && !find_tracked_member(catalog, &silence->member) && is_silent_with_another(catalog, silence)) {
+        if (is_needed && is_over && is_silent_with_another(catalog, silence)) {
             json_put(list, selkie_inet_format(&silence->member, address), json_true());
         }
     }

@@ -179,6 +179,25 @@ SITE_TEST(a_disposable_member_has_no_exception) {
     assert_false(is_web_kept());
 }
 
+SITE_TEST(a_disposable_member_stays_a_sign_of_the_cut_across_a_restart) {
+    enum { DISPOSABLE = READER + 1, LASTING, COUNT };
+    set_up_network_of(COUNT);
+    start_reader_keeping(nullptr, DEFAULT_KEEP_S);
+    start_numbered(DISPOSABLE);
+    start_numbered(LASTING);
+    assert_int_equal(selkie_node_set_forget_after(node_of(DISPOSABLE), SELKIE_S(60)), 0);
+    run_ms(30000);
+    network.partition = READER + 1;
+    run_ms(100);
+    hear_of_suspicion(LASTING); /* so that it fails first */
+    RUN_UNTIL(member_at(LASTING)->may_be_partitioned && member_at(DISPOSABLE)->is_suspect, 60)
+    network.members[READER].paused_until = network.now + SELKIE_S(60); /* so the two failures are far apart */
+    run_ms((DEFAULT_KEEP_S + 180) * 1000);
+    assert_true(member_at(LASTING)->may_be_partitioned && !member_at(DISPOSABLE)->may_be_partitioned);
+    restart_reader(LASTING, 0);
+    assert_true(member_at(LASTING)->may_be_partitioned && !member_at(DISPOSABLE)->may_be_partitioned);
+}
+
 SITE_TEST(a_pair_keeps_nothing_although_the_peer_has_a_program) {
     start_site(WEB, KEEP_S);
     for (unsigned i = READER + 1; i < WEB; i++) {
