@@ -206,7 +206,7 @@ static void must_have_counted_once(void) {
     }
     assert_in_range(sum.ping_received, 1, sum.ping_sent);
     assert_in_range(sum.ack_received, 1, sum.ack_sent);
-    assert_in_range(sum.gossip_received, 1, sum.gossip_sent);
+    assert_in_range(sum.gossip_received, 1, sum.gossip_sent + MEMBERS - 1); /* the leaver's node also sends (P37.5) */
     assert_in_range(sum.member_data_received, 1, sum.member_data_sent);
 }
 
