@@ -16,7 +16,8 @@ from _network import _agents
 
 TICK_S = 4  # frequent jobs are due at each tick. That is longer than a stand-in waits for the owner
 TICKS_PER_PERIOD = 3  # of the other jobs: calls count as periods if they are 10 s apart
-FLAGS = {"plain": (), "quorum": ("--quorum", "2"), "no-overlap": ("--no-overlap",), "stand-in": ()}
+# In the order of the calls. Stand-ins come first, so that they are waiting by the time the other calls have ended.
+FLAGS = {"stand-in": (), "plain": (), "quorum": ("--quorum", "2"), "no-overlap": ("--no-overlap",)}
 
 
 @dataclasses.dataclass
