@@ -1,6 +1,6 @@
 """Sends requests to a web server until its standard input ends: _load.py HOST PER_SECOND [--reconnect]
 
-Prints how many were answered by whom, as JSON, and what went wrong."""
+Prints a line when it has begun. At the end, it prints how many were answered by whom, as JSON, and what went wrong."""
 
 import collections
 import http.client
@@ -52,6 +52,7 @@ def main():
     ]
     for thread in threads:
         thread.start()
+    print("sending", flush=True)
     sys.stdin.read()
     ended.set()
     for thread in threads:

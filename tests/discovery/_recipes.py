@@ -47,6 +47,7 @@ class Load:
 
     def __enter__(self):
         self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process.stdout.readline()  # on a busy machine, its start takes seconds
         return self
 
     def __exit__(self, *_):
