@@ -1,35 +1,35 @@
-/* Finds the children and descendants of processes. It finds them only on Linux. */
+/* Finds and kills the descendants of this process. It finds them only on Linux. */
 #ifndef SELKIE_AGENT_SUPERVISOR_PROCESS_TREE_H
 #define SELKIE_AGENT_SUPERVISOR_PROCESS_TREE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <sys/types.h>
+#include "cli/platform/processes.h"
 
-/* The caller frees `pids`. */
+/* The caller frees `items`. */
 struct process_list {
-    pid_t *pids;
+    struct process_info *items;
     size_t count, capacity;
 };
 
-void process_list_add(struct process_list *list, pid_t process);
+void process_list_add(struct process_list *list, const struct process_info *process);
 bool process_list_has(const struct process_list *list, pid_t process);
 
 /* False also if the process cannot be found. */
 bool process_is_stopped(pid_t process);
 
-/* Lists the children of this process, including zombies. */
-struct process_list process_list_children(void);
+/* Zombies count. */
+bool process_has_children(void);
 
-/* Appends the descendants of the listed processes. Parents come before their children. */
-void process_list_add_descendants(struct process_list *list);
+struct tree_filter {
+    struct process_list strangers; /* children that are left out, with their descendants */
+    pid_t guard;                   /* a child that is left out, without its descendants. 0: none */
+    pid_t group;                   /* 0: all process groups */
+};
 
-/* Which processes of a command count although their parent has exited. In a terminal, the guard of `register` kills
- * only those that are still in the caller's group. */
-enum orphans { ORPHANS_IN_OUR_GROUP, ORPHANS_IN_ANY_GROUP };
+/* Lists the descendants, including zombies. Parents come before their children. */
+struct process_list process_tree_list(const struct tree_filter *filter);
 
-/* Appends the descendants of the listed processes, and the orphans that have the mark of `owner`. It stops them all as
- * far as that is permitted, so that none can start another. Parents come first, unless process IDs have wrapped. */
-void process_list_freeze_descendants(struct process_list *list, pid_t owner, enum orphans orphans);
+/* Kills the descendants, as far as that is permitted, and waits until they have exited. This process must be a
+ * subreaper, and `reap` must reap its children. */
+void process_tree_kill(const struct tree_filter *filter, void (*reap)(void));
 
 #endif

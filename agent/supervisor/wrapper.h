@@ -1,4 +1,4 @@
-/* A wrapper is a selkie command that stays as the parent of another command: `run --one`, `run --leader` and
+/* A wrapper is a selkie command that starts another command and stays: `run --one`, `run --leader` and
  * `register --`. This is their event loop around the supervisor. It forwards signals, and ends as the command did. */
 #ifndef SELKIE_AGENT_SUPERVISOR_WRAPPER_H
 #define SELKIE_AGENT_SUPERVISOR_WRAPPER_H

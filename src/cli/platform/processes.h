@@ -48,27 +48,24 @@ void process_return_free_memory(void);
  * the status flags of `end` cancels that. */
 void pipe_kill_on_close(int end, pid_t target);
 
-/* ---- The process table. The fallback is empty ---- */
+/* ---- The process table. The fallback is empty ----
+ *
+ * The table can be that of an outer PID namespace, so its IDs need not be those that kill(2) takes. */
 
 struct process_info {
-    pid_t parent;
+    pid_t id, parent;
     bool is_stopped;
     bool is_zombie;
 };
 
-/* False also if the table is that of another PID namespace. */
-bool process_table_is_ours(void);
+/* Returns the table's ID of this process, or 0. */
+pid_t process_table_self(void);
 
-bool process_table_find(pid_t process, struct process_info *info);
+/* Translates the table's ID of a descendant into our namespace. Returns 0 if the process is gone. */
+pid_t process_table_translate(pid_t listed);
 
-/* In the table of an outer PID namespace, it visits the IDs of ours, but also repeats some and adds others. */
-void process_table_each(void (*visit)(void *context, pid_t process), void *context);
-
-/* ---- Marks, which show whose descendant an orphan is. The fallback has none ---- */
-
-/* The later descendants of the process inherit the mark. It replaces any other mark. */
-void process_mark(pid_t process, pid_t owner);
-bool process_has_mark(pid_t process, pid_t owner);
+bool process_table_find(pid_t listed, struct process_info *info);
+void process_table_each(void (*visit)(void *context, const struct process_info *info), void *context);
 
 /* ---- A timer with which the kernel kills this process, even if it is stopped ----
  *

@@ -45,26 +45,21 @@ void pipe_kill_on_close(int end, pid_t target) {
     (void)end, (void)target;
 }
 
-bool process_table_is_ours(void) {
+pid_t process_table_self(void) {
+    return 0;
+}
+
+pid_t process_table_translate(pid_t listed) {
+    return listed;
+}
+
+bool process_table_find(pid_t listed, struct process_info *info) {
+    (void)listed, (void)info;
     return false;
 }
 
-bool process_table_find(pid_t process, struct process_info *info) {
-    (void)process, (void)info;
-    return false;
-}
-
-void process_table_each(void (*visit)(void *context, pid_t process), void *context) {
+void process_table_each(void (*visit)(void *context, const struct process_info *info), void *context) {
     (void)visit, (void)context;
-}
-
-void process_mark(pid_t process, pid_t owner) {
-    (void)process, (void)owner;
-}
-
-bool process_has_mark(pid_t process, pid_t owner) {
-    (void)process, (void)owner;
-    return false;
 }
 
 int kill_timer_init(void) {
