@@ -110,7 +110,7 @@ void banner_print(const struct agent *agent) {
     }
     print_command(out, options, address, is_local);
     if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
-        fprintf(out, "A cluster of several machines needs a key: see `selkie help keygen`.\n\n");
+        fprintf(out, "A cluster of several machines or users needs a key: see `selkie help keygen`.\n\n");
     }
     for (size_t i = 0; i < agent->consul_listener_count; i++) {
         fprintf(out, "The Consul-compatible API is at http://%s.\n%s",

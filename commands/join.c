@@ -91,8 +91,9 @@ static void set_join_error(const struct progress *progress, struct error *error)
     } else if (progress->self != NULL && !progress->is_awaited) {
         error_set(error, "%s is the address of this agent itself. " GOES_ON, progress->self);
     } else {
-        error_set(error, "no response yet: is an agent running there, with the same key and cluster name? Do the "
-                         "firewalls let UDP pass in both directions? " GOES_ON);
+        error_set(error,
+                  "no response yet: is an agent running there, with the same key and cluster name? Without a "
+                  "key, does it run as the same user? Do the firewalls let UDP pass in both directions? " GOES_ON);
     }
 }
 

@@ -43,6 +43,19 @@ static inline bool socket_send_batch(int socket, const void *bytes, size_t size,
 static inline ptrdiff_t socket_receive_batch(int socket, void *bytes, size_t size, size_t *datagram_size,
                                              struct sockaddr_storage *from, socklen_t *from_size);
 
+/* ---- The users who own the UDP sockets of this network namespace ---- */
+
+/* Returns a socket for socket_find_owner, or -1 with errno set. The fallback fails with ENOSYS. */
+static inline int socket_open_owner_lookup(void);
+
+/* Finds the owner of the socket that would receive a datagram between two local addresses. Returns false with errno set
+ * if there is none. Users that our user namespace does not map all have one ID, usually 65534. */
+static inline bool socket_find_owner(int lookup, const struct selkie_inet *from, const struct selkie_inet *to,
+                                     uint32_t *user);
+
+/* The user who would own a new socket of this process. */
+static inline uint32_t socket_current_user(void);
+
 #if defined(__linux__) && !defined(SELKIE_PORTABLE)
 #include "platform/linux/tuning.h"
 #else

@@ -8,6 +8,7 @@
 #include "uv/datagrams.h"
 #include "uv/kv_storage.h"
 #include "uv/lan.h"
+#include "uv/local_users.h"
 #include "uv/lookup.h"
 #include "uv/revocation_file.h"
 #include "uv/snapshot_file.h"
@@ -32,6 +33,7 @@ struct selkie_uv_inner {
     uint64_t free_port_check_ms; /* NEVER: the port is fixed, or the warning for voters has been logged */
     struct advertised advertised;
     struct lan_listener lan;
+    struct local_users users;
     uint64_t wake_at; /* when selkie_node_wake is due, or NEVER */
     struct lookups *lookups;
     void (*find)(void *ctx, uint32_t lookup, const char *name); /* the application's host.resolve, or NULL */

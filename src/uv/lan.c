@@ -28,7 +28,7 @@ static void on_readable(uv_poll_t *poll, int status, int events) {
         }
         if (!advertise_is_waiting(&inner->advertised) &&
             selkie_inet_from_sockaddr(&from, (struct sockaddr *)&address, address_size) &&
-            !address_is_link_local(&from)) {
+            !address_is_link_local(&from) && local_users_may_receive(inner, &from, bytes, (size_t)size)) {
             selkie_node_receive(inner->handle->node, &from, bytes, (size_t)size);
         }
     }

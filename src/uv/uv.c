@@ -104,6 +104,7 @@ void selkie_uv_close(selkie_uv *handle, selkie_uv_close_cb closed) {
     uv_close((uv_handle_t *)&inner->address_timer, on_closed);
     uv_close((uv_handle_t *)&inner->retry, on_closed);
     lan_close(inner, on_closed);
+    local_users_close(&inner->users);
     if (inner->socket >= 0) {
         datagrams_uncork(&inner->outgoing); /* this may be a callback of the node */
         uv_close((uv_handle_t *)inner->poll, on_closed);

@@ -31,8 +31,10 @@ class Descendants(unittest.TestCase):
     def setUp(self):
         if _selkie.PORTABLE:
             self.skipTest("`run --leader` needs Linux")
-        if os.geteuid() != 0 or not all(map(shutil.which, ("su", "runuser", "start-stop-daemon"))):
-            self.skipTest("it needs root, su, runuser and start-stop-daemon")
+        if os.geteuid() != 0:
+            self.skipTest("only root can change its user")
+        if not all(map(shutil.which, ("su", "runuser", "start-stop-daemon"))):
+            self.skipTest("su, runuser or start-stop-daemon is missing")
         self.agent = self.enterContext(_agents.Agents()).start("--election=work quorum=1 supervised")
 
     def start(self, before=(), script=SCRIPT, count=len(STARTS) + 1):
@@ -112,7 +114,7 @@ class Descendants(unittest.TestCase):
 
     def test_the_wrapper_is_killed_where_proc_hides_other_users(self):
         if subprocess.run([*_processes.CONTAINER, "true"], check=False).returncode != 0:
-            self.skipTest("no right to create namespaces")
+            self.skipTest("no right to run unshare like this")
         first = 'mount -t proc -o hidepid=2,gid=65533 proc /proc || exit; "$@" & exec sleep 999'
         self.start(before=(*_processes.CONTAINER, "sh", "-c", first, "sh"))
         os.kill(self.wrapper, signal.SIGKILL)

@@ -15,7 +15,7 @@ from _loopback import free_address
 
 NO_ANSWER = (
     "no answer from the seed {}: does a member run there, with the same key and cluster name? "
-    "Do the firewalls let UDP pass in both directions?"
+    "Members of different users or machines need a key, which `selkie keygen` generates"
 )
 
 

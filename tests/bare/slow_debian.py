@@ -25,7 +25,7 @@ WITHOUT_ROOT = [
 IN_A_CONTAINER = [
     r".*/(network|serf|stored)/.*: unshare .*Operation not permitted",
     r".*/python/long_package: .*: network namespaces, aiohttp or .* are missing",
-    r".*/agent/long_processes: .*: no right to run unshare like this",
+    r".*/agent/long_(processes|leader_descendants|other_users): .*: no right to run unshare like this",
     r".*/agent/long_agent: .*: needs a mount namespace",
     r".*: (no IPv6 here|this machine has no address of that family)",
 ]

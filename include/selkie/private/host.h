@@ -1,4 +1,4 @@
-/* What the libuv host needs to choose the node's address. */
+/* What the libuv host needs to choose the node's address, and to keep other users out. */
 #ifndef SELKIE_PRIVATE_HOST_H
 #define SELKIE_PRIVATE_HOST_H
 
@@ -12,5 +12,8 @@ SELKIE_API uint8_t *selkie_node_host_note(selkie_node *node);
  * although they are members. A node with N other members acts on one call in N + 1, so all members may call this every
  * second. */
 SELKIE_API void selkie_node_probe_seeds(selkie_node *node);
+
+/* Returns true if the node has no key or credential, or its option `plaintext` allows plaintext too. */
+SELKIE_API bool selkie_node_accepts_plaintext(const selkie_node *node);
 
 #endif

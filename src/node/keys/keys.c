@@ -5,6 +5,7 @@
 
 #include "base/panic.h"
 #include "node/core/state.h"
+#include "selkie/private/host.h"
 
 /* ---- The dates of keys ---- */
 
@@ -330,6 +331,10 @@ bool keys_open(struct keys *keys, const unsigned char *datagram, size_t size, co
 }
 
 /* ---- Public calls ---- */
+
+bool selkie_node_accepts_plaintext(const selkie_node *node) {
+    return !keys_is_encrypted(node);
+}
 
 /* Sets whether we accept or send plaintext, which a cluster needs while it turns encryption on. Plaintext is allowed
  * only on loopback or on a trusted network, and never on a node that has a certificate and no shared key. */

@@ -190,4 +190,86 @@ static inline ptrdiff_t socket_receive_batch(int socket, void *bytes, size_t siz
     return received;
 }
 
+/* ---- The owners of sockets, from sock_diag(7). Not every C library comes with the kernel's headers ---- */
+
+enum { LINUX_NETLINK_SOCK_DIAG = 4, LINUX_SOCK_DIAG_BY_FAMILY = 20, LINUX_NLM_F_REQUEST = 1, LINUX_LOOPBACK_INDEX = 1 };
+
+struct linux_netlink_header { /* struct nlmsghdr */
+    uint32_t size;
+    uint16_t type, flags;
+    uint32_t sequence, port;
+};
+
+struct linux_socket_id { /* struct inet_diag_sockid */
+    uint8_t from_port[2], to_port[2];
+    uint8_t from_ip[16], to_ip[16];
+    uint32_t interface_index, cookie[2];
+};
+
+struct linux_socket_request { /* with struct inet_diag_req_v2 */
+    struct linux_netlink_header header;
+    uint8_t family, protocol, extensions, padding;
+    uint32_t states;
+    struct linux_socket_id id;
+};
+
+struct linux_socket_reply { /* with struct inet_diag_msg */
+    struct linux_netlink_header header;
+    uint8_t family, state, timer, retransmits;
+    struct linux_socket_id id;
+    uint32_t expires, receive_queue, send_queue, user, inode;
+};
+
+static inline int socket_open_owner_lookup(void) {
+    return socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, LINUX_NETLINK_SOCK_DIAG);
+}
+
+static inline struct linux_socket_request linux_socket_request_for(const struct selkie_inet *from,
+                                                                   const struct selkie_inet *to) {
+    enum { IPV4_OFFSET = 12 }; /* in a mapped address */
+    const bool is_v4 = selkie_inet_is_v4(to);
+    const size_t offset = is_v4 ? IPV4_OFFSET : 0;
+    /* The interface also finds a socket that is bound to it. A cookie of all ones matches every socket. */
+    struct linux_socket_request request = {
+        .header = {.size = sizeof request, .type = LINUX_SOCK_DIAG_BY_FAMILY, .flags = LINUX_NLM_F_REQUEST},
+        .family = is_v4 ? AF_INET : AF_INET6,
+        .protocol = IPPROTO_UDP,
+        .states = UINT32_MAX,
+        .id = {.interface_index = LINUX_LOOPBACK_INDEX, .cookie = {UINT32_MAX, UINT32_MAX}}};
+    memcpy(request.id.from_port, from->port, sizeof from->port);
+    memcpy(request.id.to_port, to->port, sizeof to->port);
+    memcpy(request.id.from_ip, from->ip + offset, sizeof from->ip - offset);
+    memcpy(request.id.to_ip, to->ip + offset, sizeof to->ip - offset);
+    return request;
+}
+
+static inline bool socket_find_owner(int lookup, const struct selkie_inet *from, const struct selkie_inet *to,
+                                     uint32_t *user) {
+    const struct linux_socket_request request = linux_socket_request_for(from, to);
+    struct linux_socket_reply reply;
+    if (send(lookup, &request, sizeof request, 0) < 0) {
+        return false;
+    }
+    /* The kernel has replied when send returns. A reply that stayed queued would be taken for that of the next request,
+     * so read again after a failure. */
+    ptrdiff_t size = recv(lookup, &reply, sizeof reply, 0);
+    if (size < 0) {
+        size = recv(lookup, &reply, sizeof reply, 0);
+    }
+    if (size < 0) {
+        return false;
+    }
+    /* A socket that is being closed has no inode, and can appear to be root's. */
+    if (size != sizeof reply || reply.header.type != LINUX_SOCK_DIAG_BY_FAMILY || reply.inode == 0) {
+        errno = ENOENT;
+        return false;
+    }
+    *user = reply.user;
+    return true;
+}
+
+static inline uint32_t socket_current_user(void) {
+    return geteuid();
+}
+
 #endif

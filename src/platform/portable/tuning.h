@@ -39,4 +39,21 @@ static inline ptrdiff_t socket_receive_batch(int socket, void *bytes, size_t siz
     return socket_receive(socket, bytes, size, from, from_size);
 }
 
+static inline int socket_open_owner_lookup(void) {
+    errno = ENOSYS;
+    return -1;
+}
+
+static inline bool socket_find_owner(int lookup, const struct selkie_inet *from, const struct selkie_inet *to,
+                                     uint32_t *user) {
+    (void)lookup, (void)from, (void)to;
+    *user = 0;
+    errno = ENOSYS;
+    return false;
+}
+
+static inline uint32_t socket_current_user(void) {
+    return 0;
+}
+
 #endif
