@@ -13,10 +13,9 @@ import _agents
 from _agents import _selkie, until
 from _loopback import free_address
 
-NO_ANSWER = (
-    "no answer from the seed {}: does a member run there, with the same key and cluster name? "
-    "Members of different users or machines need a key, which `selkie keygen` generates"
-)
+NO_ANSWER = "no answer from the seed {}: does a member run there, with the same key and cluster name? "
+FIREWALLS = "Do the firewalls let UDP pass in both directions?"
+WITHOUT_KEY = "Members of different users or machines need a key"
 
 
 class Troubles(unittest.TestCase):
@@ -46,7 +45,7 @@ class Troubles(unittest.TestCase):
         """The agent cannot join the first one, and both logs say why."""
         before = len(self.first.text())
         agent = self.agents.start(*flags, join=self.first)
-        until(lambda: NO_ANSWER.format(self.first.address) in agent.text(), agent)
+        until(lambda: NO_ANSWER.format(self.first.address) + FIREWALLS in agent.text(), agent)
         until(lambda: f"{complaint}, from {agent.address}" in self.first.text()[before:], self.first)
         self.assertEqual(agent.members(), {agent.address: "alive"})
         agent.signal(signal.SIGKILL)
@@ -148,7 +147,7 @@ class Seeds(unittest.TestCase):
             host, port = address.split(":")
             place.bind((host, int(port)))
             early = agents.start("--join", address)
-            until(lambda: NO_ANSWER.format(address) in early.text(), early)
+            until(lambda: NO_ANSWER.format(address) + WITHOUT_KEY in early.text(), early)
             place.close()
             late = agents.start(bind=address)
             both = dict.fromkeys((early.address, late.address), "alive")
