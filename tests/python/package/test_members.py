@@ -3,6 +3,7 @@
 import asyncio
 import enum
 import itertools
+import os
 import socket
 import sys
 from unittest import mock
@@ -12,6 +13,22 @@ from _cases import SECONDS, Case, address_of, key_of, main, next_of, until
 
 
 class Members(Case):
+    async def test_a_member_without_a_key_ignores_another_user(self):
+        if os.geteuid() != 0:
+            self.skipTest("only root can change its user")
+        os.seteuid(65532)
+        try:
+            other = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        finally:
+            os.seteuid(0)
+        self.addCleanup(other.close)
+        other.bind(("127.0.0.1", 0))
+        with self.assertLogs("selkie", "WARNING") as logs:
+            async with selkie.Cluster(bind="127.0.0.1:0") as cluster:
+                host, port = str(address_of(cluster)).rsplit(":", 1)
+                other.sendto(b"\xffplaintext", (host, int(port)))
+                await until(lambda: "belongs to another user (uid 65532)" in "".join(logs.output))
+
     async def test_members_know_names_and_tags(self):
         first, second = await self.start_two()
         self.assertEqual([member.is_self for member in first.members], [True, False])
