@@ -45,7 +45,8 @@ class Troubles(unittest.TestCase):
         """The agent cannot join the first one, and both logs say why."""
         before = len(self.first.text())
         agent = self.agents.start(*flags, join=self.first)
-        until(lambda: NO_ANSWER.format(self.first.address) + FIREWALLS in agent.text(), agent)
+        advice = FIREWALLS if "--key" in flags else WITHOUT_KEY
+        until(lambda: NO_ANSWER.format(self.first.address) + advice in agent.text(), agent)
         until(lambda: f"{complaint}, from {agent.address}" in self.first.text()[before:], self.first)
         self.assertEqual(agent.members(), {agent.address: "alive"})
         agent.signal(signal.SIGKILL)
