@@ -55,7 +55,11 @@ static void on_replied(void *ctx, const struct selkie_node_reply *reply) {
 static void on_log(void *ctx, enum selkie_log_level level, const char *line) {
     const struct agent_options *options = &agent_of(ctx)->options;
     char *explained = seed_commands_explain(&options->seed_commands, line);
-    log_write(&options->log, level, "%s", explained);
+    if (seed_commands_are_named_in(line)) { /* the line can quote the program's error, or a host that it printed */
+        log_write_private(&options->log, level, "%s", explained);
+    } else {
+        log_write(&options->log, level, "%s", explained);
+    }
     free(explained);
 }
 

@@ -9,8 +9,9 @@
 
 #define SECRET "hunter2"
 
-static void on_log(void *context, enum selkie_log_level level, const char *time, const char *message) {
-    (void)context, (void)level, (void)time;
+static void on_log(void *context, const char *time, const struct log_line *line) {
+    const char *message = line->message;
+    (void)context, (void)time;
     FUZZ_MUST(strstr(message, SECRET) == NULL);
     for (; *message != '\0'; message++) {
         FUZZ_MUST((unsigned char)*message >= ' ' && *message != 0x7f);

@@ -2,6 +2,7 @@
 #ifndef SELKIE_AGENT_API_API_H
 #define SELKIE_AGENT_API_API_H
 
+#include "agent/base/log.h"
 #include "agent/http/server.h"
 #include "selkie/node.h"
 
@@ -23,7 +24,7 @@ void reachability_answered_full_size(struct agent *agent, const struct selkie_in
 
 /* Publish an event or a log line to monitors, and add it to the history. The second is a log_listener for the agent. */
 void api_publish_event(struct agent *agent, const struct agent_event *event);
-void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message);
+void api_publish_log_line(void *context, const char *time, const struct log_line *line);
 
 /* Handles a reply to a query, or the end of the query. */
 void api_replied(struct agent *agent, const struct selkie_node_reply *reply);

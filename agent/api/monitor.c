@@ -114,11 +114,14 @@ static bool wants_event(const struct monitor *monitor, const struct agent_event 
     return *text != '\0';
 }
 
-static bool wants_line(const struct monitor *monitor, enum selkie_log_level level, const char *message) {
-    if (!monitor->may_read_store && kv_is_log_line_of_change(message)) {
+static bool wants_line(const struct monitor *monitor, const struct log_line *line) {
+    if (line->is_private && monitor->request->is_restricted) {
         return false;
     }
-    return (int)level <= monitor->log_level;
+    if (!monitor->may_read_store && kv_is_log_line_of_change(line->message)) {
+        return false;
+    }
+    return (int)line->level <= monitor->log_level;
 }
 
 /* One change can cause thousands of service events, and in full each of them repeats its member's instances. */
@@ -134,12 +137,12 @@ static char *format_event(const struct monitor *monitor, const struct agent_even
     return json_line(agent_event_describe(event, time));
 }
 
-static json_t *describe_line(const char *time, const char *level, const char *message) {
+static json_t *describe_line(const char *time, const struct log_line *line) {
     json_t *object = json_object();
     json_put(object, "time", json_string(time));
     json_put(object, "kind", json_string("log"));
-    json_put(object, "level", json_string(level));
-    json_put(object, "message", json_text(message));
+    json_put(object, "level", json_string(log_level_names[line->level]));
+    json_put(object, "message", json_text(line->message));
     return object;
 }
 
@@ -232,20 +235,20 @@ void api_publish_event(struct agent *agent, const struct agent_event *event) {
     free(brief);
 }
 
-void api_publish_log_line(void *context, enum selkie_log_level level, const char *time, const char *message) {
+void api_publish_log_line(void *context, const char *time, const struct log_line *line) {
     struct agent *agent = context;
-    uint64_t number = history_add_line(&agent->history, time, level, message);
-    char *line = NULL;
+    uint64_t number = history_add_line(&agent->history, time, line);
+    char *json = NULL;
     LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
-        if (monitor->is_over || !wants_line(monitor, level, message)) {
+        if (monitor->is_over || !wants_line(monitor, line)) {
             continue;
         }
-        if (line == NULL) {
-            line = json_line(describe_line(time, log_level_names[level], message));
+        if (json == NULL) {
+            json = json_line(describe_line(time, line));
         }
-        publish(monitor, number, line);
+        publish(monitor, number, json);
     }
-    free(line);
+    free(json);
 }
 
 /* Heartbeats let both the client and the agent detect a dead connection. */
@@ -271,12 +274,12 @@ static void start_heartbeat(struct agent *agent) {
 /* ---- History ---- */
 
 static bool wants(const struct monitor *monitor, const struct past *past) {
-    return past->is_line ? wants_line(monitor, past->level, past->message) : wants_event(monitor, &past->event);
+    return past->is_line ? wants_line(monitor, &past->line) : wants_event(monitor, &past->event);
 }
 
 static char *format_past(const struct monitor *monitor, const struct past *past) {
     if (past->is_line) {
-        return json_line(describe_line(past->time, log_level_names[past->level], past->message));
+        return json_line(describe_line(past->time, &past->line));
     }
     return format_event(monitor, &past->event, past->time);
 }

@@ -115,11 +115,16 @@ void log_listen(log_listener *new_listener, void *context) {
     listener_context = context;
 }
 
-static void write_line(const struct log *log, enum selkie_log_level level, log_listener *notify, const char *line) {
+[[gnu::format(printf, 4, 0)]]
+static void write_line(const struct log *log, struct log_line line, log_listener *notify, const char *format,
+                       va_list arguments) {
+    const enum selkie_log_level level = line.level;
     if (level > log->level && notify == NULL) {
         return;
     }
-    char *message = printable_copy(line), time[LOG_TIME_SIZE];
+    char text[LINE_SIZE], time[LOG_TIME_SIZE];
+    vsnprintf(text, sizeof text, format, arguments);
+    char *message = printable_copy(text);
     (void)log_time(time);
     is_json = log->format == LOG_JSON;
     warning_priority = log_priority(SELKIE_LOG_WARNING);
@@ -129,25 +134,29 @@ static void write_line(const struct log *log, enum selkie_log_level level, log_l
         log_print("%s%s %-7s %s\n", log_priority(level), time, log_level_names[level], message);
     }
     if (notify != NULL) {
-        notify(listener_context, level, time, message);
+        line.message = message;
+        notify(listener_context, time, &line);
     }
     free(message);
 }
 
 void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...) {
-    char line[LINE_SIZE];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(line, sizeof line, format, arguments);
+    write_line(log, (struct log_line){.level = level}, listener, format, arguments);
     va_end(arguments);
-    write_line(log, level, listener, line);
+}
+
+void log_write_private(const struct log *log, enum selkie_log_level level, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    write_line(log, (struct log_line){.level = level, .is_private = true}, listener, format, arguments);
+    va_end(arguments);
 }
 
 void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...) {
-    char line[LINE_SIZE];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(line, sizeof line, format, arguments);
+    write_line(log, (struct log_line){.level = level}, NULL, format, arguments);
     va_end(arguments);
-    write_line(log, level, NULL, line);
 }

@@ -19,6 +19,10 @@ extern const char *const log_format_names[]; /* in the order of enum log_format;
 [[gnu::format(printf, 3, 4)]]
 void log_write(const struct log *log, enum selkie_log_level level, const char *format, ...);
 
+/* The same for a line that quotes a program's output, which may contain secrets. The line is marked as private. */
+[[gnu::format(printf, 3, 4)]]
+void log_write_private(const struct log *log, enum selkie_log_level level, const char *format, ...);
+
 /* The same for a cluster event. The listener is not called, since monitors receive the event itself. */
 [[gnu::format(printf, 3, 4)]]
 void log_write_event(const struct log *log, enum selkie_log_level level, const char *format, ...);
@@ -37,8 +41,14 @@ const char *log_time(char text[LOG_TIME_SIZE]);
 const char *log_time_ago(char text[LOG_TIME_SIZE], uint64_t ago_us);
 const char *log_time_at(char text[LOG_TIME_SIZE], uint64_t unix_ms);
 
+struct log_line {
+    enum selkie_log_level level;
+    bool is_private; /* of the API's clients, only those of the control socket may read it */
+    const char *message;
+};
+
 /* Sets a function that is called for each line, including the lines below the log level. */
-typedef void log_listener(void *context, enum selkie_log_level level, const char *time, const char *message);
+typedef void log_listener(void *context, const char *time, const struct log_line *line);
 void log_listen(log_listener *listener, void *context);
 
 #endif

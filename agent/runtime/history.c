@@ -51,19 +51,19 @@ uint64_t history_add_event(struct history *history, const char *time, const stru
     return number;
 }
 
-uint64_t history_add_line(struct history *history, const char *time, enum selkie_log_level level, const char *message) {
-    if (level == SELKIE_LOG_ERROR) {
+uint64_t history_add_line(struct history *history, const char *time, const struct log_line *line) {
+    if (line->level == SELKIE_LOG_ERROR) {
         history->error_count++;
     }
-    size_t size = strlen(message) + 1;
+    size_t size = strlen(line->message) + 1;
     struct past *past = ring_add(&history->lines, sizeof *past + size);
     uint64_t number = history->count++;
     if (past == NULL) {
         return number;
     }
-    *past = (struct past){.number = number, .is_line = true, .level = level};
+    *past = (struct past){.number = number, .is_line = true, .line = *line};
     text_copy(past->time, sizeof past->time, time);
-    past->message = memcpy(past + 1, message, size);
+    past->line.message = memcpy(past + 1, line->message, size);
     return number;
 }
 

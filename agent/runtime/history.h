@@ -31,9 +31,8 @@ struct past {
     uint64_t number; /* sequence number */
     char time[LOG_TIME_SIZE];
     bool is_line;
-    enum selkie_log_level level; /* of a log line */
-    const char *message;         /* of a log line */
-    struct agent_event event;    /* if it is not a log line */
+    struct log_line line;
+    struct agent_event event; /* if it is not a log line */
 };
 
 /* The history must be zero-initialized. */
@@ -41,7 +40,7 @@ void history_init(struct history *history);
 
 /* Both return the sequence number of the new entry. */
 uint64_t history_add_event(struct history *history, const char *time, const struct agent_event *event);
-uint64_t history_add_line(struct history *history, const char *time, enum selkie_log_level level, const char *message);
+uint64_t history_add_line(struct history *history, const char *time, const struct log_line *line);
 
 /* Iterates over the history, newest first. Start at the position that history_end returns. NULL marks the end. */
 struct history_position {

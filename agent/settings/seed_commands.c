@@ -101,6 +101,10 @@ static char *concatenate(const char *head, size_t length, const char *middle, co
     return text;
 }
 
+bool seed_commands_are_named_in(const char *text) {
+    return strstr(text, FIND) != NULL;
+}
+
 char *seed_commands_as_given(const struct seed_commands *commands, const char *seed) {
     const char *command = seed_commands_find(commands, seed);
     return command != NULL ? concatenate("", 0, EXEC, command) : memory_copy(seed);

@@ -25,13 +25,17 @@ const char *seed_commands_find(const struct seed_commands *commands, const char 
  * its socket could run programs as the agent's user. */
 bool seed_commands_refuse(const char *hosts, struct error *error);
 
+/* Returns true if a seed or a line of the log has the node's name for a command. */
+bool seed_commands_are_named_in(const char *text);
+
 /* The following return a copy, which the caller frees. `seed` is the text that the node has for a seed of any kind. */
 
 /* A seed or a line of the log, with `exec:PROGRAM` in place of the node's name for the command. The program's arguments
- * are left out, so anybody may see the result. */
+ * are left out. */
 char *seed_commands_explain(const struct seed_commands *commands, const char *text);
 
-/* The node's error for a seed, without any of the program's arguments. */
+/* The node's error for a seed, without any of the program's arguments. It can quote the program's output, so it is
+ * only for the control socket. */
 char *seed_commands_redact_error(const struct seed_commands *commands, const char *seed, const char *error);
 
 /* A seed with all arguments of its program: only for the control socket. */

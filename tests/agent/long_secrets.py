@@ -4,13 +4,14 @@ client or other member."""
 import contextlib
 import http.client
 import http.server
+import itertools
 import json
 import re
 import threading
 import unittest
 
 import _agents
-from _agents import _selkie, until
+from _agents import _selkie, request, until
 from _consul_api import ask
 
 SECRET = "hunter2hunter2"
@@ -167,6 +168,38 @@ class Secrets(unittest.TestCase):
             agent.run("event", "test")
             self.wait_for_log(agent, "failed with exit code 2", "cannot use ")
             self.assert_hidden(agent)
+
+    def test_only_the_control_socket_and_the_log_get_the_output_of_a_handler_or_a_seed_program(self):
+        digits = "918273645546"  # as a host, it is refused without a DNS query
+        fails, prints = self.agents.folder / "fails", self.agents.folder / "prints"
+        for program, script in (fails, f"echo no db://{SECRET} >&2; exit 2"), (prints, f"echo {digits}"):
+            program.write_text(f"#!/bin/sh\n{script}\n")
+            program.chmod(0o755)
+        client_socket = self.agents.folder / "client.sock"
+        for flag, secret in (f"--on=event={fails}", SECRET), (f"--join=exec:{fails}", SECRET), (f"--join=exec:{prints}", digits):
+            with self.subTest(flag):
+                client_socket = client_socket.with_suffix(f"{client_socket.suffix}1")
+                agent = self.start(flag, "--client-socket", client_socket)
+                live = http.client.HTTPConnection(agent.json("info")["http"], timeout=_agents.DEADLINE)
+                self.addCleanup(live.close)
+                live.request("GET", "/v1/events?last=1000")
+                stream = live.getresponse()
+                request(agent, "POST", "event", {"name": "deploy"})
+                self.wait_for_log(agent, secret)
+                self.assertIn(secret, agent.run("monitor", "--last", "1000")[1])
+
+                agent.run("tags", "set", "marker=last-line")
+                outputs = {path: get(agent, path) for path in ROUTES}
+                outputs["stream"] = b"".join(itertools.takewhile(lambda line: b"last-line" not in line, stream)).decode()
+                for command in ("monitor", "--last", "1000"), ("status",), ("info", "--json"):
+                    outputs[command] = _selkie.run(*command, "--socket", client_socket)[1]
+                    self.assertNotEqual(outputs[command], "")
+                self.assertEqual([where for where, text in outputs.items() if secret in text], [])
+                if "--on" in flag:
+                    self.assertIn("failed with exit code 2", outputs["stream"])
+                else:
+                    self.assertIn(secret, agent.json("info")["seeds"][0]["error"])
+                    self.assertIn("log", json.loads(outputs["/v1/agent"])["seeds"][0]["error"])
 
     def test_errors_in_settings_quote_none(self):
         config = self.agents.folder / "agent.conf"

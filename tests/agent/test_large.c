@@ -252,7 +252,8 @@ static unsigned logged;
 static void log_line(void) {
     char text[20];
     snprintf(text, sizeof text, "line %u.", logged++);
-    api_publish_log_line(&served.agent, SELKIE_LOG_INFO, "2026-01-31T12:00:00.123Z", text);
+    api_publish_log_line(&served.agent, "2026-01-31T12:00:00.123Z",
+                         &(struct log_line){.level = SELKIE_LOG_INFO, .message = text});
 }
 
 /* The slow list makes the monitor wait for its turn, while the history is overwritten. */
