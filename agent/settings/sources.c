@@ -111,6 +111,46 @@ static bool is_blank(const char *text) {
     return text[plain_blanks(text)] == '\0';
 }
 
+/* Docker's --env-file keeps the quotes around a value, and a secret often ends with a line break. These functions
+ * refuse such a value instead of cleaning it, because a cluster may already run under the name "prod" with its quotes,
+ * or keep its files at such a path. The errors omit the value, which may be a secret. */
+static bool check_unquoted(const char *value, struct error *error) {
+    const char first = value[plain_blanks(value)];
+    if (first == '"' || first == '\'') {
+        return error_set(error, "quotes would become part of the value: remove them, or use the flag to keep them");
+    }
+    return true;
+}
+
+static bool check_single_value(const char *value, struct error *error) {
+    if (!check_unquoted(value, error)) {
+        return false;
+    }
+    if (strchr("\r\n", value[strlen(value) - 1]) != NULL) {
+        return error_set(error, "a line break would become part of the value: remove it");
+    }
+    char *trimmed = plain_trimmed(value, strlen(value));
+    const bool has_blanks = strcmp(trimmed, value) != 0;
+    free(trimmed);
+    if (has_blanks) {
+        return error_set(error, "blanks around the value would become part of it: remove them");
+    }
+    return true;
+}
+
+/* The blanks around keys and values are dropped anyway. */
+static bool check_pairs(const char *pairs, struct error *error) {
+    while (*pairs != '\0') {
+        const size_t length = strcspn(pairs, ",");
+        const char *equals = memchr(pairs, '=', length);
+        if (!check_unquoted(pairs, error) || (equals != NULL && !check_unquoted(equals + 1, error))) {
+            return false;
+        }
+        pairs += length + (pairs[length] != '\0');
+    }
+    return true;
+}
+
 /* ---- Files ---- */
 
 struct file_being_read {
@@ -160,8 +200,13 @@ static bool list_files(struct config_paths *paths, const struct arguments *argum
     }
     if (has_flag) {
         origins_add_notice(origins, SELKIE_LOG_INFO, &overridden);
+        return true;
     }
-    return has_flag || config_paths_add(paths, variable, origins, error);
+    if (!check_single_value(variable, error)) {
+        error_prefix(error, "SELKIE_CONFIG: ");
+        return false;
+    }
+    return config_paths_add(paths, variable, origins, error);
 }
 
 static bool read_files(struct agent_options *options, const struct arguments *arguments, struct origins *origins,
@@ -203,6 +248,20 @@ static void record_variable(struct origins *origins, const struct setting *setti
     }
 }
 
+/* Returns the value as a flag would have it, or NULL after an error. The caller frees the copy. */
+static char *copy_variable(const struct setting *setting, const char *value, struct error *error) {
+    if (setting->kind == SETTING_TEXT || setting->kind == SETTING_TEXT_FUNCTION) {
+        return check_single_value(value, error) ? memory_copy(value) : NULL;
+    }
+    if (setting->kind == SETTING_PAIR_FUNCTION) {
+        return check_pairs(value, error) ? memory_copy(value) : NULL;
+    }
+    /* Quotes and blanks are never part of a value that consists of words. */
+    char *trimmed = plain_trimmed(value, strlen(value)), *text = config_value_unquoted(trimmed);
+    free(trimmed);
+    return text;
+}
+
 /* Empty variables count as not set: the first member of a compose file has nobody to join. */
 static bool read_variable(struct agent_options *options, const struct setting *setting, struct origins *origins,
                           struct error *error) {
@@ -211,9 +270,8 @@ static bool read_variable(struct agent_options *options, const struct setting *s
     if (value == NULL || is_blank(value)) {
         return true;
     }
-    /* Docker's --env-file keeps the quotes around a value. */
-    char *text = setting->kind == SETTING_WORDS_FUNCTION ? config_value_unquoted(value) : memory_copy(value);
-    const bool good = setting_read(setting, options, text, error);
+    char *text = copy_variable(setting, value, error);
+    const bool good = text != NULL && setting_read(setting, options, text, error);
     if (good) {
         record_variable(origins, setting, text, name);
     } else {

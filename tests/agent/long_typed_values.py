@@ -64,6 +64,23 @@ class Variables(unittest.TestCase):
             self.assertEqual(agent.json("tags"), {"role": "web", "zone": "a", "os": "linux"})
             until(lambda: len(agent.members()) == 2, agent)
 
+    def test_quotes_and_line_breaks_never_become_part_of_a_value(self):
+        for name, value in ("CLUSTER", "prod"), ("KV_FILE", "store"), ("KEY", "hunter2"), ("CONFIG", "agent.conf"):
+            for form, complaint in ('"{}"', "quotes"), ("'{}'\n", "quotes"), ("{}\r", "a line break"), ("{} ", "blanks"):
+                code, _, err = _selkie.run("validate", "--name=a", env={f"SELKIE_{name}": form.format(value)})
+                self.assertEqual((code, value in err), (2, False), err)
+                self.assertIn(f"SELKIE_{name}: {complaint}", err)
+        for tags in '"role=web"', 'role="web"', "role=web, zone='a'":
+            self.assertIn("SELKIE_TAG: quotes", _selkie.run("validate", "--name=a", env={"SELKIE_TAG": tags})[2])
+
+    def test_values_that_consist_of_words_lose_their_quotes_and_line_breaks(self):
+        values = {"SERVICE": "web:80 tag=a", "CHECK": "web=true a", "ON": "event=true a", "JOIN": "exec:true a"}
+        environment = {f"SELKIE_{name}": f'"{value}"\n' for name, value in (values | {"LOG_LEVEL": "info"}).items()}
+        with _agents.Agents() as agents:
+            agent = agents.start("--tag", 'kept="a"', environment=environment | {"SELKIE_TAG": 'rule=Host("a")\n'})
+            self.assertEqual(agent.json("tags"), {"kept": '"a"', "rule": 'Host("a")'})
+            self.assertEqual(agent.json("info")["seeds"][0]["seed"], "exec:true a")
+
     def test_empty_ones_count_as_not_set_except_that_of_the_key(self):
         with _agents.Agents() as agents:
             agents.start(environment={"SELKIE_JOIN": "", "SELKIE_TAG": " ", "SELKIE_SNAPSHOT": ""})
