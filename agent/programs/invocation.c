@@ -1,5 +1,6 @@
 #include "agent/programs/invocation.h"
 
+#include "agent/base/path.h"
 #include "agent/base/redact.h"
 #include "agent/supervisor/executable.h"
 #include "cli/memory.h"
@@ -23,25 +24,33 @@ static bool is_shell_syntax(const char *word) {
     return length > 0 && (strspn(word, "|&<>") == length || word[length - 1] == ';');
 }
 
-static bool validate_word(struct word word, struct error *error) {
-    const bool is_flag_with_quote = word.length > 2 && word.text[0] == '-' && strchr("\"'", word.text[2]) != NULL;
-    if (is_flag_with_quote) { /* a shell would keep -H"a b" together */
-        return error_set(error, "%.2s: quotes enclose only a part of the argument: add a space before them", word.text);
+/* ssh passes its arguments to another shell, so the quotes of /srv/"my app" may be meant for that shell. */
+static bool validate_argument(const struct program_argument *argument, bool *follows_ssh, struct error *error) {
+    if (*follows_ssh && argument->has_quoted_part) {
+        return error_set(error, "a part of an argument of ssh is quoted: put the whole argument or the whole remote "
+                                "command in quotes");
     }
-    char *text = word_unquote(word, 1, error);
-    const bool good = text != NULL;
+    char *text = program_argument_unquote(argument, error);
+    if (text == NULL) {
+        return false;
+    }
+    if (strcmp(text, "ssh") == 0 || path_has_suffix(text, "bin/ssh")) {
+        *follows_ssh = true;
+    }
     free(text);
-    return good;
+    return true;
 }
 
 bool invocation_validate(const char *program, struct error *error) {
     size_t count = 0;
     const char *gap = program;
-    for (struct word word; word_next(&program, &word); count++) {
-        if (count > 0 && memchr(gap, '\n', (size_t)(word.text - gap)) != NULL) { /* the next line would not run */
+    bool follows_ssh = false;
+    for (struct program_argument argument; program_argument_next(&program, &argument); count++) {
+        /* The next line would not run. */
+        if (count > 0 && memchr(gap, '\n', (size_t)(argument.word.text - gap)) != NULL) {
             return error_set(error, "a line break follows the program: one program is expected");
         }
-        if (!validate_word(word, error)) {
+        if (!validate_argument(&argument, &follows_ssh, error)) {
             return false;
         }
         gap = program;
@@ -56,14 +65,14 @@ bool invocation_validate(const char *program, struct error *error) {
 /* Writes the words over the invocation's copy of the program. It stops at a word that invocation_validate refuses. */
 static void split_program(struct invocation *invocation, const char *program) {
     char *end = invocation->words[0] = invocation->text;
-    struct word word;
-    for (size_t i = 0; i <= ARGUMENTS_MAX && word_next(&program, &word); i++) {
+    struct program_argument argument;
+    for (size_t i = 0; i <= ARGUMENTS_MAX && program_argument_next(&program, &argument); i++) {
         struct error ignored;
-        char *text = word_unquote(word, 1, &ignored);
+        char *text = program_argument_unquote(&argument, &ignored);
         if (text == NULL) {
             return;
         }
-        if (strlen(text) == word.length && is_shell_syntax(text)) { /* it had no quotes */
+        if (strlen(text) == argument.word.length && is_shell_syntax(text)) { /* it had no quotes */
             invocation->has_shell_syntax = true;
         }
         invocation->words[i] = end;

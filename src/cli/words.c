@@ -114,15 +114,19 @@ bool word_has_quoted_end(struct word word) {
     return false;
 }
 
-/* In `tag=rule="a"`, the quotes may or may not be meant as part of the tag. Those of `up{job="db"}` enclose no value,
- * so they are ordinary characters, unless they have kept a blank within the word. */
-static bool has_ambiguous_quotes(struct word value) {
-    for (size_t at = 0; at < value.length; at++) {
-        if (plain_blank_length(value.text + at) > 0) {
+static bool has_blank(const char *begin, const char *end) {
+    for (const char *at = begin; at < end; at++) {
+        if (plain_blank_length(at) > 0) {
             return true;
         }
     }
-    return word_has_quoted_end(value);
+    return false;
+}
+
+/* In `tag=rule="a"`, the quotes may or may not be meant as part of the tag. Those of `up{job="db"}` enclose no value,
+ * so they are ordinary characters, unless they have kept a blank within the word. */
+static bool has_ambiguous_quotes(struct word value) {
+    return has_blank(value.text, value.text + value.length) || word_has_quoted_end(value);
 }
 
 /* Returns the length of up to `names` leading `NAME=`. */
@@ -161,6 +165,105 @@ char *words_unquote_text(const char *text, size_t length, struct error *error) {
     struct word value = {trimmed, strlen(trimmed)};
     char *copy = remove_quotes(&value, error) ? memory_copy_part(value.text, value.length) : NULL;
     free(trimmed);
+    return copy;
+}
+
+/* ---- The arguments of programs ---- */
+
+static bool is_letter_or_digit(char c) {
+    return isalnum((unsigned char)c) || (unsigned char)c >= 0x80;
+}
+
+/* `at` is not the start of the text. */
+static bool is_quote_before_value(const char *at) {
+    return is_quote(*at) && strchr(" \t\r\n=:", at[-1]) != NULL;
+}
+
+static bool has_quote_before_value(const char *begin, const char *end) {
+    for (const char *at = begin; at < end; at++) {
+        if (is_quote_before_value(at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Classifies the quote at `at`, and returns where the argument continues. */
+static const char *scan_quote(struct program_argument *argument, const char *at) {
+    const char *begin = argument->word.text, *closing = strchr(at + 1, *at);
+    const bool follows_option = begin[0] == '-' && at == begin + 2;
+    if (follows_option) {
+        argument->has_quoted_part = true;
+    }
+    if (closing != NULL && (follows_option || opens_quote(begin, at))) {
+        return closing + 1;
+    }
+    const bool is_apostrophe = *at == '\'' && at > begin && is_letter_or_digit(at[-1]);
+    const bool stands_alone = closing == NULL || is_quote_before_value(closing) || /* O'Brien 'a b' */
+                              (is_apostrophe && is_letter_or_digit(closing[1]));   /* O'Brien D'Arcy */
+    if (stands_alone) {
+        argument->has_ordinary_sign = true;
+        return at + 1;
+    }
+    if (!has_blank(at, closing)) {
+        argument->has_ordinary_sign = true;
+        return closing + 1;
+    }
+    argument->has_quoted_part = true;
+    if (is_apostrophe || has_quote_before_value(at + 1, closing)) {
+        argument->has_ordinary_sign = true;
+    }
+    return closing + 1;
+}
+
+/* The same for a backslash. One that is a word of its own, as in `tr \ /`, is an argument. */
+static const char *scan_backslash(struct program_argument *argument, const char *at) {
+    if (at[1] == ' ' && at > argument->word.text) {
+        argument->has_quoted_part = true;
+        return at + 2;
+    }
+    argument->has_ordinary_sign = true;
+    return at[1] == '\\' || is_quote(at[1]) ? at + 2 : at + 1;
+}
+
+bool program_argument_next(const char **rest, struct program_argument *argument) {
+    const char *begin = *rest + plain_blanks(*rest), *at = begin;
+    *argument = (struct program_argument){.word.text = begin};
+    while (!ends_word(at)) {
+        if (is_quote(*at)) {
+            at = scan_quote(argument, at);
+        } else if (*at == '\\') {
+            at = scan_backslash(argument, at);
+        } else {
+            at++;
+        }
+    }
+    argument->word.length = (size_t)(at - begin);
+    *rest = at;
+    return at > begin;
+}
+
+char *program_argument_unquote(const struct program_argument *argument, struct error *error) {
+    if (!argument->has_quoted_part) {
+        return word_unquote(argument->word, 1, error);
+    }
+    if (argument->has_ordinary_sign) {
+        error_set(error,
+                  "a quote or a backslash within an argument has two readings: put the whole argument in quotes");
+        return NULL;
+    }
+    char *copy = memory_zeroed(argument->word.length + 1, 1), *end = copy;
+    char open_quote = '\0';
+    for (size_t i = 0; i < argument->word.length; i++) {
+        const char c = argument->word.text[i];
+        if (c == open_quote) {
+            open_quote = '\0';
+        } else if (open_quote == '\0' && is_quote(c)) {
+            open_quote = c;
+        } else if (open_quote != '\0' || c != '\\') {
+            *end++ = c;
+        }
+    }
     return copy;
 }
 

@@ -1,8 +1,9 @@
 /* The one grammar of settings, in files, flags and variables. docs/configuration.md states it for users.
  *
  * Blanks separate words. A quote opens only at the start of a word or after `=` or `:`, so "it's" is ordinary text. The
- * next quote of the same kind closes it. There are no escapes. Splitting never fails, because a command for a shell
- * has its own rules, and only needs its comment found. Removing the quotes refuses whatever has two readings.
+ * next quote of the same kind closes it. There are no escapes, except in a program's arguments. Splitting never fails,
+ * because a command for a shell has its own rules, and only needs its comment found. Removing the quotes refuses
+ * whatever has two readings.
  *
  * The errors quote no value, because it may be a secret. */
 #ifndef SELKIE_CLI_WORDS_H
@@ -42,6 +43,20 @@ char *word_unquote(struct word word, unsigned names, struct error *error);
 
 /* The same for a text that is one value, even if it has blanks. Blanks around it are dropped. */
 char *words_unquote_text(const char *text, size_t length, struct error *error);
+
+/* An argument of a program is a word in which a part can be quoted too, as in a shell: /srv/"my app"/pid,
+ * /srv/my\ app/pid and -p'secret'. Other quotes and backslashes within it stay ordinary characters, as in O'Brien,
+ * {"a":1} and a\.b. */
+struct program_argument {
+    struct word word;
+    bool has_quoted_part;
+    bool has_ordinary_sign; /* a quote or a backslash that may be meant literally */
+};
+
+bool program_argument_next(const char **rest, struct program_argument *argument);
+
+/* Returns what the program gets, or NULL after an error. The caller frees the copy. */
+char *program_argument_unquote(const struct program_argument *argument, struct error *error);
 
 /* Returns the words of a number or a list without their quotes, with one space between them. There is no space beside
  * any of `signs`, so `a , "b"` becomes `a,b`. Returns NULL after an error. The caller frees the result. */

@@ -391,7 +391,11 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
         {"on", "event:deploy ./a --token=SECRET", "is not a handler"},
         {"on", "member-join:role=db ./a --token=SECRET", "is not a handler"},
         {"on", "member-join:=db=./a", "an empty filter"},
-        {"check", "a=./b -H\"SECRET c\"", "-H: quotes enclose only a part"},
+        {"check", "a=./b -p'SECRET", "put the whole argument in quotes"},
+        {"check", "a=./b SECRET's dogs'", "put the whole argument in quotes"},
+        {"check", "a=./b {\"a\":1,\"SECRET b\":2}", "put the whole argument in quotes"},
+        {"check", "a=./b a\\.SECRET\\ b", "put the whole argument in quotes"},
+        {"check", "a=sudo /usr/bin/ssh db cat /srv/\"SECRET b\"/pid", "the whole remote command"},
         {"http", "127.0.0.1 :9000", "a port follows a space"},
         {"service", "a:1 check-every=5s;check-path=/up?token=SECRET", "check-every: unexpected ?"},
         {"service", "a:1 check-port=80/up?token=SECRET", "check-port: unexpected ?"},
@@ -407,6 +411,38 @@ TEST(a_line_with_two_readings_is_refused_without_its_secret) {
             if (is_accepted || strstr(error.text, cases[i][2]) == NULL || strstr(error.text, "SECRET") != NULL) {
                 fail_msg("%s %s: %s", cases[i][0], cases[i][1], error.text);
             }
+        }
+    }
+}
+
+TEST(a_part_of_an_argument_is_quoted_as_in_a_shell_and_other_signs_stay) {
+    static const char *const cases[][2] = {
+        {"/srv/\"my app\"/pid x", "[/srv/my app/pid][x]"},
+        {"/srv/'my app'/\"Bob's pid\"", "[/srv/my app/Bob's pid]"},
+        {"/srv/my\\ new\\ app/pid x", "[/srv/my new app/pid][x]"},
+        {"--file=/srv/\"my app\"", "[--file=/srv/my app]"},
+        {"-p'secret' -H\"Host: a\" -d' ' -p'a\\b'", "[-psecret][-HHost: a][-d ][-pa\\b]"},
+        /* A shell would change the following arguments, but they work as they are. */
+        {"O'Brien D'Arcy", "[O'Brien][D'Arcy]"},
+        {"O'Brien '/a b' \"it's\"", "[O'Brien][/a b][it's]"},
+        {"{\"a\":1} {\"b\":\"c\"} up{job=\"db\"}", "[{\"a\":1}][{\"b\":\"c\"}][up{job=\"db\"}]"},
+        {"s/\"a\"/b/ 5\" \"a b\"", "[s/\"a\"/b/][5\"][a b]"},
+        {"a\\.b \\ / c\\\\ a\\\"b c\\\"d", "[a\\.b][\\][/][c\\\\][a\\\"b][c\\\"d]"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        for (unsigned source = SOURCE_FILE; source <= SOURCE_FLAGS; source++) {
+            char line[TEXT_SIZE], arguments[TEXT_SIZE] = "";
+            struct error error;
+            snprintf(line, sizeof line, "web=./check %s", cases[i][0]);
+            if (!read_setting("check", line, source, &error)) {
+                fail_msg("%s: %s", line, error.text);
+            }
+            struct invocation invocation = invocation_make(check_target(text_list_first(&options.checks.lines)), false);
+            for (char **word = invocation.words + 1; *word != NULL; word++) {
+                strcat(strcat(strcat(arguments, "["), *word), "]");
+            }
+            invocation_free(&invocation);
+            assert_string_equal(arguments, cases[i][1]);
         }
     }
 }
