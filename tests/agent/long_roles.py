@@ -11,10 +11,14 @@ from _status import until_finding, until_healthy
 ROLES = "primary", "replica"
 
 
-def ids_in_other_role(agent):
+def read_metrics(agent):
     with contextlib.closing(Connection(agent)) as connection:
         connection.request("GET", "/v1/metrics")
-        metrics = connection.getresponse().read().decode()
+        return connection.getresponse().read().decode()
+
+
+def ids_in_other_role(agent):
+    metrics = read_metrics(agent)
     return re.findall(r'^selkie_instance_in_other_role{service="\w+",id="(.*)"} 1$', metrics, re.M)
 
 
@@ -39,6 +43,22 @@ class Roles(_consul_api.Case):
         code, _, error = agent.run("undrain", instances, "--timeout", "1s")
         self.assertEqual(code, 1)
         self.assertIn("does not pass its health checks", error)
+
+    def test_a_replica_excuses_a_voter_only_in_the_election_of_its_service(self):
+        flags = ("--election", "db quorum=2 service=primary.db", "--election", "vip quorum=2 service=lb")
+        first, second = agents = self.cluster(flags, flags)
+        for agent in agents:
+            for role in ROLES:
+                self.register(agent, role, "critical", Tags=[role])
+            self.become(agent, "primary" if agent is first else "replica")
+        self.register(first, "lb", "passing", Name="lb", Port=80)
+        until(lambda: second.leader_of("db") and second.leader_of("vip"), *agents)
+
+        def excuses(agent):
+            return dict(re.findall(r'(?m)^selkie_election_in_other_role{election="(\w+)"} (.)$', read_metrics(agent)))
+
+        until(lambda: excuses(second) == {"db": "1", "vip": "0"}, second)
+        self.assertEqual(excuses(first), {"db": "0", "vip": "0"})
 
     def test_only_a_dead_server_or_a_missing_role_is_a_problem(self):
         first, second, third = agents = self.cluster((), (), ())
