@@ -61,6 +61,7 @@ class Events(unittest.TestCase):
         self.refused('"name" is expected', "")
         self.refused("without control characters", "a\nb")
         self.refused("more than 1,024 bytes", "name", 1021 * "x")
+        self.refused("more than 1,024 bytes", "name", 100_000 * "x")  # above the limit of a request, too
         self.assertEqual(self.first.run("event", "name", 1020 * "x"), (0, "", ""))
 
 
