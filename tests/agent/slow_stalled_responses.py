@@ -38,6 +38,18 @@ class Stalls(_broken_responses.BrokenResponses):
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             self.assertNoFault(list(pool.map(lambda case: self.stall(*case), cases)))
 
+    def test_leave_gives_up_when_the_agent_stops_answering_other_requests(self):
+        routes = []
+
+        def freeze_at_the_leave(connection, message):
+            routes.append(_broken_responses.route_of(message))
+            if len(routes) == 1:
+                connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}")
+
+        outcome = self.run_command(["leave"], freeze_at_the_leave, 60)
+        self.assertEqual((outcome.status, routes), (1, ["GET /v1/agent", "POST /v1/leave", "GET /v1/agent"]))
+        self.assertIn("the agent does not respond", outcome.errors)
+
 
 if __name__ == "__main__":
     unittest.main()
