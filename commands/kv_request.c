@@ -53,13 +53,22 @@ void kv_put_wait(json_t *body, const struct kv_options *options) {
     }
 }
 
-json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error) {
-    json_t *answer = client_request(&options->common, "POST", target, body, code, error);
+/* Returns the answer, which may be NULL. */
+static json_t *print_warning_of(json_t *answer) {
     const char *warning = json_string_value(json_object_get(answer, "warning"));
     if (warning != NULL) {
         kv_warn("%s", warning);
     }
     return answer;
+}
+
+json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error) {
+    return print_warning_of(client_request(&options->common, "POST", target, body, code, error));
+}
+
+json_t *kv_post_text(const struct kv_options *options, const char *target, const char *body, int *code,
+                     struct error *error) {
+    return print_warning_of(client_request_with_text(&options->common, "POST", target, body, code, error));
 }
 
 /* A wait covers all earlier writes, so it needs no write of its own. */

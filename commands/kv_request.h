@@ -25,6 +25,8 @@ void kv_put_wait(json_t *body, const struct kv_options *options);
 
 /* Like client_request, and prints the warning of the response. */
 json_t *kv_post(const struct kv_options *options, const char *target, json_t *body, int *code, struct error *error);
+json_t *kv_post_text(const struct kv_options *options, const char *target, const char *body, int *code,
+                     struct error *error);
 
 /* With --wait, waits until the agent's writes so far are confirmed. */
 bool kv_confirm(const struct kv_options *options, int *code, struct error *error);

@@ -7,34 +7,34 @@
 #include "fuzz/input.h"
 #include "selkie/private/kv.h"
 
-static void must_survive_export(json_t *object) {
-    static struct kv_write write;
+static bool must_survive_export(void *, const struct kv_write *write, struct error *error) {
     static struct kv_value again;
     char complaint[SELKIE_ERRMSG_SIZE];
-    struct error error;
-    FUZZ_MUST(kv_write_read_exported(&write, object, &error));
     const struct selkie_kv_entry entry = {.struct_size = sizeof entry,
-                                          .key = write.key,
-                                          .value = write.value.bytes,
-                                          .value_size = write.value.size,
-                                          .ttl_us = write.ttl_us};
+                                          .key = write->key,
+                                          .value = write->value.bytes,
+                                          .value_size = write->value.size,
+                                          .ttl_us = write->ttl_us};
     FUZZ_MUST(selkie_node_kv_validate_reserved(NULL, &entry, complaint) == NULL);
     json_t *exported = json_object();
-    kv_value_put(exported, write.value.bytes, write.value.size);
-    FUZZ_MUST(kv_value_read(&again, exported, &error));
-    FUZZ_MUST(again.size == write.value.size && memcmp(again.bytes, write.value.bytes, again.size) == 0);
+    kv_value_put(exported, write->value.bytes, write->value.size);
+    FUZZ_MUST(kv_value_read(&again, exported, error));
+    FUZZ_MUST(again.size == write->value.size && memcmp(again.bytes, write->value.bytes, again.size) == 0);
     json_decref(exported);
+    return true;
 }
 
 static void try_file(const char *text) {
+    enum { MAX_MIB = 64 };
     struct error error = {0};
-    bool may_be_base64;
-    json_t *entries = kv_export_parse(text, &may_be_base64, &error);
-    FUZZ_MUST(entries != NULL || is_one_line(error.text));
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        must_survive_export(json_array_get(entries, i));
+    struct kv_export_summary summary;
+    if (*text == '\0') { /* some systems cannot open an empty buffer */
+        return;
     }
-    json_decref(entries);
+    FILE *in = fmemopen((char *)text, strlen(text), "r");
+    FUZZ_MUST(in != NULL);
+    FUZZ_MUST(kv_export_read(in, MAX_MIB, must_survive_export, NULL, &summary, &error) || is_one_line(error.text));
+    (void)fclose(in);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size) {

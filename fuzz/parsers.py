@@ -88,6 +88,7 @@ WHOLE_FILES = {
     "agent/settings/tag_list.c": "tags in settings and requests",
     "agent/base/base64.c": "values of the store, and passwords",
     "agent/base/kv_entry.c": "entries of the store in requests and exports",
+    "commands/json_stream.c": "the JSON of exports",
     "commands/kv_export_file.c": "exports of the store",
 }
 
@@ -221,7 +222,7 @@ EXEMPT = {
     "commands/member_list.c": "responses of the local agent",
     "commands/authority/ledger.c:ledger_append": "a line that the command has issued",
     "commands/credential_install.c": "a credential that the library has accepted, and the agent's own file",
-    "commands/kv_import.c": "a file that text_file.c and kv_export_file.c parse",
+    "commands/kv_import.c": "a file that json_stream.c and kv_export_file.c parse",
     "commands/kv_read.c": "responses of the local agent",
     "commands/kv_request.c": "responses of the local agent",
     "commands/register.c": "the command's own arguments",

@@ -73,7 +73,7 @@ static bool read_all(FILE *in, const char *path, size_t max_mib, struct bytes *b
     while ((got = read_some(in, bytes->at + bytes->count, capacity - bytes->count - 1, deadline_ms)) > 0) {
         bytes->count += got;
         if (bytes->count > max_mib << 20) {
-            return error_set(error, "%s: " TEXT_FILE_LIMIT_TEXT " %zu MiB", path, max_mib);
+            return error_set(error, "%s: a text file has at most %zu MiB", path, max_mib);
         }
         if (memchr(bytes->at + bytes->count - got, '\0', got) != NULL) {
             break;
@@ -164,16 +164,20 @@ char *text_file_read_from(FILE *in, const char *path, struct error *error) {
     return read_text(in, path, USUAL_MAX_MIB, error);
 }
 
+FILE *text_file_open(const char *path, struct error *error) {
+    FILE *in = fopen(path, "r");
+    if (in == NULL) {
+        explain_failed_open(path, errno, error);
+    }
+    return in;
+}
+
 char *text_file_read_large(const char *path, size_t max_mib, struct error *error) {
     if (strcmp(path, "-") == 0) {
         return read_text(stdin, path, max_mib, error);
     }
-    FILE *in = fopen(path, "r");
-    if (in == NULL) {
-        explain_failed_open(path, errno, error);
-        return NULL;
-    }
-    return read_and_close(in, path, max_mib, error);
+    FILE *in = text_file_open(path, error);
+    return in != NULL ? read_and_close(in, path, max_mib, error) : NULL;
 }
 
 char *text_file_read(const char *path, struct error *error) {

@@ -6,7 +6,8 @@
 
 #include <stdio.h>
 
-#define TEXT_FILE_LIMIT_TEXT "a text file has at most" /* in the error for a larger file */
+/* Opens a file for a caller that reads it in pieces. Returns NULL after an error. */
+FILE *text_file_open(const char *path, struct error *error);
 
 /* Reads a whole file with "\n" line endings and without byte order marks at the start of a line. The path "-" means
  * standard input. Invalid UTF-8 is left unchanged. Returns NULL if the file is unreadable or is not text. The caller

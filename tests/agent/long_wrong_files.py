@@ -17,8 +17,12 @@ def limit_memory():
 
 class WrongFiles(CertifiedCase):
     def test_commands_refuse_dense_json_before_they_parse_it(self):
-        for command in ("register -", "kv import -"):
-            self.assertIn(TOO_DENSE, _selkie.run(*command.split(), input=DENSE, preexec_fn=limit_memory)[2])
+        for command, text, complaint in (
+            ("register -", DENSE, TOO_DENSE),
+            ("kv import -", DENSE, 'entry 1: "key" is expected'),
+            ("kv import -", f"[{DENSE}]", "an entry takes more than 1 MiB"),
+        ):
+            self.assertIn(complaint, _selkie.run(*command.split(), input=text, preexec_fn=limit_memory)[2])
         self.assertIn("at most 8 MiB", _selkie.run("register", "-", input=2 * DENSE, preexec_fn=limit_memory)[2])
 
     def test_the_densest_export_and_json_in_a_value_are_accepted(self):

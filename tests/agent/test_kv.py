@@ -403,6 +403,34 @@ class Backup(Case):
         self.assertIn(b"and 2 more", lines)
         self.assertEqual(values(one, "selkie/"), {})
 
+    def test_import_restores_each_record_of_a_job(self):
+        keys = [f"selkie/jobs/{1:016}/{name}" for name in ("job", "seen", "last", "latest", "success")]
+        data = json.dumps([{"key": key, "value": "{}"} for key in keys]).encode()
+        self.assertEqual(run(agents.start(), "import", "--stale", "-", data=data)[1], b"imported 5 entries\n")
+
+    def test_import_of_missing_keys_counts_the_others_and_names_only_the_surprises(self):
+        agent = agents.start("--kv-size", "1MiB")
+        present = [{"key": f"present/{number}", "value": ""} for number in range(70)]
+        post(agent, "import", entries=present, stale=True)
+        backup = [{**entry, "value": 16384 * "v"} for entry in present]  # more than the store can hold
+        backup += [{"key": "lost", "value": ""}, {"key": "selkie/foo", "value": ""}]
+        lines = run(agent, "import", "--missing", "--force", "--stale", "-", data=json.dumps(backup).encode())[1]
+        wanted = rb"imported 1 entry\nkept 70 entries that the store has already\nskipped 1 entry\n  selkie/foo: .*\n"
+        self.assertRegex(lines, b"^" + wanted + b"$")
+
+    def test_import_reads_a_file_that_is_larger_than_its_buffer(self):
+        listed = [{"key": f"wide/{number}", "value": "\u00e4"} for number in range(100)]
+        text = "[" + f",{100_000 * ' '}\n".join(json.dumps(entry, ensure_ascii=False) for entry in listed)
+        self.assertRefused(run(one, "import", "-", data=f"{text} x".encode()), 2, "line 100, column 34: not valid JSON")
+        self.assertEqual(run(one, "import", "-", data=f"{text}]".encode())[1], b"imported 100 entries\n")
+
+    def test_import_checks_the_free_space_only_for_what_the_entries_add(self):
+        agent = agents.start("--kv-size", "1MiB")
+        first, second = ([{"key": f"{name}/{n}", "value": 16384 * "v"} for n in range(40)] for name in "ab")
+        for _ in range(2):
+            self.assertEqual(run(agent, "import", "--stale", "-", data=json.dumps(first).encode())[0], 0)
+        self.assertRefused(run(agent, "import", "--stale", "-", data=json.dumps(second).encode()), 1, "the entries need")
+
     def test_import_takes_files_as_editors_and_jq_save_them(self):
         listed = [{"key": "saved/a", "value": "\u00e4\r\n\0\ufeff"}, {"key": "saved/e", "value": "", "ephemeral": True}]
         text = json.dumps({"entries": listed}, indent=2, ensure_ascii=False).replace("\n", "\r\n")
