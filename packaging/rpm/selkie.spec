@@ -49,7 +49,13 @@ systemd-tmpfiles --create selkie.conf || :
 unit_has() {
     [ "$(systemctl show -p "$1" selkie.service 2>/dev/null)" = "$1=$2" ]
 }
-if unit_has ActiveState active && unit_has LoadState loaded && ! env -u SELKIE_CONFIG selkie validate >/dev/null; then
+status=0
+if unit_has ActiveState active && unit_has LoadState loaded; then
+    env -u SELKIE_CONFIG selkie validate >/dev/null || status=$?
+fi
+if [ $status = 3 ]; then
+    echo "selkie: warning: the agent can start, so the upgrade continues. Correct the errors above." >&2
+elif [ $status != 0 ]; then
     mkdir -p "$(dirname %{hold})"
     printf '[Unit]\nRefuseManualStop=yes\n' >%{hold}
     systemctl daemon-reload || :

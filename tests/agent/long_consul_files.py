@@ -334,7 +334,7 @@ class Files(_consul_api.Case):
         self.assertRegex(validate("--kv", "off")[2], r"web\.json: service 1: .*`kv on`")
         self.assertIn("/none: No such file", validate("--consul-files", self.directory / "none")[2])
         self.write("web.json", service("web", check={"args": ["/missing"]}))
-        self.assertEqual(validate()[0], 1)
+        self.assertEqual(validate()[0], 3)
         self.write("web.json", "{")
         self.assertRegex(validate()[2], r"web\.json: line 1, column 1")
         with self.assertRaisesRegex(AssertionError, r"the agent ended: .*web\.json: line 1"):
@@ -371,7 +371,7 @@ class Files(_consul_api.Case):
         self.assertEqual(status, 200)
         self.assertIn(f"({program}) cannot run", answer["warnings"][0])
         until(lambda: instances(self.agent) == {"new": "failing"}, self.agent)
-        self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 1)
+        self.assertEqual(_selkie.run("validate", "--socket", self.agents.folder / "socket", *self.setting)[0], 3)
         program.symlink_to("/bin/true")
         until(lambda: instances(self.agent) == {"new": "passing"}, self.agent)
         self.assertNotIn(SECRET, self.agent.text())

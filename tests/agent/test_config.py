@@ -230,7 +230,7 @@ class Validate(Files):
         self.assert_both_say(("--socket", self.directory), "not a socket")
         self.assert_both_say(("--socket", other / "x"), "Not a directory")
         code, err = self.validate("--snapshot", other)
-        self.assertEqual((code, "is not a snapshot" in err), (1, True), err)
+        self.assertEqual((code, "is not a snapshot" in err), (3, True), err)
 
     def test_it_names_an_address_as_it_was_given(self):
         flags = ("--bind", "192.0.2.1", "--trusted-network")
@@ -249,7 +249,7 @@ class Validate(Files):
     def test_the_store_and_the_registrations_never_share_a_file(self):
         files = ("--snapshot", self.folder / "state", "--kv-file", self.folder / "state.registrations")
         code, err = self.validate(*files)
-        self.assertEqual((code, "--kv-file needs the same file" in err), (1, True), err)
+        self.assertEqual((code, "--kv-file needs the same file" in err), (3, True), err)
         agent = self.agents.start(*files)
         self.assertRegex(agent.text(), "error .*--kv-file needs the same file")
         self.assertIn("--kv-file needs the same file", agent.run("register", "web:80")[2])
@@ -291,8 +291,8 @@ class Validate(Files):
         for line in ("on event=/missing a", "check web=/missing a", "join exec:/missing a"):
             path = self.write("a.conf", "service web:80", "on event=true", line, "on query=true")
             code, err = self.validate(path)
-            self.assertEqual(code, 1)
-            self.assertRegex(err, r"^a.conf:3: the [a-z ]+ /missing cannot run: no such file")
+            self.assertEqual(code, 3)
+            self.assertRegex(err, r"^error: a.conf:3: the [a-z ]+ /missing cannot run: no such file")
 
     def script(self, first_line):
         path = self.write("script", first_line)
@@ -304,7 +304,8 @@ class Validate(Files):
         good = ("#!/bin/sh", "#! /bin/sh -e", "#!/usr/bin/env sh", "#!/usr/bin/env -S sh -e", "#!/bin/true -w\r")
         for first_line in (*bad, *good, "#!", "true"):
             code, err = self.validate("--on", f"event={self.script(first_line)}")
-            self.assertEqual((code, "the interpreter" in err), (int(first_line in bad), first_line in bad), first_line)
+            expected = (3, True) if first_line in bad else (0, False)
+            self.assertEqual((code, "the interpreter" in err), expected, first_line)
 
     def test_a_missing_interpreter_stops_a_reload_but_no_start(self):
         script = self.script("#!/missing")
@@ -313,7 +314,7 @@ class Validate(Files):
         lines = (f"on event={script}", f"check web={script}", f"join exec:{script}")
         for line in lines:
             self.write("a.conf", "service web:80", line)
-            self.assertRegex(self.validate(path)[1], "^a.conf:2: .* cannot run: the interpreter")
+            self.assertRegex(self.validate(path)[1], "^error: a.conf:2: .* cannot run: the interpreter")
             code, _, err = agent.run("reload")
             self.assertEqual((code, "cannot run: the interpreter" in err), (1, True), err)
         for words in (("run", "--one", "job"), ("register", "db:1")):
@@ -324,7 +325,7 @@ class Validate(Files):
 
     def test_it_fails_for_an_error_that_the_agent_only_logs(self):
         code, err = self.validate(self.write("a.conf", "on event=true | true"))
-        self.assertEqual(code, 1)
+        self.assertEqual(code, 3)
         self.assertRegex(err, "^error: a.conf:1: the handler true: .*sh -c")
 
     def test_it_has_no_side_effects_beside_a_running_agent(self):

@@ -47,6 +47,12 @@ class Upgrades:
         self.debian.succeed(self.install_previous)
         self.assertEqual(self.debian.succeed(RUNNING_VERSION), previous)
 
+    def test_a_missing_program_is_only_a_warning(self):
+        self.start_previous()
+        self.debian.write(REFUSED, "service app:80\ncheck app=/opt/app/check\n")
+        self.assertIn("/opt/app/check cannot run", self.debian.succeed(self.install_new))
+        self.assert_runs_new_version()
+
     def test_files_that_the_unit_does_not_read_hold_nothing_up(self):
         self.start_previous()
         drop_in = f"[Service]\nExecStart=\nExecStart=/usr/bin/selkie agent --config {CONF}\n"

@@ -29,7 +29,7 @@ class Validate(unittest.TestCase):
         agent = self.debian.succeed(AGENT)
         result = self.debian.run("selkie validate")
         self.assertEqual(self.debian.succeed(AGENT), agent)
-        remains = "ls /run /run/systemd/system; systemctl list-units --all"
+        remains = "ls /run /run/private /run/systemd/system 2>&1; systemctl list-units --all"
         self.assertNotIn("validate", self.debian.succeed(remains))
         return result
 
@@ -89,6 +89,47 @@ class Validate(unittest.TestCase):
         self.assert_follows("/etc/site.conf", LOCAL, "nmae a\n", "site.conf:1")
         self.assertEqual(self.debian.succeed("cat /run/selkie/runs"), "ran\n")
         self.assertIn(f"{CONF}:1", self.debian.succeed("systemctl stop selkie && ! selkie validate"))
+
+    def test_a_missing_program_has_its_own_status(self):
+        wrapper = f"#!/bin/sh\nexec selkie agent --config {CONF} --name \"it's\"\n"
+        self.debian.write("/usr/local/bin/start", wrapper, 0o755)
+        self.debian.write(CONF, LOCAL + "on event=/missing\n")
+        self.assertEqual(self.validate()[0], 3)
+        self.change_unit("ExecStart=", "ExecStart=/usr/local/bin/start")
+        self.debian.succeed("systemctl restart selkie")
+        self.assertEqual(self.validate()[0], 3)
+
+    def test_the_running_agent_keeps_its_files_if_the_next_start_changes_their_owner(self):
+        files = "ls -lnd /run/selkie /var/lib/selkie /var/lib/selkie/*.key /run/selkie/* | cut -c 1-30"
+        self.debian.succeed("useradd other")
+        before = self.debian.succeed(files)
+        for lines in (
+            ("User=root", "Group=root"),
+            ("User=other", "Group=other"),
+            ("Group=other",),
+            ("StateDirectoryMode=0750",),
+            ("User=dynamic", "Group=dynamic", "DynamicUser=yes"),
+        ):
+            with self.subTest(lines):
+                self.change_unit(*lines)
+                code, output = self.validate()
+                self.assertEqual(code, 0, output)
+                self.assertEqual(self.debian.succeed(files), before)
+                self.debian.succeed("selkie reload")
+        self.debian.write(_debian.KEY, "damaged\n")
+        self.assertIn(_debian.KEY, self.validate()[1])
+
+    def test_an_agent_that_runs_as_a_dynamic_user(self):
+        self.change_unit("User=dynamic", "Group=dynamic", "DynamicUser=yes", "RuntimeDirectoryPreserve=no")
+        # systemd renames the directory, which an overlay allows only in its upper layer.
+        self.debian.succeed("systemctl stop selkie && cd /var/lib && cp -a selkie new && rm -r selkie && mv new selkie")
+        self.assert_follows(CONF, LOCAL, "nmae a\n", f"{CONF}:1")
+
+    def test_a_setting_that_only_a_daemon_may_have(self):
+        self.change_unit("ExitType=cgroup", "RestartForceExitStatus=1")
+        self.debian.succeed("systemctl restart selkie")
+        code, output = self.validate()
+        self.assertEqual(code, 0, output)
 
     def test_no_other_command_or_unit_runs(self):
         commands = [f"Exec{step}=+touch /etc/ran" for step in ("Condition", "StartPre", "StartPost", "StopPost")]
