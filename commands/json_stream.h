@@ -1,5 +1,5 @@
 /* Reads the JSON of an export in pieces, with constant memory. The caller takes the signs of the outer lists and objects,
- * and jansson parses the values within them. No error quotes the text, which may have secrets. */
+ * and this module parses the values within them. No error quotes the text, which may have secrets. */
 #ifndef SELKIE_COMMANDS_JSON_STREAM_H
 #define SELKIE_COMMANDS_JSON_STREAM_H
 

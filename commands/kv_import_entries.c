@@ -74,14 +74,14 @@ char *import_entries_write_batch(char text[KV_BATCH_SIZE_MAX], const struct impo
         const bool has_value = values == IMPORT_ALL_VALUES || kv_key_is_reserved(entry->key);
         const char *tail = has_value ? entry->json + entry->head_size : EMPTY_VALUE;
         const size_t tail_size = strlen(tail);
-        if (size + strlen(",") + entry->head_size + tail_size > KV_BATCH_SIZE_MAX) {
+        if (size + strlen(",") + entry->head_size + tail_size >= KV_BATCH_SIZE_MAX) {
             break;
         }
         if (count > 0) {
             text[size++] = ',';
         }
         memcpy(text + size, entry->json, entry->head_size);
-        memcpy(text + size + entry->head_size, tail, tail_size);
+        memcpy(text + size + entry->head_size, tail, tail_size + 1);
         size += entry->head_size + tail_size;
     }
     return text + size;

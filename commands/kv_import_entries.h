@@ -31,7 +31,7 @@ enum import_values {
 };
 
 /* Writes as many of the entries from *next on as fit into a request, separated by commas, and advances the index.
- * Returns the end of the text, which has no NUL. */
+ * Returns the end of the text. */
 char *import_entries_write_batch(char text[KV_BATCH_SIZE_MAX], const struct import_entries *entries,
                                  enum import_values values, size_t *next);
 

@@ -418,6 +418,13 @@ class Backup(Case):
         wanted = rb"imported 1 entry\nkept 70 entries that the store has already\nskipped 1 entry\n  selkie/foo: .*\n"
         self.assertRegex(lines, b"^" + wanted + b"$")
 
+    def test_import_resolves_each_escape_and_refuses_invalid_strings(self):
+        data = rb'{ "key" : "escaped\/a", "value":"\"\\\/\b\f\n\r\t' + '\u00e4"}'.encode()
+        self.assertEqual(run(one, "import", "-", data=data)[0], 0)
+        self.assertEqual(values(one, "escaped/"), {"escaped/a": '"\\/\b\f\n\r\t\u00e4'})
+        for rest in rb'"\x"}', b'"\t"}', b'"\xff"}', b'"a', b'"\\', b'"a",}', b'"a","value":"b"}':
+            self.assertRefused(run(one, "import", "-", data=b'{"key":"a","value":' + rest), 2, "not valid JSON")
+
     def test_import_reads_a_file_that_is_larger_than_its_buffer(self):
         listed = [{"key": f"wide/{number}", "value": "\u00e4"} for number in range(100)]
         text = "[" + f",{100_000 * ' '}\n".join(json.dumps(entry, ensure_ascii=False) for entry in listed)
@@ -429,7 +436,8 @@ class Backup(Case):
         first, second = ([{"key": f"{name}/{n}", "value": 16384 * "v"} for n in range(40)] for name in "ab")
         for _ in range(2):
             self.assertEqual(run(agent, "import", "--stale", "-", data=json.dumps(first).encode())[0], 0)
-        self.assertRefused(run(agent, "import", "--stale", "-", data=json.dumps(second).encode()), 1, "the entries need")
+        result = run(agent, "import", "--stale", "-", data=json.dumps(second).encode())
+        self.assertRefused(result, 1, "the entries need")
 
     def test_import_takes_files_as_editors_and_jq_save_them(self):
         listed = [{"key": "saved/a", "value": "\u00e4\r\n\0\ufeff"}, {"key": "saved/e", "value": "", "ephemeral": True}]
