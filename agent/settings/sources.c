@@ -126,7 +126,7 @@ static bool check_single_value(const char *value, struct error *error) {
     if (!check_unquoted(value, error)) {
         return false;
     }
-    if (strchr("\r\n", value[strlen(value) - 1]) != NULL) {
+    if (path_has_suffix(value, "\n") || path_has_suffix(value, "\r")) {
         return error_set(error, "a line break would become part of the value: remove it");
     }
     char *trimmed = plain_trimmed(value, strlen(value));

@@ -195,7 +195,8 @@ class Memory(Case):
     def test_an_endless_import_ends_at_a_size_that_cannot_fit_into_the_store(self):
         agent = self.agents.start("--kv-size", str(1 << 20))
         command = ["prlimit", self.LIMIT, _selkie.SELKIE, "kv", "import", "-", "--socket", agent.socket]
-        with subprocess.Popen(["yes", json.dumps({"key": "a", "value": 16384 * "x", "ephemeral": True})], stdout=subprocess.PIPE) as lines:
+        entry = json.dumps({"key": "a", "value": 16384 * "x", "ephemeral": True})  # which takes no space
+        with subprocess.Popen(["yes", entry], stdout=subprocess.PIPE) as lines:
             done = subprocess.run(command, stdin=lines.stdout, capture_output=True, text=True, check=False)
         self.assertIn("standard input: a file of over 72 MiB does not fit into the store (--kv-size)", done.stderr)
         self.assertEqual(done.returncode, 2)
@@ -204,7 +205,8 @@ class Memory(Case):
         agent = self.agents.start("--kv-size", str(1 << 20))
         endless = ["seq", "-f", json.dumps({"key": "k/%.0f", "value": 100 * "x"}), "inf"]
         for flags in (), ("--missing",), ("--replace", "k/"):
-            command = ["prlimit", f"--data={64 << 20}", _selkie.SELKIE, "kv", "import", *flags, "-", "--socket", agent.socket]
+            command = ["prlimit", f"--data={64 << 20}", _selkie.SELKIE, "kv", "import", *flags, "-"]
+            command += ["--socket", agent.socket]
             with subprocess.Popen(endless, stdout=subprocess.PIPE) as lines:
                 done = subprocess.run(command, stdin=lines.stdout, capture_output=True, text=True, check=False)
             self.assertRegex(done.stderr, "nothing was imported: .* limit of 1,048,576 bytes")

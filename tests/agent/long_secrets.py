@@ -176,7 +176,8 @@ class Secrets(unittest.TestCase):
             program.write_text(f"#!/bin/sh\n{script}\n")
             program.chmod(0o755)
         client_socket = self.agents.folder / "client.sock"
-        for flag, secret in (f"--on=event={fails}", SECRET), (f"--join=exec:{fails}", SECRET), (f"--join=exec:{prints}", digits):
+        secrets = {f"--on=event={fails}": SECRET, f"--join=exec:{fails}": SECRET, f"--join=exec:{prints}": digits}
+        for flag, secret in secrets.items():
             with self.subTest(flag):
                 client_socket = client_socket.with_suffix(f"{client_socket.suffix}1")
                 agent = self.start(flag, "--client-socket", client_socket)
@@ -190,7 +191,8 @@ class Secrets(unittest.TestCase):
 
                 agent.run("tags", "set", "marker=last-line")
                 outputs = {path: get(agent, path) for path in ROUTES}
-                outputs["stream"] = b"".join(itertools.takewhile(lambda line: b"last-line" not in line, stream)).decode()
+                lines = itertools.takewhile(lambda line: b"last-line" not in line, stream)
+                outputs["stream"] = b"".join(lines).decode()
                 for command in ("monitor", "--last", "1000"), ("status",), ("info", "--json"):
                     outputs[command] = _selkie.run(*command, "--socket", client_socket)[1]
                     self.assertNotEqual(outputs[command], "")

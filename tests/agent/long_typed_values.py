@@ -66,7 +66,7 @@ class Variables(unittest.TestCase):
 
     def test_quotes_and_line_breaks_never_become_part_of_a_value(self):
         for name, value in ("CLUSTER", "prod"), ("KV_FILE", "store"), ("KEY", "hunter2"), ("CONFIG", "agent.conf"):
-            for form, complaint in ('"{}"', "quotes"), ("'{}'\n", "quotes"), ("{}\r", "a line break"), ("{} ", "blanks"):
+            for form, complaint in ('"{}"', "quotes"), ("'{}'\n", "quotes"), ("{}\r", "a line"), ("{} ", "blanks"):
                 code, _, err = _selkie.run("validate", "--name=a", env={f"SELKIE_{name}": form.format(value)})
                 self.assertEqual((code, value in err), (2, False), err)
                 self.assertIn(f"SELKIE_{name}: {complaint}", err)
