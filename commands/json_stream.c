@@ -91,92 +91,11 @@ bool json_stream_skip_blanks(struct json_stream *stream, struct error *error) {
     return false;
 }
 
-/* ---- The usual entry ----
- *
- * jansson takes 130 instructions for each byte of a string. So these functions parse an object of short strings without
- * \u escapes. They return NULL for any other text, valid or not, which jansson then parses. */
-
-enum { NAME_SIZE = 32, STRING_SIZE = 32 << 10 };
-
-/* Returns the end of the string's literal. `string` gets the text, without a NUL. */
-static const char *unescape_string(const char *text, char *string, size_t capacity, size_t *length) {
-    static const char escapes[] = "\"\\/bfnrt", characters[] = "\"\\/\b\f\n\r\t";
-    if (*text++ != '"') {
-        return NULL;
-    }
-    size_t count = 0;
-    for (; *text != '"'; text++) {
-        char character = *text;
-        if ((unsigned char)character < ' ' || count == capacity) {
-            return NULL;
-        }
-        if (character == '\\') {
-            const char *escape = strchr(escapes, *++text);
-            if (escape == NULL || *escape == '\0') {
-                return NULL;
-            }
-            character = characters[escape - escapes];
-        }
-        string[count++] = character;
-    }
-    *length = count;
-    return text + 1;
-}
-
-static const char *skip_space(const char *text) {
-    return text + strspn(text, JSON_STREAM_BLANKS);
-}
-
-/* Returns what follows the field and the blanks after it. */
-static const char *parse_string_field(const char *text, json_t *object) {
-    static char string[STRING_SIZE];
-    char name[NAME_SIZE];
-    size_t length;
-    text = unescape_string(skip_space(text), name, sizeof name - 1, &length);
-    if (text == NULL) {
-        return NULL;
-    }
-    name[length] = '\0';
-    text = skip_space(text);
-    if (*text != ':' || json_object_get(object, name) != NULL) {
-        return NULL;
-    }
-    text = unescape_string(skip_space(text + 1), string, sizeof string, &length);
-    /* Both of these calls fail for invalid UTF-8. */
-    if (text == NULL || json_object_set_new(object, name, json_stringn(string, length)) != 0) {
-        return NULL;
-    }
-    return skip_space(text);
-}
-
-static json_t *parse_object_of_strings(struct json_stream *stream) {
-    if (*stream->at != '{') {
-        return NULL;
-    }
-    json_t *object = json_object();
-    const char *text = stream->at;
-    do {
-        text = parse_string_field(text + 1, object);
-    } while (text != NULL && *text == ',');
-    if (text == NULL || *text != '}') {
-        json_decref(object);
-        return NULL;
-    }
-    stream->at = text + 1;
-    return object;
-}
-
-/* ---- Any value ---- */
-
 json_t *json_stream_parse(struct json_stream *stream, size_t flags, struct error *error) {
     enum { CHARACTER_MAX = 4 }; /* the limit can cut a character, which jansson does not count */
     const size_t unread = (size_t)(stream->end - stream->at), size = min_size(unread, JSON_STREAM_VALUE_MAX);
-    json_t *value = parse_object_of_strings(stream);
-    if (value != NULL) {
-        return value;
-    }
     json_error_t invalid;
-    value = json_loadb(stream->at, size, flags | JSON_DISABLE_EOF_CHECK, &invalid);
+    json_t *value = json_loadb(stream->at, size, flags | JSON_DISABLE_EOF_CHECK, &invalid);
     if (value != NULL) {
         stream->at += invalid.position;
         return value;

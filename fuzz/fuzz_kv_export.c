@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "agent/base/kv_entry.h"
-#include "commands/json_stream.h"
 #include "commands/kv_export_file.h"
 #include "fuzz/input.h"
 #include "selkie/private/kv.h"
@@ -27,19 +26,6 @@ static bool must_survive_export(void *, const struct kv_write *write, struct err
 
 enum { MAX_MIB = 64 };
 
-/* The stream has its own parser for the usual entries. */
-static void must_agree_with_jansson(FILE *in) {
-    struct json_stream stream;
-    struct error error;
-    json_stream_init(&stream, in, MAX_MIB);
-    FUZZ_MUST(json_stream_skip_blanks(&stream, &error));
-    stream.at += strcspn(stream.at, "{");
-    json_auto_t *expected = json_loads(stream.at, JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, NULL);
-    json_auto_t *value = json_stream_parse(&stream, JSON_REJECT_DUPLICATES, &error);
-    FUZZ_MUST(value == expected || json_equal(value, expected));
-    json_stream_free(&stream);
-}
-
 static void try_file(const char *text) {
     struct error error = {0};
     struct kv_export_summary summary;
@@ -49,8 +35,6 @@ static void try_file(const char *text) {
     FILE *in = fmemopen((char *)text, strlen(text), "r");
     FUZZ_MUST(in != NULL);
     FUZZ_MUST(kv_export_read(in, MAX_MIB, must_survive_export, NULL, &summary, &error) || is_one_line(error.text));
-    rewind(in);
-    must_agree_with_jansson(in);
     (void)fclose(in);
 }
 
