@@ -34,16 +34,17 @@ static unsigned serf_status_of(const struct selkie_node_member *member) {
 static void write_member(struct consul_answer *answer, const char *before, const struct consul *consul,
                          const struct selkie_node_member *member) {
     char address[SELKIE_INET_TEXT_SIZE], name[CONSUL_NODE_NAME_SIZE];
-    answer_raw(answer, before);
-    answer_string(answer, "{\"Name\":", name_node(consul->catalog, member, name));
-    answer_string(answer, ",\"Addr\":", address_text_format_ip(&member->address, address));
-    answer_number(answer, ",\"Port\":", selkie_inet_port(&member->address));
-    answer_number(answer, ",\"Status\":", serf_status_of(member));
-    answer_raw(answer, ",\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2"
-                       ",\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4"); /* Serf's, for typed clients */
-    answer_string(answer, ",\"Tags\":{\"role\":\"node\",\"build\":\"selkie\",\"vsn\":\"2\",\"dc\":",
-                  consul->settings->datacenter);
-    answer_raw(answer, "}}");
+    json_write_raw(&answer->body, before);
+    json_write_string(&answer->body, "{\"Name\":", name_node(consul->catalog, member, name));
+    json_write_string(&answer->body, ",\"Addr\":", address_text_format_ip(&member->address, address));
+    json_write_number(&answer->body, ",\"Port\":", selkie_inet_port(&member->address));
+    json_write_number(&answer->body, ",\"Status\":", serf_status_of(member));
+    json_write_raw(&answer->body,
+                   ",\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2"
+                   ",\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4"); /* Serf's, for typed clients */
+    json_write_string(&answer->body, ",\"Tags\":{\"role\":\"node\",\"build\":\"selkie\",\"vsn\":\"2\",\"dc\":",
+                      consul->settings->datacenter);
+    json_write_raw(&answer->body, "}}");
 }
 
 static bool step_self(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
@@ -51,14 +52,14 @@ static bool step_self(const struct consul_call *call, void *cursor, struct consu
     char text[CONSUL_NODE_NAME_SIZE];
     const char *name = name_node(call->consul->catalog, &self, text);
     (void)cursor;
-    answer_string(answer, "{\"Config\":{\"Datacenter\":", call->consul->settings->datacenter);
-    answer_string(answer, ",\"NodeName\":", name);
+    json_write_string(&answer->body, "{\"Config\":{\"Datacenter\":", call->consul->settings->datacenter);
+    json_write_string(&answer->body, ",\"NodeName\":", name);
     consul_write_node_id(answer, ",\"NodeID\":", name);
-    answer_raw(answer,
-               ",\"Server\":false,\"Version\":\"" CLAIMED_VERSION "\",\"Revision\":\"selkie\"},\"DebugConfig\":{}");
+    json_write_raw(&answer->body,
+                   ",\"Server\":false,\"Version\":\"" CLAIMED_VERSION "\",\"Revision\":\"selkie\"},\"DebugConfig\":{}");
     write_member(answer, ",\"Member\":", call->consul, &self);
     consul_write_meta(answer, ",\"Meta\":", self.tags);
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
     return false;
 }
 
@@ -66,11 +67,11 @@ static bool step_self(const struct consul_call *call, void *cursor, struct consu
 static bool step_members(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     struct selkie_node_member member;
     if (consul_flag(call, "wan")) {
-        answer_raw(answer, "[]");
+        json_write_raw(&answer->body, "[]");
         return false;
     }
     if (!selkie_node_next(call->consul->context->member->node, cursor, &member)) {
-        answer_raw(answer, "]");
+        json_write_raw(&answer->body, "]");
         return false;
     }
     write_member(answer, member.is_self ? "[" : ",", call->consul, &member);
@@ -80,7 +81,7 @@ static bool step_members(const struct consul_call *call, void *cursor, struct co
 static void write_own_address(struct consul_answer *answer, const char *before, const struct consul *consul) {
     const struct selkie_node_member self = own_member(consul->context->member->node);
     char address[SELKIE_INET_TEXT_SIZE];
-    answer_string(answer, before, selkie_inet_format(&self.address, address));
+    json_write_string(&answer->body, before, selkie_inet_format(&self.address, address));
 }
 
 static bool step_leader(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
@@ -92,14 +93,14 @@ static bool step_leader(const struct consul_call *call, void *cursor, struct con
 static bool step_peers(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     (void)cursor;
     write_own_address(answer, "[", call->consul);
-    answer_raw(answer, "]");
+    json_write_raw(&answer->body, "]");
     return false;
 }
 
 static bool step_datacenters(const struct consul_call *call, void *cursor, struct consul_answer *answer) {
     (void)cursor;
-    answer_string(answer, "[", call->consul->settings->datacenter);
-    answer_raw(answer, "]");
+    json_write_string(&answer->body, "[", call->consul->settings->datacenter);
+    json_write_raw(&answer->body, "]");
     return false;
 }
 
@@ -116,16 +117,16 @@ static bool step_services(const struct consul_call *call, void *cursor, struct c
     const char *filter = consul_parameter(call, "filter");
     const bool has_filter = filter != NULL && consul_parse_service_filter(filter, name, sizeof name);
     (void)cursor;
-    answer_raw(answer, "{");
+    json_write_raw(&answer->body, "{");
     while (by_id_next(call->consul->services, has_filter ? name : NULL, &own)) {
         if (has_filter && strcmp(own.record.service, name) != 0) { /* case matters in Consul's filters */
             continue;
         }
-        answer_separate(answer);
-        answer_string(answer, "", own.record.id);
+        json_write_separator(&answer->body);
+        json_write_string(&answer->body, "", own.record.id);
         write_own_service(answer, ":", call, &own);
     }
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
     return false;
 }
 
@@ -168,9 +169,9 @@ static void list_own_check(struct listed_checks *list, const struct instance_rec
     for (size_t i = list->worst; i < sizeof aggregates / sizeof *aggregates; i++) {
         list->worst = strcmp(aggregates[i].name, aggregate) == 0 ? i : list->worst;
     }
-    answer_separate(list->answer);
+    json_write_separator(&list->answer->body);
     if (list->is_object) {
-        answer_string(list->answer, "", check.id);
+        json_write_string(&list->answer->body, "", check.id);
     }
     check.has_durations = true;
     consul_write_check(list->answer, list->is_object ? ":" : "", catalog_view(list->call->consul->catalog)->self,
@@ -214,7 +215,7 @@ static bool step_checks(const struct consul_call *call, void *cursor, struct con
     struct listed_checks checks = {.call = call, .answer = answer, .is_object = true};
     struct own_view own = {.checks = NULL};
     (void)cursor;
-    answer_raw(answer, "{");
+    json_write_raw(&answer->body, "{");
     list_own_maintenance(&checks);
     const struct checks *of_machine = by_id_machine_checks(call->consul->services);
     for (const struct check *check = NULL; (check = checks_next(of_machine, check)) != NULL;) {
@@ -223,7 +224,7 @@ static bool step_checks(const struct consul_call *call, void *cursor, struct con
     while (by_id_next(call->consul->services, NULL, &own)) {
         list_own_checks(&checks, &own);
     }
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
     return false;
 }
 
@@ -233,17 +234,17 @@ static bool step_checks(const struct consul_call *call, void *cursor, struct con
 static size_t list_own_health(const struct consul_call *call, const struct own_view *own,
                               struct consul_answer *answer) {
     struct listed_checks checks = {.call = call, .answer = answer};
-    answer_separate(answer);
+    json_write_separator(&answer->body);
     write_own_service(answer, "{\"Service\":", call, own);
-    answer_raw(answer, ",\"Checks\":[");
+    json_write_raw(&answer->body, ",\"Checks\":[");
     list_own_maintenance(&checks);
     const struct check *failure_of_machine = by_id_machine_failure(call->consul->services);
     if (failure_of_machine != NULL) {
         list_running_check(&checks, NULL, failure_of_machine);
     }
     list_own_checks(&checks, own);
-    answer_string(answer, "],\"AggregatedStatus\":", aggregates[checks.worst].name);
-    answer_raw(answer, "}");
+    json_write_string(&answer->body, "],\"AggregatedStatus\":", aggregates[checks.worst].name);
+    json_write_raw(&answer->body, "}");
     return checks.worst;
 }
 
@@ -266,7 +267,7 @@ static void write_unknown_health(const struct consul_call *call, const char *jso
         write_unknown_service(answer);
     } else {
         answer->status = 404;
-        answer_raw(answer, json);
+        json_write_raw(&answer->body, json);
     }
 }
 
@@ -289,11 +290,11 @@ static bool step_health_by_name(const struct consul_call *call, void *cursor, st
         write_unknown_health(call, "[]", answer);
         return false;
     }
-    answer_raw(answer, "[");
+    json_write_raw(&answer->body, "[");
     do {
         worst = max_size(worst, list_own_health(call, &own, answer));
     } while (by_id_next(call->consul->services, call->name, &own));
-    answer_raw(answer, "]");
+    json_write_raw(&answer->body, "]");
     finish_health(call, worst, answer);
     return false;
 }

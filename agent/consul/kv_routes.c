@@ -32,17 +32,17 @@ static bool require_name(const struct consul_call *call, bool (*check)(const cha
 
 static void append_entry(struct consul_answer *answer, const struct selkie_kv_entry *entry) {
     char *value = base64_encode(entry->value, entry->value_size);
-    answer_string(answer, "{\"Key\":", entry->key);
+    json_write_string(&answer->body, "{\"Key\":", entry->key);
     if (entry->value_size > 0) {
-        answer_string(answer, ",\"Value\":", value);
+        json_write_string(&answer->body, ",\"Value\":", value);
     } else {
-        answer_raw(answer, ",\"Value\":null");
+        json_write_raw(&answer->body, ",\"Value\":null");
     }
     answer_pause_hash(answer); /* writing the same value again must not make applications reload */
-    answer_number(answer, ",\"Flags\":0,\"LockIndex\":0,\"CreateIndex\":", entry->time / 1000);
-    answer_number(answer, ",\"ModifyIndex\":", entry->time / 1000);
+    json_write_number(&answer->body, ",\"Flags\":0,\"LockIndex\":0,\"CreateIndex\":", entry->time / 1000);
+    json_write_number(&answer->body, ",\"ModifyIndex\":", entry->time / 1000);
     answer_resume_hash(answer);
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
     free(value);
 }
 
@@ -53,9 +53,9 @@ static bool step_entry(const struct consul_call *call, void *cursor, struct cons
         answer->status = 404;
         return false;
     }
-    answer_raw(answer, "[");
+    json_write_raw(&answer->body, "[");
     append_entry(answer, &entry);
-    answer_raw(answer, "]");
+    json_write_raw(&answer->body, "]");
     if (consul_flag(call, "raw")) { /* a key has the same index in both forms */
         answer->type = "application/octet-stream";
         answer_replace_bytes(answer, entry.value, entry.value_size);
@@ -69,7 +69,7 @@ struct list_cursor {
 };
 
 static void begin_item(struct list_cursor *cursor, struct consul_answer *answer) {
-    answer_raw(answer, cursor->has_items ? "," : "[");
+    json_write_raw(&answer->body, cursor->has_items ? "," : "[");
     cursor->has_items = true;
 }
 
@@ -82,7 +82,7 @@ static void append_key(const struct consul_call *call, struct list_cursor *curso
     char name[KV_KEY_SIZE];
     snprintf(name, sizeof name, "%.*s", (int)length, key);
     begin_item(cursor, answer);
-    answer_string(answer, "", name);
+    json_write_string(&answer->body, "", name);
     if (found != NULL) {
         kv_walk_skip(&cursor->walk, length);
     }
@@ -105,9 +105,9 @@ static bool step_list(const struct consul_call *call, void *context, struct cons
         return true;
     }
     if (cursor->has_items) {
-        answer_raw(answer, "]");
+        json_write_raw(&answer->body, "]");
     } else if (lists_keys && call->name[0] == '\0') {
-        answer_raw(answer, "[]");
+        json_write_raw(&answer->body, "[]");
     } else {
         answer->status = 404;
     }

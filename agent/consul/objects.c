@@ -55,94 +55,94 @@ void consul_write_node_id(struct consul_answer *answer, const char *before, cons
             *digit = "0123456789abcdef"[bits.a >> 60];
         }
     }
-    answer_string(answer, before, id);
+    json_write_string(&answer->body, before, id);
 }
 
 void consul_write_meta(struct consul_answer *answer, const char *before, const char *tags) {
-    answer_raw(answer, before);
-    answer_raw(answer, "{");
+    json_write_raw(&answer->body, before);
+    json_write_raw(&answer->body, "{");
     for (const char *tag = tags; *tag != '\0'; tag += strlen(tag) + 1) {
         const char *equals = strchr(tag, '=');
         if (equals != NULL) {
-            answer_separate(answer);
-            answer_quote(answer, tag, (size_t)(equals - tag));
-            answer_string(answer, ":", equals + 1);
+            json_write_separator(&answer->body);
+            json_write_quoted(&answer->body, tag, (size_t)(equals - tag));
+            json_write_string(&answer->body, ":", equals + 1);
         }
     }
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
 }
 
 void consul_write_tags(struct consul_answer *answer, const char *before, const char *const *tags, size_t count) {
-    answer_raw(answer, before);
-    answer_raw(answer, "[");
+    json_write_raw(&answer->body, before);
+    json_write_raw(&answer->body, "[");
     for (size_t i = 0; i < count; i++) {
-        answer_string(answer, i > 0 ? "," : "", tags[i]);
+        json_write_string(&answer->body, i > 0 ? "," : "", tags[i]);
     }
-    answer_raw(answer, "]");
+    json_write_raw(&answer->body, "]");
 }
 
 void consul_write_node_fields(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                               const char *datacenter) {
     char text[CONSUL_NODE_NAME_SIZE];
     const char *name = consul_node_name(member, text);
-    answer_raw(answer, before);
+    json_write_raw(&answer->body, before);
     consul_write_node_id(answer, "\"ID\":", name);
-    answer_string(answer, ",\"Node\":", name);
-    answer_string(answer, ",\"Address\":", member->ip);
-    answer_string(answer, ",\"Datacenter\":", datacenter);
-    answer_string(answer, ",\"TaggedAddresses\":{\"lan\":", member->ip);
-    answer_string(answer, ",\"wan\":", member->ip);
-    answer_raw(answer, "}" RAFT_INDEXES);
+    json_write_string(&answer->body, ",\"Node\":", name);
+    json_write_string(&answer->body, ",\"Address\":", member->ip);
+    json_write_string(&answer->body, ",\"Datacenter\":", datacenter);
+    json_write_string(&answer->body, ",\"TaggedAddresses\":{\"lan\":", member->ip);
+    json_write_string(&answer->body, ",\"wan\":", member->ip);
+    json_write_raw(&answer->body, "}" RAFT_INDEXES);
 }
 
 static void write_tagged_addresses(struct consul_answer *answer, const struct instance_record *record) {
-    answer_raw(answer, "TaggedAddresses\":{");
+    json_write_raw(&answer->body, "TaggedAddresses\":{");
     for (size_t i = 0; i < record->tagged_address_count; i++) {
-        answer_string(answer, i > 0 ? "," : "", record->tagged_addresses[i].tag);
-        answer_string(answer, ":{\"Address\":", record->tagged_addresses[i].host);
-        answer_number(answer, ",\"Port\":", record->tagged_addresses[i].port);
-        answer_raw(answer, "}");
+        json_write_string(&answer->body, i > 0 ? "," : "", record->tagged_addresses[i].tag);
+        json_write_string(&answer->body, ":{\"Address\":", record->tagged_addresses[i].host);
+        json_write_number(&answer->body, ",\"Port\":", record->tagged_addresses[i].port);
+        json_write_raw(&answer->body, "}");
     }
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
 }
 
 void consul_write_service_fields(struct consul_answer *answer, const char *before, const struct instance_record *record,
                                  const char *address, bool is_prefixed) {
     const char *next = is_prefixed ? ",\"Service" : ",\""; /* the start of each name */
-    answer_raw(answer, before);
-    answer_string(answer, is_prefixed ? "\"ServiceID\":" : "\"ID\":", record->id);
-    answer_string(answer, is_prefixed ? ",\"ServiceName\":" : ",\"Service\":", record->service);
-    answer_raw(answer, next);
+    json_write_raw(&answer->body, before);
+    json_write_string(&answer->body, is_prefixed ? "\"ServiceID\":" : "\"ID\":", record->id);
+    json_write_string(&answer->body, is_prefixed ? ",\"ServiceName\":" : ",\"Service\":", record->service);
+    json_write_raw(&answer->body, next);
     consul_write_tags(answer, "Tags\":", record->tags, record->tag_count);
-    answer_raw(answer, next);
-    answer_string(answer, "Address\":", address);
-    answer_raw(answer, next);
-    answer_number(answer, "Port\":", record->port);
-    answer_raw(answer, next);
-    answer_raw(answer, "Meta\":{");
+    json_write_raw(&answer->body, next);
+    json_write_string(&answer->body, "Address\":", address);
+    json_write_raw(&answer->body, next);
+    json_write_number(&answer->body, "Port\":", record->port);
+    json_write_raw(&answer->body, next);
+    json_write_raw(&answer->body, "Meta\":{");
     for (size_t i = 0; i < record->meta_count; i++) {
-        answer_string(answer, i > 0 ? "," : "", record->meta[i].key);
-        answer_string(answer, ":", record->meta[i].value);
+        json_write_string(&answer->body, i > 0 ? "," : "", record->meta[i].key);
+        json_write_string(&answer->body, ":", record->meta[i].value);
     }
-    answer_raw(answer, "}");
-    answer_raw(answer, next);
-    answer_number(answer, "Weights\":{\"Passing\":", record->weight);
-    answer_number(answer, ",\"Warning\":", record->warning_weight);
-    answer_raw(answer, "}");
-    answer_raw(answer, next);
-    answer_raw(answer, record->has_tag_override ? "EnableTagOverride\":true" : "EnableTagOverride\":false");
+    json_write_raw(&answer->body, "}");
+    json_write_raw(&answer->body, next);
+    json_write_number(&answer->body, "Weights\":{\"Passing\":", record->weight);
+    json_write_number(&answer->body, ",\"Warning\":", record->warning_weight);
+    json_write_raw(&answer->body, "}");
+    json_write_raw(&answer->body, next);
+    json_write_raw(&answer->body, record->has_tag_override ? "EnableTagOverride\":true" : "EnableTagOverride\":false");
     if (record->tagged_address_count > 0) {
-        answer_raw(answer, next);
+        json_write_raw(&answer->body, next);
         write_tagged_addresses(answer, record);
     }
 }
 
 void consul_write_service(struct consul_answer *answer, const char *before, const struct instance_record *record,
                           const char *address, const char *datacenter) {
-    answer_raw(answer, before);
+    json_write_raw(&answer->body, before);
     consul_write_service_fields(answer, "{", record, address, false);
-    answer_string(answer, ",\"Datacenter\":", datacenter);
-    answer_raw(answer, RAFT_INDEXES "}");
+    json_write_string(&answer->body, ",\"Datacenter\":", datacenter);
+    json_write_raw(&answer->body, RAFT_INDEXES "}");
 }
 
 /* Each check repeats the tags of its service. Without a limit, one record could add megabytes to an answer. */
@@ -176,35 +176,35 @@ static void write_go_duration(struct consul_answer *answer, const char *before, 
     } else if (ms > 0) {
         snprintf(text, sizeof text, "%" PRIu64 "ms", ms);
     }
-    answer_string(answer, before, text);
+    json_write_string(&answer->body, before, text);
 }
 
 /* Only the agent that runs a check knows its notes and its output. */
 void consul_write_check(struct consul_answer *answer, const char *before, const struct catalog_member *member,
                         const struct instance_record *service, const struct consul_check *check) {
     char text[CONSUL_NODE_NAME_SIZE];
-    answer_raw(answer, before);
-    answer_string(answer, "{\"Node\":", consul_node_name(member, text));
-    answer_string(answer, ",\"CheckID\":", check->id);
-    answer_string(answer, ",\"Name\":", check->name);
-    answer_string(answer, ",\"Status\":", check->status);
+    json_write_raw(&answer->body, before);
+    json_write_string(&answer->body, "{\"Node\":", consul_node_name(member, text));
+    json_write_string(&answer->body, ",\"CheckID\":", check->id);
+    json_write_string(&answer->body, ",\"Name\":", check->name);
+    json_write_string(&answer->body, ",\"Status\":", check->status);
     answer_pause_hash(answer);
-    answer_string(answer, RAFT_INDEXES ",\"Notes\":", or_empty(check->notes));
-    answer_string(answer, ",\"Output\":", or_empty(check->output));
+    json_write_string(&answer->body, RAFT_INDEXES ",\"Notes\":", or_empty(check->notes));
+    json_write_string(&answer->body, ",\"Output\":", or_empty(check->output));
     answer_resume_hash(answer);
-    answer_string(answer, ",\"Type\":", or_empty(check->type));
+    json_write_string(&answer->body, ",\"Type\":", or_empty(check->type));
     if (check->has_durations) {
         write_go_duration(answer, ",\"Interval\":", check->interval_ms);
         write_go_duration(answer, ",\"Timeout\":", check->timeout_ms);
     }
     if (service == NULL) {
-        answer_raw(answer, ",\"ServiceID\":\"\",\"ServiceName\":\"\",\"ServiceTags\":[]}");
+        json_write_raw(&answer->body, ",\"ServiceID\":\"\",\"ServiceName\":\"\",\"ServiceTags\":[]}");
         return;
     }
-    answer_string(answer, ",\"ServiceID\":", service->id);
-    answer_string(answer, ",\"ServiceName\":", service->service);
+    json_write_string(&answer->body, ",\"ServiceID\":", service->id);
+    json_write_string(&answer->body, ",\"ServiceName\":", service->service);
     consul_write_tags(answer, ",\"ServiceTags\":", service->tags, count_repeated_tags(service));
-    answer_raw(answer, "}");
+    json_write_raw(&answer->body, "}");
 }
 
 struct consul_check consul_maintenance_check(const char *reason) {

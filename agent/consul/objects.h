@@ -13,7 +13,7 @@ const char *consul_node_name(const struct catalog_member *member, char text[CONS
 /* Returns the member with this node name, or NULL. A duplicate name without a suffix prefers a live member. */
 const struct catalog_member *consul_find_node(const struct catalog *catalog, const char *name);
 
-/* Each function below first appends `before`, as those of answer.h do. */
+/* Each function below first appends `before`, as those of cli/json_writer.h do. */
 
 /* A UUID that follows from the name of a node. */
 void consul_write_node_id(struct consul_answer *answer, const char *before, const char *name);

@@ -15,8 +15,8 @@ char *watchers_render(const struct consul_catalog_read *read, uint64_t *index) {
     if (index != NULL) {
         *index = answer_finish_hash(&answer);
     }
-    answer_bytes(&answer, "", 1);
-    return answer.bytes;
+    json_write_bytes(&answer.body, "", 1);
+    return answer.body.bytes;
 }
 
 /* `Output` follows `Notes`, and neither has quotes here. */
