@@ -52,7 +52,10 @@ uint64_t answer_finish_hash(struct consul_answer *answer) {
 /* ---- Bytes ---- */
 
 void answer_init(struct consul_answer *answer, const char *path) {
-    *answer = (struct consul_answer){.status = 200, .type = "application/json", .hash = sip_start(0, 0)};
+    *answer = (struct consul_answer){.status = 200,
+                                     .type = "application/json",
+                                     .body = {.keeps_utf8 = true, .may_fail = true},
+                                     .hash = sip_start(0, 0)};
     json_write_raw(&answer->body, path);
     answer_replace_bytes(answer, NULL, 0);
 }

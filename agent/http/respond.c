@@ -9,21 +9,16 @@
 
 /* ---- Responses ---- */
 
-static char *serialize(const json_t *value) {
-    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_INDENT(1) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(12));
-    if (text == NULL) {
-        memory_exhausted();
-    }
-    return text;
+void respond_with_text(struct http_request *request, unsigned status, struct json_writer *text) {
+    json_write_raw(text, "\n"); /* for terminals */
+    http_respond(request, status, "application/json", text->bytes, text->size);
 }
 
 void respond(struct http_request *request, unsigned status, json_t *object) {
-    char *text = serialize(object);
+    struct json_writer text = {.is_indented = true};
+    json_write_tree(&text, object);
     json_decref(object);
-    size_t size = strlen(text);
-    text = memory_resize(text, size + 1, 1);
-    text[size] = '\n'; /* for terminals */
-    http_respond(request, status, "application/json", text, size + 1);
+    respond_with_text(request, status, &text);
 }
 
 void respond_error(struct http_request *request, unsigned status, const char *message) {
@@ -56,68 +51,59 @@ unsigned status_of(int node_error) {
 
 struct list_response {
     struct list_source source;
-    char *start; /* the text before the first item; NULL: it has been written */
-    const char *end;
-    json_t *items; /* of the current step */
-    bool has_items;
+    struct json_writer text; /* what is not yet in the body */
+    json_t *items;           /* of the current step */
+    bool is_in_object;
 };
 
-static void append_text(struct http_body *body, const char *text) {
-    http_body_append(body, text, strlen(text));
-}
-
-/* Indents the item by two levels. A newline in its text is never part of a string, where JSON has an escape. */
-static void append_item(struct http_body *body, const json_t *item) {
-    char *text = serialize(item);
-    for (const char *line = text; *line != '\0';) {
-        size_t length = strcspn(line, "\n");
-        append_text(body, "\n  ");
-        http_body_append(body, line, length);
-        line += length + (line[length] == '\n');
-    }
-    free(text);
+/* The last byte stays, because the writer tells from it whether the list is still empty. */
+static void move_text_to_body(struct json_writer *text, struct http_body *body) {
+    http_body_append(body, text->bytes, text->size - 1);
+    text->bytes[0] = text->bytes[text->size - 1];
+    text->size = 1;
 }
 
 static bool write_items(void *context, struct http_body *body) {
     struct list_response *list = context;
-    if (list->start != NULL) {
-        append_text(body, list->start);
-        free(list->start);
-        list->start = NULL;
-    }
-    bool has_more = list->source.next(list->source.context, list->items);
+    struct json_writer *text = &list->text;
+    const bool has_more = list->source.next(list->source.context, list->items);
     for (size_t i = 0; i < json_array_size(list->items); i++) {
-        append_text(body, list->has_items ? "," : "");
-        append_item(body, json_array_get(list->items, i));
-        list->has_items = true;
+        json_write_separator(text);
+        json_write_tree(text, json_array_get(list->items, i));
     }
     (void)json_array_clear(list->items);
-    if (!has_more) {
-        append_text(body, list->has_items ? "\n " : "");
-        append_text(body, list->end);
+    if (has_more) {
+        move_text_to_body(text, body);
+        return true;
     }
-    return has_more;
+    json_write_end(text, ']');
+    if (list->is_in_object) {
+        json_write_end(text, '}');
+    }
+    json_write_raw(text, "\n");
+    http_body_append(body, text->bytes, text->size);
+    return false;
 }
 
 static void free_list_response(void *context) {
     struct list_response *list = context;
     list->source.release(list->source.context);
     json_decref(list->items);
-    free(list->start);
+    free(list->text.bytes);
     free(list);
 }
 
 void respond_list(struct http_request *request, json_t *object, const char *field, struct list_source source) {
     struct list_response *list = memory_zeroed(1, sizeof *list);
-    const char *end = object != NULL ? "]\n}\n" : "]\n";
+    *list = (struct list_response){
+        .source = source, .text.is_indented = true, .items = json_array(), .is_in_object = object != NULL};
     if (object != NULL) {
-        json_put(object, field, json_array());
-    } else {
-        object = json_array();
+        json_write_begin(&list->text, '{');
+        json_write_fields(&list->text, object);
+        json_write_name(&list->text, field);
+        json_decref(object);
     }
-    *list = (struct list_response){.source = source, .start = serialize(object), .end = end, .items = json_array()};
-    json_decref(object);
-    *strrchr(list->start, ']') = '\0';
+    json_write_begin(&list->text, '[');
     http_respond_in_slices(request, "application/json",
                            (struct http_producer){.step = write_items, .release = free_list_response, .context = list});
 }

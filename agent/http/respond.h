@@ -5,10 +5,14 @@
 #include "agent/http/server.h"
 #include "cli/error.h"
 #include "cli/json.h"
+#include "cli/json_writer.h"
 
 /* Sends the object, and frees it. */
 void respond(struct http_request *request, unsigned status, json_t *object);
 void respond_error(struct http_request *request, unsigned status, const char *message);
+
+/* The same for JSON that a writer has. Takes ownership of its bytes. */
+void respond_with_text(struct http_request *request, unsigned status, struct json_writer *text);
 
 /* For a change that is in effect, but may not be stored: responds with status 200, and adds the field "warning" unless
  * `problem` is NULL. The second is a callback for the wait until it is stored, and has no other fields. */

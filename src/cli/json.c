@@ -1,6 +1,7 @@
 /* jansson returns NULL if it cannot allocate a value, and refuses to add NULL to an object or an array. */
 #include "cli/json.h"
 
+#include "cli/json_writer.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
 #include "cli/suggestion.h"
@@ -9,8 +10,6 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define DIGITS 12 /* significant digits: microsecond precision for durations of up to a day */
 
 void json_put(json_t *object, const char *name, json_t *value) {
     if (json_object_set_new(object, name, value) != 0) {
@@ -111,55 +110,27 @@ int json_find_text(const json_t *list, const char *text) {
     return -1;
 }
 
-/* DEL is the only control character that jansson does not escape. It can occur only within strings. Frees `text`. */
-static char *escape_del(char *text) {
-    static const char escape[] = "\\u007f";
-    size_t count = 0;
-    for (const char *at = strchr(text, 0x7f); at != NULL; at = strchr(at + 1, 0x7f)) {
-        count++;
-    }
-    if (count == 0) {
-        return text;
-    }
-    char *escaped = memory_resize(NULL, strlen(text) + count * strlen(escape) + 1, 1), *end = escaped;
-    for (const char *at = text; *at != '\0'; at++) {
-        size_t size = *at == 0x7f ? strlen(escape) : 1;
-        memcpy(end, *at == 0x7f ? escape : at, size);
-        end += size;
-    }
-    *end = '\0';
-    free(text);
-    return escaped;
+/* Some callers keep thousands of these texts, so they get no spare capacity. */
+static char *finish_text(struct json_writer *writer) {
+    return memory_resize(json_writer_text(writer), writer->size + 1, 1);
 }
 
 char *json_line(json_t *object) {
-    char *text = json_dumps(object, JSON_ENCODE_ANY | JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(DIGITS));
-    if (text == NULL) {
-        memory_exhausted();
-    }
+    struct json_writer writer = {};
+    json_write_tree(&writer, object);
     json_decref(object);
-    return escape_del(text);
+    return finish_text(&writer);
 }
 
 char *json_quote(const char *text) {
-    const char *end = text;
-    while (*end >= ' ' && *end <= '~' && *end != '"' && *end != '\\') {
-        end++;
-    }
-    if (*end != '\0') {
-        return json_line(json_text(text));
-    }
-    const size_t length = (size_t)(end - text);
-    char *quoted = memory_resize(NULL, length + sizeof "\"\"", 1);
-    quoted[0] = '"';
-    memcpy(quoted + 1, text, length);
-    memcpy(quoted + 1 + length, "\"", sizeof "\"");
-    return quoted;
+    struct json_writer writer = {};
+    json_write_text(&writer, text);
+    return finish_text(&writer);
 }
 
 void json_print(FILE *out, json_t *object) {
     json_dumpf(object, out,
-               JSON_ENCODE_ANY | JSON_INDENT(1) | JSON_REAL_PRECISION(DIGITS)); /* main checks standard output */
+               JSON_ENCODE_ANY | JSON_INDENT(1) | JSON_REAL_PRECISION(JSON_DIGITS)); /* main checks standard output */
     fputc('\n', out);
     json_decref(object);
 }

@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+enum { JSON_DIGITS = 12 }; /* significant digits: microsecond precision for durations of up to a day */
+
 /* Both functions take ownership of the value. */
 void json_put(json_t *object, const char *name, json_t *value);
 void json_append(json_t *list, json_t *value);
@@ -41,7 +43,7 @@ bool json_check_fields(json_t *object, const char *const *fields, struct error *
 /* Serialises the object as one line, without a newline. Frees the object; the caller frees the result. */
 char *json_line(json_t *object);
 
-/* Returns the same as json_line(json_text(text)), at far less cost for plain ASCII. */
+/* Returns the same as json_line(json_text(text)), at less cost. */
 char *json_quote(const char *text);
 
 /* Prints the object and a newline, and frees the object. */
