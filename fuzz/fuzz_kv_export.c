@@ -1,5 +1,6 @@
 /* Fuzzes the files of `selkie kv import`. What is refused gets one line that says why. Each entry that is accepted is
  * one that the node accepts, and its value is the same after another export. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "agent/base/kv_entry.h"
@@ -16,8 +17,12 @@ static bool must_survive_export(void *, const struct kv_write *write, struct err
                                           .value_size = write->value.size,
                                           .ttl_us = write->ttl_us};
     FUZZ_MUST(selkie_node_kv_validate_reserved(NULL, &entry, complaint) == NULL);
-    json_t *exported = json_object();
-    kv_value_put(exported, write->value.bytes, write->value.size);
+    struct json_writer text = {};
+    json_write_begin(&text, '{');
+    kv_value_write(&text, write->value.bytes, write->value.size);
+    json_write_end(&text, '}');
+    json_t *exported = json_loadb(text.bytes, text.size, 0, NULL);
+    free(text.bytes);
     FUZZ_MUST(kv_value_read(&again, exported, error));
     FUZZ_MUST(again.size == write->value.size && memcmp(again.bytes, write->value.bytes, again.size) == 0);
     json_decref(exported);

@@ -85,13 +85,16 @@ void kv_value_put_base64(json_t *object, const void *bytes, size_t size) {
     free(text);
 }
 
-void kv_value_put(json_t *object, const void *bytes, size_t size) {
-    json_t *text = memchr(bytes, '\0', size) == NULL ? json_stringn(bytes, size) : NULL;
-    if (text != NULL) {
-        json_put(object, "value", text);
-    } else {
-        kv_value_put_base64(object, bytes, size);
+void kv_value_write(struct json_writer *writer, const void *bytes, size_t size) {
+    if (json_can_quote(bytes, size)) {
+        json_write_name(writer, "value");
+        json_write_quoted(writer, bytes, size);
+        return;
     }
+    char *text = base64_encode(bytes, size);
+    json_write_name(writer, "value_base64");
+    json_write_string(writer, "", text);
+    free(text);
 }
 
 bool kv_value_read(struct kv_value *value, const json_t *object, struct error *error) {

@@ -5,6 +5,7 @@
 
 #include "cli/error.h"
 #include "cli/json.h"
+#include "cli/json_writer.h"
 #include "selkie/kv.h"
 
 enum {
@@ -34,8 +35,9 @@ bool kv_value_check_size(size_t size, struct error *error);
 /* Returns the key that a JSON string holds, or NULL after an error. */
 const char *kv_key_of(const json_t *string, struct error *error);
 
-/* Adds the field "value" for text, or "value_base64" for bytes that are not UTF-8 or that include a NUL. */
-void kv_value_put(json_t *object, const void *bytes, size_t size);
+/* Appends the field "value" for text, or "value_base64" for bytes that are not UTF-8 or that include a NUL. */
+void kv_value_write(struct json_writer *writer, const void *bytes, size_t size);
+
 void kv_value_put_base64(json_t *object, const void *bytes, size_t size);
 
 /* These read the fields of an object. A switch that is missing or null is false. */

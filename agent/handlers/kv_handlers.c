@@ -26,7 +26,7 @@ struct kv_run {
     struct program_run *program;
     struct invocation invocation;
     struct environment environment;
-    struct kv_chunk chunk; /* the part of the input that is being written */
+    struct json_writer chunk; /* the part of the input that is being written */
     bool is_full;
     uint64_t last_number;                /* of the latest change before the start */
     const struct kv_change *next_change; /* invalid once the feed is lost */
@@ -53,7 +53,7 @@ struct kv_handler {
 static void add_changes(struct kv_handler *handler) {
     struct kv_run *run = &handler->run;
     while (run->changes_left > 0 && handler->feed.state == KV_FEED_RECORDING && !kv_chunk_is_full(&run->chunk)) {
-        kv_chunk_add_line(&run->chunk, kv_describe_change(handler->handlers->store, run->next_change));
+        kv_chunk_add_change(&run->chunk, run->next_change, handler->handlers->store);
         run->next_change = LIST_AFTER(run->next_change, struct kv_change, link);
         run->changes_left--;
     }
@@ -69,7 +69,7 @@ static const char *next_input(void *context) {
     } else {
         add_changes(handler);
     }
-    return run->chunk.size > 0 ? run->chunk.text : NULL;
+    return run->chunk.size > 0 ? json_writer_text(&run->chunk) : NULL;
 }
 
 static struct environment make_kv_environment(const struct kv_handler *handler) {
@@ -220,7 +220,7 @@ static void on_run_ended(void *context, const struct program_end *end) {
     }
     invocation_free(&handler->run.invocation);
     environment_free(&handler->run.environment);
-    free(handler->run.chunk.text);
+    free(handler->run.chunk.bytes);
     if (handler->state == KV_HANDLER_RETIRED) {
         remove_kv_handler(handler);
         schedule_runs(handlers);

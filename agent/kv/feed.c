@@ -45,7 +45,7 @@ static void replace_name(char **name, const char *text) {
 }
 
 /* Returns false if there is no memory. */
-static bool kv_change_set_add(struct kv_change_set *set, const struct selkie_kv_entry *entry) {
+static bool kv_change_set_add(struct kv_change_set *set, const struct selkie_kv_entry *entry, uint64_t number) {
     const char *key = entry->key;
     const struct selkie_inet *member = entry->is_ephemeral ? &entry->member : NULL;
     uint32_t hash = fnv_add(fnv_add_string(FNV_INIT, key), member, member != NULL ? SELKIE_INET_ADDR_SIZE : 0);
@@ -66,7 +66,7 @@ static bool kv_change_set_add(struct kv_change_set *set, const struct selkie_kv_
     }
     replace_name(&change->author, entry->value == NULL ? entry->author : NULL);
     replace_name(&change->endorser, entry->value == NULL ? entry->endorser : NULL);
-    change->number = ++set->number;
+    change->number = set->number = number;
     return true;
 }
 
@@ -145,6 +145,10 @@ void kv_feed_open(struct kv_store *store, struct kv_feed *feed) {
 void kv_feed_close(struct kv_store *store, struct kv_feed *feed) {
     list_remove(&store->feeds, &feed->link);
     kv_change_set_clear(&feed->changes, store->context->loop);
+    if (list_is_empty(&store->feeds)) {
+        free(store->line_cache.text.bytes);
+        store->line_cache = (struct kv_line_cache){};
+    }
 }
 
 void kv_feed_restart(struct kv_store *store, struct kv_feed *feed) {
@@ -184,10 +188,11 @@ void kv_feeds_record(struct kv_store *store, const struct selkie_kv_entry *entry
     if (record_is_entry(entry)) { /* as in kv_walk_next */
         return;
     }
+    store->change_count++;
     LIST_EACH (feed, &store->feeds, struct kv_feed, link) {
         if (feed->state == KV_FEED_RECORDING && strncmp(entry->key, feed->prefix, strlen(feed->prefix)) == 0) {
             feed->needs_notification = true;
-            if (!kv_change_set_add(&feed->changes, entry)) {
+            if (!kv_change_set_add(&feed->changes, entry, store->change_count)) {
                 lose_changes(store, feed);
             }
         }

@@ -27,7 +27,7 @@ enum { KV_CHANGES_PER_STEP = 4096 }; /* freeing this many takes about a millisec
 struct kv_change {
     struct list_link link;
     struct hash_link hash_link;
-    uint64_t number;         /* of the latest change of this entry */
+    uint64_t number;         /* of the latest change of this entry; the same in all sets */
     char *author, *endorser; /* of the latest change, if it is a signed delete; otherwise NULL */
     bool is_ephemeral;
     struct selkie_inet member; /* of an ephemeral entry */

@@ -3,15 +3,14 @@
 #include "agent/base/own_member.h"
 #include "agent/instances/record.h"
 #include "agent/kv/store.h"
-#include "cli/memory.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* Small, because libuv completes up to nine writes in a row before it polls. The last line can exceed it. */
 enum { CHUNK_SIZE = 8 << 10 };
 
 enum { OWNER_NAMES_MAX = 16384 };
+enum { CACHE_SIZE = 256 << 10, CACHE_MS = 50 };
 
 /* ---- Walking ---- */
 
@@ -50,13 +49,14 @@ void kv_walk_skip(struct kv_walk *walk, size_t length) {
 
 /* ---- JSON ---- */
 
-static json_t *describe_key(const char *kind, const char *key) {
-    json_t *object = json_object();
+static void begin_object(struct json_writer *writer, const char *kind, const char *key) {
+    json_write_begin(writer, '{');
     if (kind != NULL) {
-        json_put(object, "kind", json_string(kind));
+        json_write_name(writer, "kind");
+        json_write_string(writer, "", kind);
     }
-    json_put(object, "key", json_text(key));
-    return object;
+    json_write_name(writer, "key");
+    json_write_text(writer, key);
 }
 
 /* The node forgets a name when its member restarts or moves, but the delete of an entry must have the name that the
@@ -73,7 +73,8 @@ static void remember_owner_name(struct kv_store *store, const char *address, con
     }
 }
 
-static json_t *describe_owner(struct kv_store *store, const struct selkie_inet *identity, bool is_delete) {
+static void write_owner(struct json_writer *writer, struct kv_store *store, const struct selkie_inet *identity,
+                        bool is_delete) {
     char address[SELKIE_INET_TEXT_SIZE];
     struct selkie_node_member member;
     selkie_inet_format(identity, address);
@@ -84,33 +85,60 @@ static json_t *describe_owner(struct kv_store *store, const struct selkie_inet *
     } else if (name[0] != '\0') {
         remember_owner_name(store, address, name);
     }
-    json_t *owner = json_object();
-    json_put(owner, "name", json_text(name));
-    json_put(owner, "address", json_string(address));
-    return owner;
+    json_write_begin(writer, '{');
+    json_write_name(writer, "name");
+    json_write_text(writer, name);
+    json_write_name(writer, "address");
+    json_write_string(writer, "", address);
+    json_write_end(writer, '}');
+}
+
+/* `owner` is NULL for a shared entry. */
+static void write_ownership(struct json_writer *writer, struct kv_store *store, const struct selkie_inet *owner,
+                            bool is_delete) {
+    json_write_name(writer, "ephemeral");
+    json_write_raw(writer, owner != NULL ? "true" : "false");
+    json_write_name(writer, "member");
+    if (owner != NULL) {
+        write_owner(writer, store, owner, is_delete);
+    } else {
+        json_write_raw(writer, "null");
+    }
 }
 
 /* Clusters with a shared key get none of these fields. */
-static void put_author(json_t *object, const struct kv_store *store, const char *author, const char *endorser) {
-    if (author != NULL || own_member(store->context->member->node).certified_name != NULL) {
-        json_put(object, "author", author != NULL ? json_text(author) : json_null());
+static void write_author(struct json_writer *writer, const struct kv_store *store, const char *author,
+                         const char *endorser) {
+    if (author != NULL) {
+        json_write_name(writer, "author");
+        json_write_text(writer, author);
+    } else if (own_member(store->context->member->node).certified_name != NULL) {
+        json_write_name(writer, "author");
+        json_write_raw(writer, "null");
     }
     if (endorser != NULL) {
-        json_put(object, "endorser", json_text(endorser));
+        json_write_name(writer, "endorser");
+        json_write_text(writer, endorser);
     }
 }
 
-json_t *kv_describe_entry(struct kv_store *store, const char *kind, const struct selkie_kv_entry *entry) {
-    json_t *object = describe_key(kind, entry->key);
-    kv_value_put(object, entry->value, entry->value_size);
-    json_put(object, "ttl_s", entry->ttl_us > 0 ? json_seconds(entry->ttl_us) : json_null());
-    json_put(object, "ephemeral", json_boolean(entry->is_ephemeral));
-    json_put(object, "member", entry->is_ephemeral ? describe_owner(store, &entry->member, false) : json_null());
-    put_author(object, store, entry->author, entry->endorser);
-    if (entry->is_orphan) {
-        json_put(object, "orphan", json_true());
+void kv_describe_entry(struct json_writer *writer, struct kv_store *store, const char *kind,
+                       const struct selkie_kv_entry *entry) {
+    begin_object(writer, kind, entry->key);
+    kv_value_write(writer, entry->value, entry->value_size);
+    json_write_name(writer, "ttl_s");
+    if (entry->ttl_us > 0) {
+        json_write_seconds(writer, entry->ttl_us);
+    } else {
+        json_write_raw(writer, "null");
     }
-    return object;
+    write_ownership(writer, store, entry->is_ephemeral ? &entry->member : NULL, false);
+    write_author(writer, store, entry->author, entry->endorser);
+    if (entry->is_orphan) {
+        json_write_name(writer, "orphan");
+        json_write_raw(writer, "true");
+    }
+    json_write_end(writer, '}');
 }
 
 /* Finds the entry of whichever generation has the address now. So the delete for a member's earlier run cannot hide
@@ -123,45 +151,51 @@ static bool find_ephemeral(const selkie_node *node, const struct kv_change *chan
            selkie_inet_same_address(&entry->member, &change->member);
 }
 
-json_t *kv_describe_change(struct kv_store *store, const struct kv_change *change) {
+static void describe_change(struct json_writer *writer, struct kv_store *store, const struct kv_change *change) {
     const selkie_node *node = store->context->member->node;
     struct selkie_kv_entry entry;
     if (change->is_ephemeral ? find_ephemeral(node, change, &entry) : selkie_node_kv_get(node, change->key, &entry)) {
-        return kv_describe_entry(store, "set", &entry);
+        kv_describe_entry(writer, store, "set", &entry);
+        return;
     }
-    json_t *object = describe_key("delete", change->key);
-    json_put(object, "ephemeral", json_boolean(change->is_ephemeral));
-    json_put(object, "member", change->is_ephemeral ? describe_owner(store, &change->member, true) : json_null());
-    put_author(object, store, change->author, change->endorser);
-    return object;
+    begin_object(writer, "delete", change->key);
+    write_ownership(writer, store, change->is_ephemeral ? &change->member : NULL, true);
+    write_author(writer, store, change->author, change->endorser);
+    json_write_end(writer, '}');
 }
 
 /* ---- Chunks ---- */
 
-void kv_chunk_append(struct kv_chunk *chunk, const char *text) {
-    size_t length = strlen(text);
-    if (chunk->size + length >= chunk->capacity) {
-        chunk->capacity = 2 * chunk->size + length + 1;
-        chunk->text = memory_resize(chunk->text, chunk->capacity, 1);
-    }
-    memcpy(chunk->text + chunk->size, text, length + 1);
-    chunk->size += length;
-}
-
-void kv_chunk_add_line(struct kv_chunk *chunk, json_t *object) {
-    char *line = json_line(object);
-    kv_chunk_append(chunk, line);
-    kv_chunk_append(chunk, "\n");
-    free(line);
-}
-
-bool kv_chunk_is_full(const struct kv_chunk *chunk) {
+bool kv_chunk_is_full(const struct json_writer *chunk) {
     return chunk->size >= CHUNK_SIZE;
 }
 
-void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct kv_store *store) {
+void kv_chunk_add_walk(struct json_writer *chunk, struct kv_walk *walk, struct kv_store *store) {
     struct selkie_kv_entry entry;
     while (!kv_chunk_is_full(chunk) && kv_walk_next(walk, store->context->member->node, &entry)) {
-        kv_chunk_add_line(chunk, kv_describe_entry(store, "set", &entry));
+        kv_describe_entry(chunk, store, "set", &entry);
+        json_write_raw(chunk, "\n");
     }
+}
+
+/* Another change of the entry has another number, so only its remaining TTL can outdate a line. */
+static void expire_cached_lines(struct kv_line_cache *cache, uint64_t now_ms) {
+    if (now_ms >= cache->expires_ms || cache->text.size > CACHE_SIZE) {
+        memset(cache->lines, 0, sizeof cache->lines);
+        cache->text.size = 0;
+        cache->expires_ms = now_ms + CACHE_MS;
+    }
+}
+
+void kv_chunk_add_change(struct json_writer *chunk, const struct kv_change *change, struct kv_store *store) {
+    struct kv_line_cache *cache = &store->line_cache;
+    struct kv_cached_line *line = &cache->lines[change->number % KV_CACHED_LINES];
+    expire_cached_lines(cache, uv_now(store->context->loop));
+    if (line->number != change->number) {
+        const size_t start = cache->text.size;
+        describe_change(&cache->text, store, change);
+        json_write_raw(&cache->text, "\n");
+        *line = (struct kv_cached_line){.number = change->number, .start = start, .size = cache->text.size - start};
+    }
+    json_write_bytes(chunk, cache->text.bytes + line->start, line->size);
 }

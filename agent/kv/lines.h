@@ -25,22 +25,15 @@ bool kv_walk_next(struct kv_walk *walk, const selkie_node *node, struct selkie_k
 void kv_walk_skip(struct kv_walk *walk, size_t length);
 
 /* `kind` is "set" for a change, and NULL for a plain entry. */
-json_t *kv_describe_entry(struct kv_store *store, const char *kind, const struct selkie_kv_entry *entry);
+void kv_describe_entry(struct json_writer *writer, struct kv_store *store, const char *kind,
+                       const struct selkie_kv_entry *entry);
 
-/* Describes the entry as it is now: as "set" or as "delete". */
-json_t *kv_describe_change(struct kv_store *store, const struct kv_change *change);
-
-/* All zeros is an empty chunk. The caller frees `text`. */
-struct kv_chunk {
-    char *text;
-    size_t size, capacity;
-};
-
-void kv_chunk_append(struct kv_chunk *chunk, const char *text);
-void kv_chunk_add_line(struct kv_chunk *chunk, json_t *object); /* frees the object */
-bool kv_chunk_is_full(const struct kv_chunk *chunk);
+bool kv_chunk_is_full(const struct json_writer *chunk);
 
 /* Adds the next entries as changes, until the chunk is full or the walk is at its end. */
-void kv_chunk_add_walk(struct kv_chunk *chunk, struct kv_walk *walk, struct kv_store *store);
+void kv_chunk_add_walk(struct json_writer *chunk, struct kv_walk *walk, struct kv_store *store);
+
+/* Adds a line with the current state of the entry: "set" or "delete". Readers that keep up share its encoding. */
+void kv_chunk_add_change(struct json_writer *chunk, const struct kv_change *change, struct kv_store *store);
 
 #endif
