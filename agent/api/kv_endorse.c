@@ -94,11 +94,15 @@ static void endorse_page(struct agent *agent, struct http_request *request, stru
     respond(request, 200, result);
 }
 
-/* `when_synced` reads the body again. */
-static void serve_endorse(struct agent *agent, struct http_request *request, http_handler *when_synced) {
+static void repeat_endorse(void *agent, struct http_request *request) {
+    post_kv_endorse(agent, request);
+}
+
+/* A store that is not synced may lack records, or have outdated ones, which new members would then get. */
+void post_kv_endorse(struct agent *agent, struct http_request *request) {
     struct endorsing endorsing = {0};
     struct error error;
-    json_t *body = kv_require_store(&agent->kv, request) ? read_object(request, endorse_fields) : NULL;
+    json_t *body = kv_read_body(&agent->kv, request, endorse_fields);
     if (body == NULL) {
         return;
     }
@@ -107,19 +111,8 @@ static void serve_endorse(struct agent *agent, struct http_request *request, htt
     } else if (!endorsing.is_dry_run && endorsing.signer == NULL &&
                !credential_has_certificate(&agent->credential.info)) {
         respond_error(request, 409, "this agent has no certificate to sign with: install a credential first");
-    } else if (!endorsing.is_dry_run && when_synced != NULL) {
-        kv_when_synced(&agent->kv, request, when_synced, agent);
-    } else {
+    } else if (endorsing.is_dry_run || kv_require_sync(&agent->kv, request, body, repeat_endorse, agent)) {
         endorse_page(agent, request, &endorsing);
     }
     json_decref(body);
-}
-
-static void endorse_when_synced(void *agent, struct http_request *request) {
-    serve_endorse(agent, request, NULL);
-}
-
-/* A store that is not synced may lack records, or have outdated ones, which new members would then get. */
-void post_kv_endorse(struct agent *agent, struct http_request *request) {
-    serve_endorse(agent, request, endorse_when_synced);
 }
