@@ -53,7 +53,7 @@ bool own_rights_allow(const selkie_node *node, const char *right, const char *su
 }
 
 bool own_has_store(const selkie_node *node) {
-    const struct selkie_inet self = own_member(node).address;
+    const struct selkie_inet self = own_address(node);
     return !selkie_node_kv_is_off_at(node, &self) && selkie_rights_allow(own_rights(node).text, "store-read");
 }
 

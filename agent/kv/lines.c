@@ -1,6 +1,6 @@
 #include "agent/kv/lines.h"
 
-#include "agent/base/own_member.h"
+#include "agent/base/rights.h"
 #include "agent/instances/record.h"
 #include "agent/kv/store.h"
 
@@ -109,10 +109,11 @@ static void write_ownership(struct json_writer *writer, struct kv_store *store, 
 /* Clusters with a shared key get none of these fields. */
 static void write_author(struct json_writer *writer, const struct kv_store *store, const char *author,
                          const char *endorser) {
+    struct selkie_credential_info own;
     if (author != NULL) {
         json_write_name(writer, "author");
         json_write_text(writer, author);
-    } else if (own_member(store->context->member->node).certified_name != NULL) {
+    } else if (own_find_credential(store->context->member->node, &own) && own.name[0] != '\0') {
         json_write_name(writer, "author");
         json_write_raw(writer, "null");
     }
