@@ -52,9 +52,13 @@ bool own_rights_allow(const selkie_node *node, const char *right, const char *su
     return rights_require(own_rights(node).text, right, subject, &ignored);
 }
 
+/* Watchers need this for each change, so it spares a member without a certificate the parsing of its rights. */
 bool own_has_store(const selkie_node *node) {
     const struct selkie_inet self = own_address(node);
-    return !selkie_node_kv_is_off_at(node, &self) && selkie_rights_allow(own_rights(node).text, "store-read");
+    struct selkie_credential_info info;
+    const bool has_certificate = own_find_credential(node, &info) && info.name[0] != '\0';
+    return !selkie_node_kv_is_off_at(node, &self) &&
+           (!has_certificate || selkie_rights_allow(info.rights, "store-read"));
 }
 
 bool own_rights_require(const selkie_node *node, const char *right, const char *subject, struct error *error) {

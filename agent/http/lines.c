@@ -36,29 +36,50 @@ static void on_line_written(uv_write_t *write, int status) {
     }
 }
 
-static void write_line(struct http_connection *connection, const char *text, const char *end) {
-    size_t size = strlen(text), end_size = strlen(end);
-    struct line *line = malloc(sizeof *line + size + end_size);
-    if (connection->is_closing || line == NULL) {
-        free(line);
+/* Gives libuv a copy of both parts, except for the bytes that are sent already. */
+static void queue_rest(struct http_connection *connection, const uv_buf_t parts[2], size_t sent) {
+    const size_t size = parts[0].len + parts[1].len;
+    struct line *line = malloc(sizeof *line + size);
+    if (line == NULL) {
         http_connection_close(connection);
         return;
     }
-    memcpy(line->text, text, size);
-    memcpy(line->text + size, end, end_size);
+    memcpy(line->text, parts[0].base, parts[0].len);
+    memcpy(line->text + parts[0].len, parts[1].base, parts[1].len);
     line->write.data = line;
     line->connection = connection;
-    uv_buf_t bytes = uv_buf_init(line->text, (unsigned)(size + end_size));
-    if (!http_connection_has_unread_lines(connection)) {
-        http_connection_mark_active(connection);
-        http_connection_start_polling(connection);
-    }
+    const uv_buf_t rest = uv_buf_init(line->text + sent, (unsigned)(size - sent));
     connection->lines++;
-    connection->written += bytes.len;
-    if (uv_write(&line->write, &connection->client.stream, &bytes, 1, on_line_written) != 0) {
+    if (uv_write(&line->write, &connection->client.stream, &rest, 1, on_line_written) != 0) {
         connection->lines--;
         free(line);
         http_connection_close(connection);
+    }
+}
+
+/* Most lines fit into the socket immediately. uv_write would cost them a copy and a second system call. The last line
+ * needs it for its callback, which ends the stream. */
+static void write_line(struct http_connection *connection, const char *text, const char *end) {
+    if (connection->is_closing) {
+        http_connection_close(connection);
+        return;
+    }
+    const uv_buf_t parts[] = {uv_buf_init((char *)text, (unsigned)strlen(text)),
+                              uv_buf_init((char *)end, (unsigned)strlen(end))};
+    const size_t size = parts[0].len + parts[1].len;
+    const bool was_idle = !http_connection_has_unread_lines(connection);
+    const int result = connection->has_last_line ? 0 : uv_try_write(&connection->client.stream, parts, 2);
+    const size_t sent = result > 0 ? (size_t)result : 0; /* uv_write reports an error again */
+    connection->written += size;
+    if (was_idle && (sent < size || connection->server->is_tcp)) {
+        http_connection_mark_active(connection);
+        http_connection_start_polling(connection);
+    }
+    if (sent < size) {
+        queue_rest(connection, parts, sent);
+    } else if (connection->drained != NULL) {
+        /* The changes until then go into one write. */
+        http_turns_queue(&connection->server->turns, &connection->turn, call_drained, connection);
     }
 }
 

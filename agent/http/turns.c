@@ -28,13 +28,20 @@ void http_turns_init(struct http_turns *turns, uv_loop_t *loop) {
     turns->next_iteration.data = turns;
 }
 
-void http_turns_take(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context) {
+void http_turns_queue(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context) {
     (void)uv_idle_start(&turns->next_iteration, on_next_iteration);
-    if (list_is_empty(&turns->queue) && turns->spent_ns < BUDGET_NS) {
-        run_work(turns, work, context);
-    } else if (turn->work == NULL) {
+    if (turn->work == NULL) {
         *turn = (struct http_turn){.work = work, .context = context};
         list_append(&turns->queue, &turn->link);
+    }
+}
+
+void http_turns_take(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context) {
+    if (list_is_empty(&turns->queue) && turns->spent_ns < BUDGET_NS) {
+        (void)uv_idle_start(&turns->next_iteration, on_next_iteration);
+        run_work(turns, work, context);
+    } else {
+        http_turns_queue(turns, turn, work, context);
     }
 }
 

@@ -28,6 +28,9 @@ void http_turns_init(struct http_turns *turns, uv_loop_t *loop);
 /* Calls `work` now, or in a later iteration. It may free the turn. Does nothing if the turn is waiting already. */
 void http_turns_take(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context);
 
+/* The same, but never before this call has returned. */
+void http_turns_queue(struct http_turns *turns, struct http_turn *turn, void (*work)(void *context), void *context);
+
 /* Returns false if the turn was not waiting. */
 bool http_turns_cancel(struct http_turns *turns, struct http_turn *turn);
 

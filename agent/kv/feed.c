@@ -70,11 +70,6 @@ static bool kv_change_set_add(struct kv_change_set *set, const struct selkie_kv_
     return true;
 }
 
-static void reset_set(struct kv_change_set *set) {
-    hash_table_free(&set->table, NULL);
-    *set = (struct kv_change_set){.number = set->number};
-}
-
 struct kv_change *kv_change_set_first(const struct kv_change_set *set) {
     return LIST_FRONT(&set->queue, struct kv_change, link);
 }
@@ -85,9 +80,6 @@ void kv_change_set_remove_first(struct kv_change_set *set) {
     hash_table_remove(&set->table, &change->hash_link, NULL);
     set->size -= change_size(change->key);
     free_change(change);
-    if (list_is_empty(&set->queue)) {
-        reset_set(set);
-    }
 }
 
 void kv_change_set_rotate(struct kv_change_set *set) {
@@ -120,7 +112,8 @@ static void on_time_to_free(uv_idle_t *idle) {
 /* Empties the set at once. A large set is freed over several iterations of the loop. */
 static void kv_change_set_clear(struct kv_change_set *set, uv_loop_t *loop) {
     struct list rest = set->queue;
-    reset_set(set);
+    hash_table_free(&set->table, NULL);
+    *set = (struct kv_change_set){.number = set->number};
     free_some_changes(&rest);
     if (!list_is_empty(&rest)) {
         struct discarded_changes *discarded = memory_zeroed(1, sizeof *discarded);
