@@ -1,6 +1,8 @@
 /* The streaming responses of server.h. */
+#define _DEFAULT_SOURCE /* TCP_KEEPINTVL */
 #include "agent/http/connection.h"
 
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,6 +85,18 @@ static void write_line(struct http_connection *connection, const char *text, con
     }
 }
 
+/* A quiet stream would never notice that its client's machine has vanished, and would keep its slot for ever. A client
+ * that is only cut off misses the reset, so the probes go on for as long as the kernel retransmits an ordinary close. */
+static void enable_keepalive(struct http_connection *connection) {
+    static const int idle_s = 30, interval_s = 10, probe_count = 12;
+    int file;
+    if (uv_tcp_keepalive(&connection->client.tcp, 1, idle_s) == 0 &&
+        uv_fileno((const uv_handle_t *)&connection->client.stream, &file) == 0) {
+        (void)setsockopt(file, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+        (void)setsockopt(file, IPPROTO_TCP, TCP_KEEPCNT, &probe_count, sizeof probe_count);
+    }
+}
+
 void http_begin_lines(struct http_request *request, const char *type, const char *text, void (*ended)(void *context),
                       void *context) {
     struct http_connection *connection = (struct http_connection *)(void *)request;
@@ -95,6 +109,9 @@ void http_begin_lines(struct http_request *request, const char *type, const char
     connection->ended_context = context;
     connection->unread_max = UNREAD_MAX + strlen(text);
     http_defer(request);
+    if (connection->server->is_tcp) {
+        enable_keepalive(connection);
+    }
     write_line(connection, head, text);
 }
 
