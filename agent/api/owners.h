@@ -11,6 +11,7 @@ struct owner_query {
     uint64_t count;
     uint64_t quorum; /* 0: none */
     bool is_job;     /* only agents are eligible */
+    bool with_services;
 };
 
 /* Reads "key=user:42&among=service=web&count=2" in place. It leaves the fields that the query lacks. */

@@ -81,8 +81,7 @@ json_t *describe_host_and_port(const char *host, uint16_t port) {
     return port != 0 ? json_string(address_text_join(text, sizeof text, host, port)) : json_null();
 }
 
-/* Takes ownership of `services`. NULL omits that field. */
-static json_t *describe_member_with(const struct selkie_node_member *member, json_t *services) {
+json_t *describe_member_with(const struct selkie_node_member *member, json_t *services) {
     json_t *object = json_object();
     json_put(object, "name", json_text(member->name));
     if (member->certified_name != NULL) {

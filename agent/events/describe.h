@@ -15,6 +15,9 @@ json_t *describe_member(const struct selkie_node_member *member);
 json_t *describe_member_briefly(const struct selkie_node_member *member); /* without `services` */
 json_t *describe_host_and_port(const char *host, uint16_t port);          /* null without a port */
 
+/* Takes ownership of `services`. NULL omits that field. */
+json_t *describe_member_with(const struct selkie_node_member *member, json_t *services);
+
 /* Returns the state as people see it: "passing", "starting", "failing" or "draining". */
 const char *instance_shown_state(const struct selkie_node_instance *instance);
 

@@ -157,19 +157,20 @@ static json_t *describe_packed(const char **at) {
 /* ---- Members ---- */
 
 json_t *view_member_with(const struct selkie_node_member *member, struct packed_instances instances) {
-    json_t *object = describe_member(member);
     if (instances.size == 0) {
-        return object;
+        return describe_member(member);
     }
     json_t *services = json_array();
     for (const char *at = instances.bytes; at < instances.bytes + instances.size;) {
         json_append(services, describe_packed(&at));
     }
-    json_put(object, "services", services);
-    return object;
+    return describe_member_with(member, services);
 }
 
-json_t *view_member(const struct catalog *catalog, const struct selkie_node_member *member) {
+json_t *view_member(const struct catalog *catalog, const struct selkie_node_member *member, bool with_services) {
+    if (!with_services) {
+        return describe_member_briefly(member);
+    }
     const struct packed_instances instances = packed_instances_find(catalog, &member->address);
     json_t *object = view_member_with(member, instances);
     packed_instances_free(instances);

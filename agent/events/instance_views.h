@@ -35,7 +35,7 @@ bool view_is_in_dns(const struct instance_record *record);
 /* Like describe_member, with these instances as its `services`. */
 json_t *view_member_with(const struct selkie_node_member *member, struct packed_instances instances);
 
-/* The same with the instances that the catalog has now. */
-json_t *view_member(const struct catalog *catalog, const struct selkie_node_member *member);
+/* The same with the instances that the catalog has now, or without the field `services`. */
+json_t *view_member(const struct catalog *catalog, const struct selkie_node_member *member, bool with_services);
 
 #endif

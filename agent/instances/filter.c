@@ -46,12 +46,10 @@ const char *service_shown_state(const json_t *service) {
 /* Returns true if the filter asks for no state, or for one that the instance has. A starting instance matches two
  * states: its field "state" says "failing", and it is shown to people as "starting". For any other instance, the field
  * and the shown state are the same. */
-static bool matches_wanted_state(const struct service_filter *filter, const json_t *service) {
+bool service_filter_matches_state(const struct service_filter *filter, const char *state, const char *shown_state) {
     if (!filter->filters_by_state) {
         return true;
     }
-    const char *state = json_text_of(service, "state");
-    const char *shown_state = service_shown_state(service);
     for (size_t i = 0; i < FILTER_STATE_COUNT; i++) {
         if (!filter->wants_state[i]) {
             continue;
@@ -72,7 +70,7 @@ bool service_filter_matches_member(const struct service_filter *filter, const ch
 }
 
 bool service_filter_matches(const struct service_filter *filter, const json_t *service) {
-    return matches_wanted_state(filter, service) &&
+    return service_filter_matches_state(filter, json_text_of(service, "state"), service_shown_state(service)) &&
            service_filter_matches_name(filter, json_text_of(service, "name")) &&
            service_filter_matches_member(filter, json_text_of(service, "member"));
 }

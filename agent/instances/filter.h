@@ -24,6 +24,7 @@ bool service_filter_wants_only_lost(const struct service_filter *filter);
 bool service_filter_matches(const struct service_filter *filter, const json_t *service);
 
 /* Parts of that test, which need no description of the instance. */
+bool service_filter_matches_state(const struct service_filter *filter, const char *state, const char *shown_state);
 bool service_filter_matches_name(const struct service_filter *filter, const char *service);
 bool service_filter_matches_member(const struct service_filter *filter, const char *member);
 
