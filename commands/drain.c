@@ -4,6 +4,7 @@
 #include "commands/commands.h"
 #include "commands/leader.h"
 #include "commands/member_list.h"
+#include "commands/optional_parameter.h"
 #include "commands/rotation.h"
 
 #include <stdlib.h>
@@ -77,7 +78,7 @@ static bool check_not_leading(const json_t *elections, struct error *error) {
 static int wait_until_stepped_down(const struct client_options *options, uint64_t deadline_us, struct error *error) {
     do {
         int code;
-        json_t *answer = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+        json_t *answer = get_without_services(options, "/v1/elections", &code, error);
         if (answer == NULL) {
             return code;
         }
@@ -101,7 +102,7 @@ static int maintenance_begin(const struct client_options *options, const char *r
     }
     json_t *local = rotation_local_members(options);
     rotation_add_services_of_programs(local, before);
-    json_t *elections = client_request(options, "GET", "/v1/elections", NULL, &code, error);
+    json_t *elections = get_without_services(options, "/v1/elections", &code, error);
     code = elections != NULL ? request_change(options, true, reason, error) : code;
     if (code == EXIT_SUCCESS) {
         rotation_warn_of_undrained_programs(local);

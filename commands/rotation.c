@@ -1,7 +1,10 @@
 #include "commands/rotation.h"
 
+#include "agent/http/target.h"
 #include "agent/instances/filter.h"
+#include "cli/memory.h"
 #include "commands/member_list.h"
+#include "commands/optional_parameter.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,25 +47,32 @@ void rotation_warn_if_not_stored(const struct client_options *options, const cha
 
 /* ---- The last instance ---- */
 
-static void add_service_name(json_t *names, const json_t *instance) {
-    const char *name = json_text_of(instance, "name");
+static void add_service_name(json_t *names, const char *name) {
     char lower[SERVICE_NAME_SIZE];
     if (json_object_get(names, service_name_lower(name, lower)) == NULL) {
         json_put(names, lower, json_text(name));
     }
 }
 
-json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error) {
-    json_t *own = get_list(options, "/v1/services?self=true&state=passing", code, error);
-    if (own == NULL) {
+/* An older agent responds with the instances instead of their names. */
+static json_t *get_names(const struct client_options *options, const char *target, int *code, struct error *error) {
+    json_auto_t *answer = get_with_optional_parameter(options, target, "only_names", "true", code, error);
+    if (answer == NULL) {
         return NULL;
     }
-    json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(own); i++) {
-        add_service_name(names, json_array_get(own, i));
+    json_t *names = json_object(), *item;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "names"), i, item) {
+        add_service_name(names, json_is_string(item) ? json_string_value(item) : "");
     }
-    json_decref(own);
+    json_array_foreach(json_object_get(answer, "services"), i, item) {
+        add_service_name(names, json_text_of(item, "name"));
+    }
     return names;
+}
+
+json_t *rotation_passing_services(const struct client_options *options, int *code, struct error *error) {
+    return get_names(options, "/v1/services?self=true&state=passing", code, error);
 }
 
 static void add_passing_services(json_t *names, const json_t *member) {
@@ -70,17 +80,16 @@ static void add_passing_services(json_t *names, const json_t *member) {
     size_t i;
     json_array_foreach(instances, i, instance) {
         if (strcmp(json_text_of(instance, "state"), "passing") == 0) {
-            add_service_name(names, instance);
+            add_service_name(names, json_text_of(instance, "name"));
         }
     }
 }
 
-json_t *rotation_local_members(const struct client_options *options) {
-    struct error ignored;
+/* Frees the list. */
+static json_t *select_local(json_t *members) {
     struct selkie_inet self, address;
-    int code;
     size_t i;
-    json_t *members = member_list_get(options, &code, &ignored), *local = json_array(), *member;
+    json_t *local = json_array(), *member;
     const bool has_self = selkie_inet_parse(&self, json_text_of(json_array_get(members, 0), "address"));
     json_array_foreach(members, i, member) {
         const bool is_local = has_self && selkie_inet_parse(&address, json_text_of(member, "address")) &&
@@ -91,6 +100,17 @@ json_t *rotation_local_members(const struct client_options *options) {
     }
     json_decref(members);
     return local;
+}
+
+json_t *rotation_local_members(const struct client_options *options) {
+    struct error ignored;
+    int code;
+    json_t *local = select_local(member_list_get(options, &code, &ignored));
+    if (json_array_size(local) <= 1) {
+        return local; /* there is no program, and only the instances of programs matter */
+    }
+    json_decref(local);
+    return select_local(member_list_get_with_services(options, &code, &ignored));
 }
 
 void rotation_add_services_of_programs(const json_t *local, json_t *names) {
@@ -126,19 +146,6 @@ void rotation_warn_of_undrained_programs(const json_t *local) {
     json_decref(names);
 }
 
-/* The name of a service needs no escaping in a URL or a pattern. */
-static void warn_if_none_passes(const struct client_options *options, const char *name) {
-    char target[sizeof "/v1/services?stale=true&state=passing&name=" + SERVICE_NAME_SIZE];
-    struct error ignored;
-    int code;
-    snprintf(target, sizeof target, "/v1/services?stale=true&state=passing&name=%s", name);
-    json_t *passing = get_list(options, target, &code, &ignored);
-    if (passing != NULL && json_array_size(passing) == 0) {
-        fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n", name);
-    }
-    json_decref(passing);
-}
-
 void rotation_warn_of_last(const struct client_options *options, json_t *before) {
     struct error ignored;
     int code;
@@ -148,18 +155,15 @@ void rotation_warn_of_last(const struct client_options *options, json_t *before)
     if (is_isolated) {
         return;
     }
-    json_t *after = rotation_passing_services(options, &code, &ignored);
-    if (after == NULL) {
-        return;
-    }
+    json_auto_t *passing = get_names(options, "/v1/services?stale=true&state=passing", &code, &ignored);
     const char *lower;
     json_t *name;
     json_object_foreach(before, lower, name) {
-        if (json_object_get(after, lower) == NULL) {
-            warn_if_none_passes(options, json_string_value(name));
+        if (passing != NULL && json_object_get(passing, lower) == NULL) {
+            fprintf(stderr, "selkie: warning: %s has no passing instance left in the cluster\n",
+                    json_string_value(name));
         }
     }
-    json_decref(after);
 }
 
 /* ---- Waiting for health checks ---- */
@@ -238,11 +242,28 @@ bool rotation_check_healthy(const struct client_options *options, struct error *
     return good;
 }
 
+/* Returns this member's instances, but only those of one service if the text selects some of them. */
+static json_t *get_own(const struct client_options *options, const char *instances, int *code, struct error *error) {
+    struct instance_id selector;
+    struct error ignored;
+    if (instances != NULL && instance_id_read_selector(&selector, instances, &ignored) && selector.given[0] == '\0') {
+        char *target = http_target_add(memory_copy("/v1/services?self=true"), "name", selector.service);
+        json_t *list = get_list(options, target, code, error);
+        json_auto_t *selected = service_select(list, &selector);
+        free(target);
+        if (list == NULL || json_array_size(selected) > 0) {
+            return list;
+        }
+        json_decref(list);
+    }
+    return get_list(options, "/v1/services?self=true", code, error);
+}
+
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,
                                 struct error *error) {
     do {
         int code;
-        json_t *list = get_list(options, "/v1/services?self=true", &code, error);
+        json_t *list = get_own(options, instances, &code, error);
         if (list == NULL) {
             return code;
         }

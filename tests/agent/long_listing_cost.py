@@ -45,6 +45,50 @@ class Cost(_consul_api.Case):
                 self.assertLess(cpu_ms_of(agent, lambda: fetch(agent, f"services?{query}")), whole / 6, query)
         self.assertLess(cpu_ms_of(small, lambda: self.assertEqual(small.run("drain", "web")[0], 0)), whole)
 
+    def test_lookups_and_commands_do_not_describe_the_instances_that_they_do_not_show(self):
+        agent = self.start_large("--election", "db quorum=1", "--service", "web:81")
+        until(lambda: agent.leader_of("db"), agent)
+        whole = cpu_ms_of(agent, lambda: fetch(agent, "members"))
+        self.assertLess(cpu_ms_of(agent, lambda: fetch(agent, "owners?key=a")), whole / 4)
+        for command in "owner a", "leader db", "leader --all", "wait --members 1", "rtt":
+            cost = cpu_ms_of(agent, lambda: self.assertEqual(agent.run(*command.split())[0], 0))
+            self.assertLess(cost, whole / 2, command)
+
+    def test_a_drain_does_not_fetch_the_instances_of_its_own_service(self):
+        config = self.agents.folder / "web.conf"
+        config.write_text("".join(f"service web:{1000 + n} id=i{n}\n" for n in range(2 * COUNT)))
+        agent = self.start("large", "--config", config)
+        whole = cpu_ms_of(agent, lambda: fetch(agent, "services"))
+        self.assertLess(cpu_ms_of(agent, lambda: self.assertEqual(agent.run("drain", "id=i7")[::2], (0, ""))), whole)
+
+    def test_the_parameter_services_changes_only_that_field(self):
+        agent = self.start("one", "--election", "db quorum=1", "--service", "web:80")
+        until(lambda: agent.leader_of("db"), agent)
+        for path, member_of, is_default in (
+            ("members?name=one", lambda response: response["members"][0], True),
+            ("leader?election=db", lambda response: response["leader"], True),
+            ("elections?", lambda response: response["elections"][0]["leader"], True),
+            ("owners?key=a", lambda response: response["owners"][0], False),
+        ):
+            suffixes = "", "&services=true", "&services=false"
+            plain, full, brief = (member_of(request(agent, "GET", path + suffix)[1]) for suffix in suffixes)
+            self.assertEqual(plain, full if is_default else brief, path)
+            self.assertEqual([instance["name"] for instance in full.pop("services")], ["web"], path)
+            self.assertEqual(full, brief, path)
+            self.assertEqual(request(agent, "GET", f"{path}&services=maybe")[0], 400, path)
+        self.assertIn("services", agent.json("owner", "a")["owners"][0])
+        self.assertIn("services", agent.json("leader", "db")["leader"])
+
+    def test_only_names_has_each_service_of_the_full_list_once(self):
+        starting = "--service=db:80 check-ttl=1h"
+        agent, _ = self.cluster(["--service=web:80", "--service=web:81", starting], ["--service=WEB:80", "--service=z:1"])
+        until(lambda: len(request(agent, "GET", "services")[1]["services"]) == 5, agent)
+        for query in "stale=true", "self=true", "state=passing", "state=starting", "state=lost", "name=w*", "member=m1":
+            names = {instance["name"].lower() for instance in request(agent, "GET", f"services?{query}")[1]["services"]}
+            response = request(agent, "GET", f"services?{query}&only_names=true")[1]
+            self.assertEqual([name.lower() for name in response.pop("names")], sorted(names), query)
+            self.assertEqual(response, {})
+
     def test_the_consul_api_lists_own_instances_as_cheaply_as_the_catalog(self):
         agent = self.start_large()
         self.until(agent, "health/node/large", lambda checks: len(checks) == COUNT + 1)
