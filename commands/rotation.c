@@ -234,19 +234,17 @@ static bool are_selected_healthy(const json_t *list, const char *instances, stru
     return good;
 }
 
-bool rotation_check_healthy(const struct client_options *options, struct error *error) {
-    int code;
-    json_t *list = get_list(options, "/v1/services?self=true", &code, error);
-    const bool good = list != NULL && are_selected_healthy(list, NULL, error);
-    json_decref(list);
-    return good;
-}
-
-/* Returns this member's instances, but only those of one service if the text selects some of them. */
+/* Returns enough of this member's instances for are_selected_healthy. It can have thousands, and few of them matter. */
 static json_t *get_own(const struct client_options *options, const char *instances, int *code, struct error *error) {
     struct instance_id selector;
     struct error ignored;
-    if (instances != NULL && instance_id_read_selector(&selector, instances, &ignored) && selector.given[0] == '\0') {
+    if (instances == NULL) {
+        json_t *failing = get_list(options, "/v1/services?self=true&state=failing", code, error);
+        if (json_array_size(failing) == 0) {
+            return failing;
+        }
+        json_decref(failing); /* a passing instance may excuse them */
+    } else if (instance_id_read_selector(&selector, instances, &ignored) && selector.given[0] == '\0') {
         char *target = http_target_add(memory_copy("/v1/services?self=true"), "name", selector.service);
         json_t *list = get_list(options, target, code, error);
         json_auto_t *selected = service_select(list, &selector);
@@ -254,9 +252,17 @@ static json_t *get_own(const struct client_options *options, const char *instanc
         if (list == NULL || json_array_size(selected) > 0) {
             return list;
         }
-        json_decref(list);
+        json_decref(list); /* the text may be an ID alone */
     }
     return get_list(options, "/v1/services?self=true", code, error);
+}
+
+bool rotation_check_healthy(const struct client_options *options, struct error *error) {
+    int code;
+    json_t *list = get_own(options, NULL, &code, error);
+    const bool good = list != NULL && are_selected_healthy(list, NULL, error);
+    json_decref(list);
+    return good;
 }
 
 int rotation_wait_until_healthy(const struct client_options *options, const char *instances, uint64_t deadline_us,

@@ -60,6 +60,7 @@ class Cost(_consul_api.Case):
         agent = self.start("large", "--config", config)
         whole = cpu_ms_of(agent, lambda: fetch(agent, "services"))
         self.assertLess(cpu_ms_of(agent, lambda: self.assertEqual(agent.run("drain", "id=i7")[::2], (0, ""))), whole)
+        self.assertLess(cpu_ms_of(agent, lambda: self.assertEqual(agent.run("undrain", "--all")[0], 0)), whole)
 
     def test_the_parameter_services_changes_only_that_field(self):
         agent = self.start("one", "--election", "db quorum=1", "--service", "web:80")

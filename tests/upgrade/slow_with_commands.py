@@ -112,6 +112,12 @@ class Mixed(unittest.TestCase):
                 "register api:81 -- true",
                 "services --stale",
                 "drain web",
+                "undrain web",
+                "drain --all",
+                "undrain --all",
+                "leader --all",
+                "owner --json key",
+                "wait --members 2",
                 "deregister web",
                 f"run --one backup --tag {name} --quorum 1 true",
                 "jobs forget backup",
@@ -122,6 +128,11 @@ class Mixed(unittest.TestCase):
                 environment = {**os.environ, "SELKIE_SOCKET": agent.socket}
                 done = subprocess.run([program, *line.split()], input=FILE, env=environment, capture_output=True)
                 self.assertEqual(done.returncode, 0, f"{line} on {name}: {done.stderr}")
+
+    def test_a_drain_on_the_previous_agent_warns_of_the_last_instance(self):
+        self.assertEqual(self.old.run("register", "web:80")[0], 0)
+        warning = "selkie: warning: web has no passing instance left in the cluster\n"
+        self.assertEqual(self.old.run("drain", "web"), (0, "", warning))
 
     def test_no_overlap_sees_a_run_on_the_other_version(self):
         for name, agent, other_name, other in (("old", self.old, "new", self.new), ("new", self.new, "old", self.old)):
