@@ -67,6 +67,14 @@ class Tables(unittest.TestCase):
             self.assertIn(f"`{operation}`", (SOURCE / "bench/README.md").read_text())
 
     @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
+    @unittest.skipUnless(shutil.which("valgrind"), "there is no valgrind")
+    def test_the_routes_are_measured_and_the_native_listing_is_not_the_slower_one(self):
+        _, *rows = self.rows(SOURCE / "bench/routes", separator=" | ")
+        figures = {name: float(figure.replace(",", "")) for name, figure in rows}
+        self.assertLess(figures["instructions: listing"], figures["instructions: Consul's listing"])
+        self.assertIn("ms, large site: selkie kv export", figures)
+
+    @unittest.skipUnless(NAMESPACES.returncode == 0, f"no network namespaces with ip and nft: {NAMESPACES.stderr}")
     def test_a_young_and_an_aged_site_are_measured(self):
         _, *rows = self.rows(SOURCE / "bench/aged-site", "--workers", 2, separator=" | ")
         self.assertEqual([row[0] for row in rows], ["0", "0", "2", "2"])
