@@ -35,6 +35,11 @@ class Cost(_consul_api.Case):
         config.write_text("".join(f"service s{n}:80 id=i{n} meta=version=1 check-ttl=1h\n" for n in range(COUNT)))
         return self.start("large", "--config", config, *flags)
 
+    def start_with_one_large_service(self, *flags):
+        config = self.agents.folder / "web.conf"
+        config.write_text("".join(f"service web:{1000 + n} id=i{n}\n" for n in range(4 * COUNT)))
+        return self.start("large", "--config", config, *flags)
+
     def test_a_filtered_list_and_a_drain_do_not_describe_other_services(self):
         large = self.start_large()
         small = self.start("small", "--service", "web:80", join=large)
@@ -46,7 +51,7 @@ class Cost(_consul_api.Case):
         self.assertLess(cpu_ms_of(small, lambda: self.assertEqual(small.run("drain", "web")[0], 0)), whole)
 
     def test_lookups_and_commands_do_not_describe_the_instances_that_they_do_not_show(self):
-        agent = self.start_large("--election", "db quorum=1", "--service", "web:81")
+        agent = self.start_with_one_large_service("--election", "db quorum=1")
         until(lambda: agent.leader_of("db"), agent)
         whole = cpu_ms_of(agent, lambda: fetch(agent, "members"))
         self.assertLess(cpu_ms_of(agent, lambda: fetch(agent, "owners?key=a")), whole / 4)
@@ -55,9 +60,7 @@ class Cost(_consul_api.Case):
             self.assertLess(cost, whole / 2, command)
 
     def test_a_drain_does_not_fetch_the_instances_of_its_own_service(self):
-        config = self.agents.folder / "web.conf"
-        config.write_text("".join(f"service web:{1000 + n} id=i{n}\n" for n in range(2 * COUNT)))
-        agent = self.start("large", "--config", config)
+        agent = self.start_with_one_large_service()
         whole = cpu_ms_of(agent, lambda: fetch(agent, "services"))
         self.assertLess(cpu_ms_of(agent, lambda: self.assertEqual(agent.run("drain", "id=i7")[::2], (0, ""))), whole)
         self.assertLess(cpu_ms_of(agent, lambda: self.assertEqual(agent.run("undrain", "--all")[0], 0)), whole)
@@ -73,6 +76,8 @@ class Cost(_consul_api.Case):
         ):
             suffixes = "", "&services=true", "&services=false"
             plain, full, brief = (member_of(request(agent, "GET", path + suffix)[1]) for suffix in suffixes)
+            for member in plain, full, brief:
+                member.pop("since", None)  # it is computed from two clocks, and can differ by a millisecond
             self.assertEqual(plain, full if is_default else brief, path)
             self.assertEqual([instance["name"] for instance in full.pop("services")], ["web"], path)
             self.assertEqual(full, brief, path)
