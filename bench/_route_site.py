@@ -80,7 +80,8 @@ def exchange(address: str | tuple[str, int], route: str, body: object = None) ->
 
 
 def import_entries(agent: Any, prefix: str, count: int, size: int, **fields: object) -> None:
-    entries = [{"key": f"{prefix}{number:07}", "value": size * "v", **fields} for number in range(count)]
+    template: dict[str, object] = {"value": size * "v", **fields}
+    entries = [dict(template, key=f"{prefix}{number:07}") for number in range(count)]
     batch = min(BATCH_ENTRIES, BATCH_BYTES // len(json.dumps(entries[0])))
     for first in range(0, count, batch):
         exchange(str(agent.socket), "POST /v1/kv/import", {"entries": entries[first : first + batch]})

@@ -86,8 +86,8 @@ class Cost(_consul_api.Case):
         self.assertIn("services", agent.json("leader", "db")["leader"])
 
     def test_only_names_has_each_service_of_the_full_list_once(self):
-        starting = "--service=db:80 check-ttl=1h"
-        agent, _ = self.cluster(["--service=web:80", "--service=web:81", starting], ["--service=WEB:80", "--service=z:1"])
+        own = "--service=web:80", "--service=web:81", "--service=db:80 check-ttl=1h"
+        agent, _ = self.cluster(own, ["--service=WEB:80", "--service=z:1"])
         until(lambda: len(request(agent, "GET", "services")[1]["services"]) == 5, agent)
         for query in "stale=true", "self=true", "state=passing", "state=starting", "state=lost", "name=w*", "member=m1":
             names = {instance["name"].lower() for instance in request(agent, "GET", f"services?{query}")[1]["services"]}

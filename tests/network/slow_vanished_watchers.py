@@ -6,7 +6,6 @@ import time
 import unittest
 
 import _network
-from _network import _agents
 
 import _kv
 from _agents import until
@@ -19,7 +18,8 @@ BRIEF_OUTAGE_S = 100
 WATCHER = f"""
 import sys, urllib.request
 request = urllib.request.Request("http://10.0.0.1:9747/v1/kv/watch", headers={{"Authorization": "Bearer {TOKEN}"}})
-streams = [urllib.request.build_opener(urllib.request.ProxyHandler({{}})).open(request) for _ in range(int(sys.argv[1]))]
+opener = urllib.request.build_opener(urllib.request.ProxyHandler({{}}))
+streams = [opener.open(request) for _ in range(int(sys.argv[1]))]
 for line in streams[-1]:
     print(line.decode(), end="", flush=True)
 """
