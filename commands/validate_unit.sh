@@ -87,6 +87,11 @@ duplicate_directories() {
     done
 }
 
+# Succeeds if a start of the unit depends on a validation of its own, which exit status 3 would fail too.
+start_needs_validation() {
+    { property ExecCondition && property ExecStartPre; } | grep -Eq 'selkie[-.0-9]* validate.* ignore_errors=no'
+}
+
 # The copy runs nothing else, and leaves the running agent its directories. Settings can name a credential by its path.
 write_copy() {
     cat <<END
@@ -154,6 +159,10 @@ if [ ! -s "$work/errors" ]; then
 fi
 say "checked with the flags and the sandbox of selkie.service, as the user $(property User | grep . || echo root)"
 status=$(property ExecMainStatus $copy)
+if [ "$status" = 3 ] && start_needs_validation; then
+    say "selkie.service runs \`selkie validate\` before the agent, so the unit would not start"
+    exit 1
+fi
 case $status in
 2 | 3) exit "$status" ;;
 *) exit 1 ;;

@@ -150,6 +150,17 @@ class Validate(unittest.TestCase):
         self.debian.write(DROP_IN, "[Service]\n")  # a change that is not loaded must not keep the agent from starting
         self.debian.succeed("systemctl restart selkie")
 
+    def test_a_missing_program_keeps_a_unit_that_validates_from_starting(self):
+        self.debian.write(CONF, LOCAL + "on event=/missing\n")
+        for line, code in (
+            ("ExecStartPre=+selkie validate", 1),
+            ("ExecCondition=+/usr/bin/selkie validate", 1),
+            ("ExecStartPre=-+selkie validate", 3),
+        ):
+            with self.subTest(line):
+                self.change_unit(line)
+                self.assertEqual(self.validate()[0], code)
+
     def test_a_masked_unit_leaves_the_usual_files(self):
         self.debian.succeed("systemctl mask --now selkie && selkie validate")
         self.debian.succeed(f"echo nmae a >>{CONF} && ! selkie validate")
