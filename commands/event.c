@@ -4,11 +4,10 @@
 #include "selkie/schedule.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define JOIN_WAIT_US SELKIE_S(10)
 
-enum { POLL_MS = 100, EVENT_SIZE_MAX = 1024 };
+enum { POLL_MS = 100 };
 
 /* The payload may be empty, but the server has to get what the user wrote. */
 static bool put_text(json_t *body, const char *field, const char *text, struct error *error) {
@@ -37,15 +36,9 @@ static int wait_for_join(const struct client_options *options, struct error *err
 }
 
 static int send_event(void *options, const struct arguments *arguments, struct error *error) {
-    /* The agent would refuse a very large event as too large a request, and name that limit. */
-    const char *payload = arguments->word_count > 1 ? arguments->words[1].text : "";
-    if (strlen(arguments->words[0].text) + strlen(payload) > EVENT_SIZE_MAX) {
-        error_set(error, "the name and the payload take more than 1,024 bytes, which is the limit of an event");
-        return EXIT_FAILURE;
-    }
     json_t *body = json_object();
     if (!put_text(body, "name", arguments->words[0].text, error) ||
-        (arguments->word_count > 1 && !put_text(body, "payload", payload, error))) {
+        (arguments->word_count > 1 && !put_text(body, "payload", arguments->words[1].text, error))) {
         json_decref(body);
         return EXIT_USAGE;
     }

@@ -117,8 +117,6 @@ static void print_missing(const json_t *missing) {
 
 /* ---- The command ---- */
 
-enum { QUERY_SIZE_MAX = 1000 };
-
 /* NULL after an error. */
 static json_t *describe_request(const struct query_options *options, const struct arguments *arguments,
                                 struct error *error) {
@@ -149,12 +147,6 @@ static int judge_answers(const struct output *output, struct error *error) {
 
 static int query(void *values, const struct arguments *arguments, struct error *error) {
     struct query_options *options = values;
-    /* The agent would refuse a very large query as too large a request, and name that limit. */
-    const char *payload = arguments->word_count > 1 ? arguments->words[1].text : "";
-    if (strlen(arguments->words[0].text) + strlen(payload) > QUERY_SIZE_MAX) {
-        error_set(error, "the name and the payload take more than 1,000 bytes, which is the limit of a query");
-        return EXIT_FAILURE;
-    }
     struct output output = {.json = options->common.json,
                             .is_for_programs = options->tags != NULL || options->names != NULL,
                             .missing = json_array()};

@@ -18,6 +18,9 @@ void api_handle_remote(void *context, struct http_request *request);
 /* The same for a client socket. Its context is a struct client_socket. */
 void api_handle_client(void *context, struct http_request *request);
 
+/* The http_excess_cb of the Unix sockets. It names the limit of a route whose limit is far below that of a request. */
+const char *api_explain_excess(const char *target);
+
 /* A member answered selkie_node_ping. */
 void reachability_answered(struct agent *agent, const struct selkie_inet *address, uint64_t round_trip_us);
 void reachability_answered_full_size(struct agent *agent, const struct selkie_inet *address);

@@ -41,8 +41,12 @@ typedef void http_handler(void *context, struct http_request *request);
 /* Called at most once per second if a connection cannot be accepted, with a libuv error such as UV_EMFILE. */
 typedef void http_accept_error_cb(void *context, int error);
 
+/* Returns the error for a body that is too large, or NULL for the usual error, which names the limit of a request. */
+typedef const char *http_excess_cb(const char *target);
+
 struct http_server {
     http_handler *handler;
+    http_excess_cb *explain_excess; /* optional */
     http_accept_error_cb *on_error;
     void *context;
     bool is_tcp;                /* otherwise it is a Unix socket */

@@ -498,7 +498,7 @@ class Queries(Case):
             ((), 2, "NAME [PAYLOAD] is expected"),
             (("",), 1, '"name" is expected'),
             (("a\nb",), 1, "without control characters"),
-            (("a", 1019 * "x"), 1, "more than 1,000 bytes"),  # an event may be that large
+            (("a", 1019 * "x"), 1, "a query more than 1,000"),  # an event may be that large
             (("a", 100_000 * "x"), 1, "more than 1,000 bytes"),  # above the limit of a request, too
             (("a", "--timeout", "2h"), 2, "--timeout"),
             (("a", "--tag", "no=such"), 1, "no member matches"),

@@ -46,6 +46,7 @@ class Api(unittest.TestCase):
 
     def test_errors_have_a_status_and_a_sentence(self):
         long_names = [f"{i:x>200}" for i in range(60)]
+        long_text = 100_000 * b"x"
         for method, target, body, status, sentence in (
             ("GET", "/v1/nosuch", b"", 404, "there is no /v1/nosuch"),
             ("DELETE", "/v1/members", b"", 405, "is not allowed: use GET"),
@@ -68,6 +69,9 @@ class Api(unittest.TestCase):
             ("POST", "/v1/join", json.dumps({"seeds": long_names}).encode(), 400, "the limit is 64, with 8191"),
             ("POST", "/v1/join", json.dumps({"seeds": 640 * ["127.0.0.1"]}).encode(), 400, "640, and the limit is 64"),
             ("POST", "/v1/register", b"{}" + 65536 * b" ", 413, "the limit is 65536 bytes"),
+            ("POST", "/v1/event", b'{"name": "a", "payload": "%s"}' % long_text, 413, "more than 1,024 bytes"),
+            ("POST", "/v1/query", b'{"name": "a", "payload": "%s"}' % long_text, 413, "more than 1,000 bytes"),
+            ("POST", "/v1/kv/set", b'{"key": "a", "value": "%s"}' % long_text, 413, "more than 16 KiB"),
             ("POST", "/v1/raise-term", b'{"election": "db", "term": "7"}', 400, '"term" is expected'),
             ("POST", "/v1/raise-term", b'{"election": "db", "term": -1}', 400, '"term" is expected'),
             ("POST", "/v1/raise-term", b'{"election": "db", "term": 9000000000000001}', 400, '"term" is expected'),
