@@ -90,7 +90,7 @@ static void write_line(struct http_connection *connection, const char *text, con
 static void enable_keepalive(struct http_connection *connection) {
     static const int idle_s = 30, interval_s = 10, probe_count = 12;
     int file;
-    if (uv_tcp_keepalive(&connection->client.tcp, 1, idle_s) == 0 &&
+    if (uv_tcp_keepalive(&connection->client.tcp, 1, (unsigned)idle_s) == 0 &&
         uv_fileno((const uv_handle_t *)&connection->client.stream, &file) == 0) {
         (void)setsockopt(file, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
         (void)setsockopt(file, IPPROTO_TCP, TCP_KEEPCNT, &probe_count, sizeof probe_count);
