@@ -318,7 +318,7 @@ class Members(unittest.TestCase):
         listed = {name: until_listed(name) for name in ("failing", "leaving")}
         leader = until(lambda: request(reader, "GET", "leader?election=db")[1].get("leader"), reader)
         self.assertEqual(leader["services"], listed["failing"])
-        owners = request(reader, "GET", "owners?key=a&count=3")[1]["owners"]
+        owners = request(reader, "GET", "owners?key=a&count=3&services=true")[1]["owners"]
         self.assertEqual({each["name"]: each["services"] for each in owners if not each["self"]}, listed)
 
         request(failing, "PATCH", "tags", {"zone": "a"})
