@@ -83,6 +83,12 @@ class Descendants(unittest.TestCase):
         self.assertEqual(self.process.wait(DEADLINE), 128 + signal.SIGKILL)
         self.assertTrue(self.has_work_ended())
 
+    def test_the_guard_is_killed_while_the_wrapper_is_frozen(self):
+        self.start()
+        freeze(self.wrapper)
+        os.kill(self.guard, signal.SIGKILL)
+        until(self.has_work_ended)
+
     def test_the_agent_is_killed(self):
         self.start()
         self.agent.process.kill()

@@ -44,9 +44,9 @@ void process_return_large_blocks(void);
 /* Gives the unused pages of the heap back to the system. */
 void process_return_free_memory(void);
 
-/* Makes the kernel send SIGKILL to `target`, which is as for kill(2), when the other end of a pipe is closed. Clearing
+/* Makes the kernel send a signal to `target`, which is as for kill(2), when the other end of a pipe is closed. Clearing
  * the status flags of `end` cancels that. */
-void pipe_kill_on_close(int end, pid_t target);
+void pipe_signal_on_close(int end, pid_t target, int number);
 
 /* ---- The process table. The fallback is empty ----
  *

@@ -41,8 +41,8 @@ void process_return_free_memory(void) {
 void process_set_undumpable(void) {
 }
 
-void pipe_kill_on_close(int end, pid_t target) {
-    (void)end, (void)target;
+void pipe_signal_on_close(int end, pid_t target, int number) {
+    (void)end, (void)target, (void)number;
 }
 
 pid_t process_table_self(void) {
