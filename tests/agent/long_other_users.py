@@ -7,10 +7,12 @@ import unittest
 
 import _agents
 import _loopback
+import _status
 from _agents import _selkie, until
 
 ALICE, BOB, ROOT = 65531, 65532, 0
 NEEDS_KEY = "Members of different users or machines need a key"
+SAME_USER = "Without a key, a seed on this machine must run as the same user as this agent."
 
 
 def refusal(address, user):
@@ -67,6 +69,23 @@ class OtherUsers(unittest.TestCase):
         self.until_logged(second, NEEDS_KEY)
         self.assertIn("does it run as the same user?", second.run("join", "--wait", "100ms", first.address)[2])
         self.assert_alone(first, second)
+
+    def test_the_status_suggests_another_user(self):
+        first, colleague = self.start(ALICE), self.start(BOB)
+        alone = self.start(BOB, join=first)
+        trusting = self.start(BOB, "--trusted-network", join=first)  # the seed still refuses it
+        joined = self.start(BOB, "--join", first.address, join=colleague)
+        _status.until_finding(alone, "not-joined", SAME_USER)
+        self.assertIn(SAME_USER, " ".join(alone.run("status")[1].split()))
+        _status.until_finding(trusting, "not-joined", SAME_USER)
+        _status.until_notice(joined, "seed-silent", SAME_USER)
+
+    def test_the_status_of_an_agent_with_a_key_suggests_no_other_user(self):
+        key = self.agents.folder / "key"
+        key.write_text(_selkie.run("keygen")[1])
+        key.chmod(0o644)
+        agent = self.start(BOB, "--key", key, join=self.start(ALICE))
+        self.assertNotIn("user", _status.until_finding(agent, "not-joined", "no answer from"))
 
     def test_another_user_is_refused_over_ipv6(self):
         try:
