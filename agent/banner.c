@@ -3,6 +3,7 @@
 #include "agent/base/address_text.h"
 #include "agent/base/line_queue.h"
 #include "agent/base/own_member.h"
+#include "agent/http/access.h"
 #include "base/host_port.h"
 #include "cli/memory.h"
 #include "cli/printable.h"
@@ -12,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SEED_TEXT_SIZE = UV_MAXHOSTNAMESIZE + sizeof ":65535" };
+enum { HOST_TEXT_SIZE = UV_MAXHOSTNAMESIZE + sizeof ":65535" };
 
 /* Print a flag with its value, quoted for the shell if necessary. */
 static void print_flag(FILE *out, const char *name, const char *value) {
@@ -71,23 +72,51 @@ static void queue_for_stdout(const char *text) {
     line_queue_add(&queue, text);
 }
 
-/* Other machines may be unable to reach a guessed address, so this offers the host name instead. */
-static void format_seed(const struct agent *agent, const struct selkie_inet *address, char text[SEED_TEXT_SIZE]) {
+/* Writes this machine's host name with the port of the address, or the address if there is no host name. */
+static void format_with_host_name(const struct selkie_inet *address, char text[HOST_TEXT_SIZE]) {
     char host[UV_MAXHOSTNAMESIZE];
     size_t size = sizeof host;
-    if (selkie_uv_address_is_guess(&agent->member) && uv_os_gethostname(host, &size) == 0) {
-        char *printable = printable_copy(host);
-        snprintf(text, SEED_TEXT_SIZE, "%s:%u", printable, selkie_inet_port(address));
-        free(printable);
+    if (uv_os_gethostname(host, &size) != 0) {
+        selkie_inet_format(address, text);
+        return;
+    }
+    char *printable = printable_copy(host);
+    snprintf(text, HOST_TEXT_SIZE, "%s:%u", printable, selkie_inet_port(address));
+    free(printable);
+}
+
+/* Other machines may be unable to reach a guessed address, so this offers the host name instead. */
+static void format_seed(const struct agent *agent, const struct selkie_inet *address, char text[HOST_TEXT_SIZE]) {
+    if (selkie_uv_address_is_guess(&agent->member)) {
+        format_with_host_name(address, text);
     } else {
         selkie_inet_format(address, text);
     }
 }
 
+/* Prints the first URL of the web UI, or how to get one. */
+static void print_web_ui(FILE *out, const struct agent *agent) {
+    for (size_t i = 0; i < agent->http_listener_count; i++) {
+        const struct selkie_inet *address = &agent->http_listeners[i].address;
+        char host[HOST_TEXT_SIZE];
+        if (!access_serves_api(&agent->http_tokens, address)) {
+            continue;
+        }
+        if (selkie_inet_is_unspecified(address)) { /* a browser cannot open a wildcard address */
+            format_with_host_name(address, host);
+        } else {
+            selkie_inet_format(address, host);
+        }
+        fprintf(out, "The web UI is at http://%s/\n\n", host);
+        return;
+    }
+    fprintf(out, "For a web UI, add --http 127.0.0.1:%u.\n\n", HTTP_PORT);
+}
+
 void banner_print(const struct agent *agent) {
     const struct agent_options *options = &agent->options;
     struct selkie_node_member self = own_member(agent->member.node);
-    char address[SEED_TEXT_SIZE];
+    char address[HOST_TEXT_SIZE];
     if (selkie_inet_is_placeholder(&self.address)) {
         return; /* nobody can join it yet, and the log says so */
     }
@@ -112,6 +141,7 @@ void banner_print(const struct agent *agent) {
     if (is_local && options->key[0] == '\0' && options->credential[0] == '\0') {
         fprintf(out, "A cluster of several machines or users needs a key: see `selkie help keygen`.\n\n");
     }
+    print_web_ui(out, agent);
     for (size_t i = 0; i < agent->consul_listener_count; i++) {
         fprintf(out, "The Consul-compatible API is at http://%s.\n%s",
                 selkie_inet_format(&agent->consul_listeners[i].address, address),

@@ -1,4 +1,4 @@
-/* The startup banner: the address of the agent, and the command with which another agent joins it. */
+/* The startup banner: the address of the agent, the command with which another agent joins it, and its URLs. */
 #ifndef SELKIE_AGENT_BANNER_H
 #define SELKIE_AGENT_BANNER_H
 

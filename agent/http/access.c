@@ -6,6 +6,7 @@
  * a browser sends the token only to the host for which somebody typed it. */
 #include "agent/http/access.h"
 
+#include "agent/http/refusal_page.h"
 #include "agent/http/respond.h"
 #include "base/host_port.h"
 
@@ -72,6 +73,10 @@ bool access_is_at_loopback(const struct http_listener *listeners, size_t count, 
     return false;
 }
 
+bool access_serves_api(const struct http_tokens *tokens, const struct selkie_inet *address) {
+    return http_tokens_are_set(tokens) || selkie_inet_is_loopback(address);
+}
+
 static bool has_token(const struct http_request *request, const char *token) {
     return http_token_matches(token, http_request_field(request, HTTP_AUTHORIZATION));
 }
@@ -87,10 +92,41 @@ static void add_challenge(struct http_request *request) {
     request->fields = is_from_web_ui ? COMMON_FIELDS BEARER_CHALLENGE : COMMON_FIELDS BASIC_CHALLENGE;
 }
 
+static bool is_browser_loading_ui(const struct http_request *request) {
+    return strcmp(request->path, "/") == 0 && is_from_browser(request);
+}
+
+/* Why an agent without a token refuses a request. */
+struct refusal {
+    const char *error; /* for clients of the API */
+    const char *html;  /* for a person who opens the web UI */
+};
+
+static const struct refusal remote_address = {
+    .error = "this address of --http is not a loopback address: only /metrics and /healthz are served without "
+             "--http-token or --http-view-token. For local clients, add --http 127.0.0.1 with the same port",
+    .html = "This address of --http is not a loopback address, so other machines may reach it. Without a token, the "
+            "agent serves only /metrics and /healthz there. For a browser on the agent's machine, add --http 127.0.0.1 "
+            "with the same port."};
+
+static const struct refusal host_name = {
+    .error = "without --http-token, the host in the URL must be an IP address or localhost",
+    .html = "Without a token, the host in the URL must be an IP address or localhost. Otherwise any web site could "
+            "point its name at this agent and read about the cluster, which is called DNS rebinding. On the agent's "
+            "machine or through an SSH tunnel, replace the name in the URL with localhost."};
+
+static void refuse(struct http_request *request, const struct refusal *refusal) {
+    if (is_browser_loading_ui(request)) {
+        refusal_page_send(request, refusal->html);
+    } else {
+        respond_error(request, 403, refusal->error);
+    }
+}
+
 static bool authenticate(const struct http_tokens *tokens, bool is_loopback, struct http_request *request) {
     if (access_lacks_token(tokens, request)) {
         add_challenge(request);
-        if (strcmp(request->path, "/") == 0 && is_from_browser(request)) {
+        if (is_browser_loading_ui(request)) {
             return true; /* the page itself holds no data, and says how to log in */
         }
         respond_error(request, 401,
@@ -102,13 +138,11 @@ static bool authenticate(const struct http_tokens *tokens, bool is_loopback, str
         return true;
     }
     if (!is_loopback) {
-        respond_error(request, 403,
-                      "this address of --http is not a loopback address: only /metrics and /healthz are served without "
-                      "--http-token or --http-view-token. For local clients, add --http 127.0.0.1 with the same port");
+        refuse(request, &remote_address);
         return false;
     }
     if (!has_address_as_host(request)) {
-        respond_error(request, 403, "without --http-token, the host in the URL must be an IP address or localhost");
+        refuse(request, &host_name);
         return false;
     }
     return true;

@@ -10,6 +10,9 @@
 bool access_authorize(const struct http_tokens *tokens, const struct http_listener *listeners, size_t count,
                       struct http_request *request);
 
+/* Returns true if this address of --http serves the API and the web UI, and not only /metrics and /healthz. */
+bool access_serves_api(const struct http_tokens *tokens, const struct selkie_inet *address);
+
 /* Returns true if the agent has a token, and the client sent none that is valid. */
 bool access_lacks_token(const struct http_tokens *tokens, const struct http_request *request);
 
