@@ -233,7 +233,7 @@ EXEMPT = {
     "agent/catalog/records.c": "a key that record.c has accepted",
     "commands/tags.c": "the command's own arguments",
     "commands/complete.c": "the descriptions of our own commands",
-    "commands/demo.c": "names of environment variables, and responses of the agents that it has started",
+    "commands/demo_agents.c": "names of environment variables, and responses of the agents that it has started",
     "src/node/members/services.c:services_read_record_state": "4 bytes of a section that tags.c has found",
     "src/node/join/absent.c:hash_data": "parts of member data that tags.c has found",
     "agent/jobs/job_rights.c": "rights that src/node/credentials/rights.c has accepted",
