@@ -16,9 +16,9 @@ static const struct setting common_settings[] = {{"json", NULL, "print JSON", FI
                                                  {"help", NULL, "print this help", FIELD(help, SETTING_SWITCH)},
                                                  SETTING_END};
 
-/* A command that runs a program has no --json. A command that needs no agent has only --help. */
+/* A command that runs a program has no --json. A command that needs no agent has no --socket either. */
 static const struct setting *settings_of(const struct command *command) {
-    if (command->options == NULL) {
+    if (command->options == NULL || command->needs_no_agent) {
         return &common_settings[2];
     }
     return &common_settings[command->runs_program ? 1 : 0];

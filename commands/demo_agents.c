@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,9 @@
 
 #define START_TIMEOUT SELKIE_S(20)
 #define START_POLL_MS 10
+#define DEMO_INSTANCE DEMO_SERVICE ":8080"
+
+enum { ARGUMENTS_MAX = 20 + DEMO_FLAGS_MAX };
 
 static const char *const names[DEMO_AGENT_COUNT] = {"ann", "bob", "cat", "dan", "eve"};
 
@@ -51,22 +55,66 @@ static void clear_environment(void) {
 }
 
 [[noreturn]]
-static void execute(const struct demo_agents *demo, const struct demo_agent *agent, const char *join, pid_t parent) {
-    char key[128], log[128];
-    path_of(demo, key, sizeof key, "cluster", ".key");
-    path_of(demo, log, sizeof log, agent->name, ".log");
+static void execute(const char *program, const char *const *arguments, const char *log, pid_t parent) {
     process_die_with_parent(); /* on Linux, no agent is left even after SIGKILL for the demo */
     int file = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
     if (getppid() != parent || file < 0 || dup2(file, STDOUT_FILENO) < 0 || dup2(file, STDERR_FILENO) < 0) {
         _exit(1);
     }
     (void)setsid(); /* Ctrl-C is for the demo */
-    /* Without --never-impaired, a busy machine could keep a healthy agent out of DNS for the rest of the demo. */
-    execl(demo->program, "selkie", "agent", "--name", agent->name, "--key", key, "--profile", "local", "--service",
-          DEMO_SERVICE ":8080", "--dns", "127.0.0.1:0", "--never-impaired", "--socket", agent->client.socket, "--bind",
-          agent->address, *join != '\0' ? "--join" : (char *)NULL, join, (char *)NULL);
-    perror(demo->program);
+    execv(program, (char *const *)arguments);
+    perror(program);
     _exit(1);
+}
+
+pid_t demo_agents_spawn(const struct demo_agents *demo, const struct demo_agent *agent, const char *const *arguments) {
+    char log[128];
+    path_of(demo, log, sizeof log, agent->name, ".log");
+    fflush(NULL);
+    const pid_t parent = getpid(), child = fork();
+    if (child == 0) {
+        execute(demo->program, arguments, log, parent);
+    }
+    return child;
+}
+
+static pid_t spawn_agent(const struct demo_agents *demo, const struct demo_agent *agent, const char *seeds) {
+    char key[128], token[128];
+    path_of(demo, key, sizeof key, "cluster", ".key");
+    path_of(demo, token, sizeof token, "http", ".token");
+    /* Without --never-impaired, a busy machine could keep a healthy agent out of DNS for the rest of the demo. */
+    const char *arguments[ARGUMENTS_MAX + 1] = {"selkie",
+                                                "agent",
+                                                "--name",
+                                                agent->name,
+                                                "--key",
+                                                key,
+                                                "--socket",
+                                                agent->client.socket,
+                                                "--bind",
+                                                agent->address,
+                                                "--profile=local",
+                                                "--dns=127.0.0.1:0",
+                                                "--never-impaired",
+                                                "--service",
+                                                DEMO_INSTANCE};
+    size_t count = 0;
+    while (arguments[count] != NULL) {
+        count++;
+    }
+    if (seeds[0] != '\0') {
+        arguments[count++] = "--join";
+        arguments[count++] = seeds;
+    }
+    if (agent == &demo->agents[ANN] && demo->token[0] != '\0') {
+        arguments[count++] = "--http=127.0.0.1:0";
+        arguments[count++] = "--http-token";
+        arguments[count++] = token;
+    }
+    for (size_t i = 0; agent->flags != NULL && agent->flags[i] != NULL; i++) {
+        arguments[count++] = agent->flags[i];
+    }
+    return demo_agents_spawn(demo, agent, arguments);
 }
 
 /* Lists the running agents as seeds. */
@@ -119,6 +167,7 @@ static bool wait_for_address(const struct demo_agents *demo, struct demo_agent *
         json_t *answer = client_request(&client, "GET", "/v1/agent", NULL, &code, error);
         if (answer != NULL) {
             snprintf(agent->address, sizeof agent->address, "%s", json_text_of(answer, "address"));
+            snprintf(agent->http, sizeof agent->http, "%s", json_text_of(answer, "http"));
             const char *dns = json_string_value(json_array_get(json_object_get(answer, "dns"), 0));
             const bool serves_dns = dns != NULL && selkie_inet_parse(&agent->dns, dns);
             json_decref(answer);
@@ -141,12 +190,7 @@ bool demo_agents_start(struct demo_agents *demo, size_t which, struct error *err
     struct demo_agent *agent = &demo->agents[which];
     char seeds[500];
     format_seeds(demo, seeds, sizeof seeds);
-    fflush(NULL);
-    pid_t parent = getpid();
-    agent->process = fork();
-    if (agent->process == 0) {
-        execute(demo, agent, seeds, parent);
-    }
+    agent->process = spawn_agent(demo, agent, seeds);
     if (agent->process < 0) {
         agent->process = 0;
         return error_set(error, "cannot start an agent: %s", strerror(errno));
@@ -168,6 +212,10 @@ void demo_agents_signal(struct demo_agents *demo, size_t which, int number) {
 }
 
 /* ---- What the agents see ---- */
+
+bool demo_agent_can_respond(const struct demo_agent *agent) {
+    return agent->process > 0 && !agent->is_frozen;
+}
 
 static void poll_agent(struct demo_agents *demo, struct demo_agent *agent) {
     struct error error;
@@ -238,7 +286,7 @@ static bool has_target(const uint8_t *response, size_t size, const char *label) 
 /* Resolves the service at the first agent, which runs throughout. Without a response, the last answer stays. */
 static void poll_dns(struct demo_agents *demo) {
     uint8_t response[DNS_UDP_SIZE];
-    const ssize_t size = query_service(&demo->agents[0].dns, response);
+    const ssize_t size = query_service(&demo->agents[ANN].dns, response);
     if (size < DNS_QUERY_SIZE) {
         return;
     }
@@ -251,7 +299,7 @@ void demo_agents_poll(struct demo_agents *demo) {
     poll_dns(demo);
     for (size_t i = 0; i < DEMO_AGENT_COUNT; i++) {
         struct demo_agent *agent = &demo->agents[i];
-        if (agent->process > 0 && !agent->is_frozen) {
+        if (demo_agent_can_respond(agent)) {
             poll_agent(demo, agent);
         }
     }
@@ -259,11 +307,15 @@ void demo_agents_poll(struct demo_agents *demo) {
 
 /* ---- The directory ---- */
 
-static bool make_key(const struct demo_agents *demo, struct error *error) {
+static FILE *create_secret_file(const struct demo_agents *demo, const char *name, const char *suffix) {
     char path[128];
-    path_of(demo, path, sizeof path, "cluster", ".key");
+    path_of(demo, path, sizeof path, name, suffix);
     int file = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
-    FILE *out = file >= 0 ? fdopen(file, "w") : NULL;
+    return file >= 0 ? fdopen(file, "w") : NULL;
+}
+
+static bool make_key(const struct demo_agents *demo, struct error *error) {
+    FILE *out = create_secret_file(demo, "cluster", ".key");
     bool good = out != NULL && key_file_print_new(out);
     good = (out == NULL || fclose(out) == 0) && good;
     return good || error_set(error, "cannot create a key in %s", demo->directory);
@@ -291,6 +343,20 @@ bool demo_agents_init(struct demo_agents *demo, struct error *error) {
     return make_key(demo, error);
 }
 
+bool demo_agents_enable_web_ui(struct demo_agents *demo, struct error *error) {
+    uint64_t random;
+    if (uv_random(NULL, NULL, &random, sizeof random, 0, NULL) != 0) {
+        return error_set(error, "cannot get random numbers from the operating system");
+    }
+    snprintf(demo->token, sizeof demo->token, "%016" PRIx64, random);
+    FILE *out = create_secret_file(demo, "http", ".token");
+    if (out == NULL) {
+        return error_set(error, "cannot create a token in %s", demo->directory);
+    }
+    fputs(demo->token, out);
+    return fclose(out) == 0 || error_set(error, "cannot write a token in %s", demo->directory);
+}
+
 void demo_agents_free(struct demo_agents *demo) {
     static const char *const suffixes[] = {".sock", ".log"};
     char path[128];
@@ -305,6 +371,8 @@ void demo_agents_free(struct demo_agents *demo) {
         }
     }
     path_of(demo, path, sizeof path, "cluster", ".key");
+    (void)unlink(path);
+    path_of(demo, path, sizeof path, "http", ".token");
     (void)unlink(path);
     (void)rmdir(demo->directory);
 }

@@ -25,9 +25,10 @@ struct command {
     const char *description;    /* help text, as complete lines */
     struct setting_group flags; /* in addition to the flags common to all commands */
     size_t least_words, most_words;
-    bool suggests_name; /* an unexpected word was probably meant as the value of --name */
-    bool runs_program;  /* the words are a program and its arguments, which are not parsed as flags */
-    void *options;      /* set by the flags; starts with a struct client_options. NULL if no agent is contacted */
+    bool suggests_name;  /* an unexpected word was probably meant as the value of --name */
+    bool runs_program;   /* the words are a program and its arguments, which are not parsed as flags */
+    bool needs_no_agent; /* it has options, but neither --socket nor --json */
+    void *options;       /* set by the flags; starts with a struct client_options. NULL if the only flag is --help */
     /* Optional: may replace the error for an unknown flag. `arguments` has what came before it. */
     void (*explain_unknown_flag)(const struct arguments *arguments, struct error *error);
     int (*run)(void *options, const struct arguments *arguments, struct error *error);

@@ -11,53 +11,15 @@ import subprocess
 import tempfile
 import unittest
 
+import _demo
 import _manual
 from _agents import DEADLINE, _selkie
-
-STEP = re.compile(r"(?m)^(.*?) +[\d.]+ [mu]?s +(.*)$")
-STEPS = [  # with the DNS answer after each
-    ("five agents start", "ann bob cat dan eve"),
-    ("eve is killed", "ann bob cat dan"),
-    ("eve restarts", "ann bob cat dan eve"),
-    ("bob freezes", "ann     cat dan eve"),
-    ("bob resumes", "ann bob cat dan eve"),
-    ("dan leaves", "ann bob cat     eve"),
-    ("dan restarts", "ann bob cat dan eve"),
-]
+from _demo import STEP, STEPS, agents_of
 
 
-def agents_of(folder):
-    """The processes whose command line names this folder."""
-    found = []
-    for process in pathlib.Path("/proc").glob("[0-9]*"):
-        try:
-            if folder.encode() in (process / "cmdline").read_bytes():
-                found.append(int(process.name))
-        except OSError:
-            pass  # it ended meanwhile
-    return found
-
-
-@unittest.skipUnless(os.path.exists("/proc/self/cmdline"), "needs /proc")
-class Demo(unittest.TestCase):
+class Demo(_demo.Case):
     def setUp(self):
-        self.folder = self.enterContext(tempfile.TemporaryDirectory())
-        # The demo must ignore the user's own agent. Files in its directories would be left over in the folder.
-        own_agent = {"SELKIE_LOG_LEVEL": "nonsense", "STATE_DIRECTORY": self.folder, "RUNTIME_DIRECTORY": self.folder}
-        self.demo = subprocess.Popen(
-            [_selkie.SELKIE, "demo"],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-            text=True,
-            env={**os.environ, "TMPDIR": self.folder, **own_agent},
-        )
-        self.addCleanup(self.demo.stdout.close)
-        self.addCleanup(self.demo.stderr.close)
-        self.addCleanup(self.demo.wait)
-        self.addCleanup(self.demo.kill)
-
-    def nothing_is_left(self):
-        self.assertEqual((agents_of(self.folder), os.listdir(self.folder)), ([], []))
+        self.start(_selkie.SELKIE, "demo")
 
     def test_all_steps_happen(self):
         out, err = self.demo.communicate(timeout=2 * DEADLINE)
@@ -70,6 +32,7 @@ class Demo(unittest.TestCase):
         self.assertEqual([STEP.match(line).groups() for line in shown], STEPS[: len(shown)])
         heading = re.search(r'"(.*)" in README.md', next_step)[1]
         self.assertIn(f"\n## {heading}\n", (_selkie.SOURCE / "README.md").read_text())
+        self.assertIn("selkie demo --web-ui", next_step)
         self.assertLessEqual(max(map(len, out.splitlines())), 80)
         self.nothing_is_left()
 

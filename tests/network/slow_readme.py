@@ -51,6 +51,9 @@ class Readme(unittest.TestCase):
         first, _, third = self.start_cluster()
         plugged, unplugged = _manual.blocks("README.md", "$ dig")
         first.transcript(plugged)
+        url = slow_manual.inline_command("README.md", "http://127.0.0.1")
+        first.until("cat log", re.escape(f"The web UI is at {url}\n"))
+        first.run(f"curl -fsS {url}", "</html>")
         # DNS falls back to failing instances, so its answer alone does not show that the web servers run.
         first.until("selkie services", lambda output: output.count(" passing ") == 2)
         # The text shows an RTT for host3. A person is never faster than the first probe, but this test can be.
