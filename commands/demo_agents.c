@@ -22,7 +22,6 @@
 
 #define START_TIMEOUT SELKIE_S(20)
 #define START_POLL_MS 10
-#define DEMO_INSTANCE DEMO_SERVICE ":8080"
 
 enum { ARGUMENTS_MAX = 20 + DEMO_FLAGS_MAX };
 
@@ -82,26 +81,17 @@ static pid_t spawn_agent(const struct demo_agents *demo, const struct demo_agent
     char key[128], token[128];
     path_of(demo, key, sizeof key, "cluster", ".key");
     path_of(demo, token, sizeof token, "http", ".token");
-    /* Without --never-impaired, a busy machine could keep a healthy agent out of DNS for the rest of the demo. */
-    const char *arguments[ARGUMENTS_MAX + 1] = {"selkie",
-                                                "agent",
-                                                "--name",
-                                                agent->name,
-                                                "--key",
-                                                key,
-                                                "--socket",
-                                                agent->client.socket,
-                                                "--bind",
-                                                agent->address,
-                                                "--profile=local",
-                                                "--dns=127.0.0.1:0",
-                                                "--never-impaired",
-                                                "--service",
-                                                DEMO_INSTANCE};
+    const char *arguments[ARGUMENTS_MAX + 1] = {"selkie", "agent",  "--name",       agent->name, "--key",
+                                                key,      "--bind", agent->address, "--socket",  agent->client.socket};
     size_t count = 0;
     while (arguments[count] != NULL) {
         count++;
     }
+    arguments[count++] = "--profile=local";
+    arguments[count++] = "--dns=127.0.0.1:0";
+    arguments[count++] = "--service=" DEMO_SERVICE ":8080";
+    /* Otherwise a busy machine could keep a healthy agent out of DNS for the rest of the demo. */
+    arguments[count++] = "--never-impaired";
     if (seeds[0] != '\0') {
         arguments[count++] = "--join";
         arguments[count++] = seeds;
