@@ -28,7 +28,7 @@ CLIENT_DIRECTORY = pathlib.Path("/run/selkie-web")
 LATER = 1_830_000_000  # a date about a year after the first samples, so that no result depends on today's date
 RAISED_TERM = 8_000_000_000_000_000  # far above the terms that follow from the wall clock
 
-# The upgrade steps of docs/upgrading.md, for the copies of hand-written settings: old text, and its replacement.
+# The upgrade steps of docs/upgrading-older.md, for the copies of hand-written settings: old text, and its replacement.
 UPGRADE_STEPS = {
     "0.2/agent.conf": {"lead\nquorum 2\n": "election db quorum=2\n", "on leader=": "on leader:db="},
     "0.6/agent.conf": {"consul-config-dir ": "consul-files "},
