@@ -1,4 +1,4 @@
-/* The one grammar of settings, in files, flags and variables. docs/configuration.md states it for users.
+/* The one grammar of settings, in files, flags and variables. selkie-agent(1) states it for users.
  *
  * Blanks separate words. A quote opens only at the start of a word or after `=` or `:`, so "it's" is ordinary text. The
  * next quote of the same kind closes it. There are no escapes, except in a program's arguments. Splitting never fails,
