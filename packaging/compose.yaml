@@ -1,5 +1,12 @@
 # A cluster of three agents on one Docker host. docs/docker.md says how to get the image, and how to create the files
 # cluster.key, view.token and .env beside this file. KEY_GID in .env is the group that can read the other two files.
+#
+# To change a flag, edit this file, and run `docker compose up -d` again. Compose gives each new container the volume of
+# the container that it replaces, so the store and the registrations survive. After `docker compose down`, only `ui`
+# gets its volume back, and the other agents copy the store from `ui`. `docker compose down --volumes` erases the store.
+#
+# All agents share one read-only key file, so `selkie keys` cannot change their key. Instead, edit cluster.key in the
+# three passes of docs/key-rotation.md, and run `docker compose restart` after each pass.
 name: selkie
 
 services:
