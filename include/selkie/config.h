@@ -32,7 +32,8 @@ enum selkie_observe {
 #define SELKIE_CONFIRMATIONS_MAX 15u /* the limit of suspicion_confirmations */
 
 /* Start from a preset, and change what you need. The fields have no defaults: selkie_new rejects a zero where a number
- * is needed. docs/engine.md lists the fields that are worth changing. */
+ * is needed. docs/engine.md lists the fields that are worth changing. If you turn notify_down_members off, lower
+ * remove_down_after_us: a member that was wrongly declared down may return only after it was removed. */
 struct selkie_config {
     size_t struct_size;
     uint64_t probe_period_us;                 /* interval between two probes by this member */
@@ -77,7 +78,10 @@ struct selkie_config {
      * suspect_to_down_after. Adaptation stops when selkie_set_config changes either of the two fields. */
     uint8_t adapt_multiplier;
 
-    /* Both need a codec with SELKIE_CAN_SYNC and do nothing without it. They cannot change while the engine runs. */
+    /* Both need a codec with SELKIE_CAN_SYNC and do nothing without it. They cannot change while the engine runs. Turn
+     * them off only to share a cluster with foca. Without `repair`, a new member can need 20 minutes or more to learn
+     * of 1,000 others, instead of under a second (`selkie sim --members 1001 --join 1@10s --set repair=no --duration
+     * 30m`). With `repair`, each broadcast is sent at least 20 times, whatever max_transmissions is. */
     bool refutable_down; /* a live member that was declared down can refute it: partitions heal by themselves */
     bool repair;         /* members compare digests, and exchange what gossip missed */
 
@@ -99,7 +103,7 @@ struct selkie_config {
 
 /* Fill *config with a preset: `lan` for a local network, `wan` for slower ones, `simple` for clusters with foca.
  * `expected_members` is n in the table. With adapt_multiplier, it sets only the initial values. With SELKIE_PLAIN, the
- * fields from awareness_max on are off in all presets.
+ * fields from awareness_max on are off in all presets, and an engine without a configuration expects 100 members.
  *
  *   field                              simple  lan(n)                         wan(n)
  *   probe_period                       1.5 s   1 s                            2 s

@@ -34,7 +34,7 @@ SELKIE_API int selkie_set_data_hooks(selkie *engine, const struct selkie_data_ho
 
 /* Passes the stored data of another member to `check` again, and drops the data if `check` rejects it. MEMBER_DATA is
  * reported in either case. Only the address of `identity` matters. Errors: UNKNOWN_MEMBER if no data is stored for this
- * member. */
+ * member, as always with SELKIE_PLAIN. */
 SELKIE_API int selkie_check_data(selkie *engine, const void *identity);
 
 /* Declares an active member down in this engine only, without gossiping that. Unlike after selkie_evict, the member can

@@ -12,7 +12,12 @@
  *
  * It also reports JOINED again, 2 s after this node has learned that other members had declared it failed, and 2 s
  * after a pause of a minute or more. So at each JOINED, the program may have missed messages to all and events. Discard
- * what they keep up to date, such as a cache, and start work that must run only once at the first JOINED only. */
+ * what they keep up to date, such as a cache, and start work that must run only once at the first JOINED only.
+ *
+ * Members that start together can meet each other, as seeds or through their snapshots, before the running cluster
+ * answers. That is likely if the round trip to that cluster takes over 5 ms, or if its seed's name takes 30 ms to
+ * resolve. Packet loss can cause it too. Such members are JOINED with an incomplete list, and a first message to all
+ * misses the other members. So wait for the peers that you expect, or give new members only seeds that already run. */
 #ifndef SELKIE_LIFE_CYCLE_H
 #define SELKIE_LIFE_CYCLE_H
 

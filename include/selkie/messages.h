@@ -6,12 +6,19 @@
  *     int error = selkie_node_send(node, &other->address, &message);
  *
  * A node accepts messages if its host has the callback `message` (struct selkie_host). When it returns, the message is
- * handled. The guarantees, whose limits docs/messages.md explains:
+ * handled. The guarantees:
  * - No process gets a message twice. A message for an owner can reach several processes: see `redeliveries`.
  * - A receiver gets the messages of a sender in the order in which they were sent. When the owner of a key changes, the
- *   messages for this key keep their order among themselves, but other messages can overtake them.
+ *   messages for this key keep their order among themselves, but other messages can overtake them. An owner that was
+ *   wrongly considered failed, is leaving or was unavailable may still handle old messages while the next owner handles
+ *   newer ones. A lost message leaves a gap, and arrives after the later ones if you send it again. A sender that
+ *   restarts or changes its address is a new sender, and different senders have no common order.
  * - While the sender runs, each message is handled or host.lost reports it. A lost message may still have been
  *   handled. The sender gets no callback for a handled message: use a request (selkie/requests.h) if you have to know.
+ *   A message is confirmed only after all earlier messages from its sender. A message that is still in the queue of a
+ *   threaded program at a crash is not confirmed.
+ * - A message to all goes to the members that its sender lists as alive or suspect. The other members learn nothing of
+ *   the messages that a sender has sent while it was ALONE before its first join, or while it could not hear them.
  *
  * selkie_node_leave waits for the messages in flight, and selkie_node_undelivered tells whether some remained. */
 #ifndef SELKIE_MESSAGES_H

@@ -38,7 +38,7 @@ struct selkie_node_member;
  * the agents, so that such programs can share out work.
  *
  * Keys stay with an address, or with the tag `owner-id` if the member has it. Of two candidates with the same ID, the
- * later generation counts.
+ * later generation counts, which is the process that started later if the wall clocks are roughly right.
  *
  * The result follows from the members that this node knows now, which are few while it is joining. host.owners_changed
  * tells when it may have changed.
@@ -52,14 +52,26 @@ SELKIE_API size_t selkie_node_owners(const selkie_node *node, const void *key, s
  * a request for the key has another tenure. It changes when the key comes back from another member. It changes for all
  * keys when this node was paused, unavailable or considered failed, and host.owners_changed follows. It stays when the
  * key moves away, so that a handover can check it. A tenure is a local number, and no lease: each side of a network
- * partition has an owner.
+ * partition has an owner. Tenures of different members are not comparable. Tenures do not repeat, so a program can keep
+ * its state while it stops its node and starts another.
  *
  * It needs the option `owns_among`; without that, each call returns a new number. With the option, the host must have
  * `request`, and gets a request for a key only while this node owns the key with that filter. Other requests for keys
- * go back to their requesters, which try again. So they all must have this filter as their `among`.
+ * go back to their requesters, which try again. So they all must have this filter as their `among`. With another
+ * filter, they can end with DEADLINE, and the requester logs both filters. Messages have no tenure, and can reach a
+ * node that no longer owns their key.
  *
  * A request has the tenure that this function returns during host.request. If you handle it later, keep that number.
- * Outside a callback, this function can call callbacks. */
+ * Outside a callback, this function can call callbacks.
+ *
+ * To hand state over, scan your entries after host.owners_changed, and send those of other owners in requests:
+ * - Any change of a member can cause that callback, whatever your filter is, even a new tag on a client. So run one
+ *   scan at a time, and scan again if the callback has come meanwhile. On an event loop, yield regularly during a scan.
+ * - If an entry's stored tenure differs from the result of this function, another member may have owned the key since,
+ *   and the value may be outdated.
+ * - Keep many requests open, or the handover moves only one entry per round trip. Limit their number too, or they fill
+ *   max_outgoing_bytes, and your other requests fail with BUSY. If a move fails with BUSY, keep the entry, and try
+ *   again when responses have arrived, as examples/cache.c does. */
 SELKIE_API uint64_t selkie_node_tenure(selkie_node *node, const void *key, size_t key_size);
 
 /* Like selkie_node_owners, for a job of `selkie run`. Only members with the option `runs_jobs`, such as agents, can own

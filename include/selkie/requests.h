@@ -5,11 +5,22 @@
  *     const struct selkie_node_message request = {.struct_size = sizeof request, .name = "get"};
  *     int error = selkie_node_request_owner(node, "user:42", 7, NULL, &request, SELKIE_S(1), &id);
  *
- * The receiver gets host.request and calls selkie_node_respond, and the requester gets host.response. The guarantees,
- * whose limits docs/requests.md explains:
+ * The receiver gets host.request and calls selkie_node_respond, and the requester gets host.response. A node can ask
+ * itself, also from a callback. The guarantees:
  * - Each request ends exactly once, with a response or an error, by its deadline.
  * - A response reaches only the process that made the request.
- * - No process gets a request twice. A request for an owner can reach several processes: see `redeliveries`. */
+ * - No process gets a request twice. A request for an owner can reach several processes: see `redeliveries`. It
+ *   fails with MEMBER_DOWN if its key returns to an earlier owner.
+ * - Requests and messages to the same member arrive in the order in which they were sent, except while the requester is
+ *   joining, while a key changes its owner, or if the owner sends a request back (selkie/owners.h). A request to a
+ *   member that has just joined or restarted also waits for that member's data, so a later message can overtake the
+ *   request. If the order matters, wait for the response before you send the message.
+ *
+ * After the deadline or a cancellation, a request that is already queued is still delivered to the receiving program.
+ * Its `timeout_us` is an upper bound, because the time in the sender's queue and in the network is not subtracted.
+ *
+ * As long as no seed has answered, a request waits for a receiver to appear, and fails only at its deadline. A
+ * requester that can own the key itself waits only for join_timeout_us, and then receives its own request. */
 #ifndef SELKIE_REQUESTS_H
 #define SELKIE_REQUESTS_H
 
