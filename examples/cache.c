@@ -4,7 +4,8 @@
  * When you restart the first cache, give it a seed too, or all entries can be lost.
  *
  * Entries follow their keys when members join or stop. A crash or a long pause loses that member's entries, and a
- * network partition can lose all. Reads can return overwritten values until the members agree again. */
+ * network partition can lose all. While entries move, a read can miss. Reads can return overwritten values until the
+ * members agree again, and in rare cases until the entry expires (docs/sharding.md). cache.py can join this cache. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/thread.h"
 #include <err.h>

@@ -4,7 +4,8 @@
  * the other. The end of the input stops a member.
  *
  * A write leaves a marker in the key-value store, which also reaches a member that was frozen or cut off meanwhile.
- * Until the marker has arrived, reads return the overwritten value, but never for longer than LIFETIME_US. */
+ * Until the marker has arrived, reads return the overwritten value, but never for longer than LIFETIME_US.
+ * Keep the clocks synchronized: of two concurrent markers for one row, the store keeps the one with the later time. */
 #define _POSIX_C_SOURCE 200809L
 #include "selkie/schedule.h"
 #include "selkie/thread.h"
@@ -65,7 +66,6 @@ static struct row *slot_of(const char *key) {
     return &rows[hash % SLOTS];
 }
 
-/* example: cache */
 static void write_row(selkie_thread *cluster, const char *key, const char *value) {
     char name[sizeof MARKER_PREFIX + LINE_SIZE], message[SELKIE_ERRMSG_SIZE];
     snprintf(name, sizeof name, MARKER_PREFIX "%s", key);
@@ -98,7 +98,6 @@ static const char *read_row(selkie_thread *cluster, const char *key) {
     }
     return row->value;
 }
-/* end: cache */
 
 /* ---- The program ---- */
 

@@ -1,4 +1,4 @@
-"""A binding that follows docs/programs.md needs only the shared library, and no C compiler."""
+"""A binding that follows the rules in selkie/thread.h needs only the shared library, and no C compiler."""
 
 import ctypes
 import select

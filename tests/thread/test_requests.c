@@ -369,7 +369,7 @@ static void *block_in_a_request(void *argument) {
     return NULL;
 }
 
-/* A binding has read jobs and not yet run them. It stops as "From another language" in docs/programs.md says. */
+/* A binding has read jobs and not yet run them. It stops as the rules for a binding in selkie/thread.h say. */
 TEST(a_binding_that_stops_leaves_its_unhandled_jobs_to_the_next_owner) {
     enum { JOBS = 5 };
     struct pair pair = start_joined_pair(options_with(NULL));
