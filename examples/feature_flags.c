@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* example: set */
 static void set_flag(selkie_thread *cluster, const char *key, const char *value) {
     char message[SELKIE_ERRMSG_SIZE];
     struct selkie_kv_entry flag = {.struct_size = sizeof flag, .key = key, .value = value, .value_size = strlen(value)};
@@ -15,7 +14,6 @@ static void set_flag(selkie_thread *cluster, const char *key, const char *value)
     if (error != 0)
         errx(1, "%s", selkie_node_strerror(error));
 }
-/* end: set */
 
 /* Waits for a notification, and then empties the queue. */
 static void print_log(selkie_thread *cluster, uint64_t timeout_us) {

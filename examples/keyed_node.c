@@ -11,7 +11,6 @@ static void print_line(void *member, enum selkie_log_level level, const char *li
     fprintf(stderr, "%s\n", line);
 }
 
-/* example: leave */
 static void left(void *member, bool heard) {
     (void)heard;
     selkie_uv_close(member, NULL);
@@ -30,7 +29,6 @@ static void leave_on_signal(selkie_uv *member, uv_signal_t *handle, int number) 
     uv_signal_start(handle, on_signal, number);
     uv_unref((uv_handle_t *)handle); /* so that the loop ends with the member */
 }
-/* end: leave */
 
 int main(int argc, char **argv) {
     if (argc < 3)

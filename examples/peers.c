@@ -83,9 +83,7 @@ int main(int argc, char **argv) {
     selkie_uv member;
     if (selkie_uv_init(uv_default_loop(), &member) != 0 || selkie_uv_start(&member, &options) != 0)
         errx(1, "%s", selkie_uv_errmsg(&member));
-    /* example: tags */
     int error = selkie_node_set_tags(member.node, "role=cache\0zone=a\0");
-    /* end: tags */
     if (error != 0)
         errx(1, "%s", selkie_node_strerror(error));
     return uv_run(uv_default_loop(), UV_RUN_DEFAULT);

@@ -13,7 +13,6 @@ static void check(int error) {
         errx(1, "%s", selkie_node_strerror(error));
 }
 
-/* example: events */
 static void on_event(void *ctx, const struct selkie_node_event *event) { /* host.event */
     (void)ctx;
     if (strcmp(event->name, "deploy") == 0)
@@ -23,7 +22,6 @@ static void on_event(void *ctx, const struct selkie_node_event *event) { /* host
 static int deploy(selkie_node *node, const char *version) {
     return selkie_node_send_event(node, "deploy", version, strlen(version)); /* BUSY: try again in a moment */
 }
-/* end: events */
 
 /* example: messages */
 static void on_message(void *ctx, const struct selkie_node_message *message) { /* host.message */
