@@ -3,7 +3,14 @@
 Then type `colour=blue` into one, and `colour` into another.
 
 No fault loses a confirmed write. A write fails if the stored value has a later time, so keep the clocks synchronized.
-Reads can return overwritten values until the members agree again, at most until the expiry."""
+Reads can return overwritten values until the members agree again, at most until the expiry.
+
+When you adapt it:
+- Report a write that the database skips as an error, but accept a repetition of the latest write.
+- A write that ends with an error may still take effect.
+- Limit the wait for the database's locks, because a member can be paused in a transaction.
+- With BlockingCluster, choose a threading.Lock from a fixed list by the key's hash. Its handlers need no
+  asyncio.shield, because they are never cancelled while they run."""
 import asyncio
 import contextlib
 import signal
