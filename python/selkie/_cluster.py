@@ -30,13 +30,33 @@ class Cluster(BaseCluster):
     event loop that started the member.
 
     A failed call raises selkie.Error. A wrong argument can also raise TypeError or ValueError. RuntimeError means that
-    the member is not running, is already running, or runs on another event loop."""
+    the member is not running, is already running, or runs on another event loop.
+
+    Register the handlers of requests and messages before the start, because other members need a moment to learn of a
+    later handler. Handlers start in order and run concurrently, except that one sender's messages wait for each other.
+    max_incoming_bytes limits how many requests and messages wait or are handled at a time. All other notifications
+    share a limit of 10,000 running handlers. Beyond it, they are dropped with a warning.
+
+    Every program with a listener, or with a handler of messages, requests or OwnersChange, owns keys. Any other program
+    announces that it accepts no messages. Such programs share the keys only if no member accepts any.
+
+    A blocked program stays a member, because the member runs in its own thread. With release_when_stalled, a blocked
+    event loop or listener gives up the member's keys and leadership until it goes on. A handler that hangs without
+    blocking the event loop is not detected.
+
+    The member also leaves when the process exits, and before SIGTERM ends the process, if the main thread has started
+    it. Like every signal handler in Python, that of SIGTERM runs between the main thread's statements, so a long call
+    into C can delay it. If the event loop is blocked, SIGTERM takes up to 2 seconds longer than leave_timeout. Prefer
+    `stop` to just exiting: when asyncio.run ends, it cancels the handlers, their work goes to the next owners, and the
+    successor of a leader takes about 2 seconds.
+
+    In the child of a fork, the calls of the parent's member fail with FORKED. The child does not keep the port."""
 
     # ---- Life cycle ----
 
     async def start(self) -> None:
         """Starts the member, and waits until it has joined, or is alone after join_timeout. With kv=True, a member that
-        has joined waits up to 2 seconds more for the store."""
+        has joined waits up to 2 seconds more for the store. Requests, messages and events already arrive meanwhile."""
         if self._is_running:
             raise RuntimeError("this member is already running")
         session = self._session = Session(self._options, self._registry, TaskRunner(), may_listen=True)
@@ -51,9 +71,24 @@ class Cluster(BaseCluster):
         session.watch_for_listener()
 
     async def stop(self) -> bool:
-        """Leaves the cluster, and returns False if something was lost meanwhile or remained unfinished. Running
-        handlers finish first. Messages and requests that it has not handled go to the next owners. Later calls return
-        the same result."""
+        """Leaves the cluster within leave_timeout, in these steps:
+
+        - The member cancels the leader's task, and waits for the running handlers of requests and messages, for up to
+          half of leave_timeout. They can still send. Messages that wait for earlier ones start only in this time. New
+          requests and messages for its keys wait for the next owners. It does not wait for tasks that a cancelled
+          handler has left behind, as under asyncio.shield.
+        - It gives up its keys, and calls the handlers of OwnersChange, which can still send their state to the next
+          owners. They get half of the remaining time.
+        - It waits for the outcome of the messages and requests that it has sent, and for its deferred responses.
+          Sending now fails with LEAVING.
+        - It leaves, and cancels the handlers that still run. What it has not handled goes to the next owners.
+
+        Returns False if a message was lost or rejected meanwhile, or if something remained unfinished, such as an
+        incoming request. Earlier losses do not count: selkie.Lost reports them. It also returns False if the member has
+        sent an event or a message to all and has never reached the cluster of its seeds, or if its writes of the last
+        30 seconds to the store may be lost. Later calls return the same result.
+
+        To stop in the handler of a request or message, call this in a task of its own, and do not wait for it."""
         session = self._session
         if session is None or session.handle.is_forked:
             return True
@@ -91,7 +126,21 @@ class Cluster(BaseCluster):
 
     def __aiter__(self) -> AsyncIterator[Notification]:
         """Each loop gets all notifications, except the messages, requests and queries that have a handler. It ends when
-        the member stops."""
+        the member stops. Several tasks can listen, and each gets the notifications from then on. A single listener also
+        gets those from before its loop.
+
+        A program with handlers has to start that loop within a second of joining. Otherwise the loop misses what came
+        before it: such messages are rejected, and such requests fail with NO_REQUESTS. A program that has neither a
+        loop nor a handler of messages or requests after that second accepts no messages until it has one, unless it has
+        called `owns` by then.
+
+        Once all loops have asked for the next notification, a message without `acknowledge` or `defer` is rejected,
+        unless it is a message to all. The member logs the first such rejection. Answer a request or query before the
+        loop goes on too, or call `defer`.
+
+        After the only loop has ended, its last message stays open until the next loop starts, or goes to the next owner
+        when the member stops. Later messages and requests without a handler wait for the next loop, so these requests
+        fail with DEADLINE if there is none."""
         session = self._on_this_loop()
         session.accept_messages()
         return session.dispatcher.listeners.iterate()
@@ -106,7 +155,10 @@ class Cluster(BaseCluster):
     ) -> bytes:
         """Sends a request to a member, and returns the response. Name and payload take up to 64 KiB together. Raises
         selkie.Rejected if the handler failed, and after the timeout a selkie.Error with the code DEADLINE, which is
-        also a TimeoutError. Cancelling this cancels the handler. `to` is as in `send`."""
+        also a TimeoutError. The timeout is at most an hour. Unlike in C, a timeout of 0 expires immediately. The
+        deadline cancels the handler, and so does cancelling this call. If a request expires while it waits for the
+        receiver's event loop or for a thread, its handler does not start, but a listener still gets it. `to` is as in
+        `send`."""
         pending = self._on_this_loop().dispatcher.pending
         return await pending.request(member_request(self._c_member(to), name, payload, number, timeout))
 
@@ -170,8 +222,12 @@ class Cluster(BaseCluster):
     ) -> Callable[[LeaderTask], LeaderTask]:
         """Decorates `async def task(term)`, and joins the election. The task runs while this member leads, and is
         cancelled before the lease ends. In a handover, the next leader waits up to stop_timeout for the task to end. If
-        the task ends by itself, this member steps down. A task that still runs after stop_timeout, but at least 10 s,
-        is cancelled again, which interrupts its clean-up.
+        the task ends by itself, this member steps down, and backs off before it is a candidate again. A cancellation
+        can get lost, as in asyncio.wait_for before Python 3.12. So a task that still runs after stop_timeout, but at
+        least 10 s, is logged and cancelled again, which interrupts its clean-up.
+
+        The task outlasts short outages. If an outage has cancelled the task, and the lease is renewed after all, the
+        member hands over to another candidate. If there is none, the task starts again in the same term.
 
         :param election: the election's name, a DNS label
         :param quorum: the least votes that a leader needs, and the same number on every voter. 2 serves three voters or
