@@ -1,5 +1,6 @@
 /* A member whose packets are encrypted and authenticated with libsodium, under a key that all members share. Nobody
- * can forge or read a packet without the key. docs/engine.md describes the remaining risks.
+ * can forge or read a packet without the key. docs/engine.md describes the remaining risks. A version in each
+ * broadcast protects the broadcasts against replay.
  *
  *     head -c 32 /dev/urandom >key
  *     authenticated key 127.0.0.1:7001 127.0.0.1:7000     (our address, and that of another member) */
