@@ -1,4 +1,4 @@
-/* The `wins` that docs/interop.md recommends for clusters with members of foca before 0.17, which start with a random
+/* The `wins` of examples/foca_bump.h, for clusters with members of foca before 0.17, which start with a random
  * number: a member that restarts is taken in after a renewal or two, whatever number it drew. */
 #include <string.h>
 
