@@ -49,7 +49,8 @@ def use_supervisor(machine):
 
 def use_handler(machine):
     machine.write("/etc/systemd/system/scheduler.service", "[Service]\nExecStart=/usr/local/bin/scheduler\n")
-    settings = _manual.block("docs/leader.md", "election scheduler") + _manual.block("docs/leader.md", "on leader:")
+    settings = _manual.block("docs/leader.md", "election scheduler quorum=2 priority")
+    settings += _manual.block("docs/leader.md", "on leader:")
     machine.write("/etc/selkie/conf.d/web.conf", f"service web:8080\n{settings}")
     machine.install(
         _manual.file("docs/leader.md", "/etc/selkie/scheduler"),
