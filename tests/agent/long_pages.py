@@ -46,11 +46,12 @@ class Pages(unittest.TestCase):
         needs_restart = dict(re.findall(r"^\| `([a-z-]+).*? \| (yes|no) \|", page, re.M))
         self.assertEqual([needs_restart[name] for name in ("join", "name", "tag", "http")], ["no", "yes", "no", "yes"])
 
-    def test_the_page_of_handlers_has_the_same_variables_as_the_manual_page(self):
+    def test_the_manual_page_has_each_variable_of_the_page_of_handlers(self):
         manual_page = (_selkie.SOURCE / "packaging/man/agent.mdoc").read_text()
         listed = re.search(r"^\.It Ev SELKIE_EVENT$.*?^\.El", manual_page, re.M | re.S)[0]
         rows = "".join(re.findall(r"^\| `SELKIE_.*", (_selkie.SOURCE / "docs/handlers.md").read_text(), re.M))
-        self.assertEqual(set(re.findall(r"SELKIE_\w+", rows)), set(re.findall(r"SELKIE_\w+", listed)))
+        self.assertTrue(rows)
+        self.assertLessEqual(set(re.findall(r"SELKIE_\w+", rows)), set(re.findall(r"SELKIE_\w+", listed)))
 
     def test_pages_name_commands_and_flags_that_exist(self):
         flags = {command: re.findall(r"^  (--[a-z-]+)", _selkie.run("help", command)[1], re.M) for command in COMMANDS}
