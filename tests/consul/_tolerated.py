@@ -1,5 +1,6 @@
-"""The differences that the comparisons of histories with Consul tolerate. docs/consul-api.md has the same table.
+"""The differences that the comparisons of histories with Consul tolerate.
 
+docs/protocol/consul.md has the same table.
 SELKIE_STRICT=NAME,NAME withdraws rows, which shows whether they are still needed."""
 
 import os
@@ -29,12 +30,12 @@ TABLE = {
     ),
     "TTL after a restart": (
         "the status is lost if the TTL ended while the agent was down",
-        "the status stays for one TTL, [unless a reboot ends it](registration.md#health-checks)",
+        "the status stays for one TTL, [unless a reboot ends it](../registration.md#health-checks)",
     ),
     "removal": (
         "an instance is removed up to 30 seconds after `DeregisterCriticalServiceAfter` has passed, "
         "if the last result of its check was critical",
-        "it is removed on time, and [only if the check fails then](registration.md#health-checks)",
+        "it is removed on time, and [only if the check fails then](../registration.md#health-checks)",
     ),
     "moved check": (
         "a check keeps its status if a reload gives it to another service ID",
@@ -42,7 +43,7 @@ TABLE = {
     ),
     "maintenance of a new ID": (
         "if a reload changes the ID of a service in maintenance, the maintenance ends",
-        "the instance with the new ID [stays in maintenance](health-checks.md#drains)",
+        "the instance with the new ID [stays in maintenance](../health-checks.md#drains)",
     ),
     "warning weight": ("SRV records have `Weights.Warning` during a warning", "they always have `Weights.Passing`"),
     "instances of files": ("the API can change them until the next reload", "only their files can"),
@@ -54,7 +55,7 @@ TABLE = {
     "recursive delete after a start": ("works once a leader is known", "gets status 503 until the store is synced"),
     "restart beside failed machines": (
         "the catalog answers",
-        "reads [wait](catalog.md#when-the-catalog-is-unavailable), and can get status 503 if several have failed",
+        "reads [wait](../catalog.md#when-the-catalog-is-unavailable), and can get status 503 if several have failed",
     ),
     "machines that failed before a start": (
         "are listed as critical, with their instances",
@@ -62,8 +63,8 @@ TABLE = {
     ),
     "last instances on failed machines": (
         "are critical",
-        "[keep passing](catalog.md#when-gossip-is-cut) if several machines failed together, until another instance of"
-        " the service takes over",
+        "[keep passing](../catalog.md#when-gossip-is-cut) if several machines failed together, until another instance"
+        " of the service takes over",
     ),
 }
 
