@@ -20,7 +20,7 @@ struct member_filter {
 bool member_filter_add_status(struct member_filter *filter, const char *status, struct error *error);
 bool member_filter_add_tag(struct member_filter *filter, const char *tag, struct error *error);
 
-/* `member` is in the JSON format of docs/api.md. */
+/* `member` is in the JSON format of docs/openapi.yaml. */
 bool member_filter_matches(const struct member_filter *filter, const json_t *member);
 
 #endif

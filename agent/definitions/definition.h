@@ -1,4 +1,4 @@
-/* What a client asks to register: the body of POST /v1/register (docs/api.md). */
+/* What a client asks to register: the body of POST /v1/register (docs/openapi.yaml). */
 #ifndef SELKIE_AGENT_DEFINITIONS_DEFINITION_H
 #define SELKIE_AGENT_DEFINITIONS_DEFINITION_H
 

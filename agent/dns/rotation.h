@@ -41,7 +41,7 @@ struct rotation rotation_of(const struct catalog *catalog, const struct dns_sett
                             const struct catalog_service *service);
 
 struct rotation_verdict {
-    const char *reason; /* why DNS omits the instance, as docs/api.md names it; NULL: DNS returns it */
+    const char *reason; /* why DNS omits the instance, as docs/openapi.yaml names it; NULL: DNS returns it */
     uint64_t since_ms;  /* on the node's clock; not for an instance of a failed member */
 };
 

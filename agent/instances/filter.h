@@ -1,4 +1,4 @@
-/* Filters and selects instances in the JSON format of docs/api.md, for the agent and its clients. */
+/* Filters and selects instances in the JSON format of docs/openapi.yaml, for the agent and its clients. */
 #ifndef SELKIE_AGENT_INSTANCES_FILTER_H
 #define SELKIE_AGENT_INSTANCES_FILTER_H
 

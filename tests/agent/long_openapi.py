@@ -1,4 +1,4 @@
-"""The agent, docs/openapi.yaml and docs/api.md describe the same API, and the examples of api.md print what it shows.
+"""The agent, docs/openapi.yaml and docs/api.md describe the same API, and their examples print what they show.
 
 An example is a line "$ COMMAND", followed by its output, in which "..." stands for what is left out."""
 
@@ -20,8 +20,10 @@ from _openapi import OPERATIONS
 
 PAGE = (_selkie.SOURCE / "docs/api.md").read_text()
 FUNCTION = _manual.block("docs/api.md", "api() ").strip()
-EXAMPLES = re.findall(r"^\$ (.*)\n((?:(?!\$ ).+\n)*)", "".join(_manual.blocks("docs/api.md", "$ ")), re.M)
 PUBLIC = {route: operation for route, operation in OPERATIONS.items() if "x-internal" not in operation}
+EXAMPLE = re.compile(r"^\$ (.*)\n((?:(?!\$ |```).+\n)*)", re.M)
+EXAMPLES = EXAMPLE.findall("".join(_manual.blocks("docs/api.md", "$ ")))
+EXAMPLES += [example for operation in PUBLIC.values() for example in EXAMPLE.findall(operation["description"])]
 STREAMS = ("application/x-ndjson", "text/event-stream")
 CREDENTIAL_ROUTES = ("GET /v1/credentials", "POST /v1/revoke", "GET /v1/revocations")
 VARIES = re.compile(r"\d{4}|\d\.\d")  # in times, addresses, hashes and versions
@@ -64,21 +66,29 @@ class Files(unittest.TestCase):
         routes = re.findall(r'\{"([A-Z]+)", "(/[^"]*)"', (_selkie.SOURCE / "agent/api/api.c").read_text())
         self.assertEqual(set(OPERATIONS), {f"{method} {path}" for method, path in routes})
 
-    def test_the_page_has_a_heading_and_an_example_for_each_public_route(self):
-        self.assertEqual(set(re.findall(r"^### ([A-Z]+ /.*)", PAGE, re.M)), set(PUBLIC))
-        self.assertEqual({route_of(command) for command, _ in EXAMPLES}, set(PUBLIC))
+    def test_the_page_lists_each_public_route(self):
+        listed = set(re.findall(r"`(PATCH /.*?)`", PAGE))
+        for row in re.findall(r"^\|[^|]*\|([^|]*)\|([^|]*)\|$", PAGE, re.M)[2:]:
+            for method, cell in zip(("GET", "POST"), row):
+                listed |= {f"{method} /v1/{path}" for path in re.findall(r"`(.*?)`", cell)}
+        self.assertEqual(listed, {route for route in PUBLIC if " /v1/" in route})
 
-    def test_each_field_and_parameter_is_named_on_the_page_or_described_in_the_file(self):
+    def test_each_public_route_has_an_example(self):
+        for route, operation in PUBLIC.items():
+            self.assertIn(route, [route_of(command) for command, _ in EXAMPLE.findall(operation["description"])])
+
+    def test_each_field_and_parameter_has_a_description_or_is_named_in_one(self):
         names = {name for _, name in _openapi.declared_fields(PUBLIC)}.union(*map(_openapi.inputs_of, PUBLIC.values()))
         fields = (field for node in _openapi.objects_in(PUBLIC) for field in node.get("properties", {}).items())
         described = {name for name, schema in fields if "description" in schema}
-        self.assertEqual(names - described - set(re.findall(r'[`"](\w+)[`"=]', PAGE)), set())
+        descriptions = "\n".join(node.get("description", "") for node in _openapi.objects_in(_openapi.DOCUMENT))
+        self.assertEqual(names - described - set(re.findall(r'[`"](\w+)[`"=]', descriptions + PAGE)), set())
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is missing")
 class Responses(unittest.TestCase):
     def setUp(self):
-        """Starts the cluster of the page: web-1 gets the requests, db-1 is its peer, and web-2 has failed."""
+        """Starts the cluster of the examples: web-1 gets the requests, db-1 is its peer, and web-2 has failed."""
         self.agents = Agents().__enter__()
         self.addCleanup(self.agents.__exit__)
         self.folder = self.agents.folder
@@ -111,7 +121,7 @@ class Responses(unittest.TestCase):
         return self.agents.start(*flags, name=name, join=join)
 
     def call(self, command, lines=1):
-        """Runs a command of the page, and validates its request and response. Returns the JSON values of the response,
+        """Runs an example's command, and validates its request and response. Returns the JSON values of the response,
         up to `lines` of a stream, or else its text."""
         operation = OPERATIONS[route_of(command)]
         script = f'curl() {{ exec curl -qsi --noproxy "*" -m {DEADLINE} "$@"; }}\n{FUNCTION}\n{command}'
@@ -162,7 +172,7 @@ class Responses(unittest.TestCase):
         self.expect(f"api '{path}' -d '{json.dumps(body)}'", output)
 
     def call_internal_routes(self):
-        """Also records the run that the page shows."""
+        """Also records the run that the examples show."""
         self.post("/v1/supervise", '{"standby": false}', election="cron", supervisor=1)
         job = {"name": "backup", "interval_s": 86400}
         run = {**job, "id": "5f1c0d2e9a7b3846", "started_ms": int(time.time() * 1000)}

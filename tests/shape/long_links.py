@@ -51,9 +51,10 @@ def missing_from_indexes():
 
 complaints = list(missing_from_indexes())
 links = 0
-pages = [path for path in _tree.files() if path.suffix == ".md"]
+pages = [path for path in _tree.files() if path.suffix == ".md" or path.name == "openapi.yaml"]
 for page in pages:
-    text = re.sub(r"`[^`\n]*`", "", prose(page.read_text()))
+    text = prose(page.read_text()) if page.suffix == ".md" else page.read_text()  # YAML indents its prose
+    text = re.sub(r"`[^`\n]*`", "", text)
     for link in LINK.findall(text):
         if "://" in link or link.startswith("mailto:"):
             continue
