@@ -1,5 +1,5 @@
-/* The objects of the list `checks` in a registration (docs/health-checks.md). They stay JSON: whoever has validated a
- * list stores it, and reports it back, as it is. */
+/* The objects of the list `checks` in a registration (docs/protocol/instances.md). They stay JSON: whoever has
+ * validated a list stores it, and reports it back, as it is. */
 #ifndef SELKIE_AGENT_CHECKS_NAMED_CHECK_H
 #define SELKIE_AGENT_CHECKS_NAMED_CHECK_H
 
