@@ -1,4 +1,4 @@
-/* What the readers of the native API show of the catalog. docs/catalog.md has the table. */
+/* What the readers of the native API show of the catalog. docs/protocol/catalog.md has the table. */
 #ifndef SELKIE_AGENT_EVENTS_VIEWS_H
 #define SELKIE_AGENT_EVENTS_VIEWS_H
 

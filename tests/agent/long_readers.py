@@ -344,11 +344,5 @@ class Members(unittest.TestCase):
         self.assertEqual([member["services"] for member in members[-3:]], 3 * [listed])
 
 
-class Excerpt(unittest.TestCase):
-    def test_the_short_table_agrees_with_the_full_table(self):
-        for state, row in read_table("docs/catalog.md").items():
-            self.assertEqual(row, {reader: TABLE[state][reader] for reader in row}, state)
-
-
 if __name__ == "__main__":
     unittest.main()

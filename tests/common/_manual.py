@@ -10,7 +10,7 @@ import re
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PAGES = [
     path.relative_to(SOURCE).as_posix()
-    for pattern in ("README.md", "docs/*.md", "lab/docs/*.md", "contrib/redis/README.md")
+    for pattern in ("README.md", "docs/*.md", "lab/docs/*.md", "contrib/nginx/README.md", "contrib/redis/README.md")
     for path in sorted(SOURCE.glob(pattern))
 ]
 

@@ -1,4 +1,4 @@
-"""nginx and the script that writes its upstream, as docs/discovery.md has them, in a network namespace."""
+"""nginx and the script that writes its upstream, as the manual has them, in a network namespace."""
 
 import os
 import re
@@ -27,7 +27,7 @@ class Nginx:
         self.upstream.parent.mkdir(parents=True)
         (self.folder / "nginx.conf").write_text(BASE)
         server = adapt(_manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie.conf"))
-        script = adapt(_manual.file("docs/discovery.md", "/usr/local/bin/selkie-upstream"))
+        script = adapt(_manual.file("contrib/nginx/README.md", "/usr/local/bin/selkie-upstream"))
         (self.folder / "conf.d/selkie.conf").write_text(server)
         programs = {
             "nginx": f'#!/bin/sh\nexec {shutil.which("nginx")} -e stderr -p {self.folder} -c nginx.conf "$@"\n',

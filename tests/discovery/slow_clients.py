@@ -86,10 +86,11 @@ class Clients(unittest.TestCase):
         self.check_names()
 
     def test_nginx(self):
-        script = _manual.file("docs/discovery.md", "/usr/local/bin/selkie-upstream")
+        script = _manual.file("contrib/nginx/README.md", "/usr/local/bin/selkie-upstream")
         self.machine.write(script.path, script)
         self.machine.succeed(f"chmod +x {script.path}")
-        self.use(_manual.file("docs/discovery.md", "/etc/systemd/system/selkie-upstream.service"), "selkie-upstream")
+        unit = _manual.file("contrib/nginx/README.md", "/etc/systemd/system/selkie-upstream.service")
+        self.use(unit, "selkie-upstream")
         self.machine.until("cat /etc/nginx/conf.d/selkie-upstream.conf", "upstream web")
         self.use(_manual.file("docs/discovery.md", "/etc/nginx/conf.d/selkie.conf"), "nginx")
         self.check("for i in 1 2 3 4 5 6 7 8 9; do curl -sS 127.0.0.1:81; done")

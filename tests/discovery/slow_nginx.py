@@ -1,4 +1,4 @@
-"""The nginx script of docs/discovery.md, when the agent beside nginx is dead or cut off, and when instances change."""
+"""The script of contrib/nginx, when the agent beside nginx is dead or cut off, and when instances change."""
 
 import contextlib
 import shutil

@@ -1,5 +1,5 @@
-/* The figures of "Two sites" in docs/discovery.md. All traffic between the sites shares one link, which has a queue in
- * each direction. The members are like agents: they have a key, tags, instances and a store. */
+/* The figures of "Two sites" in docs/protocol/machines.md. All traffic between the sites shares one link, which has a
+ * queue in each direction. The members are like agents: they have a key, tags, instances and a store. */
 #include "fixture.h"
 
 #include <stdio.h>

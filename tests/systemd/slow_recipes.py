@@ -140,8 +140,8 @@ class Recipes(unittest.TestCase):
         self.serve_web()
         for machine in self.machines:
             machine.install(
-                _manual.file("docs/discovery.md", "/usr/local/bin/selkie-upstream"),
-                _manual.file("docs/discovery.md", "/etc/systemd/system/selkie-upstream.service"),
+                _manual.file("contrib/nginx/README.md", "/usr/local/bin/selkie-upstream"),
+                _manual.file("contrib/nginx/README.md", "/etc/systemd/system/selkie-upstream.service"),
             )
             machine.succeed("systemctl enable --now selkie-upstream")
             machine.until("cat /etc/nginx/conf.d/selkie-upstream.conf", "upstream web")
