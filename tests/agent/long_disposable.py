@@ -127,7 +127,7 @@ class Disposable(unittest.TestCase):
         self.assertRegex(err, r"\Aselkie keys: permanent left, [^\n]*\n\Z")
         status, out, _ = server.run("keys", "use", fingerprint, "--ignore-left")
         self.assertEqual(status, 0)
-        self.assertIn("does not wait for 2 forgotten members", out)
+        self.assertIn("does not wait for 2 expired members", out)
 
     def test_a_change_needs_a_restart(self):
         settings = self.agents.folder / "agent.conf"
