@@ -72,7 +72,9 @@ class Operator:
         self.test.assertEqual(alive, [machine.name for machine in self.site.machines])
         for machine in self.site.machines:
             self.test.assertEqual(machine.members("failed"), set())
-            self.test.assertEqual(len(machine.members("left")), self.site.worker_count)
+            # A worker runs for only seconds. If gossip misses a machine meanwhile, nothing repairs that after its leave.
+            unknown = self.site.worker_count - len(machine.members("left"))
+            self.test.assertIn(unknown, range(self.site.worker_count // 200 + 1))
 
     def check_web_ui(self):
         with _browser.Browser() as browser:
