@@ -174,33 +174,42 @@ static struct reachability *begin(struct agent *agent) {
 struct reachability_matrix {
     uint64_t query;
     /* The result of a row is an object. Its "silent" says for each missed address whether its packets arrive, and its
-     * "full_size" lists the addresses that only small packets reach. The index has each "silent" that is not empty, by
-     * address. */
+     * "full_size" lists the addresses that only small packets reach. The index has each "silent", by address. */
     struct member_table *members;
     struct list requests; /* pending.h */
 };
 
 /* ---- The matrix: finishing ---- */
 
-/* Returns the members that this member does not reach. If a path is broken in one direction, pings fail at both ends,
- * but one end still receives the other's packets. */
-static json_t *list_misses(const struct member_table *members, const struct member_row *row) {
+/* If a path is broken in one direction, pings fail at both ends, but one end still receives the other's packets. So it
+ * takes the results of both ends to name the direction. If the other end has not reported and is not heard either, it
+ * may be down, or only its own packets may be lost: it is `unheard`, and not among the `misses`. */
+static void describe_silent(const struct member_table *members, const struct member_row *row, json_t *object) {
     char self[SELKIE_INET_TEXT_SIZE];
     const char *address;
-    json_t *misses = json_array(), *is_heard;
+    json_t *misses = json_array(), *unheard = json_array(), *is_heard;
     selkie_inet_format(&row->address, self);
     json_t *silent = json_object_get(row->result, "silent");
     json_object_foreach(silent, address, is_heard) {
-        if (!json_flag_of(json_object_get(members->index, address), self)) {
+        const json_t *silent_there = json_object_get(members->index, address);
+        if (silent_there == nullptr && !json_is_true(is_heard)) {
+            json_append(unheard, json_text(address));
+        } else if (!json_flag_of(silent_there, self)) {
             json_append(misses, json_text(address));
         }
     }
-    return misses;
+    json_put(object, "misses", misses);
+    json_put(object, "unheard", unheard);
 }
 
 static void describe_row(const struct member_table *members, const struct member_row *row, json_t *object) {
     json_put(object, "answered", json_boolean(row->answered));
-    json_put(object, "misses", json_is_object(row->result) ? list_misses(members, row) : json_null());
+    if (json_is_object(row->result)) {
+        describe_silent(members, row, object);
+    } else {
+        json_put(object, "misses", json_null());
+        json_put(object, "unheard", json_null());
+    }
     json_t *full_size = json_object_get(row->result, "full_size");
     json_put(object, "full_size_misses", full_size != NULL ? json_incref(full_size) : json_null());
 }
@@ -282,7 +291,7 @@ bool reachability_matrix_replied(struct agent *agent, const struct selkie_node_r
         row->result = read_misses(agent, reply);
     }
     json_t *silent = json_object_get(row->result, "silent");
-    if (json_object_size(silent) > 0) {
+    if (silent != nullptr) {
         json_put(check->members->index, selkie_inet_format(&reply->member, address), json_incref(silent));
     }
     return true;

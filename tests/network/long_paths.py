@@ -35,6 +35,17 @@ class Paths(unittest.TestCase):
             line = r"member-2 10\.0\.0\.2:7946 does not reach member-3\n"
             network.members[0].until_prints(line, "reachability", "--all")
 
+    def test_no_end_of_a_cut_path_names_the_wrong_direction(self):
+        with _network.Network() as network:
+            network.start(3)
+            network.agree("all joined")
+            _, sender, receiver = network.members
+            network.cut(([sender], [receiver]))
+            right = r"member-2 \S+ does not reach member-3|member-3 \S+ receives nothing from member-2"
+            for member in network.members:
+                out = member.until_prints(right, "reachability", "--all")
+                self.assertNotRegex(out, r"does not reach member-2|receives nothing from member-3")
+
     def test_large_packets_are_lost_in_one_direction(self):
         with _network.Network() as network:
             network.start(2)
