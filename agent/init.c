@@ -33,6 +33,7 @@ void agent_init(struct agent *agent) {
     context->options = &agent->options;
     context->log = &agent->options.log;
     agent->publish_event = api_publish_event;
+    agent->publish_stop = api_publish_stop;
     agent->searches.context = context;
     agent->kv.context = context;
     agent->handlers = (struct handlers){

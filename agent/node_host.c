@@ -16,6 +16,7 @@
 #include "agent/kv/waits.h"
 #include "agent/registry/registry.h"
 #include "agent/runtime/agent_state.h"
+#include "agent/runtime/loss_causes.h"
 #include "agent/runtime/notify.h"
 #include "agent/serve.h"
 #include "agent/status/earlier_failures.h"
@@ -84,6 +85,7 @@ static void on_kv_changed(void *ctx, const struct selkie_kv_entry *entry) {
     kv_log_change(&agent_of(ctx)->kv, entry);
     catalog_follow_entry(agent_of(ctx)->catalog, entry);
     lost_follow_entry(&agent_of(ctx)->lost, entry);
+    loss_cause_amend_history(&agent_of(ctx)->lost, &agent_of(ctx)->history, entry->key);
     job_runs_follow_entry(&agent_of(ctx)->jobs, entry);
     kv_feeds_record(&agent_of(ctx)->kv, entry);
     consul_notify_entry(&agent_of(ctx)->consul, entry);

@@ -29,6 +29,9 @@ void reachability_answered_full_size(struct agent *agent, const struct selkie_in
 void api_publish_event(struct agent *agent, const struct agent_event *event);
 void api_publish_log_line(void *context, const char *time, const struct log_line *line);
 
+/* Tells the streams with the filter `stopping` that the agent has begun to leave. */
+void api_publish_stop(struct agent *agent);
+
 /* Handles a reply to a query, or the end of the query. */
 void api_replied(struct agent *agent, const struct selkie_node_reply *reply);
 

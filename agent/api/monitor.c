@@ -55,6 +55,7 @@ struct monitor {
     int log_level;             /* the log level that it wants; -1: no log lines */
     bool may_read_store;       /* otherwise it gets no log lines that name keys */
     bool is_stream;            /* server-sent events; otherwise one JSON object per line */
+    bool wants_stop;           /* it has the filter `stopping` */
     bool is_brief;             /* its service events omit `member.services` */
     struct backlog *backlog;   /* NULL: the stream has begun */
     bool is_over;              /* the stream has ended, but the client has not read all of it yet */
@@ -251,6 +252,24 @@ void api_publish_log_line(void *context, const char *time, const struct log_line
     free(json);
 }
 
+/* A client cannot tell a stop from an outage by the end of its stream. It also learns why it has no leader from now on:
+ * an agent that leaves says so to its handlers, although another member may lead. */
+static void send_stop(struct monitor *monitor) {
+    char text[LOG_TIME_SIZE + 100];
+    const char *time = monitor->agent->history.stopped_at;
+    if (monitor->wants_stop && time[0] != '\0') {
+        snprintf(text, sizeof text, "event: stopping\ndata: {\"time\":\"%s\",\"kind\":\"stopping\"}\n", time);
+        send_text(monitor, text);
+    }
+}
+
+void api_publish_stop(struct agent *agent) {
+    (void)log_time(agent->history.stopped_at);
+    LIST_EACH_SAFE (monitor, &agent->monitors, struct monitor, link) {
+        send_stop(monitor);
+    }
+}
+
 /* Heartbeats let both the client and the agent detect a dead connection. */
 static void on_heartbeat(uv_timer_t *timer) {
     struct agent *agent = timer->data;
@@ -306,23 +325,12 @@ static bool read_more_history(void *context, struct http_body *unused) {
     return true;
 }
 
-/* Returns true if entries that the client may want have been overwritten, from this sequence number on. Events and log
- * lines share the numbers, but not their space: a kind that still has an older entry has lost nothing newer. */
+/* Returns true if entries that the client may want have been overwritten, from this sequence number on. */
 static bool has_overwritten_since(const struct monitor *monitor, uint64_t from) {
-    const struct history *history = &monitor->agent->history;
-    struct history_position position = history_end(history);
-    bool may_lack_events = monitor->events[0] != '\0', may_lack_lines = monitor->log_level >= 0;
-    uint64_t missing = history->count - from;
-    for (const struct past *past; (past = history_previous(history, &position)) != NULL;) {
-        if (past->number >= from) {
-            missing--;
-        } else if (past->is_line) {
-            may_lack_lines = false;
-        } else {
-            may_lack_events = false;
-        }
-    }
-    return missing > 0 && (may_lack_events || may_lack_lines);
+    const uint64_t *lost_before = monitor->agent->history.lost_before;
+    const bool lacks_events = lost_before[HISTORY_EVENTS] > from || lost_before[HISTORY_SERVICE_EVENTS] > from;
+    return (lacks_events && monitor->events[0] != '\0') ||
+           (lost_before[HISTORY_LINES] > from && monitor->log_level >= 0);
 }
 
 /* Returns NULL unless a client that resumes may have missed more than the backlog has. */
@@ -399,6 +407,10 @@ static bool add_filter(struct monitor *monitor, const char *text, struct error *
     if (read_log_level(monitor, text)) {
         return true;
     }
+    if (monitor->is_stream && strcmp(text, "stopping") == 0) {
+        monitor->wants_stop = true;
+        return true;
+    }
     if (strncmp(text, "log:", 4) == 0) {
         return error_set(error, "\"%s\": log:error, log:warning or log:info is expected", text);
     }
@@ -417,7 +429,7 @@ static bool want_all(struct monitor *monitor, struct error *error) {
     return add_handler(monitor, "*,member-impairment,service,leader:*=-", error);
 }
 
-static bool may_read_store(const struct agent *agent, const struct http_request *request) {
+bool request_may_read_store(const struct agent *agent, const struct http_request *request) {
     const struct client_socket *socket = client_socket_of(request);
     if (socket != NULL) {
         return selkie_rights_allow(socket->setting->rights, "store-read");
@@ -430,7 +442,7 @@ static struct monitor *new_monitor(struct agent *agent, struct http_request *req
     monitor->agent = agent;
     monitor->request = request;
     monitor->log_level = -1;
-    monitor->may_read_store = may_read_store(agent, request);
+    monitor->may_read_store = request_may_read_store(agent, request);
     monitor->is_stream = is_stream;
     return monitor;
 }
@@ -462,6 +474,7 @@ static void start_monitor(struct monitor *monitor, const struct history_range *h
     monitor->is_over = !history_range->follows;
     if (monitor->is_stream) {
         start_heartbeat(agent);
+        send_stop(monitor);
     }
     http_respond_in_slices(
         monitor->request, NULL,

@@ -1,4 +1,4 @@
-/* The table of losses, and its entries in the store. Only for the files that implement lost.h. */
+/* The table of losses, and its entries in the store. Only for those of lost.h, and runtime/loss_causes.c. */
 #ifndef SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
 #define SELKIE_AGENT_DISCOVERY_LOST_RECORDS_H
 

@@ -1,4 +1,5 @@
-/* The latest 1,000 events and 1,000 log lines, in a fixed amount of memory, for clients that connect later. */
+/* The latest 1,000 service events, 1,000 other events and 1,000 log lines, in a fixed amount of memory, for clients that
+ * connect later. One deployment can cause thousands of service events, which must not displace the failures. */
 #ifndef SELKIE_AGENT_RUNTIME_HISTORY_H
 #define SELKIE_AGENT_RUNTIME_HISTORY_H
 
@@ -16,12 +17,17 @@ enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECO
  * that outlasts them lists only the instances of member data. */
 enum { HISTORY_INSTANCES_SIZE = 2 << 20 };
 
+enum history_part { HISTORY_EVENTS, HISTORY_SERVICE_EVENTS, HISTORY_LINES, HISTORY_PARTS };
+
 struct history {
-    struct ring events, lines, instances;
-    uint64_t started_at;  /* in milliseconds since the Unix epoch; identifies this run of the agent */
-    uint64_t count;       /* entries ever added */
-    uint64_t error_count; /* those of them that are log lines of errors */
+    struct ring parts[HISTORY_PARTS], instances;
+    uint64_t lost_before[HISTORY_PARTS]; /* each overwritten entry of the part had a lower sequence number */
+    char stopped_at[LOG_TIME_SIZE];      /* when the agent began to leave, or "" */
+    uint64_t started_at;                 /* in milliseconds since the Unix epoch; identifies this run of the agent */
+    uint64_t count;                      /* entries ever added */
+    uint64_t error_count;                /* those of them that are log lines of errors */
     _Alignas(max_align_t) unsigned char event_memory[HISTORY_EVENTS_SIZE];
+    _Alignas(max_align_t) unsigned char service_event_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char line_memory[HISTORY_LINES_SIZE];
     _Alignas(max_align_t) unsigned char instance_memory[HISTORY_INSTANCES_SIZE];
 };
@@ -44,7 +50,7 @@ uint64_t history_add_line(struct history *history, const char *time, const struc
 
 /* Iterates over the history, newest first. Start at the position that history_end returns. NULL marks the end. */
 struct history_position {
-    size_t events, lines; /* entries that remain */
+    size_t remaining[HISTORY_PARTS];
 };
 struct history_position history_end(const struct history *history);
 const struct past *history_previous(const struct history *history, struct history_position *position);

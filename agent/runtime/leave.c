@@ -45,6 +45,7 @@ bool agent_skip_leave_delay(struct agent *agent) {
 void agent_leave(struct agent *agent) {
     if (!agent->context.is_leaving) {
         agent->context.is_leaving = true;
+        agent->publish_stop(agent);
         catalog_leave(agent->catalog);
         snapshot_lock_mark_leaving(&agent->snapshot_lock);
         systemd_notify("STOPPING=1");

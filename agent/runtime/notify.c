@@ -4,6 +4,7 @@
 #include "agent/discovery/lost.h"
 #include "agent/events/roster.h"
 #include "agent/runtime/agent_state.h"
+#include "agent/runtime/loss_causes.h"
 #include "cli/memory.h"
 
 #include <stdlib.h>
@@ -52,6 +53,7 @@ static void log_and_deliver(void *context, const struct agent_event *change) {
     struct agent_event event = *change;
     if (agent_event_is_about_service(&event)) {
         log_service(agent, &event);
+        loss_cause_add(&agent->lost, &agent->history, &event);
     } else if (event.change != SELKIE_NODE_MOVED) { /* the join has already been logged */
         log_change(agent, event.change, &event.member);
         event.accusers =

@@ -1,0 +1,66 @@
+#include "agent/runtime/loss_causes.h"
+
+#include "agent/base/text_copy.h"
+#include "agent/discovery/lost_records.h"
+
+#include <string.h>
+#include <strings.h>
+
+static const char *format_key(char key[LOSS_KEY_SIZE], const struct agent_event *event) {
+    const struct instance_id id = agent_event_instance_id(event);
+    return loss_format_key(key, &event->member.address, &id);
+}
+
+/* Returns the latest service event before *index that is about the instance of this key, or NULL. */
+static struct agent_event *find_previous_event(struct history *history, const char *key, size_t *index) {
+    char service[SERVICE_NAME_SIZE], other_key[LOSS_KEY_SIZE];
+    if (loss_parse_key(key, service) == nullptr) {
+        return nullptr;
+    }
+    while (*index > 0) {
+        struct agent_event *event =
+            &((struct past *)ring_get(&history->parts[HISTORY_SERVICE_EVENTS], --*index))->event;
+        if (strcasecmp(event->instance.data.service, service) == 0 && strcmp(format_key(other_key, event), key) == 0) {
+            return event;
+        }
+    }
+    return nullptr;
+}
+
+/* The end of a loss can arrive after the instance has returned and has been removed again. */
+static bool explains_earlier_removal(struct history *history, const char *key, const char *since) {
+    size_t index = history->parts[HISTORY_SERVICE_EVENTS].count;
+    for (const struct agent_event *event; (event = find_previous_event(history, key, &index)) != nullptr;) {
+        if (event->loss_cause != nullptr) {
+            return strcmp(event->lost_since, since) == 0;
+        }
+    }
+    return false;
+}
+
+/* A failed member has an event of its own, and a closed entry has no cause. */
+void loss_cause_add(const struct lost_instances *lost, struct history *history, struct agent_event *event) {
+    static const char *const causes[] = {"command-failed", "ttl-expired", "check-failed"};
+    char key[LOSS_KEY_SIZE];
+    if (strcmp(event->kind, "service-removed") != 0 || event->loss_cause != nullptr) {
+        return;
+    }
+    const char *text = loss_find(lost, format_key(key, event)).text;
+    json_auto_t *record = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
+    const char *cause = json_text_of(record, "cause"), *since = json_text_of(record, "since");
+    for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
+        if (strcmp(cause, causes[i]) == 0 && !explains_earlier_removal(history, key, since)) {
+            event->loss_cause = causes[i];
+            text_copy(event->lost_since, sizeof event->lost_since, since);
+        }
+    }
+}
+
+/* Only the latest event of the instance can be about this loss. */
+void loss_cause_amend_history(const struct lost_instances *lost, struct history *history, const char *key) {
+    size_t index = history->parts[HISTORY_SERVICE_EVENTS].count;
+    struct agent_event *event = find_previous_event(history, key, &index);
+    if (event != nullptr) {
+        loss_cause_add(lost, history, event);
+    }
+}
