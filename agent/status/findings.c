@@ -231,8 +231,12 @@ static json_t *describe_advice(const char *advice) {
     return text;
 }
 
+const char *severity_name(enum severity severity) {
+    static const char *const names[] = {"ok", "notice", "warning", "critical"};
+    return names[severity];
+}
+
 static void list_findings(json_t *list, const struct findings *findings, enum rank rank) {
-    static const char *const severities[] = {"ok", "notice", "warning", "critical"};
     for (size_t kind = 0; kind < FINDING_KINDS; kind++) {
         const struct finding *finding = &findings->items[kind];
         if (finding->text == NULL || rank_of(finding) != rank) {
@@ -240,7 +244,7 @@ static void list_findings(json_t *list, const struct findings *findings, enum ra
         }
         json_t *object = json_object();
         json_put(object, "kind", json_string(kinds[kind].name));
-        json_put(object, "severity", json_string(severities[finding->severity]));
+        json_put(object, "severity", json_string(severity_name(finding->severity)));
         json_put(object, "text", json_text(finding->text));
         json_put(object, "advice", describe_advice(kinds[kind].advice));
         json_put(object, "brief", json_text_or_null(finding->brief));
@@ -248,13 +252,18 @@ static void list_findings(json_t *list, const struct findings *findings, enum ra
     }
 }
 
-json_t *findings_describe(const struct findings *findings) {
-    json_t *object = json_object(), *list = json_array();
+json_t *findings_list(const struct findings *findings) {
+    json_t *list = json_array();
     list_findings(list, findings, PRESENT_PROBLEM);
     list_findings(list, findings, PAST_PROBLEM);
     list_findings(list, findings, NO_PROBLEM);
+    return list;
+}
+
+json_t *findings_describe(const struct findings *findings) {
+    json_t *object = json_object();
     json_put(object, "healthy", json_boolean(!findings_have_problem(findings)));
-    json_put(object, "findings", list);
+    json_put(object, "findings", findings_list(findings));
     return object;
 }
 

@@ -114,6 +114,11 @@ uint8_t findings_local_code(const struct findings *findings);
 /* Returns the name of the kind that has this code, or "unknown" for a code of a later version. */
 const char *findings_name_of_code(uint8_t code);
 
+const char *severity_name(enum severity severity);
+
+/* Returns the findings as a list, the likely cause first. */
+json_t *findings_list(const struct findings *findings);
+
 /* Returns the response of GET /v1/status. */
 json_t *findings_describe(const struct findings *findings);
 

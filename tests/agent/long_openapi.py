@@ -81,6 +81,7 @@ class Files(unittest.TestCase):
         names = {name for _, name in _openapi.declared_fields(PUBLIC)}.union(*map(_openapi.inputs_of, PUBLIC.values()))
         fields = (field for node in _openapi.objects_in(PUBLIC) for field in node.get("properties", {}).items())
         described = {name for name, schema in fields if "description" in schema}
+        described |= {node["name"] for node in _openapi.objects_in(PUBLIC) if {"in", "description"} <= node.keys()}
         descriptions = "\n".join(node.get("description", "") for node in _openapi.objects_in(_openapi.DOCUMENT))
         self.assertEqual(names - described - set(re.findall(r'[`"](\w+)[`"=]', descriptions + PAGE)), set())
 
@@ -197,7 +198,11 @@ class Responses(unittest.TestCase):
         for name, check in ("up", {}), ("down", {"check": "tcp", "check_failures": 1}):
             self.post("/v1/register", "{}", service="pair:1", id=name, tags=["primary"], **check)
         self.expect("api '/v1/services?name=pair&state=failing'", '{"services": [{"in_other_role": true}]}')
+        self.expect("api '/v1/status?details=true'", '{"services": [{}], "elections": [{}]}')
         self.post("/v1/deregister", "{}", service="pair")
+        self.post("/v1/register", "{}", service="expiring:1", ttl_s=1)
+        self.post("/v1/monitor", '{"cause": "ttl-expired"}', events=["service-removed"], last=1)
+        self.post("/v1/deregister", "{}", service="expiring", lost=True)
         self.expect("api '/v1/jobs?brief=true'", '{"omitted": 0}')
 
     @contextlib.contextmanager
