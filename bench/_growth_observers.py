@@ -18,7 +18,7 @@ from _growth_own import change, endpoint
 Observer = Callable[[Member], contextlib.AbstractContextManager[object]]
 
 UI_EVENTS = "*", "service", "leader:*", "member-impairment", "log:warning"
-UI_PATHS = "members", "agent", "elections", "services?state=lost&stale=true", "status"
+UI_PATHS = "members", "agent", "elections?services=false", "services?state=lost&stale=true", "status?details=true"
 ATTACH_S = 1  # until an observer has connected, and has its first answer
 REST_S = 10
 SERVICES_PER_MEMBER = 20

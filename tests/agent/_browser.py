@@ -28,9 +28,13 @@ FLAGS = (
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",  # no DNS queries
 )
 ERROR_EVENTS = ("Runtime.exceptionThrown", "Runtime.consoleAPICalled", "Log.entryAdded")
-KEY_CODES = {"Enter": {"windowsVirtualKeyCode": 13, "text": "\r"}, "Tab": {"windowsVirtualKeyCode": 9}}
-# The elements that hide a part of their text. The matrix scrolls instead.
-CUT_OFF = """[...document.querySelectorAll('body *:not(.visually-hidden, input, select, #matrix-frame)')]
+KEY_CODES = {
+    "Enter": {"windowsVirtualKeyCode": 13, "text": "\r"},
+    "Tab": {"windowsVirtualKeyCode": 9},
+    "ArrowUp": {"windowsVirtualKeyCode": 38},
+}
+# The elements that hide a part of their text. The matrix scrolls instead, and a phone repeats the titles of columns.
+CUT_OFF = """[...document.querySelectorAll('body *:not(.visually-hidden, input, select, #matrix-frame, thead)')]
     .filter((e) => getComputedStyle(e).overflowX !== 'visible' && e.scrollWidth > e.clientWidth)
     .map((e) => e.textContent)"""
 # It drops the request's timeout, which a busy machine could reach.
@@ -159,16 +163,17 @@ class Browser:
         self.call("Input.insertText", text=text)
 
     def search(self, text):
-        """Replace the search of the web UI, and return the names in its table."""
+        """Replace the search of the web UI, and return the names of the members that it finds."""
         self.value("document.getElementById('search').select()")
         self.type("#search", text)
+        until(lambda: self.text("#found"))
         return self.texts("#table tbody th a")
 
     def focus(self, selector, text=""):
         """Focus the first visible element that contains the text, as soon as there is one."""
         script = f"""{{
             const element = [...document.querySelectorAll({json.dumps(selector)})]
-                .find((e) => e.offsetParent && e.textContent.includes({json.dumps(text)}));
+                .find((e) => e.checkVisibility() && e.textContent.includes({json.dumps(text)}));
             element?.focus();
             Boolean(element);
         }}"""

@@ -35,9 +35,10 @@ class ManyLeft(unittest.TestCase):
         browser = self.enterContext(_browser.Browser())
         browser.open(f"http://{self.server.json('info')['http']}/")
         browser.wait_for_text(str(LEFT), selector="#counts")
+        browser.activate("#tab-members")
         browser.wait_for_text("server", selector="#table")
-        self.assertIn("members?status=alive&status=suspect&status=failed", browser.value(FETCHED))
-        self.assertNotIn("members", browser.value(FETCHED))
+        lists = [path for path in browser.value(FETCHED) if path.startswith("members")]
+        self.assertEqual({"status=alive" in path and "status=left" not in path for path in lists}, {True})
         browser.type("#search", "worker-7")
         browser.wait_for_text("worker-7", "left", selector="#table")
         self.assertEqual(browser.errors, [])

@@ -8,6 +8,7 @@ import _network
 
 import _agents  # noqa: I100  _network adds its directory to the path
 import _browser
+import _page
 from _agents import _selkie, until
 from _credentials import write_secret
 
@@ -18,11 +19,11 @@ MARKUP = '<img src=x onerror="document.title=1">'
 PROGRAM = "10.120.33.172:7001"
 HEALTH_PATH = "/internal/health/ready/with-the-database-and-the-message-queue/for-the-settlement-of-card-payments"
 URL = "http://127.0.0.1:9746/"
-FOCUSED = "document.activeElement.textContent"
 LINES_OF_THE_LONGEST_ADDRESS = """{
-    const text = document.querySelector('#table td[data-label=Address] span');
+    const text = document.querySelector('#table td[data-label=Address] div'), range = new Range();
     text.textContent = '200.200.200.200:65000';
-    text.getClientRects().length;
+    range.selectNodeContents(text);
+    range.getClientRects().length;
 }"""
 
 
@@ -56,9 +57,7 @@ class Site(unittest.TestCase):
         program = cls.enterClassContext(subprocess.Popen(command, stdout=subprocess.DEVNULL))
         cls.addClassCleanup(program.kill)
         until(lambda: len(cls.first.members()) == 13, cls.first)
-        command = [_selkie.SELKIE, "register", "--socket", cls.short_ip.socket, "ledger-export:7000"]
-        command += "--id", "nightly", "--", "cat"
-        with subprocess.Popen(command, stdin=subprocess.PIPE) as register:
+        with _page.registered_command(cls.short_ip, "ledger-export:7000", "--id", "nightly") as register:
             cls.first.until_prints("ledger-export +passing", "services")
             register.kill()
         cls.marked.run("drain", "--all", "--reason", MARKUP)
@@ -68,63 +67,64 @@ class Site(unittest.TestCase):
         self.browser.resize(1280, 900)
         self.browser.open(URL)
         self.browser.wait_for_text("13\nalive", selector="#counts")
-        self.browser.wait_for_text("ledger-export: 0 of 1", "connection refused", selector="#services")
+        self.browser.wait_for_text("ledger-export 0/1", selector="#service-grid")
 
     def tearDown(self):
         self.assertEqual((self.browser.value("document.images.length"), self.browser.errors), (0, []))
+
+    def view(self, fragment, *parts):
+        self.browser.open(f"{URL}#{fragment}")
+        self.browser.wait_for_text(*parts, selector="#view")
 
     def go_back(self):
         self.browser.value("history.back()")
 
     def test_all_names_and_reasons_are_shown_in_full(self):
         browser = self.browser
-        payload = f"{100 * 'step '}done"
-        for name in "build", "test", "stage", "deploy":  # enough for "Show older"
-            self.long_ip.run("event", name, payload if name == "deploy" else "v42")
-        browser.wait_for_text(FIRST, SECOND, SHORT_IP, LONG_IP, PROGRAM, "10.120.33.173:7946", selector="#table")
-        browser.wait_for_text("payments-api-internal: 3 of 4", HEALTH_PATH, SECOND, selector="#services")
-        browser.wait_for_text(f"event from {LONG_IP}", selector="#events")
         browser.check_widths("cloud")
+        payload = f"{100 * 'step '}done"
+        self.long_ip.run("event", "deploy", payload)
+        self.view("view=events", f"event from {LONG_IP}", f"ledger-export:7000 on {SHORT_IP} is lost")
         browser.activate("#events button", "show all")
         browser.wait_for_text(payload, selector="#events")
-        browser.activate("#older")
-        self.assertEqual(browser.value("document.activeElement.parentElement.id"), "events")
-        browser.wait_for_text(f"ledger-export on {SHORT_IP} is lost", selector="#events")
         browser.activate("#events button", "others")
-        self.assertGreater(len(browser.texts("#events li span:focus a")), 1)
+        self.assertGreater(len(browser.texts("#events li span:focus a")), 3)
+        browser.check_widths("cloud-events")
+        self.view("view=members", FIRST, SECOND, SHORT_IP, LONG_IP, PROGRAM, "10.120.33.173:7946")
+        browser.check_widths("cloud-members")
         self.assertEqual(browser.texts("#table tbody .tag").count("team=card payments"), 1)
         self.assertEqual(browser.value(LINES_OF_THE_LONGEST_ADDRESS), 1)
 
     def test_a_finding_has_the_whole_name_of_a_member_that_has_left(self):
         name = f"{POOL}-gone"
         agent = start(self.agents, name, 50, "--service", "payments-api-for-the-reconciliation-of-refunds:80")
-        self.browser.wait_for_text("reconciliation-of-refunds: 1 of 1", selector="#services")
+        self.browser.wait_for_text("reconciliation-of-refunds 1/1", selector="#service-grid")
         agent.run("leave")
         self.browser.activate("#summary a", name)
         self.browser.wait_for_text(name, "Left since", "its last agent has left", selector="#subject-banner")
-        self.browser.wait_for_text("reconciliation-of-refunds", "member left", selector="#instances")
+        self.browser.wait_for_text("reconciliation-of-refunds", "member has left", selector="#instances")
         self.assertEqual(self.browser.texts("#instances a"), [])  # the service has no view any more
+        start(self.agents, name, 50).run("leave")  # which ends the finding
 
     def test_a_member_has_a_view_that_survives_a_reload_and_back(self):
         browser = self.browser
         self.assertEqual(browser.search("m2zd"), [SECOND])
         browser.activate("#table a", SECOND)
         for _ in range(2):
-            browser.wait_for_text(SECOND, "Alive", "1 failing", selector="#subject-banner")
+            browser.wait_for_text(SECOND, "Alive", "1 instance failing", selector="#subject-banner")
             version = self.second.json("info")["version"]
             browser.wait_for_text("10.120.33.173:7946", version, "team=card payments", selector="#facts")
-            identity = "ID payments-api-internal:8081", "address 10.120.33.173:8081", "canary", "v2"
+            identity = "ID payments-api-internal:8081", "10.120.33.173:8081", "canary", "v2"
             browser.wait_for_text(f"{HEALTH_PATH}: connection refused", *identity, selector="#instances")
-            browser.wait_for_text("Joined", selector="#history")
+            browser.wait_for_text("joined", selector="#history")
             browser.check_widths("member")
             browser.reload()
-        self.assertEqual(browser.value("document.getElementById('back').hash"), "#search=m2zd")
 
         browser.activate("#instances a", "payments-api-internal")
-        browser.wait_for_text("payments-api-internal", "3 of 4 instances in use; 1 failing", selector="#subject-banner")
+        browser.wait_for_text("payments-api-internal", "3 of 4 in DNS", "1 failing", selector="#subject-banner")
         browser.wait_for_text(f"{HEALTH_PATH}: connection refused", "10.120.33.17:8080", selector="#instances")
         self.assertEqual(browser.texts("#instances a"), [SECOND, FIRST, SHORT_IP, LONG_IP])
-        browser.check_widths("service")
+        browser.check_widths("cloud-service")
         self.go_back()
         browser.wait_for_text(SECOND, selector="#subject")
         self.go_back()
@@ -133,48 +133,45 @@ class Site(unittest.TestCase):
             self.assertEqual(browser.texts("#table tbody th a"), [SECOND])
             browser.reload()
 
-    def test_each_mention_of_a_member_opens_it(self):
+    def test_each_mention_of_a_member_opens_it_and_gets_the_focus_back(self):
         browser = self.browser
         self.long_ip.run("event", "mention")
-        mentions = {
-            "#about": (FIRST, "leads settlement"),
-            "#summary": (SECOND, "connection refused"),
-            "#services .problems": (SHORT_IP, "lost: its command failed"),
-            "#services .dots": (LONG_IP, "10.120.33.171:8080"),
-            "#elections": (FIRST, "this agent"),
-            "#events": (LONG_IP, "zone=europe-west1-b"),
-            "#groups .dots": (PROGRAM, "Alive"),
-            "#findings": (MARKUP, f"in maintenance: {MARKUP}"),
-            "#table": (MARKUP, f"note={MARKUP}"),
-            "#headline": ("ledger-export", SHORT_IP),
-        }
-        for place, (name, fact) in mentions.items():
+        mentions = (
+            ("", "#summary", SECOND, "connection refused"),
+            ("", "#findings", MARKUP, f"in maintenance: {MARKUP}"),
+            ("", "#headline", "ledger-export", SHORT_IP),
+            ("service=ledger-export", "#omitted", SHORT_IP, "lost: its command failed"),
+            ("view=elections", "#elections", FIRST, "settlement: leader"),
+            ("view=events", "#events", LONG_IP, "zone=europe-west1-b"),
+            ("view=members", "#table", PROGRAM, "a program with the library"),
+            ("view=members", "#table", MARKUP, f"note={MARKUP}"),
+        )
+        for fragment, place, name, fact in mentions:
+            self.view(fragment)
             browser.activate(f"{place} a", name)
             browser.wait_for_text(name, selector="#subject")
-            browser.wait_for_text(fact, selector="#detail")
+            browser.wait_for_text(fact, selector="#view")
             self.assertEqual(browser.value("document.images.length"), 0)
             self.go_back()
-            browser.wait_for_text("All members", selector="main")
-            self.assertIn(name, "".join(browser.texts("a:focus")))
+            until(lambda: name in "".join(browser.texts("a:focus")))
 
     def test_a_lost_instance_keeps_its_id(self):
-        self.browser.open(f"{URL}#member={SHORT_IP}")
-        identities = "ID payments-api-internal:8080", "ID nightly", "address 10.120.33.17:7000"
-        self.browser.wait_for_text(*identities, selector="#instances")
+        self.view(f"member={SHORT_IP}", "ID payments-api-internal:8080", "ID nightly", "10.120.33.17:7000")
 
-    def test_an_address_of_nothing_says_so(self):
-        for fragment in "member=10.120.33.99:7946", "service=%3Cimg%20src=x%3E", "member=nobody":
-            self.browser.open(f"{URL}#{fragment}")
-            self.browser.wait_for_text(f"does not know the {fragment.partition('=')[0]}", selector="#detail")
-        self.browser.errors = [error for error in self.browser.errors if "status of 404" not in str(error)]
+    def test_a_link_to_a_program_without_a_name_does_not_open_a_later_one(self):
+        self.view(f"member={PROGRAM}", "a program")
+        self.assertIn("generation=", self.browser.value("location.hash"))
+        self.view(f"member={PROGRAM}&generation=1", "does not know the member")
 
     def test_the_search_takes_several_terms(self):
         browser = self.browser
         searches = {
             "zone=europe-west1-b service=payments-api-internal": [SECOND, LONG_IP],
             "compute zone=europe-west1-a": [SHORT_IP],
+            "10.120.33.17": [SHORT_IP],
             "canary": [SECOND],
             "tag=canary state=alive failing": [SECOND],
+            "service=payments-api-external failing": [],
             "maintenance": [MARKUP],
             "team=card payments": [SECOND],
             "service=ledger-export": [SHORT_IP],
@@ -184,39 +181,41 @@ class Site(unittest.TestCase):
         }
         for text, names in searches.items():
             self.assertEqual(browser.search(text), names, text)
-        browser.activate("#groups button", "no zone")
-        self.assertEqual(browser.texts("#table tbody th a")[:2], [PROGRAM, MARKUP])
+        browser.activate("#tab-overview")
+        browser.activate("#groups a", "no zone")
+        until(lambda: {PROGRAM, MARKUP} <= set(browser.texts("#table tbody th a")))
 
-    def test_the_focus_follows_a_row_and_the_menu_outlives_its_tag(self):
-        browser = self.browser
+    def test_the_menu_outlives_its_tag(self):
         self.long_ip.run("tags", "set", "rack=1")
-        browser.wait_for_text("rack", selector="#group-by")
-        browser.focus("#group-by")
-        browser.value("document.activeElement.value = 'rack'; document.activeElement.onchange()")
-        browser.wait_for_text("no rack", selector="#groups")
-        browser.activate("#table thead button", "Tags")
-        browser.focus("#table a", LONG_IP)
-        row = "document.activeElement.closest('tr')?.rowIndex"
-        before = browser.value(row)
-        self.long_ip.run("tags", "set", "zone=a")
-        until(lambda: browser.value(row) != before)
-        self.assertEqual(browser.value(FOCUSED), LONG_IP)
+        self.view("group=rack", "no rack")
         self.long_ip.run("tags", "delete", "rack")
-        browser.wait_for_text("no zone", selector="#groups")
-        self.assertEqual(browser.value("document.getElementById('group-by').value"), "zone")
-        self.long_ip.run("tags", "set", "zone=europe-west1-b")
-        until(lambda: "zone=a" not in browser.text("#table"))
+        self.browser.wait_for_text("no zone", selector="#groups")
+        self.assertEqual(self.browser.value("document.getElementById('group-by').value"), "zone")
+
+    def run_test(self, *rules):
+        self.addCleanup(_network.drop)
+        _network.drop(*rules)
+        self.view("view=network", "Run test")
+        self.browser.activate("#test-reachability")
 
     def test_the_reachability_test_names_the_broken_pairs(self):
         browser = self.browser
-        self.addCleanup(_network.drop)
-        _network.drop("ip saddr 10.120.33.17 ip daddr 10.120.33.171")
-        browser.activate("#test-reachability")
-        browser.wait_for_text(f"{SHORT_IP} cannot reach {LONG_IP}.", selector="#broken")
+        small_mtu = "ip saddr 10.120.33.173 ip daddr 10.120.33.171 ip length > 1230"
+        self.run_test("ip saddr 10.120.33.17 ip daddr 10.120.33.171", small_mtu)
+        lines = f"{SHORT_IP} does not reach {LONG_IP}.", f"{SECOND} loses full-size packets to {LONG_IP}."
+        browser.wait_for_text(*lines, selector="#broken")
         browser.wait_for_text("zone=europe-west1-a", "%", selector="#matrix")
+        printed = self.first.run("reachability", "--all")[1]
+        self.assertIn(browser.text("#paths").rstrip("."), printed)
+        self.assertIn(browser.texts("#mtu")[0], printed.replace("`", "").replace("\n", " "))
         browser.check_widths("cloud-paths")
         browser.activate("#broken a", LONG_IP)
         browser.wait_for_text(LONG_IP, selector="#subject")
+
+    def test_the_reachability_test_names_the_direction_of_a_cut_towards_this_agent(self):
+        self.run_test("ip saddr 10.120.33.17 ip daddr 10.120.33.172 udp dport 7946")
+        self.browser.wait_for_text(f"{FIRST} receives nothing from {SHORT_IP}.", selector="#broken")
+        self.assertNotIn("does not reach", self.browser.text("#broken"))
 
 
 if __name__ == "__main__":

@@ -50,14 +50,15 @@ class Unresponsive(unittest.TestCase):
 
     def test_the_ui_names_the_cause(self):
         browser = self.enterContext(_browser.Browser())
-        browser.open("http://127.0.0.1:9746/")
-        browser.wait_for_text("web: 3 of 3", selector="#services")
+        browser.open("http://127.0.0.1:9746/#service=web")
+        browser.wait_for_text("3 of 3 in DNS", selector="#view")
         self.cut_victim_off()
-        left_out = "web: 2 of 3", "out of rotation: its member is unresponsive"
-        browser.wait_for_text(*left_out, "alone: 1 of 1", selector="#services")
+        browser.wait_for_text("2 of 3 in DNS", "out of rotation: its member is unresponsive", selector="#view")
         self.assertNotIn("impaired", browser.value("document.body.innerText"))
+        browser.activate("#tab-overview")
+        browser.wait_for_text("web 2/3", "alone 1/1", selector="#service-grid")
         self.heal()
-        browser.wait_for_text("web: 3 of 3", selector="#services")
+        browser.wait_for_text("web 3/3", selector="#service-grid")
         self.assertEqual(browser.errors, [])
 
 

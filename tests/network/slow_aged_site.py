@@ -80,7 +80,8 @@ class Operator:
         with _browser.Browser() as browser:
             browser.open(f"http://{self.first.request('agent')['http']}/")
             browser.wait_for_text("Healthy")
-            browser.wait_for_text("web: 2 of 2", "db: 1 of 1", selector="#services")
+            browser.wait_for_text("web 2/2", "db 1/1", selector="#service-grid")
+            browser.activate("#tab-members")
             browser.wait_for_text(*(machine.name for machine in self.site.machines), selector="#table")
             fetched = "performance.getEntriesByType('resource').map((one) => [one.decodedBodySize, one.name])"
             size, url = max(browser.value(fetched))

@@ -20,6 +20,7 @@ PAGE = pathlib.Path(os.environ["SELKIE_BUILD_DIR"]) / "agent/joined_page.html"
 MARKUP = '<img src=x onerror="document.title=1">'
 ZONES = "abc"
 NAMES = ("web", "db", "cache")
+EXTRA_SERVICES = {"web": "checkout", "db": "search", "cache": "queue"}  # only in the first two zones
 
 
 class Partition(unittest.TestCase):
@@ -30,7 +31,9 @@ class Partition(unittest.TestCase):
             name = f"{NAMES[(number - 1) // 3]}-{zone}"
             flags = ("--join", "10.0.0.1") if number > 1 else ()
             flags += ("--tag", f"zone={zone}", "--service", f"{name[:-2]}:80", "--propagation-every", "2s")
-            flags += ("--election", "db quorum=2") if name.startswith("db") else ()
+            flags += ("--election", "scheduler quorum=2") if name.startswith("web") else ()
+            flags += "--cluster", "shop", "--service", "metrics:9100"
+            flags += ("--service", f"{EXTRA_SERVICES[name[:-2]]}:81") if zone != "c" else ()
             network.start_member(host, "--http", "127.0.0.1:9746", *flags, name=name)
         network.agree("all joined")
         parts = network.members[2::3], [member for i, member in enumerate(network.members) if i % 3 != 2]
@@ -39,22 +42,25 @@ class Partition(unittest.TestCase):
             browser.open("http://127.0.0.1:9746/")
             browser.wait_for_text("Healthy: all 9 members are alive. The live members agree on the member list.")
 
+        network.members[4].run("drain", "search")
         network.divide(*parts)
         larger.wait_for_text("All 3 members with zone=c failed together", "possible network partition")
-        larger.wait_for_text("3 members failed", selector="#events")
-        larger.wait_for_text("5 members acked a test event", selector="#propagation")
-        _agents.until(lambda: larger.value("parseInt(document.querySelector('#views span').style.width)") == 66)
+        larger.wait_for_text("3 members failed", "is the leader of scheduler", selector="#incidents")
+        larger.wait_for_text("web 2/3", "db 2/3", "cache 2/3", selector="#service-grid")
+        _agents.until(lambda: "no leader" not in larger.text("#summary") and not larger.texts("#groups .suspect"))
         larger.check_widths("partition")
-        larger.wait_for_text("web: 2 of 3", "web-c member failed", selector="#services")
-        larger.wait_for_text("leads", selector="#elections")
-        larger.resize(1280, 900)
-        below_the_leader = "Math.ceil(document.getElementById('elections').getBoundingClientRect().bottom)"
-        larger.resize(1280, larger.value(below_the_leader))
+        larger.resize(1280, larger.value("Math.ceil(document.body.getBoundingClientRect().bottom)"))
         larger.screenshot("page")
+        larger.open("http://127.0.0.1:9746/#view=network")
+        larger.wait_for_text("reached a sample of 5 members", selector="#propagation")
+        width = "parseInt(document.querySelector('#views .bar')?.style.width)"
+        _agents.until(lambda: larger.value(width) == 66)
+        larger.activate("#tab-overview")
         smaller.wait_for_text("Only 3 of 9 members are alive", "minority side")
         smaller.check_widths("smaller-part")
 
         network.filter()
+        network.members[4].run("undrain", "search")
         for browser in (larger, smaller):
             browser.wait_for_text("Healthy: all 9 members are alive. The live members agree on the member list.")
             browser.wait_for_text("9\nalive", "0\nfailed", selector="#counts")
@@ -63,14 +69,15 @@ class Partition(unittest.TestCase):
 
         network.divide(network.members[0::3], network.members[2::3])
         larger.wait_for_text("All members are alive, but all 3 members with zone=c are unreachable from this agent")
-        larger.value("document.getElementById('test-reachability').click()")
-        larger.wait_for_text("the 3 members with zone=c did not respond", selector="#reached")
-        larger.wait_for_text("3 of 9 members can reach all others. 3 did not report results.", selector="#paths")
+        larger.activate("#summary a", "Test the paths")
+        larger.activate("#test-reachability")
+        larger.wait_for_text("These did not: the 3 members with zone=c", selector="#reached")
+        larger.wait_for_text("3 of 9 members reach all others.", selector="#paths")
         larger.check_widths("paths")
 
 
 class Services(unittest.TestCase):
-    def test_the_ui_shows_services_and_leaders_first(self):
+    def test_the_ui_shows_services_and_leaders(self):
         _network.run("ip", "link", "set", "lo", "up")
         agents = self.enterContext(_agents.Agents())
         browser = self.enterContext(_browser.Browser())
@@ -88,8 +95,8 @@ class Services(unittest.TestCase):
         databases = [start(f"db-{number}", *db, join=first) for number in (1, 2)]
         browser.open(f"http://{first.json('info')['http']}/")
         browser.wait_for_text("Healthy: all 5 members are alive")
-        browser.wait_for_text("cache: 1 of 1", "db: 2 of 2", "web: 3 of 3", "web-3 (canary)", selector="#services")
-        browser.wait_for_text("web-1 leads", "2 live candidates among 2 voters", selector="#elections")
+        browser.wait_for_text("cache 1/1", "db 2/2", "web 3/3", selector="#service-grid")
+        browser.wait_for_text("web-1 is the leader of cron", "is the leader of db", selector="#incidents")
         browser.wait_for_text("role=db", "role=web", selector="#groups")
         browser.check_widths("services")
 
@@ -98,16 +105,17 @@ class Services(unittest.TestCase):
         for agent in databases:
             agent.run("drain", "db")
         browser.wait_for_text("db has no instance in use: 2 draining.", "The election db has no leader")
-        browser.wait_for_text("web is failing its health checks on web-2", "web-3 is in maintenance: kernel update")
-        browser.wait_for_text("web: 1 of 3", "web-2 failing: ", MARKUP, "db-1 draining", selector="#services")
-        self.assertNotIn("SECRET", browser.text("#services"))
-        self.assertRegex(browser.text("#services"), r"(?s)^db: 0 of 2.*in maintenance: kernel update.*cache: 1 of 1")
+        browser.wait_for_text("web is failing its health checks on web-2")
+        _agents.until(lambda: browser.texts("#service-grid .chip") == ["db 0/2", "web 1/3", "cache 1/1"])
         self.assertEqual(browser.value("document.title"), "db down, no leader · selkie")
         browser.check_widths("services-broken")
+        browser.activate("#service-grid a", "web")
+        browser.wait_for_text("failing: ", "code 1", f"in maintenance: kernel update {MARKUP}", selector="#omitted")
+        self.assertNotIn("SECRET", browser.text("#view"))
 
         browser.resize(390, 844)
-        bottom = "document.querySelector('#services > li:nth-child(2)').getBoundingClientRect().bottom"
-        self.assertLess(browser.value(bottom), 844)
+        browser.activate("#tab-members")
+        browser.wait_for_text("web-3", selector="#table")
         labels = "[...document.querySelectorAll('#table td')].map((cell) => getComputedStyle(cell, '::before').content)"
         self.assertEqual(browser.value(labels)[:3], ['"State"', '"Since"', '"RTT"'])
         self.check_hidden_tab(browser, first)
@@ -117,10 +125,11 @@ class Services(unittest.TestCase):
         """A hidden tab has no stream, and catches up when it is shown. A headless browser hides no tab by itself."""
         set_hidden = """Object.defineProperty(document, 'hidden', {value: %s, configurable: true});
             document.dispatchEvent(new Event('visibilitychange'))"""
+        browser.activate("#tab-events")
         browser.value(set_hidden % "true")
         agent.run("event", "meanwhile")
         agent.run("drain", "web")
-        _agents.until(lambda: browser.value("document.title").startswith("2 services down"))
+        _agents.until(lambda: "2 services down" in browser.value("document.title"))
         self.assertNotIn("meanwhile", browser.text("#events"))
         browser.value(set_hidden % "false")
         browser.wait_for_text("meanwhile", selector="#events")
@@ -136,6 +145,7 @@ class Mock(http.server.ThreadingHTTPServer):
         self.members = [self.describe(number) for number in range(members)]
         self.other_view = None  # the zone whose members report a different view
         self.events = queue.Queue()
+        self.started = time.monotonic()
 
     def describe(self, number):
         return {
@@ -149,6 +159,7 @@ class Mock(http.server.ThreadingHTTPServer):
             "suspected_by": None,
             "confirmed_by": [],
             "since": now(),
+            "generation": 1,
         }
 
     def describe_agent(self):
@@ -161,6 +172,7 @@ class Mock(http.server.ThreadingHTTPServer):
         states = [member["status"] for member in self.members]
         members = {state: states.count(state) for state in ("alive", "suspect", "failed", "left")}
         about = {"cluster": "mock", "impairment": 0, "members": members, "propagation": propagation}
+        about |= {"uptime_s": time.monotonic() - self.started, "dns": [], "dns_domain": "selkie"}
         return {**self.members[0], **about}
 
     def describe_finding(self):
@@ -168,6 +180,13 @@ class Mock(http.server.ThreadingHTTPServer):
         if failed:
             return {"kind": "member-failed", "severity": "warning", "text": f"{failed} of the members failed."}
         return {"kind": "healthy", "severity": "ok", "text": f"Healthy: all {len(self.members)} members are alive."}
+
+    def describe_status(self):
+        lost = sum(member["status"] == "failed" for member in self.members)
+        counts = dict.fromkeys(("starting", "failing", "in_other_role", "draining"), 0)
+        counts |= {"lost": lost, "passing": len(self.members) - lost, "dns_returned": len(self.members) - lost}
+        web = {"name": "web", "severity": "warning" if lost else "ok", **counts}
+        return {"findings": [self.describe_finding()], "services": [web], "elections": []}
 
     def describe_view(self, member):
         return {"address": member["address"], "view": "2" if member["tags"]["zone"] == self.other_view else "1"}
@@ -206,11 +225,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer("text/html", PAGE.read_bytes())
         else:
             members = self.server.members
+            if self.path.startswith("/v1/members?status=failed"):
+                members = [member for member in members if member["status"] == "failed"]
             answers = {
                 "/v1/members": {"members": members},
                 "/v1/agent": self.server.describe_agent(),
                 "/v1/services": {"lost": self.server.list_lost(), "services": []},
-                "/v1/status": {"findings": [self.server.describe_finding()]},
+                "/v1/status": self.server.describe_status(),
                 "/v1/elections": {"elections": []},
                 "/v1/reachability": {"members": [{**member, "reachable": True} for member in members[1:]]},
                 "/v1/versions": {"members": [{"version": "0.9.0", **member} for member in members]},
@@ -256,44 +277,52 @@ class Large(unittest.TestCase):
         browser.wait_for_text(f"Healthy: all {members} members are alive. The live members agree on the member list.")
         return mock, browser
 
+    def assert_fits_one_screen(self, browser):
+        browser.resize(1280, 720)
+        self.assertEqual(browser.value("document.documentElement.scrollHeight"), 720)
+
     def test_a_third_of_1000_members_fails(self):
         mock, browser = self.open(1000)
-        self.assertEqual(browser.value("document.querySelectorAll('#groups .dots a').length"), 1000)
-        browser.value("document.getElementById('test-reachability').click()")
-        browser.wait_for_text("666 of 1000 members can reach all others.", selector="#paths")
+        self.assertEqual(browser.value("document.querySelectorAll('#groups .dots i').length"), 1000)
+        self.assert_fits_one_screen(browser)
+        browser.open(f"http://127.0.0.1:{mock.server_port}/#view=network")
+        browser.activate("#test-reachability")
+        browser.wait_for_text("666 of 1000 members reach all others.", selector="#paths")
         browser.wait_for_text("zone=a", "all", "none", selector="#matrix")
-        browser.wait_for_text("334 members with zone=a cannot reach the 333 members with zone=c", selector="#broken")
+        browser.wait_for_text("334 members with zone=a do not reach the 333 members with zone=c", selector="#broken")
         browser.wait_for_text("within 42 ms", "p50 up to 25 ms", "p99 up to 2.5 s", selector="#propagation")
         browser.wait_for_text("more than 2.5 s: 1", selector="#latency")
         browser.check_widths("thousand")
+        browser.activate("#tab-overview")
         mock.fail([2])
         browser.wait_for_text("1 of the members failed")
-        browser.wait_for_text("web-2 failed", "suspected by web-0", selector="#events")
+        browser.wait_for_text("web-2 failed", "suspected by web-0", selector="#incidents")
         mock.fail(range(5, 1000, 3))
         browser.wait_for_text("333 of the members failed")
-        browser.wait_for_text("members failed", selector="#events")  # one or two lines: they came within seconds
-        browser.wait_for_text("web: 667 of 1000", "Show all: 333 on failed members", selector="#services")
+        browser.wait_for_text("members failed", selector="#incidents")  # one or two lines: they came within seconds
+        browser.wait_for_text("web 667/1000", selector="#service-grid")
+        self.assert_fits_one_screen(browser)
         browser.check_widths("thousand-outage")
         browser.type("#search", "web-99")
-        browser.wait_for_text("1 of 1000 members", selector="#found")
+        browser.wait_for_text("1 of 1,000 members", selector="#found")
         self.assertEqual(browser.errors, [])
-        durations = "performance.getEntriesByName('selkie: draw').map(({duration}) => duration).sort((a, b) => a - b)"
-        times = browser.value(durations)
-        print(f"{len(times)} drawings took {times[len(times) // 2]:.0f} ms in the median, {times[-1]:.0f} at most")
 
     def test_versions_are_sorted_by_their_numbers(self):
         mock, browser = self.open(3)
         mock.members[0]["version"], mock.members[1]["version"] = "0.10.0", "0.9.1"
+        browser.activate("#tab-members")
         browser.wait_for_text("0.9.0", "0.9.1", "0.10.0", selector="#table")
-        browser.value("[...document.querySelectorAll('th button')].find((b) => b.textContent === 'Version').click()")
+        browser.activate("#table thead button", "Version")
         self.assertRegex(browser.text("#table"), r"(?s)0\.9\.0.*0\.9\.1.*0\.10\.0")
 
     def test_a_third_of_100_members_disagrees(self):
         mock, browser = self.open(100)
         mock.other_view = "b"
         browser.wait_for_text("All 33 members with zone=b see a different member list from this agent")
+        browser.activate("#summary a", "Test the paths")
         browser.wait_for_text("All 33 members with zone=b see a different member list", selector="#convergence")
         browser.check_widths("disagreement")
+        browser.activate("#tab-overview")
         mock.other_view = None
         browser.wait_for_text("Healthy: all 100 members are alive. The live members agree on the member list.")
         self.assertEqual(browser.errors, [])

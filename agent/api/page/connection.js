@@ -4,11 +4,13 @@
 const BASE = location.origin + location.pathname;
 const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
 const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'service-removed', 'leader:*',
-  'member-impairment', 'log:warning'];
+  'member-impairment', 'log:warning', 'stopping'];
+const HISTORY = 3000;               /* all that the agent keeps */
 const RETRY_MS = 3000;
 /* The header proves that this is no cross-site request, and keeps the browser's login dialog closed. */
 const HEADERS = {'X-Requested-With': 'selkie'};
 let lastEventId = '';
+let respondedAt = 0;               /* when the latest response has arrived, with any status */
 let clockOffset = 0;               /* the agent's clock minus the browser's, in milliseconds */
 
 /* The Date header has a resolution of one second, so ignore small offsets. */
@@ -19,9 +21,10 @@ function updateClockOffset(response) {
 
 /* A connection can die silently, for example when a laptop sleeps, so every request has a timeout. An error that the
  * agent has sent has a `status`. */
-async function get(path, timeoutMs = 8000) {
+async function request(path, timeoutMs = 8000) {
   const response = await fetch(BASE + path, {headers: HEADERS, signal: AbortSignal.timeout(timeoutMs)});
   const {ok, status} = response;
+  respondedAt = Date.now();
   /* Other routes also have the status 403 if the agent itself lacks a right. */
   if (status === 401 || (status === 403 && path === 'v1/agent')) logOut();
   if (!ok) {
@@ -29,8 +32,10 @@ async function get(path, timeoutMs = 8000) {
     throw Object.assign(new Error(error), {status});
   }
   updateClockOffset(response);
-  return response.json();
+  return response;
 }
+
+const get = async (path, timeoutMs) => (await request(path, timeoutMs)).json();
 
 /* A browser opens at most six connections to one host, for all tabs together, so only a visible tab has a stream. */
 function subscribe(listener) {
@@ -48,7 +53,7 @@ function subscribe(listener) {
 /* Calls `dispatch` with the fields of each server-sent event, until the stream ends. An EventSource would open the
  * login dialog, and a new one cannot send Last-Event-ID. */
 async function readEvents(signal, opened, dispatch) {
-  const url = `${BASE}v1/events?last=200&brief=true&${KINDS.map((kind) => `event=${kind}`).join('&')}`;
+  const url = `${BASE}v1/events?last=${HISTORY}&brief=true&${KINDS.map((kind) => `event=${kind}`).join('&')}`;
   const headers = {...HEADERS, ...lastEventId && {'Last-Event-ID': lastEventId}};
   const response = await fetch(url, {headers, signal, cache: 'no-store'});
   if (!response.ok) return;
@@ -71,7 +76,7 @@ function openStream(listener, retry) {
     receivedAt = Date.now();
     lastEventId = id ?? lastEventId;
     if (!data || type === 'heartbeat') return;
-    const event = {id: lastEventId, past: type === 'past', ...JSON.parse(data)};
+    const event = {id: id ?? null, past: type === 'past', ...JSON.parse(data)};
     /* The list of events is only the recent past, and each connection fetches the state anew. */
     if (event.kind !== 'lost') listener.event(event);
   };

@@ -39,24 +39,24 @@ const agrees = (address) => views.get(address) === views.get(agent.address);
 const keepsDisagreeing = ({address}) => disagreements.get(address) > 1;
 const staysUnreachable = ({address}) => missedPolls.get(address) > 1;
 
-function drawViews(all) {
-  const known = all.filter(({address, status}) => status === 'alive' && views.has(address));
+function describeViews() {
+  const known = withStatus(presentMembers(), 'alive').filter(({address}) => views.has(address));
   const shares = groupBy(known, ({address}) => views.get(address))
     .map(([digest, subset]) => ({digest, mine: agrees(subset[0].address), subset, share: subset.length / known.length}))
     .sort((a, b) => b.mine - a.mine || b.subset.length - a.subset.length);
-  $('convergence').hidden = known.length < 2 || !views.has(agent.address);
-  const makeShare = () => make('li', '', make('p'), make('span'));
-  reconcile($('views'), shares.slice(0, MAX_VIEWS), ({digest}) => digest, makeShare, drawShare);
+  const isKnown = known.length > 1 && views.has(agent.address);
+  return makeCard('convergence', 'Membership convergence', null,
+    isKnown ? make('ul', {id: 'views', class: 'shares'}, shares.slice(0, MAX_VIEWS).map(describeShare)) :
+      make('p', 'quiet', 'No other member has reported its member list yet.'));
 }
 
-function drawShare(item, {digest, mine, subset, share}) {
+function describeShare({digest, mine, subset, share}) {
   const others = subset.filter((member) => !member.self);
   const who = others.length === 0 ? ['No other member'] :
     share === 1 ? [`All ${subset.length} responding members`] : capitalize(describeMembers(others));
   const sees = share < 1 && others.length < 2 ? ' sees ' : ' see ';
-  setClass(item, mine ? '' : 'other');
-  setContent(item.firstChild,
-    [...who, sees, !mine ? 'a different member list' : `the same member list${share === 1 ? '' : ' as this agent'}`]);
-  item.lastChild.style.width = `${100 * subset.length / presentMembers().length}%`;    /* failed members leave a gap */
-  item.title = `view ${digest}`;
+  const list = !mine ? 'a different member list' : `the same member list${share === 1 ? '' : ' as this agent'}`;
+  const width = `${100 * subset.length / presentMembers().length}%`;    /* failed members leave a gap */
+  return make('li', {key: digest, class: mine ? null : 'other'}, make('p', '', who, sees, list),
+    make('span', {class: 'bar', style: {width}}));
 }

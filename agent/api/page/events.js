@@ -1,11 +1,13 @@
-/* The event timeline, newest first. */
+/* The list of events, newest first. */
 
+/* The mark and the words of each type. */
 const memberEvents = {
   'member-join': ['alive', 'joined'], 'member-update': ['none', 'updated'], 'member-left': ['left', 'left'],
   'member-failed': ['failed', 'failed'], 'member-suspect': ['suspect', 'became suspect'],
   'member-recover': ['alive', 'recovered'], 'member-forgotten': ['none', 'forgotten'],
   'member-impaired': ['warning', 'became impaired'], 'member-impairment': ['alive', 'stopped being impaired'],
   'member-found': ['alive', 'found by this agent'],
+  'maintenance-start': ['draining', 'began maintenance'], 'maintenance-end': ['alive', 'ended maintenance'],
 };
 const serviceEvents = {
   'service-passing': ['alive', 'healthy'], 'service-failing': ['failed', 'failing'],
@@ -13,95 +15,97 @@ const serviceEvents = {
   'service-lost': ['failed', 'lost'],
 };
 
-/* The timeline has three more kinds than the agent. */
-function kindOf({kind, member, isFound, cause}) {
-  if (isFound) return 'member-found';
-  if (cause) return 'service-lost';
-  return kind === 'member-impairment' && member.impaired ? 'member-impaired' : kind;
-}
-
-/* Merges events of one kind about members, or about one service, that are close in time. A rack that loses power then
+/* Merges events of one type about members, or about one service, that are close in time. A rack that loses power then
  * takes one line, not 40. */
-function groupEvents() {
+function groupEvents(subset) {
   const incidents = [], latest = new Map();
-  for (const event of ui.pausedEvents || events) {
-    const {id, member, service, cause} = event, time = localTime(event.time), kind = kindOf(event);
-    const topic = service ? `${kind} ${cause} ${service.name}` : kind, last = latest.get(topic);
-    const subject = service ? instanceKey({...service, member}) : member && member.address;
-    if (last && time - last.time < 5000 && !last.subjects.has(subject)) {
-      last.events.push(event);
+  for (const event of subset) {
+    const {key, type, at, member, service, cause} = event;
+    const topic = service ? `${type} ${cause} ${service.name}` : type, last = latest.get(topic);
+    const subject = service ? instanceKey({...service, member}) : member?.address;
+    if (last && at - last.at < 5000 && !last.subjects.has(subject)) {
+      last.batch.push(event);
       last.subjects.add(subject);
-      last.time = time;
+      last.at = at;
     } else {
-      incidents.push({id, kind, time, events: [event], subjects: new Set([subject])});
-      if (service || memberEvents[kind]) latest.set(topic, incidents.at(-1));
+      incidents.push({key, type, at, batch: [event], subjects: new Set([subject])});
+      if (service || memberEvents[type]) latest.set(topic, incidents.at(-1));
     }
   }
-  return incidents.sort((a, b) => b.time - a.time);
+  return incidents.sort((a, b) => b.at - a.at || b.key - a.key);
 }
 
-function drawEvents() {
-  const incidents = groupEvents();
-  reconcile($('events'), incidents.slice(0, ui.incidents), ({id}) => id, makeTimelineItem,
-    (item, incident) => drawTimelineItem(item, incident.time, describeIncident(incident)));
-  $('older').hidden = incidents.length <= ui.incidents;
+const shownEvents = () => ui.pausedAt ? ui.pausedEvents : events;
+const groupShownEvents = memoize((shown) => groupEvents(shown));
+const listIncidents = () => groupShownEvents(shownEvents(), ui.pausedAt || eventsVersion);
+
+function describeEventsView() {
+  const gap = link.hasStream === false && !link.error &&
+    'The stream of events is interrupted, so the latest events may be missing.';
+  return [makeTitle('Events', 'as this agent has seen them, with the warnings of its log'),
+    gap && make('p', {id: 'gap', class: 'banner state warning'}, gap),
+    make('section', 'card', describeIncidents('events', listIncidents(), PAGE_ROWS))];
 }
 
-function makeTimelineItem() {
-  return make('li', '', make('time'), make('div', '', make('span'), make('small')));
+/* The events of one member, service or election. */
+const describeHistory = (isRelevant) => makeCard('history', 'History', null,
+  describeIncidents('history-list', groupEvents(shownEvents().filter(isRelevant)), 10));
+
+function describeIncidents(id, incidents, limit) {
+  if (incidents.length === 0) return make('p', 'quiet', 'This agent has no such events.');
+  return withLimit(id, incidents, limit, (shown) => makeIncidentList(id, shown));
 }
 
-function drawTimelineItem(item, time, {state, title, detail}) {
-  const [what, more] = item.lastChild.children;
-  setText(item.firstChild, timeText(time));
-  item.firstChild.dateTime = new Date(time).toISOString();
-  setClass(what, `state ${state}`);
-  setContent(what, title);
-  setContent(more, detail);
-}
+const makeIncidentList = (id, incidents) => make('ol', {id, class: 'incidents'}, incidents.map((incident) => {
+  const {state, title, detail} = describeIncident(incident), {key, at} = incident;
+  return make('li', {key}, make('time', {datetime: new Date(at).toISOString()}, timeText(at)),
+    make('div', `state ${state}`, title, make('small', '', detail)));
+}));
 
-function describeIncident({kind, events: batch}) {
-  const [event] = batch;
-  if (serviceEvents[kind]) return describeService(kind, batch);
-  if (kind === 'leader') return describeLeader(event);
-  if (!memberEvents[kind]) return {state: 'none', ...kind === 'log' ? describeLog(event) : describeMessage(event)};
-  const [state, verb] = memberEvents[kind];
-  if (batch.length === 1) return {state, title: [memberLink(event.member), ` ${verb}`], detail: describeCause(event)};
-  return {state, title: [`${batch.length} members ${verb}`], detail: formatList(batch, linkToMemberOf)};
+function describeIncident(incident) {
+  const {type, batch: [event]} = incident;
+  if (serviceEvents[type]) return describeServiceIncident(incident);
+  if (memberEvents[type]) return describeMemberIncident(incident);
+  if (type === 'agent-start') return {state: 'left', title: 'This agent started'};
+  if (type === 'agent-stop') return {state: 'left', title: 'This agent began to stop'};
+  if (type === 'leader') return describeLeaderEvent(event);
+  if (type === 'log') {
+    const title = formatLongText(event.message, event.key, linkMentions);
+    return {state: 'none', title, detail: `${event.level} in this agent's log`};
+  }
+  const payload = event.payload && [': ', formatLongText(event.payload, event.key)];
+  return {state: 'none', title: [formatLongText(event.name, event.key), payload],
+    detail: [`${type} from `, memberLink(event.member)]};
 }
 
 const linkToMemberOf = ({member}) => memberLink(member);
 
-function describeService(kind, batch) {
-  const [{service, member, cause}] = batch, [state, word] = serviceEvents[kind];
-  const causes = cause ? [describeLoss(cause)] : [];
+function describeMemberIncident({key, type, at, batch}) {
+  const [state, verb] = memberEvents[type], [{member}] = batch;
+  if (batch.length > 1) {
+    return {state, title: `${count(batch.length, 'member')} ${verb}`, detail: formatList(batch, linkToMemberOf, key)};
+  }
+  const hasMoved = member.name && membersByName.get(member.name)?.every(({address}) => address !== member.address);
+  const title = [memberLink(member), ` ${verb}`, hasMoved && ` at ${member.address}`];
+  if (type === 'maintenance-start') return {state, title, detail: isolate(member.maintenance)};
+  if (type === 'member-suspect' && member.suspected_by) {
+    return {state, title, detail: ['no ack to a probe from ', memberLinkAt(member.suspected_by, at)]};
+  }
+  return {state, title, detail: type === 'member-failed' && describeAccusers(member, at)};
+}
+
+function describeServiceIncident({key, type, batch}) {
+  const [{service, member, cause}] = batch, [state, word] = serviceEvents[type];
   if (batch.length === 1) {
-    const offered = members.get(member.address)?.services || [];
-    const hasSiblings = offered.some((other) => other.name === service.name && other.id !== service.id);
-    const subject = serviceLink(service.name, hasSiblings ? service.id : service.name);
-    return {state, title: [subject, ' on ', memberLink(member), ` is ${word}`], detail: causes};
+    return {state, title: [serviceLink(service.name, service.id), ' on ', memberLink(member), ` is ${word}`],
+      detail: cause && describeLoss(cause)};
   }
   const hosts = groupBy(batch, (event) => event.member.address).map(([, [event]]) => event);
-  return {state, title: [`${batch.length} instances of `, serviceLink(service.name), ` are ${word}`],
-    detail: ['on ', ...formatList(hosts, linkToMemberOf), ...causes.map((text) => `; ${text}`)]};
+  return {state, title: [`${count(batch.length, 'instance')} of `, serviceLink(service.name), ` are ${word}`],
+    detail: ['on ', formatList(hosts, linkToMemberOf, key), cause && `; ${describeLoss(cause)}`]};
 }
 
-function describeLeader({member, election}) {
-  const title = member ? [memberLink(member), ' is the leader'] : ['No leader'];
-  return {state: 'none', title: election ? [...title, ' of ', make('bdi', '', election)] : title, detail: []};
-}
-
-function describeMessage({kind, name, payload, member}) {
-  const title = [formatLongText(name), ...payload ? [': ', formatLongText(payload)] : []];
-  return {title, detail: [`${kind} from `, memberLink(member)]};
-}
-
-function describeLog({level, message}) {
-  return {title: [formatLongText(message, linkMentions)], detail: [`${level} in this agent's log`]};
-}
-
-function describeCause({kind, member}) {
-  if (!member.suspected_by) return [];
-  if (kind === 'member-suspect') return ['no ack to a probe from ', memberLinkAt(member.suspected_by)];
-  return describeAccusers(member);
+function describeLeaderEvent({member, election}) {
+  if (!member) return {state: 'warning', title: ['No leader of ', electionLink(election)]};
+  return {state: 'leader', title: [memberLink(member), ' is the leader of ', electionLink(election)]};
 }

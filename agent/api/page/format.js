@@ -19,34 +19,46 @@ function milliseconds(seconds) {
   return `${Number((1000 * seconds).toPrecision(2))} ms`;
 }
 
-/* a; a and b; a, b and c; a, b and 7 others, which is a button. `describe` returns the part or parts of one item. */
-function formatList(items, describe) {
-  const join = (list) =>
-    list.flatMap((item, i) => [i === 0 ? [] : i === list.length - 1 ? ' and ' : ', ', describe(item)].flat());
-  if (items.length <= 3) return join(items);
-  const others = makeExpander(`\u00a0and ${items.length - 2} others`, () => [', ', ...join(items.slice(2))]);
-  return [describe(items[0]), ', ', describe(items[1]), others].flat();
+const formatNumber = (number) => number < 1000 ? `${number}` : number.toLocaleString('en');
+const count = (number, noun) => `${formatNumber(number)} ${noun}${number === 1 ? '' : 's'}`;
+const sinceText = (time) => `since ${timeText(time)}, ${ago(time)}`;
+const escapePattern = (text) => text.replace(/[^\w\s]/g, '\\$&');
+const separate = (parts, separator) => parts.map((part, i) => [i > 0 && separator, part]);
+
+function makeExpander(key, label) {
+  const expand = () => {
+    ui.expanded.add(key);
+    draw();
+  };
+  return make('button', {class: 'more', onclick: expand}, label);
+}
+
+/* a; a and b; a, b and c; a, b and 7 others, which is a button. `key` identifies the list within the view. */
+function formatList(items, describe, key) {
+  const isCut = items.length > 3 && !ui.expanded.has(key);
+  const shown = (isCut ? items.slice(0, 2) : items)
+    .map((item, i) => [i > 0 && (i === items.length - 1 ? ' and ' : ', '), describe(item)]);
+  return make('span', '', shown, isCut && makeExpander(key, `\u00a0and ${items.length - 2} others`));
 }
 
 /* The spaces are for screen readers and the clipboard. */
-const formatTags = (tags) => tags.flatMap((tag) => [make('bdi', 'tag', tag), ' ']);
+const formatTags = (tags) => tags.map((tag) => [make('bdi', 'tag', tag), ' ']);
 
 /* A payload can be thousands of bytes long, so the rest of a long text follows on request. It begins at a space if
  * possible, which keeps a name in one piece. */
-function formatLongText(text, describe = (part) => [part]) {
-  if (text.length <= 240) return make('bdi', '', ...describe(text));
-  const space = text.lastIndexOf(' ', 200), end = space > 100 ? space : 200;
-  const rest = makeExpander('… show all', () => describe(text.slice(end)));
-  return makeExpandable('bdi', '', [...describe(text.slice(0, end)), rest]);
+function formatLongText(text, key, describe = (part) => part) {
+  if (text.length <= 240 || ui.expanded.has(key)) return isolate(describe(text));
+  const space = text.lastIndexOf(' ', 200);
+  return make('bdi', '', describe(text.slice(0, space > 100 ? space : 200)), makeExpander(key, '… show all'));
 }
 
-/* "suspected by a; confirmed by b and c; first reported by d" */
-function describeAccusers({suspected_by: first, confirmed_by: confirmers = [], reported_by: reporter}) {
-  const others = confirmers.filter((address) => address !== first);
-  const clauses = [...first ? [['suspected by ', memberLinkAt(first)]] : [],
-    ...others.length > 0 ? [['confirmed by ', ...formatList(others, memberLinkAt)]] : [],
-    ...reporter ? [['first reported by ', make('bdi', '', ...linkMentions(reporter))]] : []];
-  return clauses.flatMap((clause, i) => i === 0 ? clause : ['; ', ...clause]);
+/* "suspected by a; confirmed by b and c; first reported by d", at that time. */
+function describeAccusers({suspected_by: first, confirmed_by: confirmers = [], reported_by: reporter}, time) {
+  const others = confirmers.filter((address) => address !== first), linkTo = (address) => memberLinkAt(address, time);
+  const clauses = [first && ['suspected by ', linkTo(first)],
+    others.length > 0 && ['confirmed by ', formatList(others, linkTo, `accusers ${time}`)],
+    reporter && ['first reported by ', isolate(linkMentions(reporter))]];
+  return separate(clauses.filter(Boolean), '; ');
 }
 
 /* Returns up to two values of a tag that select exactly these members, or null. Such a tag, for example the zone, often
@@ -66,8 +78,8 @@ function sharedTag(subset) {
 /* "all 4 members with zone=c", or their names, or "7 of 12 members" */
 function describeMembers(subset) {
   const pairs = subset.length < presentMembers().length && sharedTag(subset);
-  if (pairs) return [`all ${subset.length} members with `, ...formatList(pairs, (pair) => make('bdi', '', pair))];
-  if (subset.length <= 3) return formatList(subset, memberLink);
+  if (pairs) return [`all ${subset.length} members with `, formatList(pairs, isolate)];
+  if (subset.length <= 3) return [formatList(subset, memberLink)];
   return [`${subset.length} of ${presentMembers().length} members`];
 }
 

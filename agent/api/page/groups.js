@@ -1,6 +1,8 @@
-/* The members grouped by a tag, with one dot per member. */
+/* The members on the overview, grouped by a tag. */
 
 const MAX_GROUPS = 20;
+const MAX_MEMBER_CHIPS = 12;
+const MAX_PROBLEM_CHIPS = 4;
 
 /* Returns the tags that are useful for grouping, which excludes tags with too many distinct values. The tag that most
  * members have comes first. Among equals, a tag that forms several real groups wins, and then the zone. */
@@ -17,7 +19,7 @@ function usefulTags(all) {
 /* The user's choice holds while members have that tag. The tag `weight` is a number for selkie itself, and does not
  * describe the member. */
 function groupingTag(tags) {
-  if (ui.groupBy === '' || tags.includes(ui.groupBy)) return ui.groupBy;
+  if (route.group === '' || tags.includes(route.group)) return route.group;
   return tags.find((tag) => tag !== 'weight') ?? '';
 }
 
@@ -31,63 +33,50 @@ function groupMembers(all, tag) {
   return groups.sort((a, b) => compare(sortKey(a.title), sortKey(b.title)));
 }
 
-function drawGroups(all) {
-  const tags = usefulTags(all), tag = groupingTag(tags);
-  reconcile($('group-by'), ['', ...tags.sort(compare)], (key) => key, makeOption, () => {});
-  $('group-by').value = tag;
-  reconcile($('groups'), groupMembers(all, tag), ({title}) => title, makeGroup, drawGroup);
-}
-
-function makeOption(tag) {
-  const option = make('option', '', tag || 'none');
-  option.value = tag;
-  return option;
-}
-
-function makeGroup({title, search}) {
-  const button = make('button', '', title);
-  button.onclick = () => setSearch(search);
-  /* Hide the dots from screen readers: there can be a thousand, and the text and the table have the same
-   * information. */
-  const dots = make('div', 'dots');
-  dots.setAttribute('aria-hidden', 'true');
-  return make('li', '', make('div', '', button, make('p', 'quiet')), dots);
-}
-
-function drawGroup(item, {group}) {
-  const dots = item.lastChild;
-  setContent(item.querySelector('p'), summarize(group));
-  setClass(dots, `dots ${members.size <= 40 ? 'named' : members.size > 400 ? 'many' : ''}`);
-  reconcile(dots, group, (member) => member.address, makeDot, drawDot);
-}
-
-function summarize(group) {
-  return ['failed', 'suspect', 'left', 'alive'].flatMap((state) => {
-    const subset = group.filter((member) => member.status === state);
-    if (subset.length === 0) return [];
-    const subject = subset.length === 1 && state !== 'alive' ? memberLink(subset[0]) : `${subset.length}`;
-    return [subject, ` ${state}`, ', '];
-  }).slice(0, -1);
-}
-
-function makeDot(member) {
-  return Object.assign(make('a'), {href: memberHref(member), tabIndex: -1});
-}
-
 const memberNotes = (member) => [...inMaintenance(member) ? ['in maintenance'] : [],
   ...member.impaired ? ['impaired'] : [], ...member.problem ? [`problem: ${member.problem}`] : []];
+const describeMemberState = (member) => [member.status, ...memberNotes(member)].join(', ');
 
-function markOf(member) {
-  if (member.status !== 'alive') return member.status;
-  if (member.impaired || member.problem) return 'warning';
-  return inMaintenance(member) ? 'draining' : 'alive';
+const makeMemberChip = (member) => makeChip(memberKey(member), memberRoute(member), member.mark,
+  isolate(nameOf(member)), make('span', 'visually-hidden', `: ${describeMemberState(member)}`));
+
+/* "1 failed, 9 alive" */
+const summarize = (group) => groupBy(group, ({status}) => status).sort(([a], [b]) => stateOrder[a] - stateOrder[b])
+  .map(([status, {length}]) => `${formatNumber(length)} ${status}`).join(', ');
+
+function describeGroup({title, search, group}, hasNames, total) {
+  const target = search ? {search} : {view: 'members'};
+  const dots = () => makeDots(target, `${title}: ${summarize(group)}`, group, dotSize(total),
+    (member) => `${nameOf(member)}: ${describeMemberState(member)}`);
+  return make('div', {key: title, class: 'group'},
+    search && make('p', '', makeLink(target, title), ' ', make('span', 'quiet', summarize(group))),
+    hasNames ? make('div', 'chips', group.map(makeMemberChip)) : dots());
 }
 
-function drawDot(dot, member) {
-  if (dot.member === member) return;
-  dot.member = member;
-  const title = sanitize(`${nameOf(member)}: ${[member.status, ...memberNotes(member)].join(', ')}`);
-  setClass(dot, `state ${markOf(member)}`);
-  if (dot.title !== title) dot.title = title;
-  setText(dot, members.size <= 40 ? nameOf(member) : '');
+function makeGroupMenu(tags, tag) {
+  const choose = ({target}) => amendRoute({group: target.value});
+  const options = ['', ...tags.toSorted(compare)].map((key) => make('option', {key, value: key}, key || 'none'));
+  return tags.length > 0 &&
+    make('label', 'quiet', 'group by ', make('select', {id: 'group-by', value: tag, onchange: choose}, options));
 }
+
+function countMembers(all) {
+  const numberOf = (label) => label === 'left' && unlistedLeftCount || withStatus(all, label).length;
+  return ['alive', 'suspect', 'failed', 'absent', 'left']
+    .map((label) => ({label, mark: markOf({status: label}), number: numberOf(label), search: `state=${label}`}))
+    .filter(({label, number}) => label !== 'absent' || number > 0);
+}
+
+/* A small cluster has a name for each member. A larger one has dots, and names for its worst problems. */
+const describeMemberCard = memoize(() => {
+  const present = presentMembers(), tags = usefulTags(present), tag = groupingTag(tags);
+  const hasNames = takeFitting(present, MAX_MEMBER_CHIPS, MAX_CHIP_TEXT).length === present.length;
+  const troubled = hasNames ? [] : present.filter(({mark}) => mark !== 'alive')
+    .sort((a, b) => stateOrder[a.mark] - stateOrder[b.mark]);
+  const named = takeFitting(troubled, MAX_PROBLEM_CHIPS, MAX_CHIP_TEXT / 2);
+  const groups = groupMembers(present, tag).map((group) => describeGroup(group, hasNames, present.length));
+  return makeCard('member-grid', 'Members', makeGroupMenu(tags, tag),
+    makeCounts('counts', countMembers([...members.values()])),
+    named.length === troubled.length && make('div', 'chips', named.map(makeMemberChip)),
+    make('div', {id: 'groups', class: groups.length > 4 ? 'many' : null}, groups));
+});

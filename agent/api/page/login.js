@@ -7,8 +7,8 @@ function logOut() {
   if (isLoggedOut) return;
   isLoggedOut = true;
   const heading = refreshedAt ? 'The agent has refused the token' : 'The token is missing, or was refused';
-  ['cluster', 'about', 'connection', 'pause'].forEach((id) => $(id).remove());
-  setText($('login-title'), heading);
+  ['cluster', 'about', 'controls', 'search', 'navigation'].forEach((id) => $(id).remove());
+  patch($('login-title'), heading);
   $('login').hidden = false;
   $('login-title').focus();
   document.title = 'log in · selkie';

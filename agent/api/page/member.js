@@ -1,157 +1,159 @@
-/* The view of one member: its problems, instances, facts and history. */
+/* The view of one member: its own problems, its instances, votes and jobs, and its history. */
 
-const HISTORY_LIMIT = 10;    /* events in a response of /v1/why */
-const FAILURE_KINDS = ['partition', 'member-failed', 'member-suspect'];    /* these findings also name the accusers */
-/* The view has its own sentences for these findings, which name only a few of their members. */
-const RESTATED_KINDS = ['healthy', 'member-problem', 'member-impaired', 'maintenance', 'member-revoked', 'key-trusted',
-  'duplicate-names'];
+/* The member's own data does not show these findings. The others would also name other members' problems. */
+const MENTIONING_KINDS = ['no-instances', 'no-voters', 'members-flap', 'clock-skew'];
 
-let why = {subject: null};    /* the request to /v1/why for the open member, with its `answer` */
-
-/* Each refresh of the cluster is followed by one of the history, so a pause stops both. The request has the name if
- * possible, because a member can return at another address. */
-async function pollHistory(member) {
-  if (why.subject !== route.member) why = {subject: route.member};
-  const request = why, query = member?.name || route.member;
-  if ((request.refreshedAt === refreshedAt && request.query === query) || refreshedAt === 0) return;
-  Object.assign(request, {refreshedAt, query});
-  const answer = await get(`v1/why?member=${encodeURIComponent(query)}`)
-    .catch(({status}) => status === 404 ? {members: [], events: []} : null);
-  if (answer && request.query === query) request.answer = {...answer, query};
-  draw();
+async function loadMember() {
+  const explain = get(`v1/why?member=${encodeURIComponent(route.member)}`)
+    .catch((error) => error.status === 404 ? {members: [], events: []} : Promise.reject(error));
+  const name = route.generation ? '' : route.member;
+  const [why, {instances}] = await Promise.all([explain, loadInstances('member', name)]);
+  return {why, instances};
 }
 
 /* Takes a name or an address, like `selkie why`. The list lacks members that have left, if they are many, and those
  * that the agent has forgotten. */
 function findOpenMember() {
-  if (members.has(route.member)) return members.get(route.member);
-  const isOpen = ({name, address}) => [name, address, address.replace(/:\d+$/, '')].includes(route.member);
-  const listed = [...members.values()].filter(isOpen), {members: known = [], events: past = []} = why.answer || {};
-  if (listed.length > 0) return listed.find(isLive) || listed[0];
-  const unlisted = known.find(isOpen), mentioned = past.map(({member}) => member).findLast(isOpen);
-  if (unlisted) return toMember(unlisted);
-  return formerMembers.find(isOpen) || (mentioned ? toFormerMember(mentioned) : null);
+  const {members: known = [], events: past = []} = isLoaded() && loaded.why || {};
+  const all = [...members.values(), ...known.map((member) => toMember(member)), ...formerMembers,
+    ...past.map(({member}) => toFormerMember(member)).reverse()];
+  if (route.generation) {
+    return all.find(({address, generation = 0}) => address === route.member && `${generation}` === route.generation);
+  }
+  const named = all.filter(({name}) => name === route.member);
+  const found = named.length > 0 ? named :
+    all.filter(({address}) => address === route.member || address.replace(/:\d+$/, '') === route.member);
+  return found.find(({address}) => address === route.at) ?? found.find(isLive) ?? found[0];
 }
 
-function drawMemberView() {
-  const member = findOpenMember();
-  pollHistory(member);
-  const hasHistory = member && why.answer?.query === why.query && why.answer;
-  $('facts-section').hidden = !member;
-  $('history-section').hidden = !hasHistory;
-  drawDetail(member ? describeMemberSubject(member) : describeUnknown('member', route.member, Boolean(why.answer)));
-  if (member) drawFacts(member);
-  if (hasHistory) drawHistory(member, why.answer.events);
-}
-
-/* Includes what the member has lost at an earlier address. */
-function listInstancesOf(member) {
-  const offered = listOffered(member);
-  const earlier = formerMembers.filter((former) => former !== member && former.name && former.name === member.name);
-  return [...offered, ...listLostInstances([member, ...earlier], offered)].sort(compareConditions);
-}
-
-function describeMemberSubject(member) {
-  const instances = listInstancesOf(member);
-  const problems = [...diagnoseMember(member), ...diagnoseInstances(member, instances), ...listFindingsOf(member)];
-  const hasWarning = problems.some(({state}) => state === 'failed' || state === 'warning');
-  const state = member.status === 'alive' && hasWarning ? 'warning' : markOf(member);
-  return {kind: 'member', name: nameOf(member), state, sentence: describeStatus(member), problems,
-    instances: isFormer(member) && instances.length === 0 ? null : instances};
-}
-
-function describeStatus(member) {
-  if (isFormer(member)) return ['This agent no longer lists the member.'];
-  const since = member.since ? ` since ${timeText(member.since)}, ${ago(member.since)}` : '';
-  const accusers = describeAccusers(member);
-  return [...capitalize([member.status]), since, ...accusers.length > 0 ? ['; ', ...accusers] : [], '.'];
-}
-
-const isOwnProblem = (member, {kind}) => member.self && kind === member.problem;
-
-function listFindingsOf(member) {
-  const concerns = ({kind}) =>
-    FAILURE_KINDS.includes(kind) ? member.status !== 'alive' : !RESTATED_KINDS.includes(kind);
-  const names = ({text}) => splitWords(text).some((word) => findMentioned(word) === member);
-  return findings.filter((finding) => isOwnProblem(member, finding) || (concerns(finding) && names(finding)))
-    .map(showFinding);
+/* A URL can have an address. The view then stays with that member, whoever gets the address later. */
+function pinOpenMember() {
+  const member = viewName() === 'member' && findOpenMember();
+  if (member && member.name !== route.member) replaceRoute(memberRoute(member));
 }
 
 /* The other live members with this member's name. */
 const listDuplicates = ({name, address}) =>
   (name && membersByName.get(name) || []).filter((other) => isLive(other) && other.address !== address);
 
+/* A named member keeps its history and its losses when it returns at another address. */
+function makeOwnerTest(member) {
+  const others = new Set(listDuplicates(member).map(({address}) => address));
+  return (other) => member.name ? other.name === member.name && !others.has(other.address) :
+    !other.name && other.address === member.address;
+}
+
+/* The agent lists no instances of a member that has left. */
+function listInstancesOf(member, isOwn) {
+  const described = member.status === 'left' && loaded.why.members.find(({address}) => address === member.address);
+  const departed = (described?.services ?? []).map((instance) => ({...instance, member, condition: 'departed'}));
+  return [...listInstances().filter((instance) => isOwn(instance.member)), ...departed];
+}
+
+function describeMemberView() {
+  const member = findOpenMember();
+  if (!member) return describeUnknown('member', route.member);
+  const isOwn = makeOwnerTest(member), instances = isLoaded() ? listInstancesOf(member, isOwn) : [];
+  const problems = [...diagnoseMember(member), ...diagnoseInstances(member, instances), ...listFindingsOf(member)];
+  const isAlive = member.status === 'alive';
+  const mark = isAlive && !isLoaded() ? 'left' : isAlive && problems.some(isProblem) ? 'warning' : member.mark;
+  return [makeSubjectBanner({kind: 'member', name: nameOf(member), mark, sentence: describeStatus(member), problems}),
+    isLoaded() ? describeInstances(instances, serviceColumn) : makeLoading(),
+    make('div', {key: 'more', class: 'columns'}, makeCard('details', 'Details', null, describeFacts(member, isOwn)),
+      describeHistory((event) => event.member && isOwn(event.member)))];
+}
+
+function describeStatus(member) {
+  if (isFormer(member)) return 'This agent no longer lists the member.';
+  if (member.status === 'absent') return 'Absent: it has not returned since this agent restarted.';
+  const accusers = describeAccusers(member, member.since ?? now());
+  return [capitalize([member.status]), member.since && ` ${sinceText(member.since)}`,
+    accusers.length > 0 && ['; ', accusers], '.'];
+}
+
+const isOwnProblem = (member, {kind}) => member.self && kind === member.problem;
+
+function listFindingsOf(member) {
+  const names = ({text}) => splitWords(text).some((word) => findMentioned(word) === member);
+  const concerns = (finding) => MENTIONING_KINDS.includes(finding.kind) && names(finding);
+  return findings.filter((finding) => isOwnProblem(member, finding) || concerns(finding)).map(diagnoseFinding);
+}
+
 function diagnoseMember(member) {
-  const problems = [], isAlive = member.status === 'alive';
-  const add = (state, topic, sentence, advice) => problems.push({state, topic, sentence, advice});
+  const problems = [], isAlive = member.status === 'alive', testPaths = makeLink({view: 'network'}, 'Test the paths.');
+  const add = (mark, key, sentence, advice) =>
+    problems.push({mark, key, sentence, advice: typeof advice === 'string' ? formatAdvice(advice) : advice});
+  if (member.mark === 'failed') {
+    add('failed', 'failed', 'It is down, or the network does not reach it.', 'Start its agent or program. If it is ' +
+      `gone for good, run \`selkie force-leave ${shellWord(member.name, member.address)}\`.`);
+  }
   if (member.problem && !findings.some((finding) => isOwnProblem(member, finding))) {
-    add('warning', 'problem', [`It reports a local problem: ${member.problem}.`], 'Run `selkie status` there.');
+    add('warning', 'problem', `It reports a local problem: ${member.problem}.`,
+      'Only its own agent has the details, so run `selkie status` there.');
   }
   if (member.impaired) {
-    add('warning', 'impaired', ['It is impaired by packet loss, repeated outages or pauses.'],
+    add('warning', 'impaired', 'It is impaired by packet loss, repeated outages or pauses.',
       '`journalctl -u selkie -p warning` there has the reason.');
   }
   const duplicates = listDuplicates(member);
   if (isLive(member) && duplicates.length > 0 && findings.some(({kind}) => kind === 'duplicate-names')) {
-    const linkToAddress = (other) => makeLink(memberHref(other), other.address);
-    add('warning', 'duplicate', ['Its name is also in use at ', ...formatList(duplicates, linkToAddress), '.']);
+    const linkToAddress = (other) => makeLink(memberRoute(other), other.address);
+    add('warning', 'duplicate', ['Its name is also in use at ', formatList(duplicates, linkToAddress, 'twins'), '.'],
+      pageAdvice['duplicate-names'].text);
   }
-  if (isAlive && staysUnreachable(member)) add('warning', 'silent', ['It is unreachable from this agent.']);
-  if (isAlive && keepsDisagreeing(member)) add('failed', 'view', ['It sees a different member list from this agent.']);
+  if (isAlive && staysUnreachable(member)) add('warning', 'silent', 'It is unreachable from this agent.', testPaths);
+  if (isAlive && keepsDisagreeing(member)) {
+    add('failed', 'view', 'It sees a different member list from this agent.', testPaths);
+  }
   if (inMaintenance(member)) {
-    const reason = member.maintenance ? [': ', make('bdi', '', member.maintenance)] : [];
-    add('draining', 'maintenance', ['It is in maintenance', ...reason, '.'], '`selkie undrain --all` there ends it.');
+    add('draining', 'maintenance', ['It is in maintenance', member.maintenance && [': ', isolate(member.maintenance)],
+      '.'], 'To end that, run `selkie undrain --all` there.');
   }
-  if (member.revoked) add('failed', 'revoked', ['Its credential is revoked.']);
-  else if (trustsKey(member)) add('left', 'key', ['It still trusts the shared key.']);
+  if (member.revoked) add('failed', 'revoked', 'Its credential is revoked.', pageAdvice['member-revoked'].text);
+  else if (trustsKey(member)) add('left', 'key', 'It still trusts the shared key.');
   return problems;
 }
 
 function diagnoseInstances(member, instances) {
-  const broken = instances.filter(({condition}) => conditions[condition].state === 'failed');
-  const warned = instances.filter((instance) => isInUse(instance) && instance.warning);
-  if (member.status === 'failed') return [];
-  return [...broken.length > 0 ? [diagnosis('failed', 'instances', `Instances: ${countConditions(broken)}.`)] : [],
-    ...warned.length > 0 ? [diagnosis('warning', 'checks', `Instances: ${warned.length} with a warning.`)] : []];
+  const words = {lost: ['failed', 'lost'], failing: ['failed', 'failing'], warning: ['warning', 'with a warning'],
+    draining: ['draining', 'drained']};
+  const kindOf = (instance) => instance.condition === 'passing' && isWarned(instance) ? 'warning' : instance.condition;
+  const isExplained = (kind) => member.mark === 'failed' || (kind === 'draining' && inMaintenance(member));
+  return groupBy(instances, kindOf).filter(([kind]) => words[kind] && !isExplained(kind)).map(([key, {length}]) =>
+    ({key, mark: words[key][0], sentence: `It has ${count(length, 'instance')} ${words[key][1]}.`}));
 }
 
-/* The agent knows each election's leader, but only its own votes. */
-function describeElectionsOf(member) {
-  return elections.flatMap(({name, leader, quorum, state}) => {
-    const leads = leader && isSameMember(leader, member);
-    if (!leads && !(member.self && quorum)) return [];
-    const role = make('span', 'quiet', ` · ${leads ? `term ${leader.term}` : state}`);
-    return [make('p', '', leads ? 'leads ' : 'votes in ', make('bdi', '', name), role)];
+function describeVotes(member) {
+  return elections.flatMap(({name, voter_list: voters}) => voters.filter((voter) => isSameMember(voter, member))
+    .map(({voter_state: state}) => make('p', {key: name}, electionLink(name), `: ${state}`)));
+}
+
+function describeJobsOf(isOwn) {
+  const ranThere = (run) => run && isOwn(runnerOf(run));
+  const lines = jobs.filter((job) => [job.last, ...job.running].some(ranThere)).map((job) => {
+    const run = job.running.find(ranThere) ?? job.last;
+    return make('li', {key: job.name}, jobLink(job.name), `: ${run.state}, started ${ago(localTime(run.started))}`);
   });
+  return lines.length > 0 && withLimit('member-jobs', lines, 10, (shown) => make('ul', {id: 'member-jobs'}, shown));
 }
 
-function drawFacts(member) {
-  const text = (value) => value ? [make('bdi', '', value)] : [];
-  const roles = describeElectionsOf(member);
-  const facts = [
-    ['Address', text(member.address)],
-    ['Version', text(versionOf(member) || 'unknown')],
-    ['RTT', text(member.self ? 'this agent' : milliseconds(member.rtt_s))],
-    ['Credential', text(member.certified_name)],
-    ['Tags', member.pairs.length > 0 ? formatTags(member.pairs) : text(!isFormer(member) && 'none')],
-    ['Elections', roles.length > 0 || elections.length === 0 ? roles : ['leads none']],
-  ].filter(([, value]) => value.length > 0);
-  reconcile($('facts'), facts, ([label]) => label, ([label]) => make('div', '', make('dt', '', label), make('dd')),
-    (item, [, value]) => setContent(item.lastChild, value));
+/* An agent always has a name. */
+function describeKind(member) {
+  if (member.program) return 'a program with the library';
+  if (member.self) return 'this agent';
+  return member.name ? 'an agent' : 'not known yet';
 }
 
-/* The events of `selkie why NAME`, without those of another live member with that name. */
-function drawHistory(member, past) {
-  const others = new Set(listDuplicates(member).map(({address}) => address)), isCut = past.length >= HISTORY_LIMIT;
-  const lines = past.filter((event) => event.member.name === member.name && !others.has(event.member.address))
-    .map((event, index) => ({event, index, time: localTime(event.time)}))
-    .filter(({time}) => !ui.pausedAt || time <= ui.pausedAt);
-  setText($('history-note'), isCut ? 'the latest events' : '');
-  reconcile($('history'), lines, ({index}) => index, makeTimelineItem, (item, {event, index, time}) => {
-    const isFound = index === 0 && joinedBeforeAgent(event, lastEvent.run), {address} = event.member;
-    /* Without the earlier events, the agent's first contact looks like a return after a failure. */
-    const [state, verb] = isFound && isCut ? ['alive', 'seen alive'] : memberEvents[kindOf({...event, isFound})];
-    const title = [...capitalize([verb]), address === member.address ? '' : ` at ${address}`];
-    drawTimelineItem(item, time, {state, title, detail: describeAccusers(event.member)});
-  });
+function describeFacts(member, isOwn) {
+  const votes = describeVotes(member), isKnown = !isFormer(member);
+  return makeFacts([
+    ['Kind', isKnown && describeKind(member)],
+    ['Address', member.address],
+    ['Version', versionOf(member) || 'unknown'],
+    ['RTT', !member.self && isLive(member) && milliseconds(member.rtt_s)],
+    ['Credential', member.certified_name && isolate(member.certified_name)],
+    ['Tags', member.pairs.length > 0 ? formatTags(member.pairs) : isKnown && 'none'],
+    ['Votes', votes.length > 0 ? votes : elections.length > 0 && 'in no election'],
+    ['Jobs', isLoaded() && jobs.length > 0 && (describeJobsOf(isOwn) || 'none has its last run here')],
+  ]);
 }

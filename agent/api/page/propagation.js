@@ -17,33 +17,30 @@ function describePercentiles(buckets) {
   return `${sum} ${sum === 1 ? 'ack' : 'acks'} since this agent started: p50 ${p50}, p99 ${p99}.`;
 }
 
-function describeLatestSample({count, slowest_s: slowest, age_s: seconds}) {
-  const who = count === 1 ? '1 member' : `${count} members`;
-  return `Latest sample, ${ago(refreshedAt - 1000 * seconds)}: ${who} acked a test event within ${shortTime(slowest)}.`;
+/* Only a few members ack each test event, whatever the size of the cluster. */
+function describeLatestSample({count: acks, slowest_s: slowest, age_s: seconds}) {
+  return `The latest test event, ${ago(refreshedAt - 1000 * seconds)}, reached a sample of ${count(acks, 'member')} ` +
+    `within ${shortTime(slowest)}.`;
 }
 
-function drawPropagation() {
-  const {every_s: every, buckets, latest} = agent.propagation || {};
-  $('propagation').hidden = !latest && (!every || presentMembers().length < 2);
-  $('latency').hidden = $('latency-unit').hidden = !latest;
+function describePropagation() {
+  const {every_s: every, buckets, latest} = agent.propagation;
+  const card = (...content) => makeCard('propagation', 'Propagation latency', null, content);
+  if (!latest && !every) return card(make('p', 'quiet', 'This agent takes no samples.'));
   if (!latest) {
-    if (every) setText($('latency-text'), `No samples yet. Expect one within ${age(now() - 3000 * every)}.`);
-    return;
+    const wait = presentMembers().length > 1 && ` Expect one within ${duration(Math.ceil(3 * every))}.`;
+    return card(make('p', 'quiet', 'No samples yet.', wait));
   }
-  const bars = buckets.map(labelBucket), highest = Math.max(...bars.map(({count}) => count));
-  setText($('latency-text'), `${describeLatestSample(latest)} ${describePercentiles(bars)}`);
-  reconcile($('latency'), bars, ({label}) => label, makeBar, (item, bar) => drawBar(item, bar, highest));
-}
-
-function makeBar({label}) {
-  const axis = make('small', '', label);
-  axis.setAttribute('aria-hidden', 'true');
-  return make('li', '', make('i'), axis, make('span', 'visually-hidden'));
+  const bars = buckets.map(labelBucket), highest = Math.max(...bars.map((bar) => bar.count));
+  return card(make('p', 'quiet', `${describeLatestSample(latest)} ${describePercentiles(bars)}`),
+    make('ol', {id: 'latency', 'aria-label': 'Histogram of propagation latency'},
+      bars.map((bar) => describeBar(bar, highest))),
+    make('p', {id: 'latency-unit', class: 'quiet', 'aria-hidden': true}, 'upper bound in milliseconds'));
 }
 
 /* The minimum height keeps a single outlier visible among thousands of samples. */
-function drawBar(item, {count, words}, highest) {
-  item.firstChild.style.height = count === 0 ? '0' : `${Math.max(3, 56 * count / highest)}px`;
-  item.title = `${words}: ${count}`;
-  setText(item.lastChild, item.title);
+function describeBar({count: acks, words, label}, highest) {
+  const height = acks === 0 ? '0' : `${Math.max(3, 56 * acks / highest)}px`, title = `${words}: ${acks}`;
+  return make('li', {title}, make('i', {style: {height}}), make('small', {'aria-hidden': true}, label),
+    make('span', 'visually-hidden', title));
 }

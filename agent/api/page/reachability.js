@@ -1,124 +1,148 @@
-/* The on-demand reachability test: first from this agent to all members, then between all pairs of members. */
+/* The on-demand reachability test. It shows what `selkie reachability` prints, and then what `--all` prints. */
 
 const MAX_UNGROUPED = 12;    /* the matrix of a larger cluster has a row per group */
 const MAX_BROKEN = 8;        /* lines of broken paths, until the user asks for all */
 const MATRIX_TIMEOUT_MS = 25000;    /* in a large cluster, the agent waits 15 s for unresponsive members */
+const MTU_ADVICE = 'Repair the MTU of these paths, or lower `max-datagram-size` on all members. The path\'s MTU less ' +
+  '48 bytes fits; if you do not know the MTU, try 1000. A lower value also limits a member\'s tags and services, so ' +
+  'check it with `selkie validate` before you restart each agent.';
 
-/* The button is never `disabled`, because it would lose the focus. */
-async function testReachability() {
-  const button = $('test-reachability'), reached = $('reached'), paths = $('paths');
-  if (button.ariaDisabled === 'true') return;
-  button.ariaDisabled = 'true';
-  $('matrix-frame').hidden = true;
-  $('broken').replaceChildren();
-  setContent(paths, []);
-  setContent(reached, ['Probing all live members']);
-  let progress = reached;
-  try {
-    const {members: asked} = await get('v1/reachability', MATRIX_TIMEOUT_MS);
-    setContent(reached, describeResponses(asked));
-    progress = paths;
-    setContent(paths, ['Testing reachability between all members']);
-    drawPaths((await get('v1/reachability?from=all', MATRIX_TIMEOUT_MS)).members);
-  } catch (error) {
-    setContent(progress, [`The test failed: ${error.status ? error.message : 'the agent did not respond'}.`]);
-  }
-  button.ariaDisabled = 'false';
+let test = null;    /* the latest test. It never changes, but is replaced */
+
+function updateTest(results) {
+  test = {...test, ...results};
+  draw();
 }
+
+async function testReachability() {
+  if (test?.isRunning) return;
+  test = null;
+  updateTest({isRunning: true, startedAt: Date.now()});
+  try {
+    updateTest({pinged: (await get('v1/reachability', MATRIX_TIMEOUT_MS)).members});
+    const {members: answers} = await get('v1/reachability?from=all', MATRIX_TIMEOUT_MS);
+    const [about, down] = await Promise.all([get('v1/agent'), get('v1/members?status=failed&services=false')]);
+    /* A member that has failed during the test already has its result. */
+    const tested = new Set(answers.map(({address}) => address));
+    const failed = down.members.filter(({address}) => !tested.has(address));
+    const asked = answers.map((answer) => ({...knownMember(answer), ...answer}))
+      .sort((a, b) => compare(sortKey(nameOf(a)), sortKey(nameOf(b))));
+    updateTest({asked, failed, isIsolated: about.isolated});
+  } catch (error) {
+    updateTest({error: error.status ? error.message : 'the agent did not respond'});
+  }
+  updateTest({isRunning: false});
+}
+
+const knownMember = ({address, name = ''}) => members.get(address) || {address, name, tags: {}};
 
 /* A shared tag says more than two of many names. */
-function nameMembers(subset) {
+function nameMembers(listed, key) {
+  const subset = listed.map(knownMember);
   const pairs = subset.length > 2 && subset.length < presentMembers().length && sharedTag(subset);
-  if (!pairs) return formatList(subset, memberLink);
-  return [`the ${subset.length} members with `, ...formatList(pairs, (pair) => make('bdi', '', pair))];
+  if (!pairs) return [formatList(subset, memberLink, key)];
+  return [`the ${subset.length} members with `, formatList(pairs, isolate)];
 }
 
-const knownMember = ({address, name}) => members.get(address) || {address, name, tags: {}};
-
-function describeResponses(asked) {
-  const silent = asked.filter(({reachable}) => !reachable), answered = asked.length - silent.length;
-  const slowest = Math.max(...asked.map((member) => member.rtt_s || 0));
-  const time = `${clock.format(Date.now())}: `;
-  if (asked.length === 0) return [time, 'there are no other members to probe.'];
-  if (silent.length === 0) return [time, `all ${answered} responded, the slowest in ${milliseconds(slowest)}.`];
-  return [time, ...nameMembers(silent.map(knownMember)), ` did not respond; ${answered} responded.`];
+function describeResponses(pinged) {
+  const silent = pinged.filter(({reachable}) => !reachable);
+  const small = pinged.filter(({reachable, full_size: hasFullSize}) => reachable && hasFullSize === false);
+  if (pinged.length === 0) return makeState('left', 'This agent knows no other live member.');
+  return makeState(silent.length > 0 ? 'failed' : small.length > 0 ? 'warning' : 'alive',
+    `${pinged.length - silent.length} of ${pinged.length} other members answered this agent.`,
+    silent.length > 0 && [' These did not: ', nameMembers(silent, 'silent'), '.'],
+    small.length > 0 && [' These answered only small pings: ', nameMembers(small, 'small'), '.']);
 }
 
-/* A member that has failed during the test counts as failed, and not also as silent or as unreachable. */
-function drawPaths(answers) {
-  const failed = new Set(withStatus(presentMembers(), 'failed').map(({address}) => address));
-  const toSet = (addresses) => addresses && new Set(addresses.filter((address) => !failed.has(address)));
-  const asked = answers.filter(({address}) => !failed.has(address))
-    .map((answer) => ({...knownMember(answer), misses: toSet(answer.misses), limits: toSet(answer.full_size_misses)}))
-    .sort((a, b) => compare(sortKey(nameOf(a)), sortKey(nameOf(b))));
-  const silent = asked.filter(({misses}) => !misses);
-  setContent($('paths'), summarizePaths(asked.filter(({misses}) => misses), silent, failed.size));
-  drawBroken([...listBroken(asked, 'misses', 'failed', ' cannot reach '),
-    ...listBroken(asked, 'limits', 'warning', ' cannot send full-size packets to '),
-    ...silent.length > 0 ? [() => makeBroken('left', ['No results from '], silent)] : []]);
-  drawMatrix(asked);
-}
+const reachesAll = ({misses, unheard}) => misses?.length === 0 && !unheard?.length;
+const losesFullSize = (member) =>
+  member.full_size_misses?.length > 0 || (member.reachable && member.full_size === false);
 
-/* A member that nobody reaches may not be marked as failed yet. It must not count against each of the others. */
-function summarizePaths(reporting, silent, failedCount) {
-  const downCount = silent.filter(({address}) => reporting.every(({misses}) => misses.has(address))).length;
-  const reaching = reporting.filter(({misses}) => misses.size === downCount);
-  const total = reporting.length + silent.length + failedCount;
-  return [`${reaching.length} of ${total} members can reach all ${failedCount > 0 ? 'live members' : 'others'}`,
-    downCount > 0 ? `, except ${downCount} that did not respond` : '',
-    failedCount > 0 ? `; ${failedCount} failed, and may be beyond a network partition.` : '.',
-    silent.length > downCount ? ` ${silent.length - downCount} did not report results.` : ''];
+function summarizePaths({asked, failed, isIsolated}) {
+  const total = asked.length + failed.length, reaching = asked.filter(reachesAll).length;
+  if (total === 1 && isIsolated) {
+    return makeState('warning', 'The agent has not joined its cluster, or all other members have failed, so this ' +
+      'result is incomplete.');
+  }
+  if (total === 1) return makeState('left', 'There is no path to test.');
+  const others = failed.length === 0 ? 'all others' : `all live members, and ${failed.length} ` +
+    `${failed.length === 1 ? 'has' : 'have'} failed: down, or beyond a network partition`;
+  return makeState(reaching < total ? 'failed' : asked.some(losesFullSize) ? 'warning' : 'alive',
+    `${reaching} of ${total} members reach ${others}.`);
 }
-
-const makeBroken = (state, start, subset) =>
-  makeExpandable('li', `state ${state}`, [...capitalize(start), ...nameMembers(subset.map(knownMember)), '.']);
 
 /* Members that miss the same members share a line. Returns functions, because there can be a thousand lines. */
-function listBroken(asked, field, state, verb) {
-  const affected = asked.filter((member) => member[field]?.size > 0);
-  return groupBy(affected, (member) => [...member[field]].sort().join()).map(([, sources]) => () =>
-    makeBroken(state, [...nameMembers(sources.map(knownMember)), verb],
-      [...sources[0][field]].map((address) => ({address}))));
+function listBroken(asked, field, mark, singular, plural) {
+  const affected = asked.filter((member) => member[field]?.length > 0);
+  return groupBy(affected, (member) => member[field].toSorted().join()).map(([, sources], index) => () =>
+    make('li', `state ${mark}`, capitalize(nameMembers(sources, `${field} ${index}`)),
+      ` ${sources.length === 1 ? singular : plural} `,
+      nameMembers(sources[0][field].map((address) => ({address})), `${field} ${index} targets`), '.'));
 }
 
-function drawBroken(lines) {
-  const list = $('broken'), more = make('button', 'more', `Show ${lines.length - MAX_BROKEN} more`);
-  list.replaceChildren(...lines.slice(0, MAX_BROKEN).map((makeLine) => makeLine()));
-  if (lines.length <= MAX_BROKEN) return;
-  list.append(make('li', '', more));
-  more.onclick = () => {
-    list.lastChild.replaceWith(...lines.slice(MAX_BROKEN).map((makeLine) => makeLine()));
-    focusInPlace(list.children[MAX_BROKEN]);
-  };
+function describeBroken({asked, failed}) {
+  const line = (mark, start, subset) =>
+    subset.length > 0 ? [() => make('li', `state ${mark}`, start, nameMembers(subset, start), '.')] : [];
+  const lines = [...listBroken(asked, 'misses', 'failed', 'does not reach', 'do not reach'),
+    ...listBroken(asked, 'unheard', 'failed', 'receives nothing from', 'receive nothing from'),
+    ...listBroken(asked, 'full_size_misses', 'warning', 'loses full-size packets to', 'lose full-size packets to'),
+    ...line('left', 'No result from ', asked.filter(({misses}) => !misses)), ...line('failed', 'Failed: ', failed)];
+  return withLimit('broken', lines, MAX_BROKEN,
+    (shown) => make('ul', {id: 'broken', class: 'findings'}, shown.map((makeLine) => makeLine())));
 }
 
 /* Names are too long for the columns, so each column has the number of its row. */
-function drawMatrix(asked) {
-  const isUngrouped = asked.length <= MAX_UNGROUPED, groups = groupMembers(asked, $('group-by').value);
+function describeMatrix(asked) {
+  const isUngrouped = asked.length <= MAX_UNGROUPED;
+  const groups = groupMembers(asked, groupingTag(usefulTags(presentMembers())));
   /* Order individual members by group, so that a partition between zones shows as a block. */
   const sides = !isUngrouped ? groups :
     groups.flatMap(({group}) => group.map((member) => ({title: nameOf(member), group: [member]})));
-  const makeHeading = (scope, ...content) => Object.assign(make('th', '', ...content), {scope});
-  const rows = sides.map((from, i) => make('tr', '',
-    makeHeading('row', make('span', 'number', `${i + 1} `),
-      isUngrouped ? memberLink(from.group[0]) : make('bdi', '', from.title)),
-    ...sides.map((to) => makeCell(from.group, to.group, isUngrouped))));
-  const headings = sides.map(({title}, i) =>
-    Object.assign(makeHeading('col', `${i + 1}`), {title: sanitize(title), ariaLabel: sanitize(title)}));
-  $('matrix').tHead.replaceChildren(make('tr', '', make('td', 'corner', 'from \u2193 to \u2192'), ...headings));
-  $('matrix').tBodies[0].replaceChildren(...rows);
-  $('matrix-frame').hidden = sides.length < 2;
+  const rows = sides.map((from, i) => make('tr', '', make('th', {scope: 'row'}, make('span', 'number', `${i + 1} `),
+    isUngrouped ? memberLink(from.group[0]) : isolate(from.title)),
+  sides.map((to) => describePathCell(from.group, to.group, isUngrouped))));
+  const headings = sides.map(({title}, i) => make('th', {scope: 'col', title, 'aria-label': title}, i + 1));
+  return sides.length > 1 &&
+    make('div', {id: 'matrix-frame', role: 'region', 'aria-label': 'Reachability matrix', tabindex: 0},
+      make('table', {id: 'matrix'}, make('thead', '', make('tr', '', make('td', 'corner', 'from \u2193 to \u2192'),
+        headings)), make('tbody', '', rows)));
 }
 
-/* Reachability is unknown for a member that did not respond. */
-function makeCell(from, to, isUngrouped) {
-  const known = from.filter(({misses}) => misses);
-  const pairs = known.flatMap(({address, misses}) =>
-    to.filter((other) => other.address !== address).map((other) => misses.has(other.address)));
-  const missing = pairs.filter((isMissed) => isMissed).length;
+/* A path is unknown if its start has no result, or has heard nothing from an end that has none. */
+function describePathCell(from, to, isUngrouped) {
   if (isUngrouped && from[0] === to[0]) return make('td', 'itself');
-  if (pairs.length === 0) return make('td', 'unknown', '?');
+  const targets = new Set(to.map(({address}) => address));
+  const countTargets = (addresses) => addresses?.filter((address) => targets.has(address)).length ?? 0;
+  let known = 0, missing = 0;
+  for (const {address, misses, unheard} of from.filter((member) => member.misses)) {
+    known += targets.size - countTargets([address]) - countTargets(unheard);
+    missing += countTargets(misses);
+  }
+  if (known === 0) return make('td', 'unknown', '?');
   if (missing === 0) return make('td', '', isUngrouped ? 'yes' : 'all');
-  if (missing === pairs.length) return make('td', 'no', isUngrouped ? 'no' : 'none');
-  return make('td', 'some', `${Math.floor(100 * (1 - missing / pairs.length))} %`);
+  if (missing === known) return make('td', 'no', isUngrouped ? 'no' : 'none');
+  return make('td', 'some', `${Math.floor(100 * (1 - missing / known))} %`);
+}
+
+/* The result describes its own moment, so it keeps its names while the cluster changes. */
+const describeResult = memoize(({isRunning, pinged, asked, error}) => {
+  const failure = error && makeState('warning', `The test failed: ${error}.`);
+  const progress = isRunning && pinged && 'Testing the paths between all members.';
+  const responses = pinged ? describeResponses(pinged) : failure || 'Pinging all members.';
+  const hasLosses = [...pinged ?? [], ...asked ?? []].some(losesFullSize);
+  return [make('p', {id: 'reached', role: 'status'}, responses),
+    make('p', {id: 'paths', role: 'status'}, asked ? summarizePaths(test) : pinged && failure || progress),
+    asked && describeBroken(test),
+    hasLosses && make('p', {id: 'mtu', class: 'advice'}, formatAdvice(MTU_ADVICE)),
+    asked && describeMatrix(asked)];
+});
+
+/* The button is never `disabled`, because it would lose the focus. */
+function describeReachability() {
+  const button = make('button', {id: 'test-reachability', class: 'plain', 'aria-disabled': Boolean(test?.isRunning),
+    onclick: testReachability}, 'Run test');
+  return makeCard('reachability', 'Reachability', button,
+    make('p', 'quiet', test ? `Test of ${timeText(test.startedAt)}` :
+      'The test finds members that cannot reach each other, and paths that lose full-size packets.'),
+    test && describeResult(test, ui.expanded.size, ui.limits.get('broken')));
 }

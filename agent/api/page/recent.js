@@ -1,50 +1,96 @@
-/* The recent events, as the agent's stream gives them. */
+/* The recent events, as the agent's stream gives them, and the agent's own starts and stops. */
 
-const MAX_EVENTS = 1000;
+const MAX_EVENTS = 3000;
 
-const events = [];            /* oldest first */
+const events = [];            /* oldest first, each with a `type` and a local time `at` */
 const unhealthyServices = new Set();   /* the key of each instance that is not passing */
-const mentionedMembers = new Set();    /* the addresses in the member events of this run of the agent */
+const mentionedMembers = new Map();    /* by address: the latest event of each member, in this run of the agent */
+let eventsVersion = 0;
 let lastEvent = {run: null, number: 0};
+let agentStartedAt = 0;
+let stoppedAt = null;         /* when the agent has last begun to leave */
+
+const instanceKey = ({member, id, name}) => `${memberKey(member)} ${id || name}`;
+
+function addEvent(event) {
+  events.push({...event, key: eventsVersion++});
+  if (events.length > MAX_EVENTS) events.shift();
+}
+
+/* A start is new if it is later than the previous refresh. The uptime alone drifts against the browser's clock. */
+function recordStart(at) {
+  if (at <= refreshedAt) return;
+  agentStartedAt = at;
+  addEvent({type: 'agent-start', at});
+}
 
 /* A new member reports each of its services as passing. Show that event only if the service has recovered. Nor
  * does a member that is gone need a line for each of its instances. */
-function isNoteworthy({kind, service, member}) {
-  if (!service) return true;
+function classifyServiceEvent({kind, service, member, cause}) {
   const key = instanceKey({...service, member});
-  if (kind === 'service-removed' && ['failed', 'left'].includes(member.status)) return false;
-  if (kind === 'service-passing') return unhealthyServices.delete(key);
+  if (kind === 'service-removed' && ['failed', 'left'].includes(member.status)) return null;
+  if (kind === 'service-passing') return unhealthyServices.delete(key) ? kind : null;
   unhealthyServices.add(key);
-  return true;
+  return cause ? 'service-lost' : kind;
 }
 
 /* A new agent reports a join for each member that it learns of. A generation and a run are both start times. */
-const joinedBeforeAgent = ({kind, member}, run) => kind === 'member-join' && !member.self && member.generation < run;
+function classifyMemberEvent({kind, member}, run) {
+  const before = mentionedMembers.get(member.address);
+  if (kind === 'member-forgotten') mentionedMembers.delete(member.address);
+  else mentionedMembers.set(member.address, member);
+  if (kind === 'member-join' && !before && !member.self && member.generation < run) return 'member-found';
+  if (kind === 'member-impairment' && member.impaired) return 'member-impaired';
+  if (kind === 'member-update' && inMaintenance(member) !== inMaintenance(before ?? {})) {
+    return inMaintenance(member) ? 'maintenance-start' : 'maintenance-end';
+  }
+  return kind;
+}
+
+/* An agent that leaves tells its handlers that there is no leader, whoever leads. */
+function isCausedByStop({kind, member, time}, run) {
+  return kind === 'leader' && !member && stoppedAt !== null && run <= stoppedAt && stoppedAt <= Date.parse(time);
+}
+
+function classifyEvent(event, run) {
+  if (event.service) return classifyServiceEvent(event);
+  return event.kind.startsWith('member-') ? classifyMemberEvent(event, run) : event.kind;
+}
+
+function recordStop({time}) {
+  if (stoppedAt === Date.parse(time)) return;
+  stoppedAt = Date.parse(time);
+  addEvent({type: 'agent-stop', at: localTime(time)});
+  /* A stream that begins during the stop has the past events first. */
+  const kept = events.filter((event) => !isCausedByStop(event, event.run));
+  events.splice(0, events.length, ...kept);
+}
 
 /* A new stream can repeat past events. An id is the run of the agent, and a number that rises. */
 function recordEvent(event) {
+  if (event.kind === 'stopping') {
+    recordStop(event);
+    return;
+  }
   const [run, number] = event.id.split('-').map(Number);
   if (run === lastEvent.run && number <= lastEvent.number) return;
   if (run !== lastEvent.run) mentionedMembers.clear();
   lastEvent = {run, number};
-  if (event.kind.startsWith('member-')) {
-    event.isFound = !mentionedMembers.has(event.member.address) && joinedBeforeAgent(event, run);
-    if (event.kind === 'member-forgotten') mentionedMembers.delete(event.member.address);
-    else mentionedMembers.add(event.member.address);
-  }
-  if (isNoteworthy(event)) events.push(event);
-  if (events.length > MAX_EVENTS) events.shift();
+  const type = classifyEvent(event, run);
+  if (type && !isCausedByStop(event, run)) addEvent({...event, type, run, at: localTime(event.time)});
 }
 
-/* The event of a crashed instance only says that the instance was removed. The list of lost instances has the cause,
- * which the event keeps after the instance is back. */
+/* The agent may learn the cause of a loss only after it has sent the removal. */
 function markLosses() {
   const keyOf = (memberAddress, {name, address}) => `${memberAddress} ${name.toLowerCase()} ${address}`;
   const causes = new Map(lostInstances.filter(({cause}) => cause !== 'member-failed')
     .map((lost) => [keyOf(lost.member_address, lost), lost.cause]));
   for (let i = events.length - 1; i >= 0 && causes.size > 0; i--) {
     const event = events[i], key = event.service && keyOf(event.member.address, event.service);
-    if (event.kind === 'service-removed' && causes.has(key)) event.cause = causes.get(key);
+    if (event.type === 'service-removed' && causes.has(key)) {
+      Object.assign(event, {type: 'service-lost', cause: causes.get(key)});
+      eventsVersion++;
+    }
     causes.delete(key);    /* only the instance's latest event can be about this loss */
   }
 }

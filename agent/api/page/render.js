@@ -1,114 +1,94 @@
-/* Rendering helpers shared by all parts of the UI. */
+/* Rendering. A view is a function that describes its elements with make(), and patch() brings the document into that
+ * state. It changes as little as possible, so that selected text and the keyboard's focus survive an update. */
 
 const $ = (id) => document.getElementById(id);
-const PAGE_ROWS = 50;
-const ui = {
-  search: '', sort: 1, descending: false, rows: PAGE_ROWS, instances: PAGE_ROWS, incidents: 7, services: 12,
-  expanded: new Set(), allJobs: false,
-  groupBy: null,    /* the tag that the user chose; '' is none */
-  pausedAt: null,   /* during a pause, the model and the time stand still */
-  pausedEvents: null, isResuming: false,
-};
-let drawing = false;
 
-function setClass(element, className) {
-  if (element.className !== className) element.className = className;
-}
+/* `attributes` is a class name or an object, which can also have a `key`, a `style` object and handlers. A child is a
+ * text, a description, an array of children, or false, null or undefined for nothing. */
+const make = (tag, attributes, ...children) =>
+  ({tag, attributes: typeof attributes === 'string' ? {class: attributes || null} : attributes, children});
 
-/* Compares with the previous call and not with the document, so a text that the user has expanded stays expanded. */
-function setContent(element, content) {
-  const expand = (part) => part.describeRest ? make('span', '', ...part.describeRest()) : part;
-  const parts = element.isExpanded ? content.map(expand) : content;
-  element.latestContent = content;
-  const signature = parts.map((part) => part.outerHTML ?? part).join('\0');
-  if (element.signature === signature) return;
-  element.signature = signature;
-  element.replaceChildren(...parts.map(sanitizePart));
-}
-
-/* Like make(), for content that can have an expander. */
-function makeExpandable(tag, className, content) {
-  const element = make(tag, className);
-  setContent(element, content);
-  return element;
-}
-
-function drawMoreButton(button, rest) {
-  button.hidden = rest <= 0;
-  setText(button, `Show ${rest} more`);
-}
-
-/* Reconciles the children of `parent` with `items`. Elements are reused by key, so the browser repaints only
- * changes. */
-function reconcile(parent, items, keyOf, create, update) {
-  const old = parent.byKey || new Map(), now = new Map();
-  items.forEach((item) => now.set(keyOf(item), old.get(keyOf(item)) || create(item)));
-  old.forEach((element, key) => now.has(key) || element.remove());
-  let next = parent.firstChild;
-  items.forEach((item) => {
-    const element = now.get(keyOf(item));
-    if (element === next) next = next.nextSibling;
-    else parent.insertBefore(element, next);
-    update(element, item);
-  });
-  parent.byKey = now;
-}
-
-/* Coalesces bursts of events into at most five renders per second. */
-function drawSoon() {
-  if (drawing || ui.pausedAt) return;
-  drawing = true;
-  /* Not requestAnimationFrame: it does not fire in a background tab, whose title must still show failures. */
-  setTimeout(() => {
-    drawing = false;
-    draw();
-  }, 200);
-}
-
-function draw() {
-  if (isLoggedOut) return;
-  const start = performance.now(), all = [...members.values()];
-  pollReasons();
-  pollJobs();
-  if (!ui.pausedAt) markLosses();
-  keepFocus(() => {
-    $('home').hidden = showsDetail();
-    $('detail').hidden = !showsDetail();
-    $('sections').hidden = refreshedAt === 0;
-    drawOverview(all, diagnoseAll(presentMembers()));
-    if (route.member) drawMemberView();
-    else if (route.service) drawServiceView();
-    else drawSections(all);
-  });
-  performance.measure('selkie: draw', {start});
-}
-
-function drawSections(all) {
-  drawServices();
-  drawElections();
-  drawJobs();
-  drawStore();
-  drawGroups(all);
-  drawTable(all);
-  drawEvents();
-  drawViews(all);
-  drawPropagation();
-}
-
-/* Names, tags and payloads are untrusted. They enter the DOM only through make(), setContent() and setText(): as text,
- * never as markup, and without bidirectional control characters, which could be used to spoof another name. */
+/* Names, tags and values are untrusted. They enter the document only through patch(): as text, never as markup, and
+ * without bidirectional control characters, which could be used to spoof another name. */
 const sanitize = (text) => text.replace(/[\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
-const sanitizePart = (part) => typeof part === 'string' ? sanitize(part) : part;
 
-function make(tag, className, ...content) {
-  const element = document.createElement(tag);
-  if (className) element.className = className;
-  element.append(...content.map(sanitizePart));
-  return element;
+/* Gives each child a key. That is its place among the arguments of make(), unless it has a `key` or an `id`. A link to
+ * something else is another element, so that the focus never changes its meaning. */
+function listChildren(children, path = '', list = new Map()) {
+  children.forEach((child, index) => {
+    if (child === false || child === null || child === undefined || child === '') return;
+    if (Array.isArray(child)) {
+      listChildren(child, `${path}${index}.`, list);
+    } else if (!child.tag) {
+      list.set(`${path}${index}`, String(child));
+    } else {
+      const {key, id, href = ''} = child.attributes, name = `${child.tag} ${key ?? id ?? `${path}${index} ${href}`}`;
+      list.set(list.has(name) ? `${path}${index}` : name, child);
+    }
+  });
+  return list;
 }
 
-/* Skips unchanged text, because writing it would trigger a layout. */
-function setText(element, text) {
-  const sanitized = sanitize(text);
-  if (element.textContent !== sanitized) element.textContent = sanitized;
+/* Replaces only the part that differs, such as the number in "41 s ago". */
+function patchText(node, text) {
+  const old = node.data, shorter = Math.min(old.length, text.length);
+  let start = 0, end = 0;
+  while (start < shorter && old[start] === text[start]) start++;
+  while (start + end < shorter && old.at(-1 - end) === text.at(-1 - end)) end++;
+  node.replaceData(start, old.length - start - end, text.slice(start, text.length - end));
+}
+
+function setAttribute(element, name, value) {
+  if (name.startsWith('on')) element[name] = value;
+  else if (name === 'style') Object.assign(element.style, value);    /* the policy forbids the attribute */
+  else if (value === null || value === undefined) element.removeAttribute(name);
+  else element.setAttribute(name, sanitize(String(value)));
+}
+
+function patchNode(node, description) {
+  const before = node.description;
+  if (before === description) return;
+  node.description = description;
+  if (!description.tag) {
+    patchText(node, sanitize(description));
+    return;
+  }
+  const {attributes} = description, old = before?.attributes ?? {};
+  for (const name in {...old, ...attributes}) {
+    const isAttribute = name !== 'key' && name !== 'value';
+    if (isAttribute && attributes[name] !== old[name]) setAttribute(node, name, attributes[name]);
+  }
+  patch(node, ...description.children);
+  if ('value' in attributes && node.value !== attributes.value) node.value = attributes.value;
+}
+
+/* A node that is moved loses the focus and the selection. */
+const isInUse = (node) => node.contains(document.activeElement) || node.contains(getSelection().anchorNode);
+
+function patch(parent, ...children) {
+  const wanted = listChildren(children), nodes = parent.nodes ??= new Map();
+  for (const [key, node] of nodes) {
+    if (wanted.has(key) && wanted.get(key).tag === node.description.tag) continue;
+    node.remove();
+    nodes.delete(key);
+  }
+  let next = parent.firstChild;
+  for (const [key, description] of wanted) {
+    if (!nodes.has(key)) nodes.set(key, description.tag ? document.createElement(description.tag) : new Text());
+    const node = nodes.get(key);
+    patchNode(node, description);
+    /* The nodes that this skips come later in `wanted`, and are moved then. */
+    if (node === next || (node.parentNode && isInUse(node))) next = node.nextSibling;
+    else parent.insertBefore(node, next);
+  }
+}
+
+/* Returns a function that calls `compute` only if an argument has changed, so a caller also passes the state that
+ * `compute` reads by itself. patch() skips a description that it already has. */
+function memoize(compute) {
+  let latest = null;
+  return (...values) => {
+    if (!latest || values.some((value, i) => value !== latest.values[i])) latest = {values, result: compute(...values)};
+    return latest.result;
+  };
 }

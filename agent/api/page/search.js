@@ -1,51 +1,114 @@
-/* The search, which is the only filter of the member table: clicking a count or a group fills in the search box. */
+/* The search for members, services, elections and jobs. Each has *words*, in lower case, which the terms must match. */
 
-const searchWords = new WeakMap();    /* by member; only a search needs them */
+const INSTANCE_STATES = ['failing', 'draining', 'lost', 'warning', 'starting'];
+const IP_ADDRESS = /^(\d+\.\d+\.\d+\.\d+(:\d+)?|\[?[\da-f:]*(::|(:[\da-f]+){6}:)[\da-f:]*[\da-f](]:\d+)?)$/;
 
-function wordsOf(member) {
-  if (!searchWords.has(member)) {
-    const instances = [...member.services, ...member.lost];
-    const words = [member.name, member.address, `state=${member.status}`, ...member.pairs,
-      ...labelInstances(member).flatMap(({id, endpoint, state}) => [id, endpoint, state]),
-      ...instances.flatMap(({address, instance_id: keptId}) => [address, keptId]),
-      inMaintenance(member) && 'maintenance', member.problem && 'problem',
-      ...instances.flatMap(({name, tags = []}) => [`service=${name}`, ...tags.map((tag) => `tag=${tag}`)]),
-      ...memberNotes(member), ...credentialLabels(member)];
-    searchWords.set(member, words.filter(Boolean).map((word) => word.toLowerCase()));
-  }
-  return searchWords.get(member);
+const toWords = (words) => words.filter(Boolean).map((word) => word.toLowerCase());
+
+function indexMember(member) {
+  const instances = labelInstances(member).map(({name, id, instance_id: keptId, endpoint, address, state, tags = []}) =>
+    toWords([`service=${name}`, id, keptId, endpoint, address, state, ...tags.map((tag) => `tag=${tag}`)]));
+  const version = versionOf(member);
+  const own = [member.name, member.address, `state=${member.status}`, ...member.pairs, version,
+    version && `version=${version}`, inMaintenance(member) && 'maintenance', member.problem && 'problem',
+    member.program && 'program', ...memberNotes(member), ...credentialLabels(member)];
+  return {item: member, instances, words: [...toWords(own), ...instances.flat()]};
 }
 
-const withWord = (all, text) => all.filter((member) => wordsOf(member).includes(text));
+const indexItem = (kind, item, states) => ({item, words: toWords([item.name, `${kind}=${item.name}`, ...states])});
+const indexService = (service) => indexItem('service', service,
+  [`state=${serviceStates[service.mark]}`, ...INSTANCE_STATES.filter((state) => service[state] > 0)]);
 
-/* Exact matches win, so zone=a does not match zone=ab. Without an exact match, search for substrings. */
-function matchTerm(all, term) {
+/* A name or a tag can contain spaces, so the longest run of words that is known is one term. Quotes force that. */
+function splitTerms(text, known) {
+  const parts = [...text.matchAll(/(?:"[^"]*"?|[^\s"])+/g)].map(([part]) => part.replaceAll('"', '')), terms = [];
+  for (let start = 0, end; start < parts.length; start = end) {
+    end = parts.length;
+    while (end > start + 1 && !known.has(parts.slice(start, end).join(' '))) end--;
+    terms.push(parts.slice(start, end).join(' '));
+  }
+  return terms;
+}
+
+/* Returns a test for words. An exact match hides the partial ones, so zone=a does not match zone=ab. An address only
+ * matches as a whole, also if nothing has it. */
+function makeWordTest(term, entries) {
+  if (IP_ADDRESS.test(term)) {
+    const digit = term.includes('.') ? '\\d.' : '\\da-f:';
+    const pattern = new RegExp(`(?<![${digit}])${escapePattern(term)}(?![${digit}])`);
+    return (word) => pattern.test(word);
+  }
+  if (entries.some(({words}) => words.includes(term))) return (word) => word === term;
+  if (term.includes('=')) return (word) => word.includes(term);
+  /* "vice" must not match each word that begins with "service=". */
+  return (word) => word.replace(/^(service|election|job|state|version)=/, '').includes(term);
+}
+
+/* A service, a tag and a state must meet in one instance, so `service=web failing` means that web fails. Several terms
+ * of one kind each need an instance. */
+function meetInInstances(instances, conditions) {
+  const kinds = groupBy(conditions.filter(({kind}) => kind), ({kind}) => kind).map(([, ofKind]) => ofKind);
+  const meet = (candidates, [ofKind, ...rest]) => !ofKind ? candidates.length > 0 :
+    ofKind.every(({inInstance}) => meet(candidates.filter((words) => words.some(inInstance)), rest));
+  return kinds.length < 2 || meet(instances, kinds);
+}
+
+function toCondition(term, entries) {
   if (term.startsWith('no:')) {
-    return all.filter(({pairs}) => !pairs.some((pair) => pair.toLowerCase().startsWith(`${term.slice(3)}=`)));
+    const hasTag = (pair) => pair.toLowerCase().startsWith(`${term.slice(3)}=`);
+    return {holds: ({item}) => Boolean(item.pairs) && !item.pairs.some(hasTag)};
   }
-  const exact = withWord(all, term);
-  return exact.length > 0 ? exact : all.filter((member) => wordsOf(member).some((word) => word.includes(term)));
+  const test = makeWordTest(term, entries), holds = ({words}) => words.some(test);
+  const isService = services.has(term) && !membersByName.has(term);
+  if (isService) return {holds, kind: 'service', inInstance: (word) => word === `service=${term}`};
+  return {holds, kind: INSTANCE_STATES.includes(term) ? 'state' : /^(service|tag)=/.exec(term)?.[1], inInstance: test};
 }
 
-/* A member must match all terms. The whole text is tried first, because a name or a tag can contain a space. */
-function searchMembers(all) {
-  const text = ui.search.trim().toLowerCase();
-  if (!text) return all;
-  const searched = [...all, ...formerMembers], exact = withWord(searched, text);
-  if (exact.length > 0) return exact;
-  const matches = text.split(/\s+/).map((term) => new Set(matchTerm(searched, term)));
-  return searched.filter((member) => matches.every((matching) => matching.has(member)));
+function searchEntries(entries, terms) {
+  const conditions = terms.map((term) => toCondition(term, entries));
+  const matches = (entry) => conditions.every(({holds}) => holds(entry)) &&
+    (!entry.instances || meetInInstances(entry.instances, conditions));
+  return entries.filter(matches).map(({item}) => item);
 }
 
-const mayFindLeft = () => !/^(state=(alive|suspect|failed))?$/.test(ui.search.trim());
+const buildIndex = memoize(() => {
+  const index = {
+    members: [...members.values(), ...formerMembers].map(indexMember),
+    services: [...services.values()].map(indexService),
+    elections: elections.map((election) => indexItem('election', election, [])),
+    jobs: jobs.map((job) => indexItem('job', job, describeJobState(job).split(', '))),
+  };
+  const words = Object.values(index).flat().flatMap((entry) => entry.words.filter((word) => word.includes(' ')));
+  /* The tag "team=card payments" is also found as "card payments". */
+  return {index, spaced: new Set(words.flatMap((word) => [word, word.slice(word.indexOf('=') + 1)]))};
+});
 
-function setSearch(text) {
-  ui.search = text;
-  if ($('search').value !== text) $('search').value = text;
-  ui.rows = PAGE_ROWS;
-  if (unlistedLeftCount > 0 && mayFindLeft()) refreshSoon();
-  draw();
-  /* On a phone, the table is far below the group or count that was tapped. */
-  if ($('search').getBoundingClientRect().bottom > innerHeight - 150) $('search').scrollIntoView();
-  storeSearch();
+const search = memoize((text, {index, spaced}) => {
+  const terms = splitTerms(text.toLowerCase(), spaced);
+  return Object.fromEntries(Object.entries(index).map(([kind, entries]) => [kind, searchEntries(entries, terms)]));
+});
+
+const mayFindLeft = () => !/^(state=(alive|suspect|failed))?$/.test(route.search?.trim() ?? '');
+
+/* Former members are found for their lost instances, and are not among the members that the page counts. */
+function describeMatches(found) {
+  const formerCount = found.members.filter(isFormer).length, listedCount = found.members.length - formerCount;
+  const others = [[formerCount, 'former member'], [found.services.length, 'service'],
+    [found.elections.length, 'election'], [found.jobs.length, 'job']].filter(([number]) => number > 0);
+  const isListed = listedCount > 0 || others.length === 0, total = members.size + unlistedLeftCount;
+  return [...isListed ? [`${formatNumber(listedCount)} of ${count(total, 'member')}`] : [],
+    ...others.map(([number, noun]) => count(number, noun))].join(', ');
+}
+
+function describeSearchView() {
+  if (!isLoaded()) return [makeTitle('Search'), makeLoading()];
+  const found = search(route.search, buildIndex(members, versions.size));
+  const card = (kind, title, makeList) =>
+    found[kind].length > 0 && makeCard(`found-${kind}`, title, null, makeList(found[kind]));
+  const isEmpty = Object.values(found).every(({length}) => length === 0);
+  const hint = 'Nothing matches all terms. Try a name, an address, a version, `zone=a` or `service=web failing`.';
+  return [makeTitle('Search', make('span', {id: 'found', role: 'status'}, describeMatches(found))),
+    card('services', 'Services', makeServiceTable), card('elections', 'Elections', makeElectionTable),
+    card('jobs', 'Jobs', makeJobTable), card('members', 'Members', makeMemberTable),
+    isEmpty && make('p', 'card quiet', formatAdvice(hint), versions.size === 0 && ' No version is known yet.')];
 }

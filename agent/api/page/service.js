@@ -1,14 +1,52 @@
 /* The view of one service. */
 
-function drawServiceView() {
-  const service = services.find(({name}) => name === route.service);
-  $('facts-section').hidden = $('history-section').hidden = true;
-  drawDetail(service ? describeServiceSubject(service) : describeUnknown('service', route.service, refreshedAt > 0));
+const openServiceName = () => route.service.toLowerCase();
+const loadService = () => loadInstances('name', openServiceName());
+
+function diagnoseService({name, mark, lost, failing, dns_returned: returned}) {
+  const problems = [], add = (key, itsMark, sentence, advice) =>
+    problems.push({key, mark: itsMark, sentence, advice: formatAdvice(advice)});
+  if (mark === 'failed') {
+    add('down', 'failed', `It has no passing instance${returned > 0 ? ', but DNS still hands out some' : ''}.`,
+      'Repair an instance, or start a new one.');
+  }
+  if (failing > 0 && mark !== 'alive') {
+    add('failing', 'warning', `${count(failing, 'instance')} ${failing === 1 ? 'fails its' : 'fail their'} checks.`,
+      'Repair the server, or correct the check.');
+  }
+  if (lost > 0) {
+    add('lost', 'warning', `It has lost ${count(lost, 'instance')}.`, 'Replace what is lost. If fewer instances are ' +
+      `enough, run \`selkie deregister --lost ${shellWord(name, 'NAME')}\`.`);
+  }
+  return problems;
 }
 
-function describeServiceSubject(service) {
-  const {name, state, inUse, problems, otherRoles} = service, instances = [...problems, ...inUse, ...otherRoles];
-  const others = countConditions([...problems, ...otherRoles]);
-  const sentence = [`${inUse.length} of ${count(instances.length, 'instance')} in use${others && `; ${others}`}.`];
-  return {kind: 'service', name, state, sentence, instances};
+/* Returns a query for this agent's DNS server, or says that there is none. */
+function describeQuery(name, type) {
+  if (agent.dns.length === 0) {
+    return formatAdvice('This agent has no DNS server. With the setting `dns`, it would answer as shown here.');
+  }
+  const [, host, port] = /^\[?(.*?)]?:(\d+)$/.exec(agent.dns[0]);
+  const server = {'0.0.0.0': '127.0.0.1', '::': '::1'}[host] ?? host;
+  return [makeCommand(`dig @${server} -p ${port} ${shellWord(name, 'NAME')} ${type}`),
+    makeNote('on ', memberLink(agent))];
 }
+
+function describeServiceView() {
+  const name = openServiceName(), service = services.get(name);
+  if (!service) return describeUnknown('service', name);
+  const dnsName = `${name}.service.${agent.dns_domain}`, hasDnsName = !name.includes('.');
+  const sentence = [`${describeScore(service)} in DNS`, hasDnsName && [' as ', make('code', '', dnsName)],
+    `: ${countInstances(service)}.`];
+  return [makeSubjectBanner({kind: 'service', name, mark: service.mark, sentence, problems: diagnoseService(service)}),
+    isLoaded() ? describeInstances(listInstances(), memberColumn, service.total - service.dns_returned) : makeLoading(),
+    make('div', {key: 'more', class: 'columns'},
+      makeCard('details', 'DNS', null, makeFacts([
+        ['Name', hasDnsName ? make('code', '', dnsName) : 'none, because the name of the service has a dot'],
+        ['Query', hasDnsName && describeQuery(dnsName, 'SRV')]])),
+      describeHistory((event) => event.service ? event.service.name.toLowerCase() === name : isOutageOf(event, name)))];
+}
+
+/* The timeline has no line for each instance of a member that is gone. */
+const isOutageOf = ({type, member}, name) => ['member-failed', 'member-left'].includes(type) &&
+  member.services.some((instance) => instance.name.toLowerCase() === name);

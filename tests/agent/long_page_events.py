@@ -1,0 +1,76 @@
+"""The web UI's list of events, in Chromium."""
+
+import json
+import signal
+import unittest
+
+import _agents
+import _jobs
+import _loopback
+import _page
+from _agents import until
+from _page import MARKUP, SET_HIDDEN
+
+
+class Events(_page.Case):
+    def test_failures_and_crashes_survive_a_flood_of_service_events_and_a_reload(self):
+        browser = self.browser
+        first = self.start("web-1", is_patient=False)
+        second, third = (self.start(name, is_patient=False) for name in ("web-2", "web-3"))
+        self.view("view=events", "web-3")
+        third.signal(signal.SIGKILL)
+        browser.wait_for_text("web-3 failed", selector="#events")
+        browser.open("about:blank")
+        for port in range(1, 1101):  # more than the history keeps of one kind
+            _agents.request(first, "POST", "register", {"name": "flood", "port": port})
+        for agent, name in (first, "local"), (second, "remote"):
+            with _page.registered_command(agent, f"{name}:80") as command:
+                first.until_prints(f"{name} +passing", "services")
+                command.kill()
+            first.until_prints(f"{name} +lost", "services")
+            agent.run("register", f"{name}:80")  # which ends the loss
+        until(lambda: not first.json("services", "--state", "lost")["lost"], first)
+        second.run("deregister", "remote")
+        crashes = [f"{name} is lost\nits command failed" for name in ("local:80 on web-1", "remote:80 on web-2")]
+        self.view("view=events", "web-3 failed", *crashes, "remote:80 on web-2 is removed", selector="#events")
+        printed = first.run("monitor", "--json", "--last", "9", "service-removed", "member-failed")[1].splitlines()
+        causes = [json.loads(line).get("cause") for line in printed]
+        self.assertEqual(causes, [None, "command-failed", "command-failed", None])
+
+    def test_the_agents_own_stop_and_start_are_marked(self):
+        browser, election = self.browser, ("--election", "cron quorum=1")
+        seed = self.agents.start("--name", "db-1", *election, *_jobs.PATIENT)
+        until(lambda: seed.leader_of("cron"), seed)
+        flags = "--name", "web-1", "--http", _loopback.member_address(), *_jobs.PATIENT
+        address = _loopback.member_address()
+        self.agents.start("--name", "db-2", *election, *_jobs.PATIENT, join=seed)
+        agent = self.agents.start(*flags, *election, bind=address, join=seed)
+        self.url = f"http://{agent.json('info')['http']}/"
+        self.view("view=events", "db-1 is the leader of cron", "This agent started")
+        agent.signal(signal.SIGTERM)
+        agent.exit_code()
+        browser.wait_for_text("This agent began to stop", selector="#events")
+        self.assertEqual(seed.leader_of("cron")["name"], "db-1")
+        self.assertIn("there is no leader", agent.text())  # which its handlers have to hear
+        self.agents.start(*flags, *election, bind=address, join=seed)
+        until(lambda: browser.text("#events").count("This agent started") == 2)
+        until(lambda: browser.text("#events").count("db-1 is the leader") == 2)
+        self.assertNotRegex(browser.text("#events"), "No leader|joined")
+        self.assertIn("found by this agent", browser.text("#events"))
+
+    def test_the_stream_resumes_after_its_last_event(self):
+        browser, first = self.browser, self.start("first")
+        first.run("event", "before", MARKUP)
+        self.view("view=events", f"before: {MARKUP}")
+        browser.value(SET_HIDDEN % "true")
+        for number in range(60):
+            _agents.request(first, "POST", "event", {"name": f"step-{number}."})
+        browser.value(SET_HIDDEN % "false")
+        browser.wait_for_text("step-59.", selector="#events")
+        browser.activate("#more-events")
+        self.assertEqual(browser.value("document.activeElement.parentElement.id"), "events")
+        self.assertEqual([browser.text("#events").count(text) for text in ("step-", "before")], [60, 1])
+
+
+if __name__ == "__main__":
+    unittest.main()
