@@ -10,6 +10,14 @@ from _agents import until
 from _page import MARKUP
 
 FAILS = "--check", "tcp", "--check-failures", "1", "--check-grace", "0"
+FALSIFY_LOSSES = """const realFetch = fetch;
+    const fields = {weight: {tag: 'img', attributes: {}, children: []}, dns_since: 'no time'};
+    fetch = async (url, options) => {
+        const response = await realFetch(url, options);
+        if (!url.includes('v1/services')) return response;
+        const answer = await response.json();
+        return Response.json({...answer, lost: answer.lost.map((loss) => ({...loss, ...fields}))});
+    }"""
 
 
 class Services(_page.Case):
@@ -81,6 +89,16 @@ class Services(_page.Case):
         self.assertEqual(first.run(*command)[0], 0)
         browser.reload()
         browser.wait_for_text("1 of 1 in DNS", selector="#subject-state")
+
+    def test_json_that_looks_like_an_element_stays_text(self):
+        agent = self.start("web-1")
+        with _page.registered_command(agent, "web:80") as command:
+            agent.until_prints("web +passing", "services")
+            command.kill()
+        self.view("service=web", "its command failed", "since", selector="#omitted")
+        self.browser.value(FALSIFY_LOSSES)
+        until(lambda: "since" not in self.browser.text("#omitted") or self.browser.errors)
+        self.assertIn("[object Object]", self.browser.text("#omitted"))
 
     def test_a_pair_of_databases_has_a_warning_only_while_a_role_is_missing(self):
         folder = self.agents.folder

@@ -112,14 +112,14 @@ function explainVerdict({condition, member, dns_returned: isReturned, dns_reason
 }
 
 function describeCondition(instance) {
-  const {condition, dns_since: since} = instance;
+  const {condition} = instance, since = localTime(instance.dns_since);    /* NaN unless it is a time */
   const [what, why, advice] = explainCondition(instance), [verdict, dnsAdvice] = explainVerdict(instance);
   const isUnused = condition === 'passing' && !instance.dns_returned;
   const mark = isUnused || (condition === 'passing' && isWarned(instance)) ? 'warning' : conditionMarks[condition];
   const failsUnnoticed = condition === 'draining' && instance.health === 'failing';
   return [make('p', `state ${mark}`, make('b', '', what), why && [': ', isolate(why)], verdict && `, but ${verdict}`,
     failsUnnoticed && [', and failing: ', isolate(reasonOf(instance) || 'no reason yet')]),
-  since && makeNote(sinceText(localTime(since))), make('p', 'advice', formatAdvice(dnsAdvice ?? advice ?? ''))];
+  since > 0 && makeNote(sinceText(since)), make('p', 'advice', formatAdvice(dnsAdvice ?? advice ?? ''))];
 }
 
 /* The ID of a lost instance is known only if the loss has kept it. */

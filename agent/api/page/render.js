@@ -3,10 +3,13 @@
 
 const $ = (id) => document.getElementById(id);
 
+/* JSON from the network cannot have this key, so it never passes for a description, whatever its shape. */
+const TAG = Symbol('tag');
+
 /* `attributes` is a class name or an object, which can also have a `key`, a `style` object and handlers. A child is a
  * text, a description, an array of children, or false, null or undefined for nothing. */
 const make = (tag, attributes, ...children) =>
-  ({tag, attributes: typeof attributes === 'string' ? {class: attributes || null} : attributes, children});
+  ({[TAG]: tag, attributes: typeof attributes === 'string' ? {class: attributes || null} : attributes, children});
 
 /* Names, tags and values are untrusted. They enter the document only through patch(): as text, never as markup, and
  * without bidirectional control characters, which could be used to spoof another name. */
@@ -19,10 +22,10 @@ function listChildren(children, path = '', list = new Map()) {
     if (child === false || child === null || child === undefined || child === '') return;
     if (Array.isArray(child)) {
       listChildren(child, `${path}${index}.`, list);
-    } else if (!child.tag) {
+    } else if (!child[TAG]) {
       list.set(`${path}${index}`, String(child));
     } else {
-      const {key, id, href = ''} = child.attributes, name = `${child.tag} ${key ?? id ?? `${path}${index} ${href}`}`;
+      const {key, id, href = ''} = child.attributes, name = `${child[TAG]} ${key ?? id ?? `${path}${index} ${href}`}`;
       list.set(list.has(name) ? `${path}${index}` : name, child);
     }
   });
@@ -49,7 +52,7 @@ function patchNode(node, description) {
   const before = node.description;
   if (before === description) return;
   node.description = description;
-  if (!description.tag) {
+  if (!description[TAG]) {
     patchText(node, sanitize(description));
     return;
   }
@@ -68,13 +71,13 @@ const isInUse = (node) => node.contains(document.activeElement) || node.contains
 function patch(parent, ...children) {
   const wanted = listChildren(children), nodes = parent.nodes ??= new Map();
   for (const [key, node] of nodes) {
-    if (wanted.has(key) && wanted.get(key).tag === node.description.tag) continue;
+    if (wanted.has(key) && wanted.get(key)[TAG] === node.description[TAG]) continue;
     node.remove();
     nodes.delete(key);
   }
   let next = parent.firstChild;
   for (const [key, description] of wanted) {
-    if (!nodes.has(key)) nodes.set(key, description.tag ? document.createElement(description.tag) : new Text());
+    if (!nodes.has(key)) nodes.set(key, description[TAG] ? document.createElement(description[TAG]) : new Text());
     const node = nodes.get(key);
     patchNode(node, description);
     /* The nodes that this skips come later in `wanted`, and are moved then. */
