@@ -11,6 +11,12 @@ import _page
 from _agents import until
 from _page import MARKUP, SET_HIDDEN
 
+ADD_FAILURES = r"""const realFetch = fetch, member = {name: 'web-2', address: '127.0.0.9:7946', status: 'alive'};
+    const frames = Array.from({length: 9000}, (_, i) => `id: 1-${i}\ndata: ${JSON.stringify(
+        {time: new Date(), kind: 'service-failing', member, service: {name: 'flood', id: `flood:${i}`}})}\n\n`);
+    fetch = async (url, options) =>
+        url.includes('v1/events') ? new Response(frames.join('')) : realFetch(url, options)"""
+
 
 class Events(_page.Case):
     def test_failures_and_crashes_survive_a_flood_of_service_events_and_a_reload(self):
@@ -36,6 +42,14 @@ class Events(_page.Case):
         printed = first.run("monitor", "--json", "--last", "9", "service-removed", "member-failed")[1].splitlines()
         causes = [json.loads(line).get("cause") for line in printed]
         self.assertEqual(causes, [None, "command-failed", "command-failed", None])
+
+    def test_service_events_displace_no_other_event_in_an_open_page(self):
+        browser, first = self.browser, self.start("web-1")
+        first.run("event", "before")
+        self.view("view=events", "before", selector="#events")
+        browser.value(SET_HIDDEN % "true")
+        browser.value(f"{ADD_FAILURES}; {SET_HIDDEN % 'false'}")  # which opens a new stream
+        browser.wait_for_text("instances of flood are failing", "before", "This agent started", selector="#events")
 
     def test_the_agents_own_stop_and_start_are_marked(self):
         browser, election = self.browser, ("--election", "cron quorum=1")

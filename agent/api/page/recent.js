@@ -1,6 +1,6 @@
 /* The recent events, as the agent's stream gives them, and the agent's own starts and stops. */
 
-const MAX_EVENTS = 3000;
+const KEPT_EVENTS = 1000;    /* of each part, as in the agent's history */
 
 const events = [];            /* oldest first, each with a `type` and a local time `at` */
 const unhealthyServices = new Set();   /* the key of each instance that is not passing */
@@ -12,9 +12,16 @@ let stoppedAt = null;         /* when the agent has last begun to leave */
 
 const instanceKey = ({member, id, name}) => `${memberKey(member)} ${id || name}`;
 
+/* A deployment or a noisy log must not displace the failures of members. */
+function dropOldEvents() {
+  const parts = groupBy(events, ({service, type}) => service ? 'service' : type === 'log' ? 'log' : 'other');
+  const kept = parts.flatMap(([, part]) => part.slice(-KEPT_EVENTS)).sort((a, b) => a.key - b.key);
+  events.splice(0, events.length, ...kept);
+}
+
 function addEvent(event) {
   events.push({...event, key: eventsVersion++});
-  if (events.length > MAX_EVENTS) events.shift();
+  if (events.length > 3 * KEPT_EVENTS + 100) dropOldEvents();    /* the margin makes that rare */
 }
 
 /* A start is new if it is later than the previous refresh. The uptime alone drifts against the browser's clock. */
