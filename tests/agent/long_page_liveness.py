@@ -41,6 +41,8 @@ class Liveness(_page.Case):
         agent.run("drain", "web")
         self.view("", "web has no instance in use")
         browser.wait_for_text("polling", selector="#connection")
+        for fragment, card in ("", "#timeline"), ("service=web", "#history"):
+            self.assertNotIn("has no such", self.view(fragment, "events is interrupted", selector=card))
 
     def test_a_pause_holds_through_sorting_and_searching(self):
         browser, first = self.browser, self.start("web-1", "--service", "web:80")

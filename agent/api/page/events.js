@@ -39,11 +39,16 @@ const shownEvents = () => ui.pausedAt ? ui.pausedEvents : events;
 const groupShownEvents = memoize((shown) => groupEvents(shown));
 const listIncidents = () => groupShownEvents(shownEvents(), ui.pausedAt || eventsVersion);
 
+/* Precedes each list of events. Without the stream, the page does not know that the agent has none. */
+function describeCoverage(incidents, textIfEmpty) {
+  if (link.hasStream === false && !link.error) {
+    return make('p', 'state warning', 'The stream of events is interrupted, so the latest events may be missing.');
+  }
+  return incidents.length === 0 && link.hasStream && make('p', 'quiet', textIfEmpty);
+}
+
 function describeEventsView() {
-  const gap = link.hasStream === false && !link.error &&
-    'The stream of events is interrupted, so the latest events may be missing.';
   return [makeTitle('Events', 'as this agent has seen them, with the warnings of its log'),
-    gap && make('p', {id: 'gap', class: 'banner state warning'}, gap),
     make('section', 'card', describeIncidents('events', listIncidents(), PAGE_ROWS))];
 }
 
@@ -52,8 +57,8 @@ const describeHistory = (isRelevant) => makeCard('history', 'History', null,
   describeIncidents('history-list', groupEvents(shownEvents().filter(isRelevant)), 10));
 
 function describeIncidents(id, incidents, limit) {
-  if (incidents.length === 0) return make('p', 'quiet', 'This agent has no such events.');
-  return withLimit(id, incidents, limit, (shown) => makeIncidentList(id, shown));
+  return [describeCoverage(incidents, 'This agent has no such events.'),
+    incidents.length > 0 && withLimit(id, incidents, limit, (shown) => makeIncidentList(id, shown))];
 }
 
 const makeIncidentList = (id, incidents) => make('ol', {id, class: 'incidents'}, incidents.map((incident) => {

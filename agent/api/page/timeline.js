@@ -26,6 +26,6 @@ function describeTimeline() {
   return makeCard('timeline', 'Last hour', makeLink({view: 'events'}, 'All events'),
     make('div', {class: 'lanes', 'aria-hidden': true}, lanes.map(describeLane), make('span', ''),
       make('div', 'axis', make('span', '', '60 min ago'), make('span', '', '30'), make('span', '', 'now'))),
-    incidents.length > 0 ? makeIncidentList('incidents', incidents.slice(0, LISTED_INCIDENTS)) :
-      make('p', 'quiet', 'This agent has recorded no failure, drain or change of leader.'));
+    describeCoverage(incidents, 'This agent has recorded no failure, drain or change of leader.'),
+    incidents.length > 0 && makeIncidentList('incidents', incidents.slice(0, LISTED_INCIDENTS)));
 }
