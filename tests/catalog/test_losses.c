@@ -238,6 +238,14 @@ static void announce_loss_of_second(const char *more_fields) {
     remove_server(SECOND, 80);
 }
 
+SITE_TEST(a_listed_loss_has_only_the_known_fields_of_its_entry) {
+    announce_loss_of_second(",\"endpoints\":3,\"weight\":{},\"checks\":1");
+    expect_losses("m3 ");
+    json_auto_t *list = lost_list(&lost, &(struct service_filter){});
+    assert_null(json_object_get(json_array_get(list, 0), "weight"));
+    assert_null(json_object_get(json_array_get(list, 0), "checks"));
+}
+
 SITE_TEST(an_agent_deletes_its_entry_when_another_member_replaces_the_instance) {
     add_server(READER, 80);
     announce_own_loss();
