@@ -1,5 +1,5 @@
-/* The latest 1,000 service events, 1,000 other events and 1,000 log lines, in a fixed amount of memory, for clients that
- * connect later. One deployment can cause thousands of service events, which must not displace the failures. */
+/* The latest 1,000 service events, 1,000 other events and 1,000 log lines, in a fixed amount of memory, for clients
+ * that connect later. One deployment can cause thousands of service events, which must not displace the failures. */
 #ifndef SELKIE_AGENT_RUNTIME_HISTORY_H
 #define SELKIE_AGENT_RUNTIME_HISTORY_H
 
@@ -11,7 +11,7 @@
 
 /* An event with the largest payload, names and tags takes about 3,500 bytes. A log line takes a struct past and its
  * text. */
-enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECORDS * 768 };
+enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECORDS * 816 };
 
 /* The instances of one member event can be larger than hundreds of events, so they have a ring of their own. An event
  * that outlasts them lists only the instances of member data. */
