@@ -72,7 +72,7 @@ class Operator:
         self.test.assertEqual(alive, [machine.name for machine in self.site.machines])
         for machine in self.site.machines:
             self.test.assertEqual(machine.members("failed"), set())
-            # A worker runs for only seconds. If gossip misses a machine meanwhile, nothing repairs that after its leave.
+            # A worker runs for seconds. If gossip misses a machine meanwhile, nothing repairs that after its leave.
             unknown = self.site.worker_count - len(machine.members("left"))
             self.test.assertIn(unknown, range(self.site.worker_count // 200 + 1))
 
