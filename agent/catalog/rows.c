@@ -37,16 +37,9 @@ static struct known_row *copy_row(const struct selkie_row *row, const struct sel
 void rows_follow(struct catalog *catalog, const struct selkie_row_change *change) {
     const struct selkie_inet *address = &change->row.identity;
     struct known_row *previous = sorted_find(&catalog->rows, order_by_address, address);
-    if (change->row.standing == SELKIE_STANDING_NONE) {
-        if (previous != nullptr) {
-            sorted_remove(&catalog->rows, order_by_address, address, previous);
-        }
-    } else if (previous != nullptr) {
-        sorted_exchange(&catalog->rows, order_by_address, address, previous,
-                        copy_row(&change->row, change->credential));
-    } else {
-        sorted_insert(&catalog->rows, order_by_address, address, copy_row(&change->row, change->credential));
-    }
+    const bool has_row = change->row.standing != SELKIE_STANDING_NONE;
+    struct known_row *next = has_row ? copy_row(&change->row, change->credential) : nullptr;
+    sorted_replace(&catalog->rows, order_by_address, address, &next, has_row ? 1 : 0);
     free(previous);
 }
 
