@@ -6,22 +6,25 @@
 #include <string.h>
 #include <strings.h>
 
+/* The age of a loss omits the time that its entry has spent on the network. */
+enum { TRAVEL_US = 1000000 };
+
 static const char *format_key(char key[LOSS_KEY_SIZE], const struct agent_event *event) {
     const struct instance_id id = agent_event_instance_id(event);
     return loss_format_key(key, &event->member.address, &id);
 }
 
 /* Returns the latest service event before *index that is about the instance of this key, or NULL. */
-static struct agent_event *find_previous_event(struct history *history, const char *key, size_t *index) {
+static struct past *find_previous_event(struct history *history, const char *key, size_t *index) {
     char service[SERVICE_NAME_SIZE], other_key[LOSS_KEY_SIZE];
     if (loss_parse_key(key, service) == nullptr) {
         return nullptr;
     }
     while (*index > 0) {
-        struct agent_event *event =
-            &((struct past *)ring_get(&history->parts[HISTORY_SERVICE_EVENTS], --*index))->event;
+        struct past *past = (struct past *)ring_get(&history->parts[HISTORY_SERVICE_EVENTS], --*index);
+        const struct agent_event *event = &past->event;
         if (strcasecmp(event->instance.data.service, service) == 0 && strcmp(format_key(other_key, event), key) == 0) {
-            return event;
+            return past;
         }
     }
     return nullptr;
@@ -30,9 +33,9 @@ static struct agent_event *find_previous_event(struct history *history, const ch
 /* The end of a loss can arrive after the instance has returned and has been removed again. */
 static bool explains_earlier_removal(struct history *history, const char *key, const char *since) {
     size_t index = history->parts[HISTORY_SERVICE_EVENTS].count;
-    for (const struct agent_event *event; (event = find_previous_event(history, key, &index)) != nullptr;) {
-        if (event->loss_cause != nullptr) {
-            return strcmp(event->lost_since, since) == 0;
+    for (const struct past *past; (past = find_previous_event(history, key, &index)) != nullptr;) {
+        if (past->event.loss_cause != nullptr) {
+            return strcmp(past->event.lost_since, since) == 0;
         }
     }
     return false;
@@ -56,11 +59,16 @@ void loss_cause_add(const struct lost_instances *lost, struct history *history, 
     }
 }
 
-/* Only the latest event of the instance can be about this loss. */
+/* Only the latest event of the instance can be about this loss. A member announces a loss before it removes the
+ * instance, so an earlier removal is another one: the loss has overtaken the instance's new registration. */
 void loss_cause_amend_history(const struct lost_instances *lost, struct history *history, const char *key) {
     size_t index = history->parts[HISTORY_SERVICE_EVENTS].count;
-    struct agent_event *event = find_previous_event(history, key, &index);
-    if (event != nullptr) {
-        loss_cause_add(lost, history, event);
+    struct past *past = find_previous_event(history, key, &index);
+    if (past == nullptr) {
+        return;
+    }
+    char earliest[LOG_TIME_SIZE];
+    if (strcmp(past->time, log_time_ago(earliest, loss_find(lost, key).age_us + TRAVEL_US)) >= 0) {
+        loss_cause_add(lost, history, &past->event);
     }
 }

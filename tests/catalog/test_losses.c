@@ -1,5 +1,6 @@
 /* How the losses of a service are counted. network/long_losses.py has restarts of real agents. */
 #include "agent/discovery/lost.h"
+#include "agent/runtime/loss_causes.h"
 #include "reader.h"
 #include "selkie/private/kv.h"
 
@@ -244,6 +245,28 @@ SITE_TEST(a_listed_loss_has_only_the_known_fields_of_its_entry) {
     json_auto_t *list = lost_list(&lost, &(struct service_filter){});
     assert_null(json_object_get(json_array_get(list, 0), "weight"));
     assert_null(json_object_get(json_array_get(list, 0), "checks"));
+}
+
+/* Returns the cause that the second member's loss gives to a removal of that age. */
+static const char *explain_removal(uint64_t age_us) {
+    static struct history history;
+    char time[LOG_TIME_SIZE];
+    memset(&history, 0, sizeof history);
+    history_init(&history);
+    const struct selkie_node_member member = catalog_describe_member(member_at(SECOND));
+    struct event_instance instance = {.data = web_at(80)};
+    instance.data.tags = "";
+    const struct agent_event event = agent_event_from_service(&member, &instance, true);
+    (void)history_add_event(&history, log_time_ago(time, age_us), &event);
+    loss_cause_amend_history(&lost, &history, SECONDS_KEY);
+    struct history_position position = history_end(&history);
+    return history_previous(&history, &position)->event.loss_cause;
+}
+
+SITE_TEST(a_loss_does_not_explain_a_removal_from_before_it) {
+    announce_loss_of_second(",\"endpoints\":3"); /* which takes 4 s */
+    assert_non_null(explain_removal(SELKIE_S(1)));
+    assert_null(explain_removal(SELKIE_S(10)));
 }
 
 SITE_TEST(an_agent_deletes_its_entry_when_another_member_replaces_the_instance) {
