@@ -12,6 +12,8 @@ void history_init(struct history *history) {
         (struct ring){.memory = history->event_memory, .size = sizeof history->event_memory};
     history->parts[HISTORY_SERVICE_EVENTS] =
         (struct ring){.memory = history->service_event_memory, .size = sizeof history->service_event_memory};
+    history->parts[HISTORY_OLD_FAILURES] =
+        (struct ring){.memory = history->old_failure_memory, .size = sizeof history->old_failure_memory};
     history->parts[HISTORY_LINES] = (struct ring){.memory = history->line_memory, .size = sizeof history->line_memory};
     history->instances = (struct ring){.memory = history->instance_memory, .size = sizeof history->instance_memory};
 }
@@ -59,10 +61,30 @@ static struct packed_instances keep_instances(struct history *history, struct pa
     return (struct packed_instances){memcpy(copy, instances.bytes, instances.size), instances.size};
 }
 
+/* Saves the service event that the next one overwrites, if it is a failure. That is decided only now, because a removal
+ * can get its cause after it was added. */
+static void keep_oldest_failure(struct history *history) {
+    const struct ring *events = &history->parts[HISTORY_SERVICE_EVENTS];
+    if (events->count < RING_RECORDS) {
+        return;
+    }
+    const struct past *oldest = ring_get(events, 0);
+    if (oldest->event.loss_cause == nullptr && strcmp(oldest->event.kind, "service-failing") != 0) {
+        return;
+    }
+    const size_t size = sizeof *oldest + agent_event_copy_size(&oldest->event);
+    struct past *kept = ring_add(&history->parts[HISTORY_OLD_FAILURES], size); /* it has fitted the same memory */
+    *kept = *oldest;
+    kept->event = agent_event_copy(&oldest->event, (char *)(kept + 1));
+}
+
 uint64_t history_add_event(struct history *history, const char *time, const struct agent_event *event) {
     struct agent_event bare = *event;
     bare.instances = (struct packed_instances){.bytes = NULL};
     const enum history_part part = agent_event_is_about_service(event) ? HISTORY_SERVICE_EVENTS : HISTORY_EVENTS;
+    if (part == HISTORY_SERVICE_EVENTS) {
+        keep_oldest_failure(history);
+    }
     struct past *past = add_entry(history, part, time, agent_event_copy_size(&bare));
     if (past != nullptr) {
         past->event = agent_event_copy(&bare, (char *)(past + 1));

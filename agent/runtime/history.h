@@ -1,5 +1,6 @@
 /* The latest 1,000 service events, 1,000 other events and 1,000 log lines, in a fixed amount of memory, for clients
- * that connect later. One deployment can cause thousands of service events, which must not displace the failures. */
+ * that connect later. One deployment can cause thousands of service events, which must not displace the failures. So
+ * the failures and crashes of instances then move to a part of their own, which keeps another 1,000. */
 #ifndef SELKIE_AGENT_RUNTIME_HISTORY_H
 #define SELKIE_AGENT_RUNTIME_HISTORY_H
 
@@ -17,7 +18,7 @@ enum { HISTORY_EVENTS_SIZE = RING_RECORDS * 3584, HISTORY_LINES_SIZE = RING_RECO
  * that outlasts them lists only the instances of member data. */
 enum { HISTORY_INSTANCES_SIZE = 2 << 20 };
 
-enum history_part { HISTORY_EVENTS, HISTORY_SERVICE_EVENTS, HISTORY_LINES, HISTORY_PARTS };
+enum history_part { HISTORY_EVENTS, HISTORY_SERVICE_EVENTS, HISTORY_OLD_FAILURES, HISTORY_LINES, HISTORY_PARTS };
 
 struct history {
     struct ring parts[HISTORY_PARTS], instances;
@@ -28,6 +29,7 @@ struct history {
     uint64_t error_count;                /* those of them that are log lines of errors */
     _Alignas(max_align_t) unsigned char event_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char service_event_memory[HISTORY_EVENTS_SIZE];
+    _Alignas(max_align_t) unsigned char old_failure_memory[HISTORY_EVENTS_SIZE];
     _Alignas(max_align_t) unsigned char line_memory[HISTORY_LINES_SIZE];
     _Alignas(max_align_t) unsigned char instance_memory[HISTORY_INSTANCES_SIZE];
 };
