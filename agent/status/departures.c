@@ -17,8 +17,17 @@ static void add_subject(struct names *names, const char *subject, const struct s
               phrase_format("%s (%s)", phrase_truncate(subject, 63).text, phrase_truncate(member->name, 63).text).text);
 }
 
+static void note_severity(json_t *severities, const char *service, enum severity severity) {
+    char name[SERVICE_NAME_SIZE];
+    if (severities != nullptr && json_count_of(severities, service_name_lower(service, name)) < severity) {
+        json_put(severities, name, json_count(severity));
+    }
+}
+
 /* Member data lists the instances of one service together, so each service is named once. */
-static void add_services(struct names *names, const struct catalog *catalog, const struct selkie_node_member *member) {
+static void add_services(struct departure_tally *tally, struct left_behind *left, const struct catalog *catalog,
+                         const struct selkie_node_member *member) {
+    const enum severity severity = left == &tally->recent ? SEVERITY_WARNING : SEVERITY_NOTICE;
     struct selkie_node_instance instance;
     const char *named = "";
     for (struct selkie_cursor cursor = {0}; selkie_node_next_instance(member, &cursor, &instance);) {
@@ -26,7 +35,8 @@ static void add_services(struct names *names, const struct catalog *catalog, con
             continue;
         }
         if (catalog_find_service(catalog, instance.service) == NULL) {
-            add_subject(names, instance.service, member);
+            add_subject(&left->services, instance.service, member);
+            note_severity(tally->severities, instance.service, severity);
             named = instance.service;
         }
     }
@@ -44,7 +54,7 @@ void departure_tally_add(struct departure_tally *tally, const selkie_node *node,
         left = &tally->recent;
     }
     const size_t service_count = left->services.count;
-    add_services(&left->services, catalog, member);
+    add_services(tally, left, catalog, member);
     if (election != NULL) {
         add_subject(&left->elections, election, member);
     }

@@ -17,6 +17,7 @@ struct departure_tally {
     struct left_behind recent, earlier;
     uint64_t warning_ms; /* until all in `recent` is no longer recent */
     bool expects_return; /* an agent that is expected back has left recently */
+    json_t *severities;  /* optional, and not owned: gets the severity of each service, by its name in lower case */
 };
 
 /* Returns true for the first 15 minutes after a leave at this time of the node's clock. */

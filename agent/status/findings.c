@@ -173,6 +173,11 @@ void findings_set_brief(struct findings *findings, enum finding_kind kind, const
     findings->items[kind].brief = printable_copy(text);
 }
 
+void findings_set_advice(struct findings *findings, enum finding_kind kind, const char *advice) {
+    free(findings->items[kind].advice);
+    findings->items[kind].advice = printable_copy(advice);
+}
+
 bool findings_have(const struct findings *findings, enum finding_kind kind) {
     return findings->items[kind].text != NULL;
 }
@@ -221,12 +226,16 @@ const char *findings_name_of_code(uint8_t code) {
     return code != 0 && code < CODE_COUNT ? kinds[local_kinds[code]].name : "unknown";
 }
 
-static json_t *describe_advice(const char *advice) {
+static json_t *describe_advice(const char *own_advice, const char *advice) {
     if (advice == NULL) {
         return json_null();
     }
     char *located = manual_locate(advice);
-    json_t *text = json_text(located);
+    char joined[2 * TEXT_SIZE];
+    if (own_advice != nullptr) {
+        snprintf(joined, sizeof joined, "%s %s", own_advice, located);
+    }
+    json_t *text = json_text(own_advice != nullptr ? joined : located);
     free(located);
     return text;
 }
@@ -246,7 +255,7 @@ static void list_findings(json_t *list, const struct findings *findings, enum ra
         json_put(object, "kind", json_string(kinds[kind].name));
         json_put(object, "severity", json_string(severity_name(finding->severity)));
         json_put(object, "text", json_text(finding->text));
-        json_put(object, "advice", describe_advice(kinds[kind].advice));
+        json_put(object, "advice", describe_advice(finding->advice, kinds[kind].advice));
         json_put(object, "brief", json_text_or_null(finding->brief));
         json_append(list, object);
     }
@@ -273,6 +282,7 @@ void findings_free(struct findings *findings) {
         if (finding->text != NULL || finding->brief != NULL) { /* an idle agent frees empty findings all day */
             free(finding->text);
             free(finding->brief);
+            free(finding->advice);
             *finding = (struct finding){0};
         }
     }

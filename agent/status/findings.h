@@ -96,6 +96,7 @@ struct findings {
         bool is_past; /* it has not happened lately, so it is less likely to be the cause of the others */
         char *text;   /* NULL: there is no finding of this kind */
         char *brief;  /* two or three words for the title of a browser tab, or NULL */
+        char *advice; /* precedes the advice of its kind; or NULL */
     } items[FINDING_KINDS];
 };
 
@@ -104,6 +105,9 @@ struct findings {
 void findings_add(struct findings *findings, enum finding_kind kind, enum severity severity, const char *format, ...);
 [[gnu::format(printf, 3, 4)]]
 void findings_set_brief(struct findings *findings, enum finding_kind kind, const char *format, ...);
+
+/* For advice that depends on the case. The web UI would take names in it for commands, so it must have its own. */
+void findings_set_advice(struct findings *findings, enum finding_kind kind, const char *advice);
 
 bool findings_have(const struct findings *findings, enum finding_kind kind);
 bool findings_have_problem(const struct findings *findings);
