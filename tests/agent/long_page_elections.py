@@ -36,10 +36,15 @@ class Elections(_page.Case):
         for agent in others:
             agent.signal(signal.SIGKILL)
         advice = "needs 2 votes, so start 1 more voter", "selkie leader cron --drop-missing"
-        browser.wait_for_text("No member leads", *advice, selector="#subject-banner")
+        warnings = "probably cut off", "two leaders"
+        browser.wait_for_text("knows of no leader", *advice, *warnings, selector="#subject-banner")
+        self.assertEqual(browser.text("#view").count("--drop-missing"), 1)
+        self.assertNotIn("`", browser.text("#view"))
+        self.assertRegex(first.run("status")[1], "(?s)probably cut off.*selkie leader cron --drop-missing")
         browser.wait_for_text("No leader of cron", "a is the leader of cron", selector="#history")
         self.wait_for_mark("#subject-banner", "failed")
         browser.check_widths("election")
+        self.assertNotIn("--drop-missing", self.view("view=elections", "no leader", "probably cut off"))
         self.view("election=solo", "a leads")
         self.wait_for_mark("#subject-banner", "alive")
 

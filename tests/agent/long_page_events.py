@@ -27,8 +27,8 @@ class Events(_page.Case):
         third.signal(signal.SIGKILL)
         browser.wait_for_text("web-3 failed", selector="#events")
         browser.open("about:blank")
-        for port in range(1, 1101):  # more than the history keeps of one kind
-            _agents.request(first, "POST", "register", {"name": "flood", "port": port})
+        first.run("register", "broken:1", "--check", "tcp", "--check-failures", "1", "--check-grace", "0")
+        first.until_prints("broken +failing", "services")
         for agent, name in (first, "local"), (second, "remote"):
             with _page.registered_command(agent, f"{name}:80") as command:
                 first.until_prints(f"{name} +passing", "services")
@@ -36,9 +36,13 @@ class Events(_page.Case):
             first.until_prints(f"{name} +lost", "services")
             agent.run("register", f"{name}:80")  # which ends the loss
         until(lambda: not first.json("services", "--state", "lost")["lost"], first)
+        for port in range(1, 1101):  # more than the history keeps of one kind
+            self.assertEqual(_agents.request(first, "POST", "register", {"service": f"flood:{port}"})[0], 200)
+        until(lambda: first.run("monitor", "--last", "1000", "service-passing")[1].count("flood") == 1000, first)
         second.run("deregister", "remote")
         crashes = [f"{name} is lost\nits command failed" for name in ("local:80 on web-1", "remote:80 on web-2")]
         self.view("view=events", "web-3 failed", *crashes, "remote:80 on web-2 is removed", selector="#events")
+        browser.wait_for_text("broken:1 on web-1 is failing", selector="#events")
         printed = first.run("monitor", "--json", "--last", "9", "service-removed", "member-failed")[1].splitlines()
         causes = [json.loads(line).get("cause") for line in printed]
         self.assertEqual(causes, [None, "command-failed", "command-failed", None])
@@ -84,6 +88,30 @@ class Events(_page.Case):
         browser.activate("#more-events")
         self.assertEqual(browser.value("document.activeElement.parentElement.id"), "events")
         self.assertEqual([browser.text("#events").count(text) for text in ("step-", "before")], [60, 1])
+
+    def test_a_restart_of_the_agent_begins_no_failure_and_no_drain(self):
+        browser = self.browser
+        fails = "--service", "web:1", "--check", "web=failures=1 grace=0 tcp:1"
+        seed = self.agents.start("--name", "db-1", "--service", "db:1", *_jobs.PATIENT)
+        flags = "--name", "web-1", "--http", _loopback.member_address(), *fails, *_jobs.PATIENT
+        address = _loopback.member_address()
+        agent = self.agents.start(*flags, bind=address, join=seed)
+        self.url = f"http://{agent.json('info')['http']}/"
+        seed.run("drain", "db")
+        lines = "web:1 on web-1 is failing", "db:1 on db-1 is draining"
+        self.view("view=events", *lines)
+        for number, stop in enumerate((signal.SIGKILL, signal.SIGTERM)):
+            agent.signal(stop)
+            agent.exit_code()
+            agent = self.agents.start(*flags, bind=address, join=seed)
+            agent.until_prints("(?s)db +draining.*web +failing", "services")
+            agent.run("event", f"restart-{number}")
+            text = self.view("view=events", f"restart-{number}")
+            self.assertEqual([text.count(line) for line in lines], [1, 1], text)
+        self.view("service=db", "since at least", selector="#omitted")
+        self.view("member=db-1", "Alive since at least")
+        self.view("view=members", "≥", selector="#table")
+        self.assertEqual(browser.text("#tab-events .badge").split()[0], "1")
 
 
 if __name__ == "__main__":

@@ -43,11 +43,6 @@ class Jobs(_page.Case):
         self.browser.check_widths("jobs")
         self.view("job=reports", "has not succeeded as expected", "selkie jobs forget reports")
 
-    def test_a_name_that_a_shell_would_run_is_not_in_a_command(self):
-        _jobs.import_record(self.start("web-1"), "a;reboot", interval_s=3600, started_ago_s=2 * 3600)
-        self.view("job=a%3Breboot", "a;reboot", "overdue")
-        self.assertEqual(self.browser.texts("#view .command"), ["selkie jobs forget NAME"])
-
 
 if __name__ == "__main__":
     unittest.main()

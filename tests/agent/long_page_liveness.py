@@ -44,7 +44,7 @@ class Liveness(_page.Case):
         for fragment, card in ("", "#timeline"), ("service=web", "#history"):
             self.assertNotIn("has no such", self.view(fragment, "events is interrupted", selector=card))
 
-    def test_a_pause_holds_through_sorting_and_searching(self):
+    def test_a_pause_holds_through_sorting(self):
         browser, first = self.browser, self.start("web-1", "--service", "web:80")
         self.view("view=members", "web:80", first.json("info")["version"])
         browser.activate("#pause")
@@ -54,17 +54,29 @@ class Liveness(_page.Case):
         first.run("drain", "web")
         time.sleep(2)  # longer than the page needs to show a change, and enough for its clocks to move
         browser.activate("#table thead button", "Member")
-        self.assertEqual(browser.search("web-"), ["web-1"])
         self.assertEqual(browser.text("#navigation") + browser.text("#table tbody"), before)
         browser.value(RECORD_LIVE_VIEWS)
         browser.hold("v1/members")
         browser.activate("#pause")
         browser.wait_until_holding()
-        browser.search("web")  # which draws
+        browser.activate("#table thead button", "Member")  # which draws
         browser.release()
         browser.wait_for_text("web-2", "draining", selector="#table")
         until(lambda: browser.value("liveViews.length"))
         self.assertEqual({"draining" in text for text in browser.value("liveViews")}, {True})
+
+    def test_each_change_of_view_ends_a_pause(self):
+        browser = self.browser
+        self.start("web-1")
+        self.view("", "web-1")
+        for tab in "services", "events", "members", None:
+            browser.activate("#pause")
+            browser.wait_for_text("paused", selector="#connection")
+            if tab:
+                browser.activate(f"#tab-{tab}")
+            else:
+                browser.search("web")
+            browser.wait_for_text("live", selector="#connection")
 
 
 class Login(_page.Case):

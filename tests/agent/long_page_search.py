@@ -1,5 +1,6 @@
 """The web UI's search, in Chromium, and what survives an update or is shared with a URL."""
 
+import signal
 import unittest
 
 import _page
@@ -39,6 +40,10 @@ class Search(_page.Case):
             "a-": everybody,
             "zone=a": ["a-1"],
             "no:zone": ["a-10"],
+            "zone=": ["a-1", "a-2"],
+            "team=car": [],
+            "service=we": [],
+            "tag=can": [],
             "state=alive": everybody,
             "10.0.0.1": [],
             "10.0.0.10": ["a-10"],
@@ -63,6 +68,18 @@ class Search(_page.Case):
         for text, kind, name in others:
             browser.search(text)
             self.assertEqual(browser.texts(f"#{kind} tbody th"), [name])
+
+    def test_it_finds_each_problem_and_failure_that_the_views_show(self):
+        first = self.start("a-1", is_patient=False)
+        second = self.start("a-2", is_patient=False)
+        first.run("register", "web:1", *FAILS)
+        first.until_prints("web +failing", "services")
+        first.run("drain", "--all")
+        second.signal(signal.SIGKILL)
+        self.view("view=members", "failed", "in maintenance", selector="#table")
+        for text, names in ("problem", ["a-2"]), ("service=web failing", ["a-1"]), ("draining", ["a-1"]):
+            self.assertEqual(self.browser.search(text), names, text)
+            self.assertEqual(self.browser.texts("#services tbody th"), ["web"], text)
 
     def test_a_shared_search_order_or_grouping_opens_as_it_was(self):
         browser = self.browser

@@ -140,6 +140,35 @@ class Services(_page.Case):
         first.run("drain", "web")
         until(lambda: "out of rotation" not in self.browser.text("#instances"), first)
 
+    def test_a_service_and_an_election_that_have_left_with_their_agent_have_a_view(self):
+        first = self.start("web-1")
+        second = self.start("db-1", "--service", "db:5432", "--election", "cron quorum=1")
+        first.until_prints("db +passing", "services")
+        second.run("leave")
+        self.view("service=db", "its last agent has left", "Start that agent again", "db-1 left")
+        self.view("search=state%3Ddown", "db", "down", selector="#services")
+        self.view("", "1\ndown", selector="#service-counts")
+        self.assertNotIn("does not know", self.view("election=cron", "its last agent has left: cron (db-1)"))
+
+    def test_two_ids_at_one_address_are_one_instance_once_they_are_lost(self):
+        first = self.start("reader", "--dns", "127.0.0.1:0", "--dns-domain", "example", is_patient=False)
+        twins = "--service", "twin:1 id=a", "--service", "twin:1 id=b"
+        servers = self.start("web-1", *twins, is_patient=False), self.start("web-2", is_patient=False)
+        self.view("service=twin", "2 of 2 in DNS")
+        for server in servers:
+            server.signal(signal.SIGSTOP)
+        until(lambda: list(first.members().values()).count("failed") == 2, first)
+        self.view("service=twin", "1 lost", "DNS keeps it")
+        self.assert_agrees_with_dns("twin", [1], 1)
+
+    def test_a_drained_service_needs_no_repair(self):
+        agent = self.start("web-1", "--service", "web:80")
+        agent.run("drain", "web")
+        for fragment in "", "view=services", "service=web":
+            self.assertNotIn("Repair", self.view(fragment, "End a drain"))
+        agent.run("register", "web:1", *FAILS)
+        self.view("service=web", "Repair an instance", "End a drain")
+
 
 if __name__ == "__main__":
     unittest.main()

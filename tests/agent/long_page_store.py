@@ -29,6 +29,8 @@ class Store(_page.Case):
         self.view("view=store", "synced", MARKUP, "2 bytes, not text")
         self.assertEqual(browser.texts("#entries tbody th"), [f"a/{MARKUP.replace(' ', '/')}", "b/bytes"])
         browser.check_widths("store")
+        self.view("view=store&prefix=sel", "selkie's own keys", "selkie/", selector="#entries")
+        self.view("view=store", "b/bytes")
 
         entries = [{"key": f"c/{number:03}", "value": 1000 * "x"} for number in range(250)]
         for start in range(0, len(entries), 50):

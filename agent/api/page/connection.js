@@ -5,7 +5,7 @@ const BASE = location.origin + location.pathname;
 const STREAM_TIMEOUT_MS = 25000;    /* the agent sends a heartbeat every 10 s */
 const KINDS = ['*', 'service-passing', 'service-failing', 'service-draining', 'service-removed', 'leader:*',
   'member-impairment', 'log:warning', 'stopping'];
-const HISTORY = 3000;               /* all that the agent keeps */
+const HISTORY = 4000;               /* all that the agent keeps */
 const RETRY_MS = 3000;
 /* The header proves that this is no cross-site request, and keeps the browser's login dialog closed. */
 const HEADERS = {'X-Requested-With': 'selkie'};

@@ -21,7 +21,7 @@ function milliseconds(seconds) {
 
 const formatNumber = (number) => number < 1000 ? `${number}` : number.toLocaleString('en');
 const count = (number, noun) => `${formatNumber(number)} ${noun}${number === 1 ? '' : 's'}`;
-const sinceText = (time) => `since ${timeText(time)}, ${ago(time)}`;
+const sinceText = (time, mayBeEarlier) => `since ${mayBeEarlier ? 'at least ' : ''}${timeText(time)}, ${ago(time)}`;
 const escapePattern = (text) => text.replace(/[^\w\s]/g, '\\$&');
 const separate = (parts, separator) => parts.map((part, i) => [i > 0 && separator, part]);
 

@@ -23,6 +23,7 @@ const reasons = new Map();    /* why instances fail or warn, by member address; 
 const reasonPoll = {startedAt: 0, isPending: false, warned: new Set()};
 
 const isWarned = ({health, warning}) => health === 'passing' && Boolean(warning);
+const failsWhileDrained = (instance) => conditionOf(instance) === 'draining' && instance.health === 'failing';
 const describeLoss = (cause) => Object.hasOwn(losses, cause) ? losses[cause][0] : cause;
 
 function conditionOf({state, health, in_other_role: hasOtherRole}) {
@@ -83,9 +84,16 @@ async function pollReasons() {
 
 /* ---- Rows ---- */
 
+/* Without `id=`, an ID can also select a whole service. An instance whose record this agent lacks has no `endpoint`:
+ * its `id` is then its endpoint, and its real ID is not known. */
+function adviseOnDrain({id, endpoint, member}) {
+  if (member.program) return 'Only the program that offers it can end the drain.';
+  return ['To end it, run ', makeCommandFor('selkie undrain', endpoint ? `id=${id}` : id), ' there.'];
+}
+
 /* Returns what the instance does, why, and the next step. */
 function explainCondition(instance) {
-  const {condition, id, maintenance, drain_reason: drainReason} = instance;
+  const {condition, maintenance, drain_reason: drainReason} = instance;
   switch (condition) {
   case 'lost': return ['lost', describeLoss(instance.cause), losses[instance.cause]?.[1]];
   case 'failing': return ['failing', reasonOf(instance) || 'its member has given no reason yet'];
@@ -94,7 +102,7 @@ function explainCondition(instance) {
   case OTHER_ROLE: return ['not in use', 'its server is in another role'];
   case 'draining':
     if (inMaintenance(instance)) return ['in maintenance', maintenance, 'To end it, run `selkie undrain --all` there.'];
-    return ['draining', drainReason, `To end it, run \`selkie undrain ${shellWord(id, 'ID')}\` there.`];
+    return ['draining', drainReason, adviseOnDrain(instance)];
   default:
     if (!isWarned(instance)) return ['passing'];
     return ['passing with a warning', reasonOf(instance), 'It stays in use until the check fails.'];
@@ -111,6 +119,7 @@ function explainVerdict({condition, member, dns_returned: isReturned, dns_reason
   return [words + cause, advice];
 }
 
+/* The time is when this agent first saw the condition, which may have begun before a restart or behind a cut. */
 function describeCondition(instance) {
   const {condition} = instance, since = localTime(instance.dns_since);    /* NaN unless it is a time */
   const [what, why, advice] = explainCondition(instance), [verdict, dnsAdvice] = explainVerdict(instance);
@@ -119,7 +128,7 @@ function describeCondition(instance) {
   const failsUnnoticed = condition === 'draining' && instance.health === 'failing';
   return [make('p', `state ${mark}`, make('b', '', what), why && [': ', isolate(why)], verdict && `, but ${verdict}`,
     failsUnnoticed && [', and failing: ', isolate(reasonOf(instance) || 'no reason yet')]),
-  since > 0 && makeNote(sinceText(since)), make('p', 'advice', formatAdvice(dnsAdvice ?? advice ?? ''))];
+  since > 0 && makeNote(sinceText(since, true)), make('p', 'advice', formatAdvice(dnsAdvice ?? advice ?? ''))];
 }
 
 /* The ID of a lost instance is known only if the loss has kept it. */

@@ -62,7 +62,7 @@ function describeOwner({name, last}) {
 function diagnoseJob(job) {
   const {name, last, refusal} = job, problems = [];
   const add = (mark, key, sentence, advice) => problems.push({mark, key, sentence, advice});
-  const forget = ['If the job is retired, run ', makeCommand(`selkie jobs forget ${shellWord(name, 'NAME')}`), '.'];
+  const forget = ['If the job is retired, run ', makeCommandFor('selkie jobs forget', name), '.'];
   if (job.left_behind) {
     add('left', 'left', 'It last ran on a forgotten member, and is no longer reported.', forget);
     return problems;
@@ -110,7 +110,9 @@ function describeJobView() {
   const name = route.job, job = isLoaded() && jobs.find((each) => each.name === name);
   if (!job) return describeUnknown('job', name);
   const sentence = [capitalize([describeJobState(job)]), job.last && ['; last started ', describeStart(job.last)], '.'];
-  const facts = [['Owner', describeOwner(job)], ['Expected', job.interval_s && `every ${duration(job.interval_s)}`],
+  const expected = job.interval_s &&
+    [`every ${duration(job.interval_s)}`, makeNote('It counts as overdue 10 minutes after this interval.')];
+  const facts = [['Owner', describeOwner(job)], ['Expected', expected],
     ['First seen', ago(localTime(job.first_seen))]];
   return [makeSubjectBanner({kind: 'job', name, mark: job.mark, sentence, problems: diagnoseJob(job)}),
     describeRuns(job), makeCard('details', 'Details', null, makeFacts(facts))];

@@ -67,7 +67,7 @@ function describeStatus(member) {
   if (isFormer(member)) return 'This agent no longer lists the member.';
   if (member.status === 'absent') return 'Absent: it has not returned since this agent restarted.';
   const accusers = describeAccusers(member, member.since ?? now());
-  return [capitalize([member.status]), member.since && ` ${sinceText(member.since)}`,
+  return [capitalize([member.status]), member.since && ` ${sinceText(member.since, isOlderThanAgent(member))}`,
     accusers.length > 0 && ['; ', accusers], '.'];
 }
 
@@ -79,13 +79,18 @@ function listFindingsOf(member) {
   return findings.filter((finding) => isOwnProblem(member, finding) || concerns(finding)).map(diagnoseFinding);
 }
 
+/* A command acts on all members that have its argument as their name, address or IP address. */
+function selectMember({name, address}) {
+  const isUnique = name && membersByName.get(name)?.length === 1 && !/:|^[\d.]+$/.test(name);
+  return isUnique ? name : address;
+}
+
 function diagnoseMember(member) {
   const problems = [], isAlive = member.status === 'alive', testPaths = makeLink({view: 'network'}, 'Test the paths.');
-  const add = (mark, key, sentence, advice) =>
-    problems.push({mark, key, sentence, advice: typeof advice === 'string' ? formatAdvice(advice) : advice});
+  const add = (mark, key, sentence, advice) => problems.push({mark, key, sentence, advice: formatAdvice(advice)});
   if (member.mark === 'failed') {
-    add('failed', 'failed', 'It is down, or the network does not reach it.', 'Start its agent or program. If it is ' +
-      `gone for good, run \`selkie force-leave ${shellWord(member.name, member.address)}\`.`);
+    add('failed', 'failed', 'It is down, or the network does not reach it.', ['Start its agent or program. If it is ' +
+      'gone for good, run ', makeCommandFor('selkie force-leave', selectMember(member)), '.']);
   }
   if (member.problem && !findings.some((finding) => isOwnProblem(member, finding))) {
     add('warning', 'problem', `It reports a local problem: ${member.problem}.`,

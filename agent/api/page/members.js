@@ -9,7 +9,8 @@ function labelInstances({services: offered, lost, status}) {
     const isLost = loss || (status === 'failed' && instance.state !== 'draining' &&
       services.get(instance.name.toLowerCase())?.lost > 0);
     const state = isLost ? 'lost' : conditionOf(instance).replace('passing', instance.warning ? 'warning' : '');
-    return {...instance, instance_id: loss?.instance_id, state};
+    return {...instance, instance_id: loss?.instance_id,
+      state: status !== 'failed' && failsWhileDrained(instance) ? 'draining, failing' : state};
   };
   return [...offered, ...lost.filter((loss) => !offered.some((instance) => isSame(instance, loss)))].map(label);
 }
@@ -32,7 +33,8 @@ function describeOffered(member) {
 const memberColumns = [
   {title: 'Member', cell: describeName, order: (member) => member.rank},
   {title: 'State', cell: ({mark, status}) => makeState(mark, status), order: (member) => stateOrder[member.mark]},
-  {title: 'Since', cell: (member) => age(member.since), order: (member) => -(member.since || 0)},
+  {title: 'Since', cell: (member) => member.since && [isOlderThanAgent(member) && '≥\u00a0', age(member.since)],
+    order: (member) => -(member.since || 0)},
   {title: 'RTT', cell: (member) => member.self ? 'self' : isLive(member) && milliseconds(member.rtt_s),
     order: (member) => member.rtt_s || 0},
   {title: 'Address', cell: (member) => member.address, order: (member) => sortKey(member.address)},

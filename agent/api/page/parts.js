@@ -70,5 +70,17 @@ function copyCommand({currentTarget: button}) {
 const makeCommand = (command) => make('span', 'command', make('code', '', command),
   make('button', {class: 'copy', 'aria-label': `Copy ${command}`, onclick: copyCommand}));
 
-/* A name comes from the network, so it gets into a command only if a shell takes it for one plain word. */
-const shellWord = (name, placeholder) => /^\w[\w.:@-]*$/.test(name) ? name : placeholder;
+/* A name comes from the network, so a shell must take it for exactly one word. A backslash stays outside the quotes,
+ * where fish would interpret it. Characters that the page cannot show are given as bytes. */
+function shellWord(name) {
+  if (/^\w[\w.:@=-]*$/.test(name)) return name;
+  const quote = (part) => {
+    if (part === '\'' || part === '\\') return `\\${part}`;
+    return /[\p{C}\u00a0]/u.test(part) ? `$'${encodeURIComponent(part).replaceAll('%', '\\x')}'` : `'${part}'`;
+  };
+  return name.split(/(['\\\p{C}\u00a0])/u).filter(Boolean).map(quote).join('');
+}
+
+/* A name that begins with a hyphen must not pass for a flag. */
+const makeCommandFor = (command, name) =>
+  makeCommand(`${command} ${name.startsWith('-') ? '-- ' : ''}${shellWord(name)}`);

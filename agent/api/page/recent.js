@@ -1,9 +1,10 @@
 /* The recent events, as the agent's stream gives them, and the agent's own starts and stops. */
 
 const KEPT_EVENTS = 1000;    /* of each part, as in the agent's history */
+const LOSS_TOLERANCE_MS = 1000;    /* the time of a loss is from its member's clock */
 
 const events = [];            /* oldest first, each with a `type` and a local time `at` */
-const unhealthyServices = new Set();   /* the key of each instance that is not passing */
+const unhealthyServices = new Map();   /* by instance that is not passing: the `kind` and `run` of its latest event */
 const mentionedMembers = new Map();    /* by address: the latest event of each member, in this run of the agent */
 let eventsVersion = 0;
 let lastEvent = {run: null, number: 0};
@@ -12,16 +13,20 @@ let stoppedAt = null;         /* when the agent has last begun to leave */
 
 const instanceKey = ({member, id, name}) => `${memberKey(member)} ${id || name}`;
 
-/* A deployment or a noisy log must not displace the failures of members. */
+function partOf({service, type}) {
+  if (service) return type === 'service-failing' || type === 'service-lost' ? 'failure' : 'service';
+  return type === 'log' ? 'log' : 'other';
+}
+
+/* A deployment or a noisy log must not displace the failures. */
 function dropOldEvents() {
-  const parts = groupBy(events, ({service, type}) => service ? 'service' : type === 'log' ? 'log' : 'other');
-  const kept = parts.flatMap(([, part]) => part.slice(-KEPT_EVENTS)).sort((a, b) => a.key - b.key);
+  const kept = groupBy(events, partOf).flatMap(([, part]) => part.slice(-KEPT_EVENTS)).sort((a, b) => a.key - b.key);
   events.splice(0, events.length, ...kept);
 }
 
 function addEvent(event) {
   events.push({...event, key: eventsVersion++});
-  if (events.length > 3 * KEPT_EVENTS + 100) dropOldEvents();    /* the margin makes that rare */
+  if (events.length > 4 * KEPT_EVENTS + 100) dropOldEvents();    /* the margin makes that rare */
 }
 
 /* A start is new if it is later than the previous refresh. The uptime alone drifts against the browser's clock. */
@@ -32,12 +37,14 @@ function recordStart(at) {
 }
 
 /* A new member reports each of its services as passing. Show that event only if the service has recovered. Nor
- * does a member that is gone need a line for each of its instances. */
-function classifyServiceEvent({kind, service, member, cause}) {
-  const key = instanceKey({...service, member});
+ * does a member that is gone need a line for each of its instances. A new run of the agent reports again
+ * what the previous run has reported. */
+function classifyServiceEvent({kind, service, member, cause}, run) {
+  const key = instanceKey({...service, member}), before = unhealthyServices.get(key);
   if (kind === 'service-removed' && ['failed', 'left'].includes(member.status)) return null;
   if (kind === 'service-passing') return unhealthyServices.delete(key) ? kind : null;
-  unhealthyServices.add(key);
+  unhealthyServices.set(key, {kind, run});
+  if (before?.kind === kind && before.run !== run && kind !== 'service-removed') return null;
   return cause ? 'service-lost' : kind;
 }
 
@@ -60,7 +67,7 @@ function isCausedByStop({kind, member, time}, run) {
 }
 
 function classifyEvent(event, run) {
-  if (event.service) return classifyServiceEvent(event);
+  if (event.service) return classifyServiceEvent(event, run);
   return event.kind.startsWith('member-') ? classifyMemberEvent(event, run) : event.kind;
 }
 
@@ -87,17 +94,19 @@ function recordEvent(event) {
   if (type && !isCausedByStop(event, run)) addEvent({...event, type, run, at: localTime(event.time)});
 }
 
-/* The agent may learn the cause of a loss only after it has sent the removal. */
+/* The agent may learn the cause of a loss only after it has sent the removal. A loss can also overtake the instance's
+ * registration, and says nothing about a removal before that. */
 function markLosses() {
   const keyOf = (memberAddress, {name, address}) => `${memberAddress} ${name.toLowerCase()} ${address}`;
-  const causes = new Map(lostInstances.filter(({cause}) => cause !== 'member-failed')
-    .map((lost) => [keyOf(lost.member_address, lost), lost.cause]));
-  for (let i = events.length - 1; i >= 0 && causes.size > 0; i--) {
+  const byInstance = new Map(lostInstances.filter(({cause}) => cause !== 'member-failed')
+    .map((lost) => [keyOf(lost.member_address, lost), lost]));
+  for (let i = events.length - 1; i >= 0 && byInstance.size > 0; i--) {
     const event = events[i], key = event.service && keyOf(event.member.address, event.service);
-    if (event.type === 'service-removed' && causes.has(key)) {
-      Object.assign(event, {type: 'service-lost', cause: causes.get(key)});
+    const loss = event.type === 'service-removed' && byInstance.get(key);
+    if (loss && event.at >= localTime(loss.since) - LOSS_TOLERANCE_MS) {
+      Object.assign(event, {type: 'service-lost', cause: loss.cause});
       eventsVersion++;
     }
-    causes.delete(key);    /* only the instance's latest event can be about this loss */
+    byInstance.delete(key);    /* only the instance's latest event can be about this loss */
   }
 }

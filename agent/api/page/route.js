@@ -38,9 +38,10 @@ function replaceRoute(parameters) {
   history.replaceState(history.state, '', fragment(route));
 }
 
+/* For the order or the grouping of what the view has already. */
 function amendRoute(parameters) {
   replaceRoute({...route, ...parameters});
-  loadView();
+  draw();
 }
 
 /* An entry of the history remembers the link that has left it, which gets the focus again after Back. */

@@ -7,17 +7,25 @@ const toWords = (words) => words.filter(Boolean).map((word) => word.toLowerCase(
 
 function indexMember(member) {
   const instances = labelInstances(member).map(({name, id, instance_id: keptId, endpoint, address, state, tags = []}) =>
-    toWords([`service=${name}`, id, keptId, endpoint, address, state, ...tags.map((tag) => `tag=${tag}`)]));
+    toWords([`service=${name}`, id, keptId, endpoint, address, ...state.split(', '),
+      ...tags.map((tag) => `tag=${tag}`)]));
   const version = versionOf(member);
   const own = [member.name, member.address, `state=${member.status}`, ...member.pairs, version,
-    version && `version=${version}`, inMaintenance(member) && 'maintenance', member.problem && 'problem',
-    member.program && 'program', ...memberNotes(member), ...credentialLabels(member)];
+    version && `version=${version}`, inMaintenance(member) && 'maintenance', member.program && 'program',
+    (isProblem(member) || member.problem) && 'problem', ...memberNotes(member), ...credentialLabels(member)];
   return {item: member, instances, words: [...toWords(own), ...instances.flat()]};
 }
 
-const indexItem = (kind, item, states) => ({item, words: toWords([item.name, `${kind}=${item.name}`, ...states])});
-const indexService = (service) => indexItem('service', service,
-  [`state=${serviceStates[service.mark]}`, ...INSTANCE_STATES.filter((state) => service[state] > 0)]);
+const indexItem = (kind, item, states) =>
+  ({item, words: toWords([item.name, `${kind}=${item.name}`, isProblem(item) && 'problem', ...states])});
+
+/* The agent counts a drained instance only as draining, also if it fails. */
+function indexServices() {
+  const failing = new Set([...members.values()].filter(isLive).flatMap((member) => member.services)
+    .filter(failsWhileDrained).map(({name}) => name.toLowerCase()));
+  return [...services.values()].map((service) => indexItem('service', service, [`state=${service.state}`,
+    failing.has(service.name) && 'failing', ...INSTANCE_STATES.filter((state) => service[state] > 0)]));
+}
 
 /* A name or a tag can contain spaces, so the longest run of words that is known is one term. Quotes force that. */
 function splitTerms(text, known) {
@@ -30,8 +38,8 @@ function splitTerms(text, known) {
   return terms;
 }
 
-/* Returns a test for words. An exact match hides the partial ones, so zone=a does not match zone=ab. An address only
- * matches as a whole, also if nothing has it. */
+/* Returns a test for words. An exact match hides the partial ones, so web-1 does not match web-10. An address and a
+ * pair such as zone=a only match as a whole, also if nothing has them. */
 function makeWordTest(term, entries) {
   if (IP_ADDRESS.test(term)) {
     const digit = term.includes('.') ? '\\d.' : '\\da-f:';
@@ -39,7 +47,8 @@ function makeWordTest(term, entries) {
     return (word) => pattern.test(word);
   }
   if (entries.some(({words}) => words.includes(term))) return (word) => word === term;
-  if (term.includes('=')) return (word) => word.includes(term);
+  if (term.endsWith('=')) return (word) => word.startsWith(term);
+  if (term.includes('=')) return (word) => word === term;
   /* "vice" must not match each word that begins with "service=". */
   return (word) => word.replace(/^(service|election|job|state|version)=/, '').includes(term);
 }
@@ -74,7 +83,7 @@ function searchEntries(entries, terms) {
 const buildIndex = memoize(() => {
   const index = {
     members: [...members.values(), ...formerMembers].map(indexMember),
-    services: [...services.values()].map(indexService),
+    services: indexServices(),
     elections: elections.map((election) => indexItem('election', election, [])),
     jobs: jobs.map((job) => indexItem('job', job, describeJobState(job).split(', '))),
   };

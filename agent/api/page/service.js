@@ -3,33 +3,42 @@
 const openServiceName = () => route.service.toLowerCase();
 const loadService = () => loadInstances('name', openServiceName());
 
-function diagnoseService({name, mark, lost, failing, dns_returned: returned}) {
+function diagnoseService(service) {
+  const {name, mark, total, lost, failing, dns_returned: returned} = service;
   const problems = [], add = (key, itsMark, sentence, advice) =>
     problems.push({key, mark: itsMark, sentence, advice: formatAdvice(advice)});
+  if (total === 0) add('left', mark, 'It has no instance.', 'Start that agent again, unless the service is retired.');
   if (mark === 'failed') {
     add('down', 'failed', `It has no passing instance${returned > 0 ? ', but DNS still hands out some' : ''}.`,
-      'Repair an instance, or start a new one.');
+      adviseOnDown([service]));
   }
   if (failing > 0 && mark !== 'alive') {
     add('failing', 'warning', `${count(failing, 'instance')} ${failing === 1 ? 'fails its' : 'fail their'} checks.`,
       'Repair the server, or correct the check.');
   }
   if (lost > 0) {
-    add('lost', 'warning', `It has lost ${count(lost, 'instance')}.`, 'Replace what is lost. If fewer instances are ' +
-      `enough, run \`selkie deregister --lost ${shellWord(name, 'NAME')}\`.`);
+    add('lost', 'warning', `It has lost ${count(lost, 'instance')}.`, ['Replace what is lost. If fewer instances are ' +
+      'enough, run ', makeCommandFor('selkie deregister --lost', name), '.']);
   }
   return problems;
 }
 
-/* Returns a query for this agent's DNS server, or says that there is none. */
-function describeQuery(name, type) {
+/* An instance without a port has no SRV record. */
+function recordTypeOf({id, endpoint = id, member_address: memberAddress}) {
+  const [, host, port] = /^[^:]*:?(.*):(.*)$/.exec(endpoint) ?? [];
+  if (port !== 'none') return 'SRV';
+  return (host || memberAddress).startsWith('[') ? 'AAAA' : 'A';
+}
+
+/* Returns the queries that this agent's DNS server answers with the instances, or says that there is no server. */
+function describeQueries(name, instances) {
   if (agent.dns.length === 0) {
     return formatAdvice('This agent has no DNS server. With the setting `dns`, it would answer as shown here.');
   }
   const [, host, port] = /^\[?(.*?)]?:(\d+)$/.exec(agent.dns[0]);
   const server = {'0.0.0.0': '127.0.0.1', '::': '::1'}[host] ?? host;
-  return [makeCommand(`dig @${server} -p ${port} ${shellWord(name, 'NAME')} ${type}`),
-    makeNote('on ', memberLink(agent))];
+  const describeQuery = (type) => make('p', '', makeCommand(`dig @${server} -p ${port} ${shellWord(name)} ${type}`));
+  return [[...new Set(instances.map(recordTypeOf))].sort().map(describeQuery), makeNote('on ', memberLink(agent))];
 }
 
 function describeServiceView() {
@@ -43,7 +52,7 @@ function describeServiceView() {
     make('div', {key: 'more', class: 'columns'},
       makeCard('details', 'DNS', null, makeFacts([
         ['Name', hasDnsName ? make('code', '', dnsName) : 'none, because the name of the service has a dot'],
-        ['Query', hasDnsName && describeQuery(dnsName, 'SRV')]])),
+        ['Query', hasDnsName && listInstances().length > 0 && describeQueries(dnsName, listInstances())]])),
       describeHistory((event) => event.service ? event.service.name.toLowerCase() === name : isOutageOf(event, name)))];
 }
 

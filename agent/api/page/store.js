@@ -55,6 +55,12 @@ function describeEntryNotes({ttl_s: ttl, member, author, orphan}) {
   return separate(notes.filter(Boolean), '; ');
 }
 
+function explainNoEntries(prefix) {
+  const mayHideKeys = prefix !== RESERVED_PREFIX && RESERVED_PREFIX.startsWith(prefix);
+  const exception = mayHideKeys ? `, apart from selkie's own keys, which the prefix \`${RESERVED_PREFIX}\` lists` : '';
+  return `${prefix ? 'No key has this prefix here' : 'This agent has no entry'}${exception}.`;
+}
+
 function describeEntries() {
   if (!agent.may_read_store) {
     return make('p', 'quiet', formatAdvice('Values may be secrets, so only a browser that has logged in with the ' +
@@ -62,13 +68,16 @@ function describeEntries() {
   }
   if (!isLoaded()) return makeLoading();
   const {entries = [], refusal} = loaded;
-  if (entries.length === 0) {
-    return make('p', 'quiet', refusal ?? (route.prefix ? 'No key has this prefix here.' : 'This agent has no entry.'));
-  }
+  if (entries.length === 0) return make('p', 'quiet', refusal ?? formatAdvice(explainNoEntries(route.prefix ?? '')));
   const columns = [{title: 'Key', cell: ({key}) => make('code', '', isolate(key))},
     {title: 'Value', cell: describeValue}, {title: 'Notes', cell: describeEntryNotes}];
   return [makeTable('entry-list', columns, entries.slice(0, MAX_ENTRIES), entryKey), entries.length > MAX_ENTRIES &&
     make('p', 'quiet', `These are the first ${MAX_ENTRIES} entries. Enter a prefix to see others.`)];
+}
+
+function setPrefix(text) {
+  replaceRoute({...route, prefix: text || undefined});
+  loadView();
 }
 
 function describeStoreView() {
@@ -85,7 +94,7 @@ function describeStoreView() {
     ['Orphans', store.orphans]];
   const filter = agent.may_read_store && make('input', {id: 'prefix', type: 'search', value: route.prefix ?? '',
     placeholder: 'Key prefix', 'aria-label': 'Key prefix', autocomplete: 'off', spellcheck: false,
-    oninput: ({target}) => amendRoute({prefix: target.value || undefined})});
+    oninput: ({target}) => setPrefix(target.value)});
   return [title, describeFindingsOf('store'), makeCard('store', 'State', null, makeFacts(facts)),
     makeCard('entries', 'Entries', filter, describeEntries())];
 }

@@ -71,8 +71,9 @@ function describeSummary([first, ...others]) {
       withLimit('findings', rest, limit, (shown) => makeDiagnoses('findings', shown))));
 }
 
-function describeFindingsOf(area) {
-  const diagnoses = link.error ? [] : diagnoseAll().filter((diagnosis) => diagnosis.area === area);
+/* `causes` are diagnoses of other areas. */
+function describeFindingsOf(area, causes = []) {
+  const diagnoses = link.error ? [] : [...causes, ...diagnoseAll().filter((diagnosis) => diagnosis.area === area)];
   return diagnoses.length > 0 && make('div', {id: 'area-findings', class: `banner ${worstMark(diagnoses) ?? 'left'}`},
     makeDiagnoses('findings', diagnoses));
 }
