@@ -272,9 +272,12 @@ class Limits(Case):
         self.assertRefused(run(one, "import", "/dev/zero"), 2, "zero bytes")
 
     def test_an_import_without_memory_says_so(self):
+        _, data, bss = subprocess.check_output(["size", _agents._selkie.SELKIE]).splitlines()[1].split()[:3]
+        allowed = int(data) + int(bss) + 2**21
+
         def limit():
             if _agents._selkie.BUILD.name not in ("asan", "clang-asan", "tsan"):  # these reserve terabytes
-                resource.setrlimit(resource.RLIMIT_DATA, (2**24, 2**24))  # half of it is static data
+                resource.setrlimit(resource.RLIMIT_DATA, (allowed, allowed))
 
         options = "allocator_may_return_null=1:max_allocation_size_mb=3:detect_leaks=0"
         done = subprocess.run(
