@@ -126,11 +126,11 @@ class Handlers(Case):
     def test_two_handlers_that_add_and_remove_members_take_turns(self):
         live = self.agents.folder / "live"
         live.mkdir()
-        add = self.program("add", f'#!/bin/sh\nsleep 1\ntouch {live}/"$SELKIE_MEMBER_NAME" $0.end\n')
+        add = self.program("add", f'#!/bin/sh\ntouch $0.start\nsleep 1\ntouch {live}/"$SELKIE_MEMBER_NAME" $0.end\n')
         remove = self.program("remove", f'#!/bin/sh\nrm -f {live}/"$SELKIE_MEMBER_NAME"\ntouch $0.end\n')
         agent = self.agents.start("--on", f"member-join={add}", "--on", f"member-left={remove}")
         web = self.agents.start("--name", "web", join=agent)
-        until(lambda: "web" in agent.text(), agent)
+        until(pathlib.Path(f"{add}.start").exists, agent)
         web.run("leave")
         until(lambda: pathlib.Path(f"{remove}.end").exists(), agent)
         self.assertTrue(pathlib.Path(f"{add}.end").exists())
