@@ -115,11 +115,12 @@ def problems(agent):
 
 
 def until_finding(agent, name, *parts, among=problems):
-    """Waits for the finding of an alert, or of a kind, whose text has these parts. Returns the text."""
+    """Waits for the finding of an alert, or of a kind, whose text or advice has these parts. Returns the text."""
 
     def find():
-        text = among(agent).get(FINDING_OF.get(name, name), {}).get("text", "")
-        return all(part in text for part in parts) and text
+        finding = among(agent).get(FINDING_OF.get(name, name), {})
+        text = finding.get("text", "")
+        return all(part in f"{text} {finding.get('advice')}" for part in parts) and text
 
     try:
         return until(find, agent)

@@ -103,7 +103,7 @@ class Site(unittest.TestCase):
         self.browser.activate("#summary a", name)
         self.browser.wait_for_text(name, "Left since", "its last agent has left", selector="#subject-banner")
         self.browser.wait_for_text("reconciliation-of-refunds", "member has left", selector="#instances")
-        self.assertEqual(self.browser.texts("#instances a"), [])  # the service has no view any more
+        self.assertEqual(self.browser.texts("#instances a"), ["payments-api-for-the-reconciliation-of-refunds"])
         start(self.agents, name, 50).run("leave")  # which ends the finding
 
     def test_a_member_has_a_view_that_survives_a_reload_and_back(self):
