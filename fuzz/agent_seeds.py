@@ -135,7 +135,7 @@ QUERIES = {
     "members": ("status=gone", "x", "&".join(["tag=a"] * 65), "name=a+b%20c&&"),
     "services": ("state=gone", "x", "self=true"),
     "targets": ("x", "&".join(["tag=a"] * 17), ""),
-    "status": ("", "x"),
+    "status": ("", "x", "details=true", "details=maybe"),
     "why": ("member=node", "member=10.0.0.1", "member=nobody", "x", ""),
     "owners": ("key=a&among=role&count=2", "key=a&job=true", "key=a&quorum=2", "job=maybe", "count=0", "x", ""),
     "reachability": ("from=me", "x"),
