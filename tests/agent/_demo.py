@@ -59,6 +59,8 @@ class Case(unittest.TestCase):
         self.addCleanup(self.demo.stderr.close)
         self.addCleanup(self.demo.wait)
         self.addCleanup(self.demo.kill)
+        self.addCleanup(self.demo.wait, DEADLINE)
+        self.addCleanup(self.demo.terminate)  # only on Linux do the agents also end with a demo that is killed
 
     def nothing_is_left(self):
         self.assertEqual((agents_of(self.folder), os.listdir(self.folder)), ([], []))
