@@ -267,6 +267,21 @@ class Snapshots(Case):
         self.until(lambda: "127.0.16.5:17946" in saved.read_text())  # so the agent has rewritten the file
         self.assertEqual(json.loads(saved.read_text())["silent_clients"], 1)
 
+    @reads("0.16", "web-1.snapshot web-2.snapshot")
+    @reads("0.14.1", "cluster.key")
+    def test_version_0_16_has_the_voter_set(self):
+        """The election db had the quorum 1. web-3 had lost its seat, and web-1 had the first of the other two."""
+        self.set_date(soon_after("web-1.snapshot"))
+        for number, leader, missing in (2, None, 1), (1, "web-1", 0):  # the peak alone would let neither of them lead
+            name = f"web-{number}"
+            own = f"--bind 127.0.16.{number}:7946 --name {name} --snapshot {name}.snapshot"
+            self.start(f"{KEYED} {own} --cluster prod --election 'db quorum=1'")
+            self.clock.run(ABSENCE_WAIT_S)
+            election = self.api("leader?election=db")
+            self.assertEqual(((election["leader"] or {}).get("name"), election["missing_voters"]), (leader, missing))
+            self.agent.process.kill()
+            self.agent.process.wait()
+
 
 if __name__ == "__main__":
     _network.main()

@@ -1,6 +1,7 @@
 """The stored files and exports of the key-value store open whole, and so do credentials and their authority."""
 
 import base64
+import json
 import pathlib
 
 import _network
@@ -11,6 +12,7 @@ JOB = "selkie/jobs/8f75c61dfd19093f"
 AUTHORITY = "5966f03e873f22c0"  # its fingerprint
 REVOCATION = ("web-1", 1798346587436799, AUTHORITY)
 WORKER_SERIAL = 1798346561638400
+WRITTEN_BY_0_16 = 1799558205
 ENTRIES_OF_0_3 = {
     "binary": bytes(range(256)),
     "empty": b"",
@@ -191,6 +193,46 @@ class Store(Case):
         self.clock.run(20)
         self.assertEqual(self.api("kv")["entries"], [])
         self.selkie("kv set flags/checkout on --wait")
+
+    @reads("0.16", "agent.kv")
+    @reads("0.14.1", "cluster.key")
+    def test_the_periodic_and_the_filtered_run_of_version_0_16(self):
+        """web-2 ran `backup` twice, 15 s apart. web-3 ran `report` with `--tag role=x`."""
+        self.set_date(WRITTEN_BY_0_16 + 60)
+        self.start(f"{ALONE} --key cluster.key --cluster prod --kv-file agent.kv")
+        run = "id state member started duration_s exit_status"
+        self.assertEqual(
+            {job["name"]: pick(job["last"], run) for job in self.api("jobs")["jobs"]},
+            {
+                "backup": ("9dc41df202cef3cb", "succeeded", "web-2", "2027-01-10T05:16:29.657Z", 0.003, 0),
+                "report": ("18522462baa97d94", "succeeded", "web-3", "2027-01-10T05:16:11.649Z", 0.003, 0),
+            },
+        )
+        records = self.api("kv?stale=true&prefix=selkie/jobs/")["entries"]
+        runs = [json.loads(entry["value"]) for entry in records if entry["key"].endswith("/last")]
+        self.assertEqual([(run.get("periodic"), run.get("filter")) for run in runs], [(True, None), (None, 24387)])
+
+    @reads("0.16", "agent.kv agent.snapshot.lost")
+    @reads("0.14.1", "cluster.key")
+    def test_the_losses_of_version_0_16_end_when_their_services_are_complete(self):
+        """The writer lost one of two instances of cache. Then web-3 and web-2 failed, which left one web of three."""
+
+        def losses():
+            self.clock.run(30)
+            return sorted(pick(one, "member id cause") for one in self.api("services?stale=true").get("lost", []))
+
+        self.set_date(WRITTEN_BY_0_16 + 60)
+        own = "--bind 127.0.16.1:7946 --name web-1 --cluster prod --service web:80 --service cache:6379"
+        self.start(f"{own} --key cluster.key --snapshot agent.snapshot --kv-file agent.kv")
+        cache = ("web-1", "cache:6380", "ttl-expired")
+        web_2, web_3 = ((member, "web:80", "member-failed") for member in ("web-2", "web-3"))
+        self.assertEqual(losses(), [cache, web_2, web_3])
+        self.selkie("register web:81")
+        self.assertEqual(losses(), [cache, web_2])
+        self.selkie("register web:82")
+        self.assertEqual(losses(), [cache])
+        self.selkie("register cache:6381")
+        self.assertEqual(losses(), [])
 
 
 class Credentials(Case):
