@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 import unittest
 
 import _agents
@@ -75,6 +76,21 @@ class Events(_page.Case):
         until(lambda: browser.text("#events").count("db-1 is the leader") == 2)
         self.assertNotRegex(browser.text("#events"), "No leader|joined")
         self.assertIn("found by this agent", browser.text("#events"))
+
+    def test_a_slow_refresh_is_no_start_of_the_agent(self):
+        browser, agent = self.browser, self.start("first")
+        self.view("view=events", "This agent started")
+        browser.hold("v1/members")
+        agent.run("tags", "set", "rack=1")
+        browser.wait_until_holding()
+        time.sleep(min(agent.json("info")["uptime_s"], 5))  # the refresh takes as long as the agent had run before it
+        browser.release()
+        browser.hold("v1/agent")
+        browser.wait_until_holding()  # the next refresh has begun
+        browser.release()
+        agent.run("event", "after")
+        browser.wait_for_text("after", selector="#events")
+        self.assertEqual(browser.text("#events").count("This agent started"), 1)
 
     def test_the_stream_resumes_after_its_last_event(self):
         browser, first = self.browser, self.start("first")

@@ -9,6 +9,7 @@ const mentionedMembers = new Map();    /* by address: the latest event of each m
 let eventsVersion = 0;
 let lastEvent = {run: null, number: 0};
 let agentStartedAt = 0;
+let lastUptimeMs = Infinity;
 let stoppedAt = null;         /* when the agent has last begun to leave */
 
 const instanceKey = ({member, id, name}) => `${memberKey(member)} ${id || name}`;
@@ -29,11 +30,14 @@ function addEvent(event) {
   if (events.length > 4 * KEPT_EVENTS + 100) dropOldEvents();    /* the margin makes that rare */
 }
 
-/* A start is new if it is later than the previous refresh. The uptime alone drifts against the browser's clock. */
-function recordStart(at) {
-  if (at <= refreshedAt) return;
-  agentStartedAt = at;
-  addEvent({type: 'agent-start', at});
+/* The uptime is that of some moment between the request and the response. It also drifts against the browser's clock,
+ * so a start is new only if the uptime has fallen, or if it cannot have been before the previous refresh. */
+function recordStart(uptimeMs, {askedAt, answeredAt}) {
+  const isNew = uptimeMs < lastUptimeMs || askedAt - uptimeMs > refreshedAt;
+  lastUptimeMs = uptimeMs;
+  if (!isNew) return;
+  agentStartedAt = answeredAt - uptimeMs;
+  addEvent({type: 'agent-start', at: agentStartedAt});
 }
 
 /* A new member reports each of its services as passing. Show that event only if the service has recovered. Nor
