@@ -232,7 +232,7 @@ static inline struct linux_socket_request linux_socket_request_for(const struct 
     /* The interface also finds a socket that is bound to it. A cookie of all ones matches every socket. */
     struct linux_socket_request request = {
         .header = {.size = sizeof request, .type = LINUX_SOCK_DIAG_BY_FAMILY, .flags = LINUX_NLM_F_REQUEST},
-        .family = is_v4 ? AF_INET : AF_INET6,
+        .family = (uint8_t)(is_v4 ? AF_INET : AF_INET6),
         .protocol = IPPROTO_UDP,
         .states = UINT32_MAX,
         .id = {.interface_index = LINUX_LOOPBACK_INDEX, .cookie = {UINT32_MAX, UINT32_MAX}}};
