@@ -31,7 +31,9 @@ CONSUL_TUNING = {
     "discovery_max_stale": "87600h",
     "dns_config": {"allow_stale": True, "max_stale": "87600h", "use_cache": True},
 }
-NUMBERS = {"infra1": 1, "infra2": 2, "infra3": 3, **{f"web{n}": 10 + n for n in range(1, 7)}, "client": 20, "new": 21}
+NUMBERS = {"infra1": 1, "infra2": 2, "infra3": 3, **{f"web{n}": 10 + n for n in range(1, 7)}, "client": 20}
+NEWCOMERS = {"new1": 21, "new2": 22, "new3": 23}  # their agents start only in some rows
+ALL_NUMBERS = NUMBERS | NEWCOMERS
 SEEDS, STALE_SEED = ("10.0.0.1", "10.0.0.2", "10.0.0.3"), "10.0.0.99"
 DNS, API = "127.0.0.1:8600", "127.0.0.1:8500"  # Consul's defaults
 WEB_PORTS = range(8080, 8082)  # before and after a deployment
@@ -101,12 +103,12 @@ class Machine:
 
     def __init__(self, switch: Any, system: str, name: str) -> None:
         self.switch, self.system, self.name = switch, system, name
-        self.ip, self.port = f"10.0.0.{NUMBERS[name]}", WEB_PORTS[0]
+        self.ip, self.port = f"10.0.0.{ALL_NUMBERS[name]}", WEB_PORTS[0]
         self.is_working = False  # its web server runs, and no fault keeps requests from it
         self.agent: subprocess.Popen[bytes] | None = None
         self.web: subprocess.Popen[bytes] | None = None
         self.host: str = switch.add_host(f"{self.ip}/24")
-        replace_arp(self.host, NUMBERS[self.name], NUMBERS.values())
+        replace_arp(self.host, ALL_NUMBERS[name], ALL_NUMBERS.values())
         os.mkdir(name)
         pipe, self.log = os.pipe()
         with open(f"{name}.log", "wb") as file:
@@ -202,7 +204,8 @@ class Site:
         if system == "consul":
             configure_consul()
         self.switch = switch
-        *self.machines, self.newcomer = [Machine(switch, system, name) for name in NUMBERS]
+        self.machines = [Machine(switch, system, name) for name in NUMBERS]
+        self.newcomers = [Machine(switch, system, name) for name in NEWCOMERS]
         self.infra, self.webs, self.client = self.machines[:3], self.machines[3:-1], self.machines[-1]
         self.victim = self.webs[2]
         self.restart_agents(SEEDS)
@@ -217,6 +220,11 @@ class Site:
         time.sleep(HEAD_START_S)
         for machine in self.machines[1:]:
             spawn(machine.start_agent)
+
+    def add_newcomers(self) -> None:
+        """The web machines then are a minority."""
+        for machine in self.newcomers:
+            machine.start_agent()
 
     def drop(self, group: list[Machine], condition: str) -> None:
         """The switch silently drops matching packets between the group and the rest. This replaces earlier rules."""

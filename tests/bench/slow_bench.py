@@ -97,7 +97,7 @@ class Tables(unittest.TestCase):
         _, _, *rows = self.rows(SOURCE / "bench/libraries", *flags, separator=" | ")
         figures = {row[0]: float(row[1].replace(",", "")) for row in rows if len(row) == 2}
         section = (SOURCE / "docs/comparison.md").read_text().partition("\n## memberlist")[2].partition("\n#")[0]
-        self.assertEqual(list(figures), re.findall(r"^\| (\w.*?) \|", section, re.M))
+        self.assertEqual(list(figures), re.findall(r"^\| (\w.*?) \|", section, re.M)[1:])
         for name, figure in figures.items():
             self.assertLess(figure, float("inf"), name)
         # A leave is announced, a killed process causes ICMP errors, and a crashed machine is silent.
@@ -161,8 +161,8 @@ class Tables(unittest.TestCase):
 
     def test_every_fault_is_documented(self):
         rows = re.search(r"by default all:(.*?)\n\n", run(SOURCE / "bench/faults", "--help").stdout, re.S)[1]
-        page = (SOURCE / "docs/comparison.md").read_text()
-        self.assertEqual(re.findall(r"^\| `(.+?)` \|", page, re.M), re.sub(r"-\n +", "-", rows).split())
+        section = (SOURCE / "bench/README.md").read_text().partition("\n### Faults")[2].partition("\n#")[0]
+        self.assertEqual(re.findall(r"^\| `(.+?)` \|", section, re.M), re.sub(r"-\n +", "-", rows).split())
 
 
 @unittest.skipUnless(shutil.which("valgrind"), "no valgrind here")

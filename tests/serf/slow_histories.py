@@ -31,7 +31,7 @@ TOLERATED = {
     ),
     "time of failures": (
         "after several seconds, and much later on an agent that is cut off",
-        "sooner for a killed agent, but in a cluster of ten [about a second later](comparison.md#crashes-and-pauses)"
+        "sooner for a killed agent, but in a cluster of ten [about a second later](comparison.md#serf-094)"
         " for a crashed machine. So Serf and selkie can disagree about a short outage: one runs the"
         " `member-failed` and `member-join` handlers, and the other runs none",
     ),

@@ -9,6 +9,7 @@ COMPARISON, PERFORMANCE = "docs/comparison.md", "docs/dev/performance.md"
 KILLED = r"killed process after \| # s \| Serf and memberlist # s"
 CRASHED = r"crashed machine after \| # s \| Serf and memberlist # s"
 WINS = r"ahead under # of the \d+ faults, and Consul under #"
+FAULTS = r"of the # faults"
 LEAD_POINTS = 2
 FOCA_SIZES = 3
 
@@ -16,13 +17,14 @@ FOCA_SIZES = 3
 COUNTS = [
     (r"# simulated members\]", PERFORMANCE, r"was tested has # simulated members"),
     (r"# real agents", PERFORMANCE, r"cluster of real agents has \[#"),
-    (r"injected # kinds of fault", COMPARISON, r"of the # faults"),
+    (r"injected # kinds of fault", COMPARISON, FAULTS),
     (r"with Consul under # of them, and more under #", COMPARISON, WINS),
 ]
 ROUNDED = [
-    (r"# MiB of memory", COMPARISON, r"selkie \| 10 \| # MiB"),
-    (r"an agent \| # MiB \| Serf # MiB", COMPARISON, r"selkie \| 10 \| # MiB.*?Serf \| 10 \| # MiB"),
-    (r"Consul # MiB", COMPARISON, r"a median of # MiB resident"),
+    (r"# MiB of memory", COMPARISON, r"resident memory, MiB \| #"),
+    (r"an agent \| # MiB \| Serf # MiB", COMPARISON, r"resident memory, MiB \| # \| #"),
+    (r"Consul # MiB", COMPARISON, r"memory of an agent \| \S+ MiB \| # MiB"),
+    (r"while Consul's clients lost # %", COMPARISON, r"`infra2-deploy` \|[^|]*\| 0.0 / 0.0 \| #"),
     (r"DNS after \| # s \| Consul # s", COMPARISON, r"answers after \| # s \| # s"),
     (r"new data after \| # ms \| memberlist # ms", COMPARISON, r"change of data, ms \| # \| #"),
     (r"with updates \| # \| foca #", PERFORMANCE, r"in each Ack \| # / #"),
@@ -33,12 +35,8 @@ ROUNDED = [
 # The words in the README, and those of two tables of the comparison. Of their times, selkie's longer one and the
 # shorter one of the others count.
 MEASURED_TWICE = [
-    (KILLED, r"killed process, s \| # \| #", r"safe pause \|.*?selkie \| 10 \| # s.*?Serf \| 10 \| # s"),
-    (
-        CRASHED,
-        r"crashed machine, s \| # \| #",
-        r"safe pause \|.*?selkie \| 10 \| \S+ s \| # s.*?Serf \| 10 \| \S+ s \| # s",
-    ),
+    (KILLED, r"killed process, s \| # \| #", r"killed agent, s \| # \| #"),
+    (CRASHED, r"crashed machine, s \| # \| #", r"machine has crashed, s \| # \| #"),
 ]
 # The words in the README, and a part of the names of the faults whose worst result they give.
 WORST_LOSSES = [
@@ -62,9 +60,9 @@ def rounded(figures):
 
 
 def read_faults():
-    """For each fault, the percentages of both clients with selkie and with Consul, with requests beyond capacity."""
+    """For each fault with a winner, the percentages of both clients with selkie and with Consul."""
     rows = re.findall(r"\| `([\w-]+)` \|[^|]*\|([^|]*)\|([^|]*)\|", read(COMPARISON))
-    return {name: [list(map(float, re.findall(r"[\d.]+", cell)[-2:])) for cell in cells] for name, *cells in rows}
+    return {name: [list(map(float, re.findall(r"[\d.]+", cell))) for cell in cells] for name, *cells in rows}
 
 
 def read_foca_wins():
@@ -103,11 +101,13 @@ faults = read_faults()
 for in_readme, word in WORST_LOSSES:
     worst = max(max(selkie) for name, (selkie, _) in faults.items() if word in name)
     check(in_readme, rounded([worst]))
-omitted = " ".join(re.findall(r"The count omits (.*?) because", read(COMPARISON)))
-counted = [results for name, results in faults.items() if f"`{name}`" not in omitted]
-wins = sum(is_ahead(selkie, consul) for selkie, consul in counted)
-losses = sum(is_ahead(consul, selkie) for selkie, consul in counted)
+wins = sum(is_ahead(selkie, consul) for selkie, consul in faults.values())
+losses = sum(is_ahead(consul, selkie) for selkie, consul in faults.values())
 check(WINS, [wins, losses], COMPARISON)
+if wins + losses != len(faults):
+    complaints.append(f"{COMPARISON} has {len(faults)} faults with a winner, but {wins} wins and {losses} losses")
+rows = re.findall(r"\| `([\w-]+)` \|", read("bench/README.md").partition("### Faults")[2].partition("###")[0])
+check(FAULTS, [len(set(rows) - {"none"})], COMPARISON)
 
 for page in COMPARISON, PERFORMANCE:
     paragraphs = (_tree.SOURCE / page).read_text().split("\n\n")
