@@ -83,12 +83,9 @@ bool isolation_have_several_failed(const struct catalog *catalog) {
 }
 
 /* Once this agent has been joined for REALLY_GONE_MS, nobody counts as absent any more. */
-static bool is_absence_over(const struct catalog *catalog) {
-    return catalog->now_ms - catalog->readiness.self_joined_ms >= REALLY_GONE_MS;
-}
-
 bool isolation_has_absent_machine(const struct catalog *catalog) {
-    return !is_absence_over(catalog) && selkie_node_census(catalog->options.node, NULL).absent > 0;
+    const bool is_absence_over = catalog->now_ms - catalog->readiness.self_joined_ms >= REALLY_GONE_MS;
+    return !is_absence_over && selkie_node_census(catalog->options.node, NULL).absent > 0;
 }
 
 bool isolation_is_cluster_of_one(const struct catalog *catalog) {
@@ -104,18 +101,22 @@ static bool may_be_behind_cut(const void *catalog, const struct selkie_node_memb
     return !doubts_failed_alone_earlier(catalog, &member->address);
 }
 
+/* Neighbours can still suspect the last programs behind a cut, which the snapshot does not know. */
+static bool is_not_suspect(const void *catalog, const struct selkie_inet *address) {
+    const selkie_node *node = ((const struct catalog *)catalog)->options.node;
+    return selkie_node_row(node, address).standing != SELKIE_STANDING_SUSPECT;
+}
+
 /* Returns true if this agent is not in a minority. Only machines that it saw fail together before its restart are a
  * sign of a cut. The others had failed alone, or have vanished while it was down, probably in a common shutdown. */
 static bool are_most_back(const struct catalog *catalog) {
     if (!isolation_has_absent_machine(catalog)) {
         return true;
     }
-    const struct selkie_census_filter filter = {.awaits = may_be_behind_cut, .ctx = catalog};
+    const struct selkie_census_filter filter = {.awaits = may_be_behind_cut, .reaches = is_not_suspect, .ctx = catalog};
     const struct selkie_census census = selkie_node_census(catalog->options.node, &filter);
-    if (census.failed_earlier < 2 || census.failed_earlier <= census.live_servers) {
-        return true;
-    }
-    return census.failed_earlier + catalog->readiness.earlier_silent_clients <= census.live;
+    const bool is_outnumbered = census.failed_earlier >= 2 && census.failed_earlier > census.live_servers;
+    return !is_outnumbered || census.failed_earlier + catalog->readiness.earlier_silent_clients <= census.live;
 }
 
 const char *isolation_explain_cut_off(struct catalog *catalog) {

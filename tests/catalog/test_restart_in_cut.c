@@ -269,3 +269,36 @@ CLUSTER_TEST(the_former_address_of_a_member_does_not_return_when_that_member_fai
     run_ms(35000);
     assert_null(member_at(7));
 }
+
+/* The snapshot has no disposable programs. So the agent first hears of this one from neighbours that suspect it. */
+CLUSTER_TEST(a_suspect_worker_does_not_end_the_wait_in_a_minority) {
+    enum { FIRST_SILENT = 3, WORKER = 7 };
+    assert_int_equal(selkie_node_leave(node_of(WORKER), SELKIE_S(1)), 0);
+    run_ms(3000);
+    network_crash(&network, WORKER);
+    const struct selkie_node_options of_agents = network.options;
+    network.members[WORKER].address = network.members[FIRST_SILENT].address;
+    network.members[WORKER].snapshot_size = 0;
+    selkie_inet_set_port(&network.members[WORKER].address, 20000);
+    network.options.name = nullptr;
+    network.options.runs_jobs = false;
+    network.options.forget_after_us = SELKIE_S(10);
+    network_date(&network, WORKER);
+    network_start(&network, WORKER, "10.0.0.2:7946");
+    network.options = of_agents;
+    run_ms(15000);
+    for (unsigned i = FIRST_SILENT; i < WORKER; i++) {
+        network_crash(&network, i);
+    }
+    run_ms(25000);
+    network_crash(&network, WORKER);
+    RUN_UNTIL(member_at(WORKER)->is_suspect, 10)
+    run_ms(1000);
+    restart_reader();
+    RUN_UNTIL(member_at(WORKER) != nullptr, 2)
+    assert_true(member_at(WORKER)->is_suspect);
+    for (unsigned ms = 0; ms < 60000; ms += STEP_MS) {
+        run_ms(STEP_MS);
+        assert_int_not_equal(view->readiness, CATALOG_READY);
+    }
+}
