@@ -16,7 +16,7 @@ FOCA_SIZES = 3
 # The words in the README, the page, and the words there. Each # stands for a figure.
 COUNTS = [
     (r"# simulated members\]", PERFORMANCE, r"was tested has # simulated members"),
-    (r"# real agents", PERFORMANCE, r"cluster of real agents has \[#"),
+    (r"# real agents", PERFORMANCE, r"cluster of real agents has #"),
     (r"injected # kinds of fault", COMPARISON, FAULTS),
     (r"with Consul under # of them, and more under #", COMPARISON, WINS),
 ]
