@@ -41,6 +41,7 @@ struct past {
     bool is_line;
     struct log_line line;
     struct agent_event event; /* if it is not a log line */
+    uint64_t loss_key_hash;   /* belongs to loss_causes.c; 0: not computed yet */
 };
 
 /* The history must be zero-initialized. */

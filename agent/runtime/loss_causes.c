@@ -15,13 +15,16 @@ static const char *format_key(char key[LOSS_KEY_SIZE], const struct agent_event 
 }
 
 /* Returns the latest service event before *index that is about the instance of this key, or NULL. Formatting the key
- * of each event would pause the agent for seconds when thousands of instances are lost, so the hash comes first. */
+ * of each event would pause the agent for seconds when thousands of instances are lost, so an entry keeps its hash. */
 static struct past *find_previous_event(struct history *history, const char *key, size_t *index) {
     char other_key[LOSS_KEY_SIZE];
     const uint64_t hash = lower_case_hash(FNV64_INIT, key);
     while (*index > 0) {
         struct past *past = (struct past *)ring_get(&history->parts[HISTORY_SERVICE_EVENTS], --*index);
-        if (past->event.loss_key_hash == hash && strcmp(format_key(other_key, &past->event), key) == 0) {
+        if (past->loss_key_hash == 0) {
+            past->loss_key_hash = lower_case_hash(FNV64_INIT, format_key(other_key, &past->event));
+        }
+        if (past->loss_key_hash == hash && strcmp(format_key(other_key, &past->event), key) == 0) {
             return past;
         }
     }
@@ -43,11 +46,10 @@ static bool explains_earlier_removal(struct history *history, const char *key, c
 void loss_cause_add(const struct lost_instances *lost, struct history *history, struct agent_event *event) {
     static const char *const causes[] = {"command-failed", "ttl-expired", "check-failed"};
     char key[LOSS_KEY_SIZE];
-    event->loss_key_hash = lower_case_hash(FNV64_INIT, format_key(key, event));
     if (strcmp(event->kind, "service-removed") != 0 || event->loss_cause != nullptr) {
         return;
     }
-    const char *text = loss_find(lost, key).text;
+    const char *text = loss_find(lost, format_key(key, event)).text;
     json_auto_t *record = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
     const char *cause = json_text_of(record, "cause"), *since = json_text_of(record, "since");
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
@@ -62,8 +64,8 @@ void loss_cause_add(const struct lost_instances *lost, struct history *history, 
  * instance, so an earlier removal is another one: the loss has overtaken the instance's new registration. */
 void loss_cause_amend_history(const struct lost_instances *lost, struct history *history, const char *key) {
     char service[SERVICE_NAME_SIZE];
-    if (loss_parse_key(key, service) == nullptr) {
-        return;
+    if (lost->node == nullptr || loss_parse_key(key, service) == nullptr) {
+        return; /* the store reports the entries of its file before the losses are set up */
     }
     const struct loss_record record = loss_find(lost, key);
     size_t index = history->parts[HISTORY_SERVICE_EVENTS].count;

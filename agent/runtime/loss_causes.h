@@ -7,8 +7,7 @@
 #include "agent/discovery/lost.h"
 #include "agent/runtime/history.h"
 
-/* Call it for each service event before it enters the history. Sets the cause if the event removes an instance whose
- * member has announced its loss. */
+/* Sets the cause if the event removes an instance whose member has announced its loss. */
 void loss_cause_add(const struct lost_instances *lost, struct history *history, struct agent_event *event);
 
 /* Call it after lost_follow_entry, with any key. */

@@ -101,6 +101,16 @@ class LostInstances(Case):
         self.assertEqual(agent.run("deregister", "missing:1")[0], 0)
         self.assertEqual(lost(agent), {})
 
+    def test_an_agent_starts_with_a_loss_in_the_file_of_its_store(self):
+        flags = "--kv-file", self.agents.folder / "store", "--name", "a"
+        agent = self.agents.start(*flags)
+        agent.run("register", "api:7000", "--", "false")
+        until(lambda: lost(agent), agent)
+        flags += "--bind", agent.address
+        stop(agent)
+        again = self.agents.start(*flags)
+        until(lambda: lost(again) == {"api:7000": "command-failed"}, again)
+
     def test_the_instances_of_a_failed_member_are_lost(self):
         first, second = _jobs.start_cluster(self.agents, 2, "--profile", "local")
         services = ("--service", "search:1", "--service", "old:2", "--service", "web:3")
