@@ -10,6 +10,7 @@ KILLED = r"killed process after \| # s \| Serf and memberlist # s"
 CRASHED = r"crashed machine after \| # s \| Serf and memberlist # s"
 WINS = r"ahead under # of the \d+ faults, and Consul under #"
 FAULTS = r"of the # faults"
+UNCOUNTED = {"none", "restart", "restart-deploy"}
 LEAD_POINTS = 2
 FOCA_SIZES = 3
 
@@ -17,14 +18,14 @@ FOCA_SIZES = 3
 COUNTS = [
     (r"# simulated members\]", PERFORMANCE, r"was tested has # simulated members"),
     (r"# real agents", PERFORMANCE, r"cluster of real agents has #"),
-    (r"injected # kinds of fault", COMPARISON, FAULTS),
+    (r"compare # kinds of fault", COMPARISON, FAULTS),
     (r"with Consul under # of them, and more under #", COMPARISON, WINS),
 ]
 ROUNDED = [
     (r"# MiB of memory", COMPARISON, r"resident memory, MiB \| #"),
     (r"an agent \| # MiB \| Serf # MiB", COMPARISON, r"resident memory, MiB \| # \| #"),
     (r"Consul # MiB", COMPARISON, r"memory of an agent \| \S+ MiB \| # MiB"),
-    (r"while Consul's clients lost # %", COMPARISON, r"`infra2-deploy` \|[^|]*\| 0.0 / 0.0 \| #"),
+    (r"Consul's clients lost # %", COMPARISON, r"`infra2-deploy` \|[^|]*\| 0.0 / 0.0 \| #"),
     (r"DNS after \| # s \| Consul # s", COMPARISON, r"answers after \| # s \| # s"),
     (r"new data after \| # ms \| memberlist # ms", COMPARISON, r"change of data, ms \| # \| #"),
     (r"with updates \| # \| foca #", PERFORMANCE, r"in each Ack \| # / #"),
@@ -107,7 +108,7 @@ check(WINS, [wins, losses], COMPARISON)
 if wins + losses != len(faults):
     complaints.append(f"{COMPARISON} has {len(faults)} faults with a winner, but {wins} wins and {losses} losses")
 rows = re.findall(r"\| `([\w-]+)` \|", read("bench/README.md").partition("### Faults")[2].partition("###")[0])
-check(FAULTS, [len(set(rows) - {"none"})], COMPARISON)
+check(FAULTS, [len(set(rows) - UNCOUNTED)], COMPARISON)
 
 for page in COMPARISON, PERFORMANCE:
     paragraphs = (_tree.SOURCE / page).read_text().split("\n\n")
