@@ -120,8 +120,8 @@ class Jobs(_machines.Case):
             self.tick(f"{machine.name} is down", restarting=machine)
             self.wait_for_tick()
             self.start_agent(machine)
-            if machine.version == OLD:  # until it has joined, that version can miss a run as a stand-in
-                machine.run("selkie wait --members 3")
+            if machine.version == OLD:  # until all know of it and it is synced, that version can miss a stand-in's run
+                self.until_synced()
             self.tick(f"{machine.name} has just started")
 
         self.upgrade_and_roll_back(restart)
