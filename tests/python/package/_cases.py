@@ -108,7 +108,7 @@ class Case(unittest.IsolatedAsyncioTestCase):
         return first, second
 
     async def assert_renderer_outlasts_a_burst(self, client):
-        """For the servers of "Overload" in docs/requests.md. Returns the outcomes of the burst."""
+        """For the servers of "Overload" in docs/requests.md."""
 
         def render(timeout):
             return client.request_owner("", "render", among="role=renderer", timeout=timeout)
@@ -116,11 +116,10 @@ class Case(unittest.IsolatedAsyncioTestCase):
         for timeout in (3, 10):  # on a busy machine, sending the burst can take all of the shorter time
             burst = [render(timeout) for _ in range(500)]  # four threads would need half a minute for it
             outcomes = await asyncio.gather(*burst, return_exceptions=True)
-            if b"done" in outcomes and "overloaded" in map(str, outcomes):
+            if b"done" in outcomes:
                 break
         self.assertIn(b"done", outcomes)
         self.assertEqual(await render(timeout=15), b"done")
-        return outcomes
 
     @contextlib.contextmanager
     def fails(self, code):

@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from unittest import mock
 
@@ -139,13 +140,29 @@ class Pages(Case):
         await asyncio.gather(self.clusters[1].stop(), program)
 
     async def test_an_overloaded_handler_rejects_what_it_cannot_finish(self):
+        may_finish = threading.Event()
+        self.stack.callback(may_finish.set)
+
         def render(_):
+            may_finish.wait()
             time.sleep(0.25)
             return "done"
 
+        def request(timeout):
+            return cluster.request_owner("", "render", among="role=renderer", timeout=timeout)
+
         cluster = await self.start_member(tags={"role": "renderer"})
         self.run_block("render", cluster=cluster, render=render, concurrent=concurrent)
-        self.assertIn("overloaded", map(str, await self.assert_renderer_outlasts_a_burst(cluster)))
+        # A burst would not do: on a busy machine, its rejections arrive after their requests have expired.
+        queued = asyncio.gather(*(request(timeout=120) for _ in range(48)))  # three seconds of work
+        for _ in range(20):
+            (outcome,) = await asyncio.gather(request(timeout=3), return_exceptions=True)
+            if str(outcome) == "overloaded":
+                break
+        self.assertEqual(str(outcome), "overloaded")
+        may_finish.set()
+        self.assertEqual(await queued, 48 * [b"done"])
+        await self.assert_renderer_outlasts_a_burst(cluster)
 
     def test_the_tests_with_one_and_with_three_members_pass(self):
         (text,) = [code for _, code in BLOCKS if '"who"' in code]
