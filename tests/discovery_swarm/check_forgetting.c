@@ -10,9 +10,6 @@
 #define PROVEN_US SELKIE_MS(2600) /* by an answer: two probe periods on a slow clock, and the time between samples */
 #define SAMPLE_US SELKIE_MS(500)
 #define LATE_US SELKIE_S(10)
-/* Only an answer from another machine advances the time (P31.63). Between two probes of that machine, an own worker can
- * have its turn in two rounds, and a probe of the neighbour follows each turn (P6.7, P6.19). */
-#define LATE_PER_WORKER_US SELKIE_S(4)
 #define CATALOG_LAG_US SELKIE_S(3) /* it waits 2 s for newly signed data */
 
 enum { DRIFT_DIVISOR = 30 };
@@ -210,8 +207,7 @@ static void check_remembered(struct process *process, const struct subject *subj
     struct world *world = process->world;
     const uint64_t down_us = process->guest->forgetting.members[subject->number].down_since_us;
     const uint64_t time_us = setting_of(world, subject->number);
-    const uint64_t late_us = LATE_US + workers_count_running(world, process->machine) * LATE_PER_WORKER_US;
-    const uint64_t due_after_us = time_us + time_us / DRIFT_DIVISOR + late_us;
+    const uint64_t due_after_us = time_us + time_us / DRIFT_DIVISOR + LATE_US;
     if (time_us == 0 || down_us == 0 || world->now_us < down_us + due_after_us ||
         !had_contact_since(process, world->now_us - due_after_us)) {
         return;

@@ -7,9 +7,8 @@
  *                              that time, or its last peer has left. So an agent that is cut off alone forgets only
  *                              the programs of its own machine.
  *   forgotten-in-time          An agent that has had a healthy neighbour for that time and 10 s more no longer lists
- *                              the member as failed. Each of its own workers adds 4 s. It does not expect a member back
- *                              that left so long ago. Its catalog has no member that the node has listed as left for
- *                              3 s.
+ *                              the member as failed. It does not expect a member back that left so long ago. Its
+ *                              catalog has no member that the node has listed as left for 3 s.
  *   forgetting-is-local        No engine marks a machine as left that has not left, and a forgotten member is not
  *                              reported as having left.
  *
