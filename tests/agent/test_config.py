@@ -277,11 +277,16 @@ class Validate(Files):
 
     def test_a_long_file_is_read_in_linear_time(self):
         """ASan's option strict_string_checks would make it quadratic again."""
-        path = self.write("a.conf", *(30000 * ["service web:80", "join 127.0.0.1:1", "tag a=1"]))
-        options = _selkie.sanitizer_options("strict_string_checks=0")
-        before = os.times().children_user
-        self.assertEqual(self.validate(path, env=os.environ | options), (0, ""))
-        self.assertLess(os.times().children_user - before, 5)
+        environment = os.environ | _selkie.sanitizer_options("strict_string_checks=0")
+
+        def cpu_seconds_in(parts):
+            path = self.write("a.conf", *(12000 // parts * ["service web:80", "join 127.0.0.1:1", "tag a=1"]))
+            before = os.times().children_user
+            for _ in range(parts):
+                self.assertEqual(self.validate(path, env=environment), (0, ""))
+            return os.times().children_user - before
+
+        self.assertLess(cpu_seconds_in(1), 4 * cpu_seconds_in(12))  # 12 times as much if it is quadratic
 
     def test_it_refuses_member_data_that_does_not_fit(self):
         path = self.write("a.conf", "name " + 200 * "n", "tag a=" + 900 * "x")

@@ -588,6 +588,10 @@ TEST(the_options_take_a_key_file_and_seeds) {
     unlink(path);
 }
 
+static bool has_seen_join(const struct member *member) {
+    return member->changes[SELKIE_NODE_JOINED] > 0;
+}
+
 static bool has_seen_impairment(const struct member *member) {
     return member->changes[SELKIE_NODE_IMPAIRMENT] > 0;
 }
@@ -602,9 +606,11 @@ TEST(a_member_whose_loop_keeps_blocking_is_impaired_unless_it_opts_out) {
     prepare(&exempt, &loop);
     assert_int_equal(selkie_uv_start(&exempt.handle, &options), 0);
     assert_int_equal(selkie_node_join(exempt.handle.node, seed), 0);
-    until(knows_another, &exempt, &loop);
+    until(has_seen_join, &exempt, &loop);
     for (unsigned i = 0; i < 2; i++) {
         (void)poll(NULL, 0, 4500); /* a pause counts from the time at which the node wanted to wake */
+        /* A node that has used up its slice skips one iteration, and would then see a single long pause. */
+        uv_run(&loop, UV_RUN_NOWAIT);
         uv_run(&loop, UV_RUN_NOWAIT);
     }
     until(has_seen_impairment, &exempt, &loop);
