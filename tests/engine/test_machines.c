@@ -6,15 +6,21 @@
 
 #define CROWD "B1@0 alive, B2@0 alive, B3@0 alive, B4@0 alive, B5@0 alive"
 
+static const char *wanted; /* the member to probe after a probe that has not failed */
+
 /* B1 is the agent of the machine B. */
 static uint32_t find_agent(void *ctx, uint32_t slot) {
     const struct fixture *f = ctx;
+    if (slot == SELKIE_NO_SLOT) {
+        return wanted != NULL ? members_find(&f->engine->members, wanted) : SELKIE_NO_SLOT;
+    }
     const char *failed = members_identity(&f->engine->members, slot);
     return failed[0] == 'B' && failed[1] != '1' ? members_find(&f->engine->members, "B1") : SELKIE_NO_SLOT;
 }
 
 static void start_with(struct fixture *f, const char *members) {
     static const struct selkie_machines by_letter = {.prefix_size = 1, .find_next_target = find_agent};
+    wanted = NULL;
     f->type.addr_size = f->type.size;
     f->type.renew = NULL;
     f->config.suspicion_max_factor = 6;
@@ -105,11 +111,14 @@ ENGINE_TEST(after_a_failed_probe_the_application_names_the_next_target) {
 }
 
 /* Rules: P6.23 */
-ENGINE_TEST(after_a_successful_probe_the_round_goes_on) {
+ENGINE_TEST(after_a_successful_probe_the_round_goes_on_unless_the_application_names_a_target) {
     struct fixture *f = *state;
     probe_until_program(f);
     end_probe(f, true);
     assert_false(is_probing(f, "B1"));
+    wanted = "B1";
+    end_probe(f, true);
+    assert_true(is_probing(f, "B1"));
 }
 
 /* Rules: P6.23 */

@@ -13,9 +13,9 @@ struct selkie_machines {
     /* Members share a machine if this many of the first bytes of their addresses are equal (P7.36). */
     uint16_t prefix_size;
 
-    /* Returns the slot of the member to probe after a failed probe of the member in this slot, or SELKIE_NO_SLOT
-     * (P6.23). It gets the `ctx` of the runtime, and may call the read-only functions. */
-    uint32_t (*find_next_target)(void *ctx, uint32_t slot);
+    /* Returns the slot of a member to probe out of turn, or SELKIE_NO_SLOT (P6.23). `failed_slot` is the member whose
+     * probe has just failed, or SELKIE_NO_SLOT. It gets the `ctx` of the runtime, and may call the read-only functions. */
+    uint32_t (*find_next_target)(void *ctx, uint32_t failed_slot);
 };
 
 /* The engine keeps the pointer, so *machines must outlive it. */

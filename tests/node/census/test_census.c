@@ -325,12 +325,14 @@ NETWORK_TEST(many_local_programs_do_not_delay_forgetting) {
             start_program(i, OBSERVER);
         }
     }
-    assert_int_equal(selkie_node_set_forget_after(node_of(THIRD), SELKIE_S(120)), 0);
-    settle();
-    network_crash(&network, THIRD);
-    RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_FAILED, SELKIE_S(60));
-    /* The last answer of the second machine can take a round of probes. */
-    RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_LEFT, SELKIE_S(120 + 4 * WITH_PROGRAMS));
+    for (unsigned time_s = 20; time_s <= 120; time_s += 25) {
+        assert_int_equal(selkie_node_set_forget_after(node_of(THIRD), SELKIE_S(time_s)), 0);
+        settle();
+        network_crash(&network, THIRD);
+        RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_FAILED, SELKIE_S(60));
+        RUN_UNTIL(status_of(THIRD) == SELKIE_MEMBER_LEFT, SELKIE_S(time_s + 10));
+        start_agent(THIRD, ALL_SEEDS);
+    }
 }
 
 static void start_on_free_port(unsigned member, unsigned machine) {
