@@ -14,7 +14,7 @@ struct selkie_machines {
     uint16_t prefix_size;
 
     /* Returns the slot of a member to probe out of turn, or SELKIE_NO_SLOT (P6.23). `failed_slot` is the member whose
-     * probe has just failed, or SELKIE_NO_SLOT. It gets the `ctx` of the runtime, and may call the read-only functions. */
+     * probe has just failed, or SELKIE_NO_SLOT. It gets the runtime's `ctx`, and may call the read-only functions. */
     uint32_t (*find_next_target)(void *ctx, uint32_t failed_slot);
 };
 
