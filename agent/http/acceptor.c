@@ -47,10 +47,10 @@ static void watch(struct acceptor *acceptor) {
     if (acceptor->reserve < 0) {
         acceptor->reserve = open("/dev/null", O_RDONLY | O_CLOEXEC);
     }
-    if (!acceptor->is_closed_for_now && !uv_is_active((uv_handle_t *)&acceptor->pause)) {
-        (void)uv_poll_start(&acceptor->clients, UV_READABLE, on_client);
-    } else {
+    if (acceptor->is_closed_for_now || uv_is_active((uv_handle_t *)&acceptor->pause)) {
         (void)uv_poll_stop(&acceptor->clients);
+    } else if (!uv_is_active((uv_handle_t *)&acceptor->clients)) { /* a restart costs two system calls */
+        (void)uv_poll_start(&acceptor->clients, UV_READABLE, on_client);
     }
 }
 

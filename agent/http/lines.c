@@ -61,16 +61,17 @@ static void queue_rest(struct http_connection *connection, const uv_buf_t parts[
 
 /* Most lines fit into the socket immediately. uv_write would cost them a copy and a second system call. The last line
  * needs it for its callback, which ends the stream. */
-static void write_line(struct http_connection *connection, const char *text, const char *end) {
+static void write_bytes(struct http_connection *connection, const char *text, size_t length, const char *end) {
     if (connection->is_closing) {
         http_connection_close(connection);
         return;
     }
-    const uv_buf_t parts[] = {uv_buf_init((char *)text, (unsigned)strlen(text)),
+    const uv_buf_t parts[] = {uv_buf_init((char *)text, (unsigned)length),
                               uv_buf_init((char *)end, (unsigned)strlen(end))};
     const size_t size = parts[0].len + parts[1].len;
+    const unsigned count = parts[1].len > 0 ? 2 : 1; /* write is cheaper than writev */
     const bool was_idle = !http_connection_has_unread_lines(connection);
-    const int result = connection->has_last_line ? 0 : uv_try_write(&connection->client.stream, parts, 2);
+    const int result = connection->has_last_line ? 0 : uv_try_write(&connection->client.stream, parts, count);
     const size_t sent = result > 0 ? (size_t)result : 0; /* uv_write reports an error again */
     connection->written += size;
     if (was_idle && (sent < size || connection->server->is_tcp)) {
@@ -83,6 +84,10 @@ static void write_line(struct http_connection *connection, const char *text, con
         /* The changes until then go into one write. */
         http_turns_queue(&connection->server->turns, &connection->turn, call_drained, connection);
     }
+}
+
+static void write_line(struct http_connection *connection, const char *text, const char *end) {
+    write_bytes(connection, text, strlen(text), end);
 }
 
 /* A quiet stream would never notice that its client's machine has vanished, and would keep its slot for ever. A client
@@ -117,6 +122,12 @@ void http_begin_lines(struct http_request *request, const char *type, const char
 
 void http_pace_lines(struct http_request *request, void (*drained)(void *context)) {
     ((struct http_connection *)(void *)request)->drained = drained;
+}
+
+void http_send_paced(struct http_request *request, const char *lines, size_t size, bool is_last) {
+    struct http_connection *connection = (struct http_connection *)(void *)request;
+    connection->has_last_line = is_last;
+    write_bytes(connection, lines, size, "");
 }
 
 size_t http_unread_size(const struct http_request *request) {

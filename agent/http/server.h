@@ -127,6 +127,9 @@ void http_begin_lines(struct http_request *request, const char *type, const char
  * http_begin_lines. */
 void http_pace_lines(struct http_request *request, void (*drained)(void *context));
 
+/* Sends whole lines, once after each call of `drained`. It may call `ended`. */
+void http_send_paced(struct http_request *request, const char *lines, size_t size, bool is_last);
+
 /* Sends a line and a newline. It may call `ended`. Returns false if the client has too much unread data. */
 bool http_send_line(struct http_request *request, const char *line);
 
