@@ -74,8 +74,7 @@ static struct progress read_progress(const json_t *agent, const struct arguments
 
 /* ---- Waiting ---- */
 
-static void print_joined(const struct join_options *options, const json_t *agent) {
-    uint64_t alive = (uint64_t)count_alive(agent);
+static void print_joined(const struct join_options *options, uint64_t alive) {
     if (options->common.json) {
         json_t *object = json_object();
         json_put(object, "alive", json_count(alive));
@@ -108,22 +107,28 @@ static bool has_nameless_member(const json_t *members) {
     return false;
 }
 
-/* A program need not have a name. If the other members agree with this agent, no further name will arrive. */
-static bool knows_names(const struct join_options *options) {
+/* A program need not have a name. If the other members agree with this agent, no further name will arrive. With
+ * credentials, a member is listed only once its name is known, so the list may have nobody else yet. */
+static bool knows_names(const struct join_options *options, uint64_t *alive_count) {
     struct error ignored;
     int code;
     json_t *members = member_list_get(&options->common, &code, &ignored);
+    if (members == nullptr) {
+        return true; /* the join has succeeded anyway */
+    }
     json_t *alive = member_list_select_alive(members);
-    const bool knows = !has_nameless_member(members) || agreement_check(&options->common, alive, UINT64_MAX, &ignored);
+    *alive_count = json_array_size(alive);
+    const bool knows = *alive_count > 1 && (!has_nameless_member(members) ||
+                                            agreement_check(&options->common, alive, UINT64_MAX, &ignored));
     json_decref(alive);
     json_decref(members);
     return knows;
 }
 
 /* Names and tags arrive shortly after their members. Scripts that continue with `selkie query --tag` need them. */
-static void wait_for_names(const struct join_options *options) {
+static void wait_for_names(const struct join_options *options, uint64_t *alive_count) {
     const uint64_t deadline_us = selkie_clock_us() + NAMES_US;
-    while (!knows_names(options) && selkie_clock_us() < deadline_us) {
+    while (!knows_names(options, alive_count) && selkie_clock_us() < deadline_us) {
         uv_sleep(POLL_US / 1000);
     }
 }
@@ -139,8 +144,9 @@ static int wait_for(const struct join_options *options, const struct arguments *
         struct progress progress = read_progress(agent, arguments);
         bool is_over = !progress.is_awaited && progress.self == NULL;
         if (progress.is_joined) {
-            wait_for_names(options);
-            print_joined(options, agent);
+            uint64_t alive_count = (uint64_t)count_alive(agent);
+            wait_for_names(options, &alive_count);
+            print_joined(options, alive_count);
         } else if (is_over || selkie_clock_us() >= deadline_us) {
             set_join_error(&progress, error);
             is_over = true;

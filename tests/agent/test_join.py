@@ -20,15 +20,17 @@ class LateNames(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     asked = 0
     views = ()  # of this agent and of that member
+    lists_nameless = True  # an agent with a credential does not
 
     def do_GET(self):
         if self.path == "/v1/agent":
-            return self.answer({"members": {"alive": 2}, "seeds": [{"seed": "host", "member": True}]})
+            alive = 2 if self.lists_nameless else 1
+            return self.answer({"members": {"alive": alive}, "seeds": [{"seed": "host", "member": True}]})
         LateNames.asked += 1
         member = {"address": "10.0.0.1:7946", "status": "alive", "name": "one" if self.asked > 2 else ""}
         failed = {"address": "10.0.0.2:7946", "status": "failed", "name": ""}
         own = {"address": "10.0.0.9:7946", "status": "alive", "name": "own"}
-        return self.answer({"members": [own, member, failed]})
+        return self.answer({"members": [own, member, failed] if member["name"] or self.lists_nameless else [own]})
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
@@ -79,8 +81,8 @@ class Join(unittest.TestCase):
         thread.start()
         self.addCleanup(thread.join)
         self.addCleanup(server.shutdown)
-        for views, requests in (("a", "b"), 3), (("a", "a"), 1):
-            LateNames.views, LateNames.asked = views, 0
+        for views, lists_nameless, requests in (("a", "b"), True, 3), (("a", "a"), True, 1), (("a",), False, 3):
+            LateNames.views, LateNames.lists_nameless, LateNames.asked = views, lists_nameless, 0
             joined = _selkie.run("join", "--socket", path, "host")
             self.assertEqual(joined, (0, "joined: the cluster has 2 members\n", ""))
             self.assertEqual(LateNames.asked, requests)
